@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::{
-    Evidence, Inquiry, containers, custom, drivers,
+    Evidence, Inquiry, custom, drivers,
     inquiry::is_ended,
-    node, pod,
+    last_words, node, pod,
     sign::{Sign, field},
     workload,
 };
@@ -73,7 +73,7 @@ pub(super) fn examine(look: &mut Inquiry<'_>, one: &Pod, claim: &Claim) {
         let registrars = plugin
             .all_statuses()
             .filter(|one| one.name.contains("registrar"));
-        let words = registrars.flat_map(|one| containers::last_lines(look, plugin, one));
+        let words = registrars.flat_map(|one| last_words::last_lines(look, plugin, one));
         evidence.extend(words.take(2).map(|sign| sign.evidence()));
         // one that does not reach its back end from here is what does not run
         look.doubt_at(&target, "provisioner-unreachable-backend", 0.6);

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::{
-    Inquiry, dependency, permissions,
+    Inquiry, dependency, last_words, permissions,
     pod::image_of,
     probes, relayed,
     sign::{Sign, field},
@@ -43,7 +43,7 @@ pub(super) fn examine(look: &mut Inquiry<'_>, pod: &Pod, status: &ContainerStatu
     let before = look.findings.len();
     logs(look, pod, status, exit);
     let log_told = look.findings.len() > before;
-    dying_words(look, pod, status, before);
+    last_words::dying_words(look, pod, status, before);
     configuration_gives_way(look, before);
     permissions::examine(look, pod, status);
     relayed::full_disk(look, pod);
@@ -54,7 +54,7 @@ pub(super) fn examine(look: &mut Inquiry<'_>, pod: &Pod, status: &ContainerStatu
         clean_exit(look, pod, status, end);
     }
     if !look.knows(0.3) {
-        last_words(look, pod, status, exit);
+        last_words::last_words(look, pod, status, exit);
     }
 }
 
@@ -266,7 +266,11 @@ fn clean_exit(
         status.name
     );
     let mut evidence = vec![field(&object, &path, &*end.reason)];
-    evidence.extend(last_lines(look, pod, status).iter().map(Sign::evidence));
+    evidence.extend(
+        last_words::last_lines(look, pod, status)
+            .iter()
+            .map(Sign::evidence),
+    );
     // told to stop by a probe, a program ends with 0 too: only events tell the two apart
     let probed = pod
         .spec
@@ -284,64 +288,6 @@ fn clean_exit(
     );
 }
 
-/// Words of lines that speak of an error.
-const GRAVE_WORDS: [&str; 13] = [
-    "error",
-    "fatal",
-    "panic",
-    "fail",
-    "exception",
-    "cannot",
-    "denied",
-    "invalid",
-    "mismatch",
-    "missing",
-    "refused",
-    "unable",
-    "killed",
-];
-
-/// Whether a line speaks of an error.
-pub(super) fn is_grave(line: &str) -> bool {
-    let line = line.to_lowercase();
-    GRAVE_WORDS.iter().any(|word| line.contains(word))
-}
-
-/// Whether a line is of a level below a warning.
-fn is_chat(line: &str) -> bool {
-    let mut words = line.split(|c: char| !c.is_ascii_alphabetic());
-    words.any(|word| {
-        matches!(
-            word,
-            "INFO" | "DEBUG" | "TRACE" | "info" | "debug" | "trace"
-        )
-    })
-}
-
-/// Lines that speak of an error, and lines at the very end, that count as last words.
-const MOST_GRAVE: usize = 5;
-const VERY_LAST: usize = 4;
-
-/// The last lines of the log that speak of an error, the newest first, then the very last ones.
-pub(super) fn last_lines(look: &Inquiry<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<Sign> {
-    let book = look.case.logs;
-    let signs = |previous: bool| -> Option<Vec<Sign>> {
-        let key = LogKey::of(&pod.meta.key, &status.name, previous);
-        let text = book.at(&key)?.ok()?;
-        let lines: Vec<&str> = tail(text).collect();
-        let grave = lines.iter().rev().filter(|line| is_grave(line));
-        let mut told: Vec<&str> = grave.take(MOST_GRAVE).copied().collect();
-        // what was said at the very end may be told without any such word
-        let mut last: Vec<&str> = lines.iter().rev().take(VERY_LAST).copied().collect();
-        last.retain(|line| !told.contains(line) && !line.trim_start().starts_with("at "));
-        last.sort_by_key(|line| is_chat(line));
-        told.extend(last);
-        let sign = |line: &str| Sign::line(&pod.reference(), "log:app", &key, line, None);
-        Some(told.into_iter().map(sign).collect())
-    };
-    signs(true).or_else(|| signs(false)).unwrap_or_default()
-}
-
 /// Programs read their configuration before anything else, and wrap what they meet then in words about
 /// it: what was met is the cause.
 fn configuration_gives_way(look: &mut Inquiry<'_>, before: usize) {
@@ -357,70 +303,4 @@ fn configuration_gives_way(look: &mut Inquiry<'_>, before: usize) {
     for found in of_log.iter_mut().filter(|found| &*found.cause == CONFIG) {
         found.confidence = found.confidence.min(surest - 0.1);
     }
-}
-
-/// The line with which a program gave up is proof too of what an earlier line told.
-fn dying_words(look: &mut Inquiry<'_>, pod: &Pod, status: &ContainerStatus, before: usize) {
-    let last = last_lines(look, pod, status).into_iter().find(|line| {
-        let lower = line.text.to_lowercase();
-        ["fatal", "panic", "emerg", "critical"]
-            .iter()
-            .any(|word| lower.contains(word))
-    });
-    let surest = look.findings[before..]
-        .iter()
-        .max_by(|a, b| a.confidence.total_cmp(&b.confidence))
-        .map(|found| found.cause.clone());
-    if let Some((last, cause)) = last.zip(surest) {
-        look.support(&cause, &[last.evidence()]);
-    }
-}
-
-/// Nothing is known of it: what it said last is all there is.
-fn last_words(look: &mut Inquiry<'_>, pod: &Pod, status: &ContainerStatus, exit: Option<i32>) {
-    if exit.is_none_or(|code| code == 0) {
-        return;
-    }
-    let object = pod.reference();
-    let init = pod.init_statuses.iter().any(|one| one.name == status.name);
-    let code = exit.unwrap_or_default().to_string();
-    let path = format!(
-        "status.containerStatuses[{}].lastState.terminated.exitCode",
-        status.name
-    );
-    let mut evidence: Vec<_> = last_lines(look, pod, status)
-        .iter()
-        .map(Sign::evidence)
-        .collect();
-    let told = !evidence.is_empty();
-    let ended = format!("exit code {code}");
-    evidence.push(field(&object, &path, ended));
-    let known = if told {
-        "its last words are all that is known"
-    } else {
-        "there is no log to say why"
-    };
-    let cause = if init {
-        "init-container-failing"
-    } else {
-        "app-error-unknown"
-    };
-    let confidence = if init {
-        0.6
-    } else if told {
-        0.35
-    } else {
-        0.15
-    };
-    look.find(
-        cause,
-        &object,
-        confidence,
-        evidence,
-        &[
-            ("container", &status.name),
-            ("exit", &code),
-            ("known", known),
-        ],
-    );
 }

@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use regex::Regex;
 
-use super::{Evidence, Inquiry, app, containers, dependency, pod, workload};
+use super::{Evidence, Inquiry, app, dependency, last_words, pod, workload};
 use crate::domain::{App, Pod, SyncStatus, Text};
 
 /// Words of the cause and of its proof that are followed.
@@ -124,7 +124,7 @@ fn device(look: &mut Inquiry<'_>, quote: &str) {
 /// What the containers of a pod that are not ready said last.
 fn complaints(look: &Inquiry<'_>, pod: &Pod) -> Vec<Evidence> {
     let ill = pod.all_statuses().filter(|status| !status.ready);
-    let words = ill.flat_map(|status| containers::last_lines(look, pod, status));
+    let words = ill.flat_map(|status| last_words::last_lines(look, pod, status));
     words.take(2).map(|sign| sign.evidence()).collect()
 }
 

@@ -29,6 +29,7 @@ mod growth;
 mod guest;
 mod hosts;
 mod inquiry;
+mod last_words;
 mod load;
 mod lvms;
 mod machine;

@@ -1,6 +1,6 @@
 //! What others say of an object in their logs: its controller, or a program that wanted something of it.
 
-use super::{Evidence, Inquiry, containers, corroborate, drivers, sign::Sign};
+use super::{Evidence, Inquiry, containers, corroborate, drivers, last_words, sign::Sign};
 use crate::domain::{Custom, LogKey, ObjectRef, Pod};
 
 /// Controllers that write in their log what they do not say at the object, by its kind.
@@ -43,7 +43,7 @@ pub(super) fn listen(look: &mut Inquiry<'_>) {
             continue;
         }
         for (one, name) in named.iter().filter(|(_, name)| text.contains(name)) {
-            let lines = containers::tail(text).filter(|line| containers::is_grave(line));
+            let lines = containers::tail(text).filter(|line| last_words::is_grave(line));
             if let Some(line) = lines.filter(|line| speaks_of(key, line, one, name)).last() {
                 complaint(look, &Sign::line(one, "event:Said", key, line, None), known);
             }
@@ -66,7 +66,7 @@ pub(super) fn of_controller(look: &mut Inquiry<'_>, object: &ObjectRef, word: &s
             continue;
         };
         let lines = log.map(containers::tail).into_iter().flatten();
-        let lines: Vec<&str> = lines.filter(|line| containers::is_grave(line)).collect();
+        let lines: Vec<&str> = lines.filter(|line| last_words::is_grave(line)).collect();
         let names_it = |line: &&&str| speaks_of(&key, line, object, &object.key.name);
         // one that cannot do its work at all names nothing that it works for
         let told = lines.iter().rfind(names_it).or(lines.last());
@@ -133,7 +133,7 @@ pub(super) fn operator_of(look: &mut Inquiry<'_>, object: &Custom) {
         .filter(|(key, _)| key.pod.replace('-', "").contains(&kind));
     for (key, text) in own {
         let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
-        let lines = containers::tail(text).filter(|line| containers::is_grave(line));
+        let lines = containers::tail(text).filter(|line| last_words::is_grave(line));
         if let Some(line) = lines.last() {
             look.read(&Sign::line(&pod, "log:app", key, line, None));
         }

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::{
     Inquiry, back_end, containers,
     drivers::{PROVISIONER_NAME, kin, makers, mentions, plugin_on},
-    lvms, names, pod,
+    last_words, lvms, names, pod,
     sign::{Sign, field},
     workload::{counts, pods_of},
 };
@@ -124,7 +124,7 @@ fn nobody(
         let state = field(&sick.reference(), "status.phase", sick.status_word());
         evidence.push(state);
         let words = sick.all_statuses().filter(|one| !one.ready);
-        let words = words.flat_map(|one| containers::last_lines(look, sick, one));
+        let words = words.flat_map(|one| last_words::last_lines(look, sick, one));
         evidence.extend(words.take(2).map(|one| one.evidence()));
     }
     if registered || nodes || sick.is_some() {

@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use regex::Regex;
 
-use super::{Inquiry, containers, overheard, sign::Sign};
+use super::{Inquiry, last_words, overheard, sign::Sign};
 use crate::domain::{ObjectRef, Pod};
 
 /// Words by which a server says that it cannot write, and what its image is called.
@@ -69,7 +69,7 @@ pub(super) fn full_disk(look: &mut Inquiry<'_>, client: &Pod) {
     let Some(server) = server else { return };
     let statuses = server.all_statuses();
     let words: Vec<Sign> = statuses
-        .flat_map(|status| containers::last_lines(look, &server, status))
+        .flat_map(|status| last_words::last_lines(look, &server, status))
         .filter(|line| {
             let lower = line.text.to_lowercase();
             lower.contains("space") || lower.contains(READ_ONLY) || told(&line.text).is_some()

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Inquiry, containers, dependency, hosts, pod};
+use super::{Inquiry, dependency, hosts, last_words, pod};
 use crate::domain::{Custom, Pod};
 
 /// The store that an ExternalSecret is fetched from.
@@ -36,7 +36,7 @@ pub(super) fn examine(look: &mut Inquiry<'_>, object: &Custom) {
             pod::examine(look, &one);
         });
         let statuses = one.all_statuses().filter(|status| !status.ready);
-        let words = statuses.flat_map(|status| containers::last_lines(look, &one, status));
+        let words = statuses.flat_map(|status| last_words::last_lines(look, &one, status));
         let words: Vec<_> = words.take(3).map(|sign| sign.evidence()).collect();
         let known: Vec<_> = look
             .findings

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::{
     Cause, Evidence, Inquiry, containers, dependency, hosts,
     inquiry::is_ended,
-    pod,
+    last_words, pod,
     rank::distinct,
     scheduling,
     sign::{Sign, field, uses},
@@ -149,7 +149,7 @@ fn behind(look: &Inquiry<'_>, service: &Key) -> Vec<Evidence> {
     }
     // ready, and yet it may have written why it was not a moment ago
     let statuses = one.all_statuses();
-    let words = statuses.flat_map(|status| containers::last_lines(look, one, status));
+    let words = statuses.flat_map(|status| last_words::last_lines(look, one, status));
     words.take(LAST_WORDS).map(|sign| sign.evidence()).collect()
 }
 
@@ -208,7 +208,7 @@ fn of_pod(look: &Inquiry<'_>, one: &Pod) -> Vec<Evidence> {
             said.push(field(&object, &path, text));
         }
         let Some(end) = containers::ended(status) else {
-            let words = containers::last_lines(look, one, status);
+            let words = last_words::last_lines(look, one, status);
             said.extend(words.iter().take(LAST_WORDS).map(Sign::evidence));
             continue;
         };
@@ -221,7 +221,7 @@ fn of_pod(look: &Inquiry<'_>, one: &Pod) -> Vec<Evidence> {
             let path = format!("spec.containers[{}].resources.limits.memory", status.name);
             said.push(field(&object, &path, limit.in_manifest()));
         }
-        let words = containers::last_lines(look, one, status);
+        let words = last_words::last_lines(look, one, status);
         said.extend(words.iter().take(LAST_WORDS).map(Sign::evidence));
     }
     let node = one.node.as_ref();
