@@ -2,6 +2,8 @@
 //! with everything that can be in the way.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+#[path = "guests/in_the_way.rs"]
+mod in_the_way;
 #[path = "common/proxmox.rs"]
 mod reach;
 

@@ -52,6 +52,8 @@ pub struct Plan {
     pub evicted: Vec<Vec<Target>>,
     /// Each of the many things that are reached: the objects of a batch, the pods of a drain.
     pub fates: Vec<Fate>,
+    /// Digests of the guests' configurations when the plan was shown, target by target.
+    pub digests: Vec<String>,
     /// What applications of Argo CD have beyond that.
     pub apps: AppPart,
     /// Seconds that a batch or a loss of data has to wait before it can be confirmed.
@@ -125,6 +127,7 @@ impl Plan {
             unsaved: Unsaved::Nothing,
             evicted: Vec::new(),
             fates: Vec::new(),
+            digests: Vec::new(),
             apps: AppPart::default(),
             cool_down_seconds: COOL_DOWN,
             runs_as_typed: false,

@@ -81,6 +81,20 @@ impl PveWriter {
         self
     }
 
+    /// Tries a plan, and notes in it how its guests are configured. A guest has no identity but its number:
+    /// only the digest tells one that was changed, or made anew, while the question stood.
+    pub async fn preflight(&self, mut plan: Plan) -> (Plan, DryRun) {
+        let digests = plan.targets.iter().map(|target| self.digest(target));
+        let said = match futures::future::try_join_all(digests).await {
+            Ok(digests) => {
+                plan.digests = digests;
+                self.dry_run(&plan).await
+            }
+            Err(why) => DryRun::Refused(why),
+        };
+        (plan, said)
+    }
+
     /// Proxmox VE has no dry run: it is looked whether everything still stands as it was shown, and
     /// whether the token has the right.
     pub async fn dry_run(&self, plan: &Plan) -> DryRun {
@@ -250,6 +264,23 @@ impl PveWriter {
         self.read(&format!("{}/status/current", target.uid)).await
     }
 
+    async fn digest(&self, target: &Target) -> Result<String, String> {
+        match self.read(&format!("{}/config", target.uid)).await {
+            Ok(config) => Ok(config["digest"].as_str().unwrap_or_default().to_owned()),
+            Err(why) => Err(format!("it could not be looked at: {why}")),
+        }
+    }
+
+    /// Why it is not configured as it was shown.
+    async fn reconfigured(&self, target: &Target, shown: &str) -> Option<String> {
+        match self.digest(target).await {
+            Ok(now) => {
+                (now != shown).then(|| "its configuration changed since it was shown".into())
+            }
+            Err(why) => Some(why),
+        }
+    }
+
     /// Why it is not as it was shown.
     async fn changed(&self, target: &Target) -> Option<String> {
         match self.standing(target).await {
@@ -325,6 +356,11 @@ impl Hand for PveWriter {
         let (verb, target) = (plan.verb, &plan.targets[nth]);
         // these calls take no preconditions: it is looked at just before
         if let Some(why) = self.changed(target).await {
+            return End::Failed(format!("{why}; nothing was done"));
+        }
+        if let Some(shown) = plan.digests.get(nth)
+            && let Some(why) = self.reconfigured(target, shown).await
+        {
             return End::Failed(format!("{why}; nothing was done"));
         }
         let snapshot = match self.snapshot(verb, target).await {

@@ -74,12 +74,14 @@ impl Writer {
 
     /// Tries a plan without doing it. What is found out on the way is added to it.
     pub(super) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
-        let said = match self {
-            Self::Kube(writer) => writer.dry_run(&plan).await,
-            Self::Pve(writer) => writer.dry_run(&plan).await,
-            Self::Argo(writer) => return writer.preflight(plan).await,
-        };
-        (plan, said)
+        match self {
+            Self::Kube(writer) => {
+                let said = writer.dry_run(&plan).await;
+                (plan, said)
+            }
+            Self::Pve(writer) => writer.preflight(plan).await,
+            Self::Argo(writer) => writer.preflight(plan).await,
+        }
     }
 
     /// Does what was confirmed, and tells how far it is.

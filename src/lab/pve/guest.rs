@@ -1,6 +1,7 @@
 //! The guests of the lab's Proxmox VE host, and their rows.
 
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 
 use super::{
     node::{HERE, OFF},
@@ -177,10 +178,13 @@ impl Guest {
             config["onboot"] = json!(1);
         }
         config["tags"] = json!("infra");
-        config["digest"] = json!("3f786850e387550fdab836ed7e6dc881de23001b");
         if let Some(lock) = self.lock {
             config["lock"] = json!(lock);
         }
+        // the file holds its snapshots too; 20 bytes, as of the SHA-1 that a real host takes
+        let snapshots: Vec<_> = self.snapshots.iter().map(|one| &one.name).collect();
+        let digest = Sha256::digest(json!([config, snapshots]).to_string());
+        config["digest"] = json!(hex::encode(&digest[..20]));
         config
     }
 
@@ -223,7 +227,7 @@ impl Guest {
             );
             parent = &one.name;
         }
-        rows.push(json!({"name": "current", "digest": "3f78", "running": i32::from(self.since.is_some()), "description": "You are here!", "parent": parent}));
+        rows.push(json!({"name": "current", "digest": self.config()["digest"], "running": i32::from(self.since.is_some()), "description": "You are here!", "parent": parent}));
         json!(rows)
     }
 }

@@ -145,7 +145,8 @@ pub async fn handle(
         tokio::time::sleep(REFUSAL).await;
         return bare(401, account::refusal(&headers));
     };
-    if outage.is_some_and(|(kind, _)| kind == "403") {
+    let is_on = |name: &str| outage.as_ref().is_some_and(|(kind, _)| kind == name);
+    if is_on("403") {
         login.account = Account::Nobody;
     }
     if let Some((code, words)) = content(&method, &headers, &body) {
@@ -162,6 +163,7 @@ pub async fn handle(
     };
     host.settle(asked.now);
     match route(&mut host, &asked, path) {
+        Ok(_) if is_on("lost") && method != Method::GET => answer::half(),
         Ok((answer, total)) => success(&answer, total),
         Err(why) => why.answer(release),
     }
