@@ -189,7 +189,6 @@ fn change(
     let live = lab.world.get(asked.kind, &asked.namespace, &asked.name);
     let grows = live.is_some_and(|live| provision::may_grow(&lab.world, &live));
     let work = |object: &mut Value| -> Result<(), Refused> {
-        preconditions(object, sent)?;
         let before = object.clone();
         let (kept_version, kept_uid) = (
             object["metadata"]["resourceVersion"].clone(),
@@ -203,6 +202,8 @@ fn change(
             (_, "application/strategic-merge-patch+json") => patch::strategic(object, sent),
             _ => patch::merge(object, sent),
         }
+        // of what comes out, so that a patch in steps can name a version too
+        preconditions(&before, object)?;
         object["metadata"]["resourceVersion"] = kept_version;
         object["metadata"]["uid"] = kept_uid;
         resized(&before, object, grows)

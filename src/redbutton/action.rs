@@ -75,8 +75,8 @@ pub enum Verb {
     Migrate,
     /// Let Argo CD delete what waits for a confirmation.
     ApproveDeletion,
-    /// Take all finalizers off an object that is being deleted.
-    RemoveFinalizers,
+    /// Take finalizers off an object that is being deleted: the one at this place of several, or all.
+    RemoveFinalizers(Option<usize>),
     /// Take away anything else, which is only ever typed: with what it has made, or alone.
     Delete {
         /// What it has made stays.
@@ -117,7 +117,11 @@ impl Verb {
             verbs.dedup();
         }
         if object.meta().deleting.is_some() && !object.meta().finalizers.is_empty() {
-            verbs.push(Self::RemoveFinalizers);
+            let count = object.meta().finalizers.len();
+            if count > 1 {
+                verbs.extend((0..count).map(|nth| Self::RemoveFinalizers(Some(nth))));
+            }
+            verbs.push(Self::RemoveFinalizers(None));
         }
         verbs
     }
@@ -138,7 +142,7 @@ impl Verb {
                 | Self::DeleteClaim
                 | Self::DeleteVolume
                 | Self::DeleteJob
-                | Self::RemoveFinalizers
+                | Self::RemoveFinalizers(None)
                 | Self::Delete { .. }
         )
     }
@@ -177,7 +181,7 @@ impl Verb {
             | Self::DropSnapshot(_)
             | Self::Rollback(_)
             | Self::ApproveDeletion
-            | Self::RemoveFinalizers
+            | Self::RemoveFinalizers(_)
             | Self::Delete { .. } => Tier::Destroy,
             Self::DeleteVolume | Self::RestoreSnapshot(_) | Self::DestroyGuest => Tier::Catastrophe,
         }
@@ -208,7 +212,7 @@ impl Verb {
             Self::Trigger => "cronjob.trigger",
             Self::Suspend => "cronjob.suspend",
             Self::Resume => "cronjob.resume",
-            Self::RemoveFinalizers => "object.remove-finalizers",
+            Self::RemoveFinalizers(_) => "object.remove-finalizers",
             Self::Delete { .. } => "object.delete",
             Self::Start => "machine.start",
             Self::Stop => "machine.stop",
@@ -264,7 +268,8 @@ impl Verb {
             Self::RestartMachine => "restart the machine".into(),
             Self::Pause => "pause".into(),
             Self::Unpause => "unpause".into(),
-            Self::RemoveFinalizers => "remove its finalizers".into(),
+            Self::RemoveFinalizers(Some(_)) => "remove one finalizer".into(),
+            Self::RemoveFinalizers(None) => "remove its finalizers".into(),
             Self::Delete { .. } => "delete".into(),
         }
     }

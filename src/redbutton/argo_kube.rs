@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{
     DryRun, Plan, Target, Verb, argo,
     argo_call::{APPROVED, named, now, strategy},
-    call::{KubeCall, path},
+    call::{KubeCall, STEPS, path},
 };
 use crate::{domain::AppVia, sources::argocd::application};
 
@@ -66,7 +66,7 @@ fn filed(own: &str, found: &Value, sync: Value) -> KubeCall {
         {"op": "test", "path": "/operation", "value": null},
         {"op": "add", "path": "/operation", "value": operation},
     ]);
-    KubeCall::patch(own.to_owned(), "application/json-patch+json", patch)
+    KubeCall::patch(own.to_owned(), STEPS, patch)
 }
 
 /// What Argo CD's server would file.

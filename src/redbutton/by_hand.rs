@@ -63,7 +63,10 @@ impl Verb {
             Self::Pause => format!("virtctl pause {short} {name} -n {ns}"),
             Self::Unpause => format!("virtctl unpause {short} {name} -n {ns}"),
             Self::Delete { .. } => format!("{tool} delete {short} {name}{place}"),
-            Self::RemoveFinalizers => {
+            Self::RemoveFinalizers(Some(nth)) => format!(
+                "{tool} patch {short} {name}{place} --type=json -p '[{{\"op\":\"remove\",\"path\":\"/metadata/finalizers/{nth}\"}}]'"
+            ),
+            Self::RemoveFinalizers(None) => {
                 format!(
                     "{tool} patch {short} {name}{place} --type=merge -p '{{\"metadata\":{{\"finalizers\":null}}}}'"
                 )

@@ -10,6 +10,8 @@ pub(super) const MACHINES: &str = "/apis/subresources.kubevirt.io/v1";
 
 const JSON: &str = "application/json";
 const MERGE: &str = "application/merge-patch+json";
+/// A patch as a list of steps (RFC 6902).
+pub(super) const STEPS: &str = "application/json-patch+json";
 
 /// One request: method, path, content type, body.
 pub(super) struct KubeCall {
@@ -127,6 +129,17 @@ fn closing(node: &Target, closed: Value) -> KubeCall {
     KubeCall::patch(path(&node.object, "").unwrap_or_default(), MERGE, patch)
 }
 
+/// Takes one finalizer off. A place in a list means the same only in the version that was shown: the server
+/// refuses an object that comes with another version than its own, and says why, which it does not of a `test`.
+fn without_finalizer(target: &Target, nth: usize) -> KubeCall {
+    let patch = json!([
+        {"op": "test", "path": "/metadata/uid", "value": target.uid},
+        {"op": "replace", "path": "/metadata/resourceVersion", "value": target.version},
+        {"op": "remove", "path": format!("/metadata/finalizers/{nth}")},
+    ]);
+    KubeCall::patch(path(&target.object, "").unwrap_or_default(), STEPS, patch)
+}
+
 fn delete(target: &Target) -> KubeCall {
     KubeCall {
         method: "DELETE",
@@ -176,7 +189,8 @@ pub(super) fn call(plan: &Plan, target: &Target) -> Option<KubeCall> {
         }
         Verb::Suspend => spec(json!({"suspend": true})),
         Verb::Resume => spec(json!({"suspend": false})),
-        Verb::RemoveFinalizers => guarded(target, json!({"metadata": {"finalizers": null}})),
+        Verb::RemoveFinalizers(None) => guarded(target, json!({"metadata": {"finalizers": null}})),
+        Verb::RemoveFinalizers(Some(nth)) => without_finalizer(target, nth),
         Verb::Expand(size) => {
             spec(json!({"resources": {"requests": {"storage": format!("{size}Gi")}}}))
         }

@@ -12,7 +12,11 @@ pub(super) fn needless(verb: Verb, object: &Object, inventory: &Inventory) -> Op
         (Verb::Restart, Object::Workload(one)) if one.paused => {
             Some(Refusal::Paused(object.reference()))
         }
-        (verb, _) if verb.takes_away() && verb != Verb::RemoveFinalizers => {
+        // it has lost some since the menu was opened
+        (Verb::RemoveFinalizers(Some(_)), _) if !Verb::for_object(object).contains(&verb) => {
+            Some(Refusal::Wrong(object.reference(), verb.words()))
+        }
+        (verb, _) if verb.takes_away() && verb != Verb::RemoveFinalizers(None) => {
             let since = object.meta().deleting.time()?;
             let at = since.strftime("%Y-%m-%d %H:%M UTC").to_string();
             Some(Refusal::Going(

@@ -43,7 +43,7 @@ const ACTIONS: [Verb; 33] = [
     Verb::Trigger,
     Verb::Suspend,
     Verb::Resume,
-    Verb::RemoveFinalizers,
+    Verb::RemoveFinalizers(None),
     Verb::Delete { alone: false },
     Verb::Start,
     Verb::Stop,

@@ -45,6 +45,14 @@ impl Entry {
         let words = match (verb, guest) {
             (Verb::Sync(_), _) => "sync …".into(),
             (Verb::Rollback(_), _) if !exact => "roll back …".into(),
+            (Verb::RemoveFinalizers(Some(nth)), _) => {
+                let object = objects.first().and_then(|one| app.inventory.object(one));
+                let name = object.and_then(|one| one.meta().finalizers.get(nth).cloned());
+                name.map_or_else(
+                    || verb.words(),
+                    |name| format!("remove finalizer {}", clean(&name)),
+                )
+            }
             (verb, Some(guest)) => verb.words_for(guest, app.now),
             (verb, None) => verb.words(),
         };
@@ -151,7 +159,7 @@ fn both(mut held: Vec<Verb>, own: &[Verb]) -> Vec<Verb> {
     held.retain(|verb| {
         let differs = match verb {
             Verb::Scale(replicas) => *replicas != 0,
-            Verb::Expand(_) | Verb::Rollback(_) => true,
+            Verb::Expand(_) | Verb::Rollback(_) | Verb::RemoveFinalizers(Some(_)) => true,
             _ => false,
         };
         !differs && own.contains(verb)

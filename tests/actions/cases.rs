@@ -115,7 +115,7 @@ async fn jobs(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) {
         world
             .make(
                 &format!("{BATCH}/namespaces/media/jobs"),
-                json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name, "namespace": "media", "finalizers": if name == "held" { json!(["lab/keeps"]) } else { json!([]) }}, "spec": template["spec"]}),
+                json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name, "namespace": "media", "finalizers": if name == "held" { json!(["lab/keeps", "lab/watches"]) } else { json!([]) }}, "spec": template["spec"]}),
             )
             .await;
     }
@@ -123,7 +123,8 @@ async fn jobs(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) {
     add(Verb::DeleteJob, "Job", &job("report"));
     let gone = http::Request::delete(job("held")).body(Vec::new()).unwrap();
     world.client.request_text(gone).await.unwrap();
-    add(Verb::RemoveFinalizers, "Job", &job("held"));
+    add(Verb::RemoveFinalizers(Some(1)), "Job", &job("held"));
+    add(Verb::RemoveFinalizers(None), "Job", &job("held"));
     world
         .make(
             &format!("{BATCH}/namespaces/media/cronjobs"),

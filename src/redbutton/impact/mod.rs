@@ -78,8 +78,8 @@ pub(super) fn of(plan: &mut Plan, around: &Around<'_>, object: &Object) {
     if !plan.verb.is_of_apps() {
         git::of_git(plan, around, object.kind(), object.meta());
     }
-    if plan.verb == Verb::RemoveFinalizers {
-        of_finalizers(plan, around, object);
+    if let Verb::RemoveFinalizers(which) = plan.verb {
+        of_finalizers(plan, around, object, which);
     }
 }
 
@@ -89,20 +89,29 @@ const GUARDS: [&str; 2] = [
     "kubernetes.io/pv-protection",
 ];
 
-fn of_finalizers(plan: &mut Plan, around: &Around<'_>, object: &Object) {
-    let held = object.meta().finalizers.iter().map(|one| &**one);
-    let (guards, cleaners): (Vec<&str>, Vec<&str>) = held.partition(|one| GUARDS.contains(one));
+fn of_finalizers(plan: &mut Plan, around: &Around<'_>, object: &Object, which: Option<usize>) {
+    let mut kept: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
+    let taken = match which.filter(|nth| *nth < kept.len()) {
+        Some(nth) => vec![kept.remove(nth)],
+        None => std::mem::take(&mut kept),
+    };
+    let goes = match kept.as_slice() {
+        [] => "it goes at once".into(),
+        kept => format!("it waits only for {}", kept.join(", ")),
+    };
+    let (guards, cleaners): (Vec<&str>, Vec<&str>) =
+        taken.into_iter().partition(|one| GUARDS.contains(one));
     if !cleaners.is_empty() {
         let text = format!(
-            "what {} should have cleaned up is left behind; it goes at once",
+            "what {} should have cleaned up is left behind; {goes}",
             cleaners.join(", ")
         );
         plan.fact(Weight::Loss, text);
     }
     if !guards.is_empty() {
         match needless::user(object, around.inventory) {
-            Some(user) => plan.fact(Weight::Loss, format!("it goes at once, though {user}")),
-            None => plan.fact(Weight::Plain, "it goes at once: nothing is known to use it"),
+            Some(user) => plan.fact(Weight::Loss, format!("{goes}, though {user}")),
+            None => plan.fact(Weight::Plain, format!("{goes}: nothing is known to use it")),
         }
     }
     if let Object::Claim(one) = object {
@@ -169,6 +178,9 @@ fn by_number(all: &[String], one: &str, several: &str) -> String {
 /// An amount of CPU, to a tenth.
 fn cores(cpu: Quantity) -> String {
     let milli = cpu.milli();
+    if (1..100).contains(&milli) {
+        return format!("{milli}m");
+    }
     format!("{}.{}", milli / 1000, milli.abs() % 1000 / 100)
 }
 
