@@ -219,6 +219,67 @@ async fn what_is_written_holds(cluster: &Cluster) {
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
 }
 
+/// Each kind of request has its own way to say "dry" and "only in this version".
+async fn nothing_is_changed_dry_or_in_another_version(cluster: &Cluster) {
+    let writer = KubeWriter::connect(&cluster.settings("admin"))
+        .await
+        .unwrap();
+    let ask = async |method, path| {
+        cluster
+            .ask(method, path, "application/json", &Value::Null)
+            .await
+            .unwrap()
+    };
+    let labels = json!({"app": "web"});
+    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container()]}});
+    let web = json!({"metadata": {"name": "web", "finalizers": ["a.example/first", "a.example/second"]}, "spec": {"selector": {"matchLabels": labels}, "template": template}});
+    cluster
+        .create("/apis/apps/v1/namespaces/media/deployments", web)
+        .await;
+    let web = "/apis/apps/v1/namespaces/media/deployments/web";
+    let claim = "/api/v1/namespaces/media/persistentvolumeclaims/library";
+    let pod = "/api/v1/namespaces/media/pods/media-app";
+    for (verb, path, by_version) in [
+        (Verb::Restart, web, true),
+        (Verb::Scale(3), web, true),
+        (Verb::RemoveFinalizers(Some(0)), web, true),
+        (Verb::RemoveFinalizers(None), web, true),
+        (Verb::DeleteClaim, claim, true),
+        (Verb::Evict, pod, false),
+        (Verb::Cordon, "/api/v1/nodes/blade-1", false),
+    ] {
+        let before = ask("GET", path).await;
+        let mut shown = target(&before, before["kind"].as_str().unwrap());
+        assert_eq!(
+            writer.dry_run(&plan(verb, shown.clone())).await,
+            DryRun::Passed,
+            "{verb:?}"
+        );
+        if by_version {
+            shown.version = "1".into();
+        } else {
+            shown.uid = "00000000-0000-4000-8000-000000000000".into();
+        }
+        let outcome = carry_out(cluster, &writer, plan(verb, shown)).await;
+        assert!(
+            matches!(outcome, Outcome::Failed(_)),
+            "{verb:?}: {outcome:?}"
+        );
+        assert_eq!(ask("GET", path).await, before, "{verb:?}");
+    }
+    let going = target(&ask("DELETE", web).await, "Deployment");
+    carry_out(
+        cluster,
+        &writer,
+        plan(Verb::RemoveFinalizers(Some(0)), going),
+    )
+    .await;
+    assert_eq!(
+        ask("GET", web).await["metadata"]["finalizers"],
+        json!(["a.example/second"])
+    );
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_server_shows_the_same_picture_and_holds_what_is_written() {
     let Some(assets) = assets() else {
@@ -235,4 +296,5 @@ async fn a_real_server_shows_the_same_picture_and_holds_what_is_written() {
     let found = report(&redbutton(&cluster, "reader", &["report", "-o", "json"]).await);
     assert_eq!(found["counts"]["apps"], json!([1, 1]), "{found}");
     what_is_written_holds(&cluster).await;
+    nothing_is_changed_dry_or_in_another_version(&cluster).await;
 }

@@ -112,6 +112,9 @@ impl Cluster {
             &[
                 format!("--etcd-servers={etcd}"),
                 "--bind-address=127.0.0.1".into(),
+                // else it looks for a default route, which a machine need not have
+                "--advertise-address=127.0.0.1".into(),
+                "--endpoint-reconciler-type=none".into(),
                 format!("--secure-port={port}"),
                 format!("--cert-dir={}", place("certs")),
                 "--authorization-mode=RBAC".into(),

@@ -126,7 +126,7 @@ pub async fn each_user_sees_the_truth(cluster: &Cluster, operators: bool) {
     let own = [
         "⊘ only media",
         "media/library Pending",
-        "May not watch nodes in the whole cluster",
+        "May not list nodes in the whole cluster",
     ];
     holds("nsuser", &screen, &own);
     holds("nsuser", &screen, &[machines, applications]);
@@ -136,7 +136,7 @@ pub async fn each_user_sees_the_truth(cluster: &Cluster, operators: bool) {
     holds(
         "nobody",
         &screen,
-        &["✖ ? broken", "May not watch pods", "May not watch nodes"],
+        &["✖ ? broken", "May not list pods", "May not list nodes"],
     );
 
     let bad = look(cluster, "bad").await;
