@@ -1,6 +1,6 @@
 //! Which nodes a pod allows by its own wishes: selector, required affinity, tolerations.
 
-use super::{Node, NodeTerm, PodSpec, Taint};
+use super::{Node, NodeTerm, PodSpec, Port, Taint};
 
 impl NodeTerm {
     /// Whether a node fulfils all of it.
@@ -16,6 +16,12 @@ impl NodeTerm {
 }
 
 impl PodSpec {
+    /// Ports of its node that it wants for itself.
+    pub fn host_ports(&self) -> impl Iterator<Item = &Port> {
+        let ports = self.containers.iter().flat_map(|one| &one.ports);
+        ports.filter(|port| port.host > 0)
+    }
+
     /// Whether its node selector and required affinity allow a node.
     #[must_use]
     pub fn selects(&self, node: &Node) -> bool {

@@ -226,6 +226,13 @@ impl<'a> Board<'a> {
 }
 
 impl Room<'_> {
+    /// The pods that are here, and those that came.
+    fn tenants<'a>(&'a self, inventory: &'a Inventory) -> impl Iterator<Item = &'a Pod> {
+        let here = inventory.pods_on(self.node.meta.name());
+        let here = here.filter(|one| !one.is_finished()).map(|one| &**one);
+        here.chain(self.came.iter().copied())
+    }
+
     /// The mean of the shares of CPU and memory that are asked for once the pod is here.
     fn taken_with(&self, demands: &Demands<'_>) -> f64 {
         let share = |free: Quantity, more: Quantity, all: Quantity| {
@@ -264,6 +271,9 @@ fn refusal(inventory: &Inventory, demands: &Demands<'_>, room: &Room<'_>) -> Opt
             _ => {}
         }
     }
+    if let Some(port) = taken_port(inventory, demands.pod, room) {
+        return Some(format!("host port {port} is taken"));
+    }
     if demands.memory > room.memory {
         return Some("not enough memory".into());
     }
@@ -278,12 +288,21 @@ fn refusal(inventory: &Inventory, demands: &Demands<'_>, room: &Room<'_>) -> Opt
     (room.pods < 1).then(|| "no pod place".into())
 }
 
+/// A port of the blade that the pod wants and another one has.
+fn taken_port(inventory: &Inventory, pod: &Pod, room: &Room<'_>) -> Option<i32> {
+    let taken = pod.spec.host_ports().find(|wanted| {
+        let mut held = room
+            .tenants(inventory)
+            .flat_map(|one| one.spec.host_ports());
+        held.any(|port| port.host == wanted.host && port.protocol == wanted.protocol)
+    });
+    taken.map(|port| port.host)
+}
+
 /// What is free of a device or the like; few pods ask for one, so nobody keeps the sums.
 fn free_of(inventory: &Inventory, room: &Room<'_>, resource: &str) -> Quantity {
-    let here = inventory.pods_on(room.node.meta.name());
-    let here = here.filter(|one| !one.is_finished()).map(|one| &**one);
-    let taken: Quantity = here
-        .chain(room.came.iter().copied())
+    let taken: Quantity = room
+        .tenants(inventory)
         .map(|one| one.request(resource))
         .sum();
     room.node.allocatable.of(resource) - taken
