@@ -2,7 +2,9 @@
 
 use std::{ops::Deref, sync::Arc};
 
-use super::{Condition, HasMeta, List, Meta, Moment, PodSpec, Quantity, Text, Time, VolumeSource};
+use super::{
+    Condition, HasMeta, Key, List, Meta, Moment, PodSpec, Quantity, Text, Time, VolumeSource,
+};
 
 /// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,6 +40,23 @@ impl HasMeta for Pod {
 }
 
 impl Pod {
+    /// Its claims, those that are made for its generic ephemeral volumes included.
+    pub fn claims(&self) -> impl Iterator<Item = Key> {
+        self.spec.volumes.iter().filter_map(|volume| {
+            let name = match &volume.source {
+                VolumeSource::Claim { name, .. } => name.clone(),
+                VolumeSource::Ephemeral { .. } => {
+                    format!("{}-{}", self.meta.key.name, volume.name).into()
+                }
+                _ => return None,
+            };
+            Some(Key {
+                namespace: self.meta.key.namespace.clone(),
+                name,
+            })
+        })
+    }
+
     /// Whether it belongs to its node and stays when that is drained: static pods and those of DaemonSets.
     #[must_use]
     pub fn stays_with_node(&self) -> bool {

@@ -5,9 +5,7 @@ use std::{collections::BTreeSet, hash::Hash, sync::Arc};
 use hashbrown::HashMap;
 use smallvec::SmallVec;
 
-use crate::domain::{
-    App, Claim, Conditions, Event, HasMeta, Key, Pod, Quantity, Text, Vmi, VolumeSource,
-};
+use crate::domain::{App, Claim, Conditions, Event, HasMeta, Key, Pod, Quantity, Text, Vmi};
 
 /// Most values are carried by one object only: its key needs no room of its own.
 type Keys = SmallVec<[Key; 1]>;
@@ -168,7 +166,7 @@ impl Indexes {
         for owner in &pod.meta.owners {
             set(&mut self.pods_by_owner, owner.uid.clone(), key, there);
         }
-        for claim in claims_of(pod) {
+        for claim in pod.claims() {
             set(&mut self.pods_by_claim, claim, key, there);
         }
     }
@@ -263,23 +261,6 @@ fn is_well(pod: &Pod) -> bool {
         "Running" => pod.conditions.as_slice().holds("Ready"),
         _ => false,
     }
-}
-
-/// The claims of a pod, those of generic ephemeral volumes included.
-fn claims_of(pod: &Pod) -> impl Iterator<Item = Key> {
-    pod.spec.volumes.iter().filter_map(|volume| {
-        let name = match &volume.source {
-            VolumeSource::Claim { name, .. } => name.clone(),
-            VolumeSource::Ephemeral { .. } => {
-                format!("{}-{}", pod.meta.key.name, volume.name).into()
-            }
-            _ => return None,
-        };
-        Some(Key {
-            namespace: pod.meta.key.namespace.clone(),
-            name,
-        })
-    })
 }
 
 #[cfg(test)]

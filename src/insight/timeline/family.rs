@@ -97,8 +97,8 @@ fn of_pod(inventory: &Inventory, pod: &Pod, out: &mut BTreeSet<ObjectRef>) {
             .as_ref()
             .map(|node| ObjectRef::new("Node", "", node)),
     );
-    for name in pod.spec.claims() {
-        let claim = ObjectRef::new(Kind::Claim.as_str(), pod.meta.namespace(), name);
+    for key in pod.claims() {
+        let claim = Kind::Claim.at(&key);
         if let Some(Object::Claim(found)) = inventory.object(&claim) {
             of_claim(inventory, &found, out);
         }

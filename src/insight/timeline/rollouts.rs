@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{ChangeKind, TimedChange};
 use crate::{
-    domain::{Key, Kind, ObjectRef, PodSpec, Text},
+    domain::{Key, Kind, ObjectRef, PodSpec, Quantity, ResourceList, Text},
     inventory::Inventory,
 };
 
@@ -120,9 +120,8 @@ fn difference(before: &PodSpec, after: &PodSpec) -> String {
         if !changed.is_empty() {
             words.push(format!("{name}: variables {}", changed.join(", ")));
         }
-        if old.requests != new.requests || old.limits != new.limits {
-            words.push(format!("{name}: requests or limits"));
-        }
+        words.extend(amounts(name, "request", &old.requests, &new.requests));
+        words.extend(amounts(name, "limit", &old.limits, &new.limits));
         if (&old.liveness, &old.readiness, &old.startup)
             != (&new.liveness, &new.readiness, &new.startup)
         {
@@ -161,4 +160,22 @@ fn difference(before: &PodSpec, after: &PodSpec) -> String {
     } else {
         words.join("; ")
     }
+}
+
+/// The requests or limits of a container that differ, as `app: memory limit 1Gi → 512Mi`.
+fn amounts(container: &str, what: &str, old: &ResourceList, new: &ResourceList) -> Vec<String> {
+    let dropped = old
+        .iter()
+        .filter(|(resource, _)| new.get(resource).is_none());
+    let changed = new
+        .iter()
+        .filter(|(resource, amount)| old.get(resource) != Some(*amount));
+    let each = changed.chain(dropped).map(|(resource, _)| {
+        let [from, to] = [old, new].map(|list| {
+            list.get(resource)
+                .map_or("none".into(), Quantity::in_manifest)
+        });
+        format!("{container}: {resource} {what} {from} → {to}")
+    });
+    each.collect()
 }
