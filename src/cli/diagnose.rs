@@ -256,7 +256,8 @@ fn text(answer: &Diagnosis) -> String {
         out.push_str(&format!("   fix at {}\n", cause.object.short()));
         for one in cause.evidence.iter().take(if nth == 0 { 6 } else { 2 }) {
             out.push_str(&format!(
-                "   │ {}: \"{}\"\n",
+                "   │ {}{}: \"{}\"\n",
+                one.side(),
                 clean(&one.reference),
                 clean(&one.quote)
             ));
@@ -310,7 +311,8 @@ fn markdown(answer: &Diagnosis) -> String {
         ));
         for one in cause.evidence.iter().take(MOST_PROOF) {
             out.push_str(&format!(
-                "- {}: `{}`\n",
+                "- {}{}: `{}`\n",
+                one.side(),
                 clean(&one.reference),
                 clean(&one.quote)
             ));

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use super::{Condition, HasMeta, Labels, List, Meta, ObjectRef, PodSpec, Selector, Text, Time};
+use super::{
+    Condition, Conditions, HasMeta, Labels, List, Meta, ObjectRef, PodSpec, Selector, Text, Time,
+};
 
 /// Which kind of controller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -62,6 +64,12 @@ pub struct Workload {
 }
 
 impl Workload {
+    /// Whether it says that the server refuses it a pod.
+    #[must_use]
+    pub fn is_refused(&self) -> bool {
+        self.conditions.as_slice().holds("ReplicaFailure")
+    }
+
     /// A reference to it.
     #[must_use]
     pub fn reference(&self) -> ObjectRef {

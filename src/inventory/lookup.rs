@@ -136,6 +136,35 @@ impl Inventory {
         found
     }
 
+    /// The workload whose template a pod is made of; anything else stands for itself. An operator's object above
+    /// it is none: that has workloads of many kinds.
+    #[must_use]
+    pub fn workload_of(&self, object: &ObjectRef) -> ObjectRef {
+        let above = |object: &ObjectRef, kinds: &[&str]| {
+            let found = self.object(object)?;
+            let owner = found
+                .meta()
+                .controller()
+                .filter(|owner| kinds.contains(&&*owner.kind))?;
+            Some(ObjectRef::new(
+                &owner.kind,
+                &object.key.namespace,
+                &owner.name,
+            ))
+        };
+        let makers = [
+            "ReplicaSet",
+            "ReplicationController",
+            "StatefulSet",
+            "DaemonSet",
+            "Job",
+        ];
+        match above(object, &makers).filter(|_| &*object.kind == "Pod") {
+            Some(maker) => above(&maker, &["Deployment", "CronJob"]).unwrap_or(maker),
+            None => object.clone(),
+        }
+    }
+
     /// Applications that manage an object: by their resource lists, else by the object's tracking mark.
     #[must_use]
     pub fn apps_managing(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {

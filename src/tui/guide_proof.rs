@@ -133,11 +133,7 @@ fn place(evidence: &Evidence, room: usize) -> String {
             None => (reference.clone(), String::new()),
         },
     };
-    let against = if evidence.supports {
-        ""
-    } else {
-        "against it: "
-    };
+    let against = evidence.side();
     if whose.is_empty() {
         return fit(&format!("{against}{way}"), room);
     }

@@ -32,7 +32,7 @@ pub(super) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &
 /// What an incident says of the object itself, where no cause is known for it.
 fn accusation<'a>(app: &'a App, guide: &Guide) -> Option<&'a Incident> {
     let incident = app.surveys.found.as_ref()?.incident_of(&guide.subject)?;
-    (incident.subject == guide.subject).then_some(incident)
+    (incident.subject == guide.subject || incident.root == guide.subject).then_some(incident)
 }
 
 /// An object in which nothing is broken. Gives back how many lines have no room.

@@ -10,6 +10,9 @@ use crate::domain::{Claim, Kind, ObjectRef, StorageClass, counted};
 /// Pods that use a claim may need so long to end before it can go, seconds.
 const DELETION_GRACE: i64 = 90;
 
+/// The check that is left out where no provisioner is asked.
+const PROVISIONER: &str = "provisioner and its log";
+
 /// Looks into a claim. Says whether it is in trouble.
 pub(super) fn examine(look: &mut Inquiry<'_>, claim: &Claim) -> bool {
     if let Some(since) = claim.meta.deleting.time() {
@@ -52,6 +55,7 @@ pub(super) fn pending(look: &mut Inquiry<'_>, claim: &Claim) -> bool {
         event.warning && &*event.reason != "FailedBinding"
     });
     let Some(class) = class_of(look, claim, &object) else {
+        look.skip(PROVISIONER, "no class is known that names one");
         return !is_new(look, claim) || look.findings.len() > before;
     };
     let wanted = class.waits_for_consumer() && claim.volume.is_empty();
@@ -59,6 +63,7 @@ pub(super) fn pending(look: &mut Inquiry<'_>, claim: &Claim) -> bool {
         return consumers::consumers(look, claim, &object);
     }
     if claim_static::is_static(&class) || !claim.volume.is_empty() {
+        look.skip(PROVISIONER, "only a volume that exists will do");
         claim_static::examine(look, claim, Some(&class));
         return true;
     }
@@ -69,6 +74,7 @@ pub(super) fn pending(look: &mut Inquiry<'_>, claim: &Claim) -> bool {
     if class.waits_for_consumer() && claim.selected_node().is_none() {
         let fault = consumers::consumers(look, claim, &object) || refused;
         if look.findings.len() == before || !fault {
+            look.skip(PROVISIONER, "it is asked once a node is chosen");
             return fault;
         }
     }

@@ -38,6 +38,7 @@ pub(super) fn examine(look: &mut Inquiry<'_>, claim: &Claim, class: Option<&Stor
         .inventory()
         .volumes
         .iter()
+        .filter(|volume| !is_wanted_back(look, claim, volume))
         .filter_map(|volume| nearness(claim, volume, wanted))
         .collect();
     near.sort_by(|a, b| b.weight.total_cmp(&a.weight));
@@ -50,6 +51,18 @@ pub(super) fn examine(look: &mut Inquiry<'_>, claim: &Claim, class: Option<&Stor
     }
     let proofs = near.into_iter().map(|one| one.proof).take(3).collect();
     no_match(look, claim, &object, 0.93, proofs);
+}
+
+/// Whether a released volume is waited for by a new claim of its old claim's name: its data are not to be offered
+/// to a stranger that merely fits.
+fn is_wanted_back(look: &Inquiry<'_>, stranger: &Claim, volume: &Volume) -> bool {
+    let heir = volume
+        .claim
+        .as_ref()
+        .and_then(|(key, _)| look.inventory().claims.get(key));
+    &*volume.phase == "Released"
+        && stranger.volume != volume.meta.key.name
+        && heir.is_some_and(|heir| heir.meta.key != stranger.meta.key && &*heir.phase == "Pending")
 }
 
 /// How near a volume comes to what a claim wants; `None` where it has nothing to do with it.
@@ -139,6 +152,9 @@ fn no_match(
         "(not set)",
         |name| if name.is_empty() { "\"\"" } else { name },
     );
+    if !claim.volume.is_empty() {
+        evidence.push(field(object, "spec.volumeName", &*claim.volume));
+    }
     evidence.push(field(object, "spec.storageClassName", class));
     evidence.extend(near);
     look.check("a volume fits", false, "none of the available ones");

@@ -8,6 +8,11 @@ use crate::domain::{EnvValue, Pod, PodSpec, Text, VolumeSource, Workload, Worklo
 /// The variable by which provisioners without a CSI driver are told what to answer to.
 pub(super) const PROVISIONER_NAME: &str = "PROVISIONER_NAME";
 
+/// Parts that the name of any driver may have.
+const COMMON: [&str; 9] = [
+    "io", "com", "org", "csi", "k8s", "storage", "sh", "cluster", "local",
+];
+
 /// Whether a template runs a CSI driver or a provisioner: by the name of a container, or by what it
 /// is told of its driver and socket.
 pub(super) fn is_driver(spec: &PodSpec) -> bool {
@@ -57,12 +62,7 @@ pub(super) fn mentions(spec: &PodSpec, driver: &str) -> bool {
 pub(super) fn stem(driver: &str) -> &str {
     driver
         .split(['.', '/'])
-        .filter(|part| {
-            !matches!(
-                *part,
-                "io" | "com" | "org" | "csi" | "k8s" | "storage" | "sh" | "cluster" | "local"
-            )
-        })
+        .filter(|part| !COMMON.contains(part))
         .max_by_key(|part| part.len())
         .map_or(driver, own_word)
 }
@@ -125,7 +125,7 @@ pub(super) fn makers(look: &Inquiry<'_>, driver: &str) -> Vec<Arc<Workload>> {
             (_, true, false, false) if key.name.contains("controller") => 2,
             _ => return None,
         };
-        Some((sure, one.clone()))
+        (said || !is_of_another(look, one, driver)).then(|| (sure, one.clone()))
     })
     .collect();
     if found.is_empty() {
@@ -140,27 +140,31 @@ pub(super) fn makers(look: &Inquiry<'_>, driver: &str) -> Vec<Arc<Workload>> {
         .collect()
 }
 
+/// Whether a workload works for another driver that is registered. Drivers of one maker share most of their
+/// names: what tells them apart counts.
+fn is_of_another(look: &Inquiry<'_>, one: &Workload, driver: &str) -> bool {
+    let key = &one.meta.key;
+    let is_called_as = |this: &str, and_not: &str| {
+        let words = this.split(['.', '/']).map(own_word);
+        let mut own = words.filter(|word| !COMMON.contains(word) && !bears(and_not, word));
+        own.any(|word| bears(&key.name, word) || bears(&key.namespace, word))
+    };
+    let registered = look
+        .inventory()
+        .csi_drivers
+        .iter()
+        .map(|one| &**one.meta.name());
+    registered.filter(|other| *other != driver).any(|other| {
+        (mentions(&one.template, other) || is_called_as(other, driver))
+            && !is_called_as(driver, other)
+    })
+}
+
 /// The one provisioner that does not run and that has to do with no other driver that is registered.
 fn nameless(look: &Inquiry<'_>, driver: &str) -> Option<Arc<Workload>> {
-    let drivers = &look.inventory().csi_drivers;
-    let others = || {
-        drivers
-            .iter()
-            .map(|one| one.meta.name())
-            .filter(|one| ***one != *driver)
-    };
-    let of_another = |one: &Workload| {
-        let key = &one.meta.key;
-        others().any(|other| {
-            let stem = stem(other);
-            mentions(&one.template, other) || bears(&key.name, stem) || bears(&key.namespace, stem)
-        })
-    };
-    let mut silent = look
-        .inventory()
-        .deployments
-        .iter()
-        .filter(|one| one.ready == 0 && provisions(&one.template) && !of_another(one));
+    let mut silent = look.inventory().deployments.iter().filter(|one| {
+        one.ready == 0 && provisions(&one.template) && !is_of_another(look, one, driver)
+    });
     let first = silent.next().cloned();
     first.filter(|_| silent.next().is_none())
 }

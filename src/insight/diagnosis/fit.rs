@@ -1,10 +1,10 @@
 //! What the nodes themselves say to a clause: who has room, who is pinned, who holds what is wanted.
 
 use super::{
-    Evidence, Inquiry, node,
+    Evidence, Inquiry, node, refusers,
     sign::{field, uses},
 };
-use crate::domain::{Node, Pod};
+use crate::domain::{Pod, Quantity};
 
 /// Names and proof that the nodes themselves give for a clause.
 pub(super) fn held_against_nodes(
@@ -37,8 +37,8 @@ pub(super) fn held_against_nodes(
             let taint = why
                 .split_once('{')
                 .and_then(|(_, rest)| rest.split_once('}'))
-                .map_or(why, |(inside, _)| inside);
-            facts.push(("taint", taint.trim_end_matches([' ', ':']).to_owned()));
+                .map(|(inside, _)| inside.trim_end_matches([' ', ':']));
+            facts.extend(taint.map(|taint| ("taint", taint.to_owned())));
         }
         "node-cordoned"
         | "node-not-ready"
@@ -56,6 +56,9 @@ pub(super) fn held_against_nodes(
         }
         "topology-spread-conflict" | "affinity-conflict" => {
             let (path, text) = apart_or_together(one, cause);
+            if cause == "affinity-conflict" && !why.contains("anti-affinity") {
+                facts.push(("company", text.clone()));
+            }
             if !text.is_empty() {
                 evidence.push(field(&object, path, text));
             }
@@ -91,26 +94,16 @@ fn resource_facts(
         &format!("spec.containers[].resources.requests.{resource}"),
         wanted.to_string(),
     ));
-    let free = |node: &Node| {
-        let used: crate::domain::Quantity = look
-            .inventory()
-            .pods_on(&node.meta.key.name)
-            .filter(|pod| !pod.is_finished())
-            .map(|pod| pod.request(resource))
-            .sum();
-        node.allocatable.of(resource) - used
-    };
-    let best = look
-        .inventory()
-        .nodes
-        .iter()
-        .map(|node| (free(node), node.meta.key.name.to_string()))
+    let inventory = look.inventory();
+    let best = refusers::open(inventory, one)
+        .map(|node| (refusers::free(inventory, node, resource), node.meta.name()))
         // a node that has room turns the pod away for another reason
         .filter(|(free, _)| *free < wanted)
         .max();
-    let words = |amount: crate::domain::Quantity| {
+    let words = |amount: Quantity| {
         if resource == "cpu" {
-            format!("{:.1}", amount.as_f64()).replace(".0", "")
+            // exactly: a request that was rounded up would still not fit
+            amount.as_f64().to_string()
         } else {
             amount.in_manifest()
         }
@@ -118,7 +111,11 @@ fn resource_facts(
     let mut facts = vec![("request", words(wanted))];
     if let Some((free, node)) = best {
         facts.push(("free", words(free)));
-        facts.push(("best", node));
+        facts.push(("best", node.to_string()));
+        facts.push(("lacking", words(wanted - free)));
+        if free > Quantity::ZERO {
+            facts.push(("most", words(free)));
+        }
     }
     facts
 }
@@ -146,8 +143,7 @@ fn wanted_labels(one: &Pod) -> String {
 
 /// Ports of its node that a pod wants for itself.
 fn host_ports(one: &Pod) -> String {
-    let ports = one.spec.containers.iter().flat_map(|one| &one.ports);
-    let ports = ports.filter(|port| port.host > 0);
+    let ports = one.spec.host_ports();
     let ports: Vec<String> = ports.map(|port| port.host.to_string()).collect();
     ports.join(", ")
 }

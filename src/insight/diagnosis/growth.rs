@@ -9,6 +9,9 @@ use super::{
 };
 use crate::domain::{Claim, Condition, Conditions, Container, ObjectRef, Truth, bytes};
 
+/// A volume and its file system may need so long to grow, seconds.
+const GROWTH_GRACE: i64 = 90;
+
 /// A claim whose volume is full.
 pub(super) fn full(look: &mut Inquiry<'_>, claim: &Claim, object: &ObjectRef) {
     let Some(usage) = look.inventory().volume_usage.get(&claim.meta.key) else {
@@ -39,6 +42,9 @@ pub(super) fn full(look: &mut Inquiry<'_>, claim: &Claim, object: &ObjectRef) {
 
 /// A claim that asks for more room than it has.
 pub(super) fn resize(look: &mut Inquiry<'_>, claim: &Claim, object: &ObjectRef) {
+    if has_just_begun(look, claim) {
+        return;
+    }
     let conditions = claim.conditions.as_slice();
     let wants_more = !claim.capacity.is_zero() && claim.requested > claim.capacity;
     let (wanted, has) = (claim.requested.in_manifest(), claim.capacity.in_manifest());
@@ -88,6 +94,19 @@ pub(super) fn resize(look: &mut Inquiry<'_>, claim: &Claim, object: &ObjectRef) 
         let confidence = if outside.is_some() { 0.9 } else { 0.5 };
         look.find("resizer-not-running", object, confidence, evidence, &facts);
     }
+}
+
+/// Whether more room was asked for a moment ago, and nobody has refused it.
+fn has_just_begun(look: &Inquiry<'_>, claim: &Claim) -> bool {
+    let events = look.events("PersistentVolumeClaim", claim);
+    let asked = events
+        .iter()
+        .filter(|event| &*event.reason == "ExternalExpanding");
+    let since = asked.filter_map(|event| event.first).min();
+    since.is_some_and(|since| look.age(since) < GROWTH_GRACE)
+        && !events
+            .iter()
+            .any(|event| event.reason.contains("ResizeFailed"))
 }
 
 /// Resizers that are there and run no pod.

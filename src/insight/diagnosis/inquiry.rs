@@ -7,7 +7,7 @@ use super::{
     sign::{Finding, Sign},
 };
 use crate::{
-    domain::{Event, Freshness, HasMeta, Kind, LogKey, Meta, ObjectRef, Text, Time},
+    domain::{Claim, Event, Freshness, HasMeta, Kind, LogKey, Meta, ObjectRef, Text, Time},
     inventory::Inventory,
 };
 
@@ -74,6 +74,15 @@ impl<'a> Inquiry<'a> {
     /// What was looked at.
     pub fn seen(&self) -> impl Iterator<Item = &ObjectRef> {
         self.seen.iter()
+    }
+
+    /// The claims that were looked at and wait for a volume.
+    pub fn pending_claims(&self) -> impl Iterator<Item = &'a Claim> {
+        let claims = &self.inventory().claims;
+        let seen = self.seen().filter(|one| *one.kind == *Kind::Claim.as_str());
+        let seen = seen.filter_map(|one| claims.get(&one.key));
+        seen.map(|one| &**one)
+            .filter(|one| &*one.phase == "Pending")
     }
 
     /// Marks an object as looked at.
@@ -273,6 +282,11 @@ impl<'a> Inquiry<'a> {
     /// Notes a check that could not be run.
     pub fn unknown(&mut self, title: impl Into<String>, why: impl Into<String>) {
         self.note(Check::new(title, CheckResult::Unknown, why));
+    }
+
+    /// Notes a check that would say nothing here.
+    pub fn skip(&mut self, title: &str, why: &str) {
+        self.note(Check::new(title, CheckResult::Skipped, why));
     }
 
     fn note(&mut self, check: Check) {

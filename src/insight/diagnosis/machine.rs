@@ -125,6 +125,7 @@ pub(super) fn examine_vmi(look: &mut Inquiry<'_>, vmi: &Arc<Vmi>) -> bool {
     });
     complaints(look, &object, vmi.complaints());
     launchers(look, vmi);
+    unplaced(look, vmi);
     trouble |= migration::migratable(look, vmi, &object);
     trouble |= migration::migration(look, vmi, &object);
     if &*vmi.phase != "Running" || !vmi.conditions.as_slice().holds("Ready") {
@@ -215,6 +216,28 @@ pub(super) fn scheduling_proof(look: &Inquiry<'_>, one: &Pod) -> Vec<Evidence> {
         .take(1)
         .map(|event| Sign::event(event).evidence())
         .collect()
+}
+
+/// An instance repeats what the scheduler said of its pod: that is all there is where the pod is out of sight.
+fn unplaced(look: &mut Inquiry<'_>, vmi: &Vmi) {
+    let refusal = vmi.conditions.as_slice().condition("PodScheduled");
+    let is_old = vmi
+        .meta
+        .created
+        .time()
+        .is_some_and(|made| look.age(made) > START_GRACE);
+    if let Some(refusal) = refusal.filter(|one| &*one.reason == "Unschedulable")
+        && is_old
+        && launcher_pods(look, vmi).is_empty()
+    {
+        let object = vmi.reference();
+        let proof = field(
+            &object,
+            "status.conditions[PodScheduled].message",
+            &*refusal.message,
+        );
+        look.find("unschedulable", &object, 0.7, vec![proof], &[]);
+    }
 }
 
 fn unschedulable(look: &mut Inquiry<'_>, vmi: &Vmi, one: &Pod) {

@@ -3,6 +3,7 @@
 //! Rules are data where they can be (`assets/runbooks/*.toml`, [`Runbooks`]) and code where they
 //! need the graph of objects. Pure: the inventory, the logs and the time are arguments.
 
+mod against;
 mod app;
 mod argo_cd;
 mod attach;
@@ -47,6 +48,7 @@ mod provisioner;
 mod pve_host;
 mod rank;
 mod references;
+mod refusers;
 mod relayed;
 mod restored;
 mod runbook;
@@ -57,6 +59,7 @@ mod sign;
 mod source;
 mod stage;
 mod state;
+mod supply;
 mod sync;
 mod trail;
 mod turns;
@@ -113,7 +116,9 @@ pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
         follow::follow(&mut look, &subject.key.namespace);
         overheard::listen(&mut look);
         unexplained::subject(&mut look, &object);
+        supply::examine(&mut look);
         corroborate::logs(&mut look);
+        against::weigh(&mut look);
     }
     if let Object::Pod(pod) = &object
         && !fault

@@ -36,7 +36,7 @@ pub(super) fn examine(look: &mut Inquiry<'_>, namespace: &Arc<Namespace>) -> boo
                 &object,
                 format!("condition:{}", one.kind),
                 &format!("status.conditions[{}]", one.kind),
-                &*one.message,
+                format!("{}: {}", one.reason, one.message),
             )
             .evidence()
         })

@@ -23,7 +23,10 @@ pub(super) fn examine(look: &mut Inquiry<'_>, pod: &Pod) -> bool {
     let before = look.findings.len();
     match stage {
         Stage::Well | Stage::Young => return false,
-        Stage::Unscheduled => scheduling::examine(look, pod),
+        Stage::Unscheduled => {
+            scheduling::examine(look, pod);
+            look.skip("images, mounts and logs", "the pod has no node yet");
+        }
         Stage::Starting => starting(look, pod),
         Stage::Running => running(look, pod),
         Stage::Failed => failed(look, pod),
@@ -162,13 +165,11 @@ fn stuck(look: &mut Inquiry<'_>, pod: &Pod) {
 
 /// Looks into the claims of a pod that are not bound, or that are in trouble.
 pub(super) fn claims(look: &mut Inquiry<'_>, pod: &Pod) {
-    for name in pod.spec.claims() {
-        let key = Key {
-            namespace: pod.meta.key.namespace.clone(),
-            name: name.clone(),
-        };
+    for key in pod.claims() {
         let Some(claim) = look.inventory().claims.get(&key).cloned() else {
-            if look.readable(crate::domain::Kind::Claim) {
+            // that of an ephemeral volume is made by a controller, whose event says why it is not
+            let is_named = pod.spec.claims().any(|name| *name == key.name);
+            if is_named && look.readable(crate::domain::Kind::Claim) {
                 missing_claim(look, pod, &key);
             }
             continue;
@@ -242,11 +243,7 @@ fn common(a: &str, b: &str) -> usize {
 
 /// Volumes that cannot be mounted because their driver is not there, or the volume is held elsewhere.
 fn mounts(look: &mut Inquiry<'_>, pod: &Pod) {
-    for name in pod.spec.claims() {
-        let key = Key {
-            namespace: pod.meta.key.namespace.clone(),
-            name: name.clone(),
-        };
+    for key in pod.claims() {
         if let Some(claim) = look.inventory().claims.get(&key).cloned() {
             super::attach::examine(look, pod, &claim);
         }

@@ -1,6 +1,6 @@
 //! From findings to an answer: order, words, steps.
 
-use std::net::Ipv4Addr;
+use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::{
     Case, Cause, Evidence, Facts, Finding, Fix, Runbook, fill, fill_title, names,
@@ -24,7 +24,8 @@ pub(super) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
             found.confidence *= SYMPTOM_SHARE;
         }
         // several independent signs of one cause make it likelier, never certain
-        let more = found.evidence.len().saturating_sub(1).min(3);
+        let signs = found.evidence.iter().filter(|one| one.supports).count();
+        let more = signs.saturating_sub(1).min(3);
         for _ in 0..more {
             found.confidence += (0.99 - found.confidence).max(0.0) * 0.1;
         }
@@ -36,6 +37,14 @@ pub(super) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
             .then(b.depth.cmp(&a.depth))
             .then_with(|| a.cause.cmp(&b.cause))
             .then_with(|| a.object.cmp(&b.object))
+    });
+    // replicas fail alike
+    let mut told = BTreeSet::new();
+    findings.retain(|found| {
+        told.insert((
+            case.inventory.workload_of(&found.object),
+            found.cause.clone(),
+        ))
     });
     findings.truncate(MOST);
     findings
@@ -88,7 +97,7 @@ fn cause(case: &Case<'_>, found: Finding) -> Cause {
     let title = if runbook.title.is_empty() {
         found.cause.to_string()
     } else {
-        fill_title(&runbook.title, &spoken)
+        fill_title(&runbook.title, &with_whose_container(spoken.clone()))
     };
     Cause {
         id: found.cause,
@@ -145,7 +154,9 @@ fn is_again(held: &str, line: &str) -> bool {
 /// nothing a day later; an address that the proof names, with the network of the profile it is in.
 fn spoken(case: &Case<'_>, found: &Finding) -> Facts {
     let mut spoken = found.facts.clone();
-    if let Some(workload) = found.facts.get("workload") {
+    if let Some(workload) = found.facts.get("workload")
+        && found.facts.get("name") == found.facts.get("pod")
+    {
         spoken.insert("name".into(), workload.clone());
     }
     if &*found.object.kind == "PersistentVolumeClaim" {
@@ -163,6 +174,17 @@ fn spoken(case: &Case<'_>, found: &Finding) -> Facts {
             spoken.insert("network".into(), name.clone());
         }
         spoken.insert("address".into(), address.to_string());
+    }
+    spoken
+}
+
+/// Many charts call every container `app` or `main`: a title says whose it is.
+fn with_whose_container(mut spoken: Facts) -> Facts {
+    if let (Some(workload), Some(container)) = (spoken.get("workload"), spoken.get("container"))
+        && !workload.contains(container)
+    {
+        let whole = format!("{workload}/{container}");
+        spoken.insert("container".into(), whole);
     }
     spoken
 }

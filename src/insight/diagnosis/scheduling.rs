@@ -4,10 +4,13 @@ use super::{
     Evidence, Inquiry,
     clauses::{Clause, clauses, meaning},
     fit::held_against_nodes,
-    lvms, machine, node, pod,
+    lvms, machine, node, pod, refusers,
     sign::{Sign, field},
 };
-use crate::domain::{Conditions, ObjectRef, Pod, Truth};
+use crate::domain::{Conditions, ObjectRef, Pod, Truth, told};
+
+/// Nodes of a clause that are named.
+const NAMED: usize = 3;
 
 /// The pod's own sentence: the condition, else the last event.
 pub(super) fn sentence(look: &Inquiry<'_>, one: &Pod) -> Option<Sign> {
@@ -130,6 +133,7 @@ fn nobody_cares(look: &mut Inquiry<'_>, one: &Pod, object: &ObjectRef) {
 
 fn read_sentence(look: &mut Inquiry<'_>, one: &Pod, sign: &Sign) {
     let (total, parts) = clauses(&sign.text);
+    let parts = refusers::with_taints(look.inventory(), one, parts);
     let missing = missing_on_its_node(&parts);
     let chosen = chosen_nodes(look, one);
     if parts.iter().all(|part| meaning(&part.why).is_none()) {
@@ -156,26 +160,34 @@ fn read_sentence(look: &mut Inquiry<'_>, one: &Pod, sign: &Sign) {
         // where the volume is, something else is missing: that it is only there is as it should be
         let blocked = blocked || cause == "pv-node-affinity-conflict" && missing;
         let blocked = blocked || cause == "node-selector-mismatch" && chosen > 0;
+        let nodes = refusers::of(look.inventory(), one, part);
+        // nodes that it would not go to anyway keep it from nothing
+        let unwanted = !nodes.is_empty() && !nodes.iter().any(|node| one.spec.selects(node));
+        let blocked = blocked || unwanted && chosen > 0;
         let confidence = (0.58 + 0.36 * share) * if blocked { 0.6 } else { weight };
-        let telling = sign
-            .text
-            .find(&part.why)
-            .map(|at| (at, at + part.why.len()));
-        let mut evidence = vec![Evidence {
-            telling,
-            ..sign.evidence()
-        }];
-        let nodes = format!("{} of {total}", part.nodes);
+        let names: Vec<&str> = nodes.iter().map(|node| &**node.meta.name()).collect();
+        let which = match part.nodes {
+            0 => String::new(),
+            count if names.is_empty() => format!("{count} of {total} nodes"),
+            _ => told(&names, NAMED),
+        };
+        look.check(format!("nodes fit: {}", part.why), false, which.clone());
+        let mut evidence = vec![quoted(sign, part)];
+        evidence.extend(nodes.first().and_then(|node| refusers::proof(one, node)));
         let facts = held_against_nodes(look, one, cause, &part.why, &mut evidence);
+        let mut all = vec![("nodes", which.as_str()), ("why", part.why.as_str())];
+        all.extend(facts.iter().map(|(name, value)| (*name, value.as_str())));
         let object = object_of(look, one, cause, &part.why);
-        let facts: Vec<(&str, &str)> = facts
-            .iter()
-            .map(|(name, value)| (*name, value.as_str()))
-            .collect();
-        let mut all = vec![("nodes", nodes.as_str()), ("why", part.why.as_str())];
-        all.extend(facts);
-        look.check(format!("nodes fit: {}", part.why), false, nodes.clone());
         look.find(cause, &object, confidence, evidence, &all);
+    }
+}
+
+/// The scheduler's sentence, with one of its clauses as the telling phrase.
+fn quoted(sign: &Sign, part: &Clause) -> Evidence {
+    let place = |words: &str| sign.text.find(words).map(|at| (at, at + words.len()));
+    Evidence {
+        telling: place(&part.why).or_else(|| place(refusers::NAMELESS_TAINT)),
+        ..sign.evidence()
     }
 }
 
@@ -211,9 +223,8 @@ fn deeper(look: &mut Inquiry<'_>, one: &Pod, cause: &'static str) -> &'static st
         "node-selector-mismatch" if wants_strange_cpu(look, one) => "node-cpu-model-incompatible",
         "backend-out-of-space" => {
             let drivers: Vec<_> = one
-                .spec
                 .claims()
-                .filter_map(|name| look.inventory().claims.find(&one.meta.key.namespace, name))
+                .filter_map(|key| look.inventory().claims.get(&key))
                 .filter_map(|claim| {
                     let name = claim.class_name();
                     let classes = &look.inventory().classes;
@@ -259,6 +270,15 @@ fn object_of(look: &Inquiry<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef
     });
     if let Some(node) = node {
         return node.reference();
+    }
+    if cause == "backend-out-of-space" {
+        let claims = one
+            .claims()
+            .filter_map(|key| look.inventory().claims.get(&key));
+        let mut waiting = claims.filter(|claim| &*claim.phase == "Pending");
+        if let (Some(claim), None) = (waiting.next(), waiting.next()) {
+            return claim.reference();
+        }
     }
     if cause == "pvc-missing"
         && let Some(name) = why.split('"').nth(1)

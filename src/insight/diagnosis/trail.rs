@@ -27,7 +27,8 @@ const LAST_WORDS: usize = 4;
 /// The exit code of a process that was killed, mostly for its memory.
 const KILLED: i32 = 137;
 /// Events that only tell the usual course of things.
-const ROUTINE: [&str; 13] = [
+const ROUTINE: [&str; 14] = [
+    "RegisteredNode",
     "BackOff",
     "Scheduled",
     "Pulling",
@@ -123,8 +124,9 @@ fn said_by(look: &Inquiry<'_>, place: &ObjectRef) -> Vec<Evidence> {
 
 /// Who else uses the claims of a pod that are to go.
 fn kept(look: &Inquiry<'_>, one: &Pod) -> Vec<Evidence> {
-    let claims = one.spec.claims();
-    let claims = claims.filter_map(|name| look.inventory().claims.find(one.meta.namespace(), name));
+    let claims = one
+        .claims()
+        .filter_map(|key| look.inventory().claims.get(&key));
     let going = claims.filter(|claim| claim.meta.deleting.time().is_some());
     let users = going.flat_map(|claim| {
         let users = look.inventory().pods_of_claim(&claim.meta.key);
@@ -180,8 +182,9 @@ fn of_machine(look: &Inquiry<'_>, vmi: &Vmi) -> Vec<Evidence> {
 
 /// What is said of the claims that a pod waits for.
 fn unbound(look: &Inquiry<'_>, one: &Pod) -> Vec<Evidence> {
-    let claims = one.spec.claims();
-    let claims = claims.filter_map(|name| look.inventory().claims.find(one.meta.namespace(), name));
+    let claims = one
+        .claims()
+        .filter_map(|key| look.inventory().claims.get(&key));
     let pending = claims.filter(|claim| &*claim.phase == "Pending");
     pending
         .flat_map(|claim| {

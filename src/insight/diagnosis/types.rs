@@ -85,6 +85,14 @@ pub struct Evidence {
     pub log: Option<LogKey>,
 }
 
+impl Evidence {
+    /// What stands before it where it is shown, so that an objection is never taken for proof.
+    #[must_use]
+    pub const fn side(&self) -> &'static str {
+        if self.supports { "" } else { "against it: " }
+    }
+}
+
 /// Which way a fix goes first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]

@@ -60,6 +60,18 @@ pub(super) fn claim(look: &mut Inquiry<'_>, claim: &Claim) {
     look.support("provisioner-error-dataset", &words);
 }
 
+/// Names the words with which a controller was refused a pod.
+pub(super) fn refusal(look: &mut Inquiry<'_>, sign: &Sign) {
+    let facts = [("message", &*sign.text)];
+    look.find(
+        "unexplained",
+        &sign.object,
+        GUESS,
+        vec![sign.evidence()],
+        &facts,
+    );
+}
+
 fn note(look: &mut Inquiry<'_>, id: &str, reference: &ObjectRef, confidence: f64, event: &Event) {
     let message = event.message.to_string();
     let facts = [

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::{
     Evidence, Inquiry, drivers, pod,
     sign::{Sign, field},
-    turns,
+    turns, unexplained,
 };
 use crate::domain::{
-    Conditions, CronJob, Job, Labels, Object, ObjectRef, Pod, Service, Truth, Workload,
+    Conditions, CronJob, Job, Labels, Meta, Object, ObjectRef, Pod, Service, Truth, Workload,
     WorkloadKind,
 };
 
@@ -92,7 +92,8 @@ pub(super) fn examine(look: &mut Inquiry<'_>, workload: &Arc<Workload>) -> bool 
         }
         trouble = true;
     }
-    if short {
+    // the old pods of a rollout are all ready while the new ones are refused
+    if short || workload.is_refused() {
         trouble |= creation(look, workload);
     }
     trouble
@@ -110,60 +111,66 @@ pub(super) fn is_whole(look: &Inquiry<'_>, object: &ObjectRef) -> bool {
 
 /// What keeps a controller from making pods. Says whether anything does.
 pub(super) fn creation(look: &mut Inquiry<'_>, workload: &Workload) -> bool {
-    let inventory = look.inventory();
-    let kind = workload.kind.kind().as_str();
-    let mut hits = refusals(look, kind, &workload.meta);
-    let object = workload.reference();
-    if let Some(failure) = workload
-        .conditions
-        .as_slice()
-        .condition("ReplicaFailure")
-        .filter(|one| one.status == Truth::True)
-    {
-        hits += look.read(&Sign::field(
-            &object,
-            format!("event:{}", failure.reason),
-            "status.conditions[ReplicaFailure].message",
-            &*failure.message,
-        ));
-    }
+    let mut hits = refused(look, workload);
     if workload.kind == WorkloadKind::Deployment {
-        let sets: Vec<_> = inventory
+        let is_own = |set: &Workload| {
+            set.meta
+                .owners
+                .iter()
+                .any(|owner| owner.name == workload.meta.key.name)
+        };
+        let sets = look
+            .inventory()
             .replica_sets
-            .in_namespace(&workload.meta.key.namespace)
-            .filter(|set| {
-                set.desired > 0
-                    && set
-                        .meta
-                        .owners
-                        .iter()
-                        .any(|owner| owner.name == workload.meta.key.name)
-            })
-            .cloned()
-            .collect();
-        for set in sets {
-            hits += refusals(look, "ReplicaSet", &set.meta);
-            let set_object = set.reference();
-            if let Some(failure) = set
-                .conditions
-                .as_slice()
-                .condition("ReplicaFailure")
-                .filter(|one| one.status == Truth::True)
-            {
-                hits += look.read(&Sign::field(
-                    &set_object,
-                    format!("event:{}", failure.reason),
-                    "status.conditions[ReplicaFailure].message",
-                    &*failure.message,
-                ));
-            }
+            .in_namespace(workload.meta.namespace());
+        for set in sets.filter(|set| set.desired > 0 && is_own(set)) {
+            hits += refused(look, set);
         }
     }
-    hits > 0
+    if hits > 0 {
+        return true;
+    }
+    // a refusal in words that no runbook knows is one all the same
+    let lacks_pods = workload.current < workload.desired;
+    let event =
+        || last_refusal(look, workload.kind.kind().as_str(), &workload.meta).filter(|_| lacks_pods);
+    let Some(sign) = failure(workload).or_else(event) else {
+        return false;
+    };
+    unexplained::refusal(look, &sign);
+    true
+}
+
+/// Holds the runbooks against what one controller says of the pods it may not make.
+fn refused(look: &mut Inquiry<'_>, workload: &Workload) -> usize {
+    let told = refusals(look, workload.kind.kind().as_str(), &workload.meta);
+    told + failure(workload).map_or(0, |sign| look.read(&sign))
+}
+
+/// The condition by which a controller says that it may not make a pod.
+fn failure(workload: &Workload) -> Option<Sign> {
+    let conditions = workload.conditions.as_slice();
+    let failure = conditions
+        .condition("ReplicaFailure")
+        .filter(|_| workload.is_refused())?;
+    Some(Sign::field(
+        &workload.reference(),
+        format!("event:{}", failure.reason),
+        "status.conditions[ReplicaFailure].message",
+        &*failure.message,
+    ))
+}
+
+/// The event of a controller's last try to make a pod, if that failed.
+fn last_refusal(look: &Inquiry<'_>, kind: &str, meta: &Meta) -> Option<Sign> {
+    let mut events = look.inventory().events_about(kind, meta).into_iter();
+    let last =
+        events.rfind(|event| matches!(&*event.reason, "FailedCreate" | "SuccessfulCreate"))?;
+    last.warning.then(|| Sign::event(last))
 }
 
 /// Reads the warnings about a controller that came after its last success.
-fn refusals(look: &mut Inquiry<'_>, kind: &str, meta: &crate::domain::Meta) -> usize {
+fn refusals(look: &mut Inquiry<'_>, kind: &str, meta: &Meta) -> usize {
     let made = look
         .inventory()
         .events_about(kind, meta)
@@ -211,6 +218,13 @@ pub(super) fn job(look: &mut Inquiry<'_>, job: &Arc<Job>) -> bool {
         });
     }
     let hits = look.read_events("Job", &job.meta, |event| event.warning);
+    if hits == 0
+        && job.active == 0
+        && let Some(sign) = last_refusal(look, "Job", &job.meta)
+    {
+        unexplained::refusal(look, &sign);
+        trouble = true;
+    }
     if let Some(failed) = failed
         && !look.knows(0.5)
     {

@@ -4,17 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Consequence, Incident, Severity};
 use crate::{
-    domain::{LogKey, ObjectRef, Text, Time, WorkloadKind},
+    domain::{Kind, LogKey, ObjectRef, Text, Time, WorkloadKind},
     insight::{
         Level,
         capacity::{Loss, losses},
         diagnosis::{Case, Diagnosis, diagnose},
         troubles::{Trouble, troubles},
     },
+    inventory::Inventory,
 };
 
 /// Kinds whose diagnosis knows what is on its way or waits as designed: no fault found is none.
 const LOOKED_THROUGH: [&str; 4] = ["Application", "Certificate", "PersistentVolumeClaim", "Pod"];
+/// The cause of a claim whose first pod finds no node.
+const FOR_ITS_POD: &str = "wait-for-first-consumer-consumer-unschedulable";
 /// Below this a cause is a guess, not a root that collects consequences.
 const SURE: f64 = 0.5;
 
@@ -96,7 +99,7 @@ pub fn survey(case: &Case<'_>) -> Survey {
             continue;
         };
         if found.fault {
-            roots.place(&one, &found);
+            roots.place(case.inventory, &one, &found);
         } else if !one.what.is_empty() && !LOOKED_THROUGH.contains(&&*one.object.kind) {
             roots.stand_alone(&one);
         }
@@ -131,11 +134,10 @@ fn suspects(case: &Case<'_>) -> Vec<Trouble> {
         WorkloadKind::DaemonSet,
     ] {
         let all = inventory.workloads(kind).iter();
-        let short = all.filter(|one| one.ready < one.desired);
+        let short = all.filter(|one| one.ready < one.desired || one.is_refused());
         out.extend(short.map(|one| warning(one.reference(), one.ready_words(), None)));
     }
-    let machines = inventory.vmis.iter();
-    out.extend(machines.map(|one| warning(one.reference(), String::new(), None)));
+    out.extend(quiet(inventory).map(|object| warning(object, String::new(), None)));
     let volumes = inventory.data_volumes.iter();
     let unfinished = volumes.filter(|one| &*one.phase != "Succeeded");
     out.extend(unfinished.map(|one| {
@@ -146,6 +148,32 @@ fn suspects(case: &Case<'_>) -> Vec<Trouble> {
     let mut seen = BTreeSet::new();
     out.retain(|one| seen.insert(one.object.clone()));
     out
+}
+
+/// What can be stuck without a pod that shows it.
+fn quiet(inventory: &Inventory) -> impl Iterator<Item = ObjectRef> {
+    let idle = inventory
+        .jobs
+        .iter()
+        .filter(|one| !one.suspended && one.active + one.succeeded + one.failed == 0);
+    let growing = inventory
+        .claims
+        .iter()
+        .filter(|one| !one.capacity.is_zero() && one.requested > one.capacity);
+    let going = inventory
+        .namespaces
+        .iter()
+        .filter(|one| one.meta.deleting.is_some());
+    (inventory.vmis.iter().map(|one| one.reference()))
+        .chain(
+            inventory
+                .cron_jobs
+                .iter()
+                .map(|one| Kind::CronJob.at(&one.meta.key)),
+        )
+        .chain(idle.map(|one| one.reference()))
+        .chain(growing.map(|one| one.reference()))
+        .chain(going.map(|one| one.reference()))
 }
 
 /// Incidents in the making.
@@ -177,20 +205,32 @@ impl Roots {
     }
 
     /// Puts a trouble under the root that its diagnosis found.
-    fn place(&mut self, trouble: &Trouble, found: &Diagnosis) {
+    fn place(&mut self, inventory: &Inventory, trouble: &Trouble, found: &Diagnosis) {
         let object = &trouble.object;
         let Some(first) = found.first() else {
             return self.stand_alone(trouble);
         };
+        // a claim that waits for its pod is held up by what holds up the pod
+        let mut of_pod = found
+            .causes
+            .iter()
+            .skip(1)
+            .filter(|one| one.object == first.object || &*one.object.kind == "Node");
+        let first = of_pod
+            .next()
+            .filter(|_| &*first.id == FOR_ITS_POD)
+            .unwrap_or(first);
         // why may be a guess, but that it is the pod below which fails is none
         let root = if first.confidence >= SURE || self.unwell.contains(&first.object) {
             &first.object
         } else {
             object
         };
-        let at = (root.clone(), first.id.clone());
+        // replicas that fail alike are one incident, which is not over when one of them is replaced
+        let whole = inventory.workload_of(root);
+        let at = (whole.clone(), first.id.clone());
         let incident = self.incidents.entry(at).or_insert_with(|| Incident {
-            id: format!("{}:{}", root.short(), first.id).into(),
+            id: format!("{}:{}", whole.short(), first.id).into(),
             severity: severity(trouble),
             title: first.title.clone(),
             root: root.clone(),
@@ -214,7 +254,7 @@ impl Roots {
             incident.title.clone_from(&first.title);
             incident.subject = object.clone();
         }
-        if object != root {
+        if *object != incident.root {
             hold_up(incident, object);
         }
     }
