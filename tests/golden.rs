@@ -23,6 +23,11 @@ enum Sight {
     NoNodes,
 }
 
+fn cases() -> impl Iterator<Item = Value> {
+    let lines = include_str!("golden/cases.jsonl").lines();
+    lines.map(|line| serde_json::from_str(line).unwrap())
+}
+
 fn seen(case: &Value, sight: Sight) -> Vec<&Value> {
     let hidden = match sight {
         Sight::NoEvents => "Event",
@@ -49,6 +54,10 @@ fn answer(case: &Value, books: &Runbooks, sight: Sight) -> Option<Diagnosis> {
     }
     let read = dump::read(folder.path()).unwrap();
     assert!(read.skipped.is_empty());
+    answer_in(&read, case, books)
+}
+
+fn answer_in(read: &dump::Dump, case: &Value, books: &Runbooks) -> Option<Diagnosis> {
     let subject: Subject = case["subject"].as_str().unwrap().parse().unwrap();
     let object = ObjectRef::new(
         &subject.kind,
@@ -56,7 +65,7 @@ fn answer(case: &Value, books: &Runbooks, sight: Sight) -> Option<Diagnosis> {
         &subject.name,
     );
     let profile = profile("neutral").unwrap();
-    let now: Time = NOW.parse().unwrap();
+    let now: Time = case["now"].as_str().unwrap_or(NOW).parse().unwrap();
     diagnose(
         &Case {
             inventory: &read.inventory,
@@ -111,8 +120,7 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
     let books = common::runbooks();
     let (mut all, mut top, mut third, mut alarms) = (0, 0, 0, 0);
     let (mut calibration, mut wrong) = (Calibration::default(), Vec::new());
-    for line in include_str!("golden/cases.jsonl").lines() {
-        let case: Value = serde_json::from_str(line).unwrap();
+    for case in cases() {
         let name = case["name"].as_str().unwrap();
         let Some(found) = answer(&case, &books, Sight::All) else {
             wrong.push(format!("{name}: no answer"));
@@ -156,6 +164,48 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
     );
 }
 
+/// Cases in folders, each a dump with its answer in `case.json`, where there are some beside the project.
+#[test]
+fn nine_of_ten_cases_beside_the_project_have_the_right_cause_first() {
+    let Ok(folders) = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/cases"))
+    else {
+        eprintln!("SKIPPED: there is no ../shared/cases");
+        return;
+    };
+    let books = common::runbooks();
+    let (mut all, mut top, mut third, mut alarms) = (0, 0, 0, 0);
+    let mut calibration = Calibration::default();
+    for folder in folders
+        .map(|entry| entry.unwrap().path())
+        .filter(|path| path.is_dir())
+    {
+        let case: Value =
+            serde_json::from_slice(&std::fs::read(folder.join("case.json")).unwrap()).unwrap();
+        let found = answer_in(&dump::read(&folder).unwrap(), &case, &books).unwrap();
+        let first = found.first().unwrap();
+        assert!(!first.evidence.is_empty(), "{}: no proof", case["id"]);
+        let is_right = |cause: &Cause| case["cause"] == *cause.id;
+        all += 1;
+        top += usize::from(is_right(first));
+        third += usize::from(found.causes.iter().take(3).any(is_right));
+        alarms += usize::from(found.fault && case["cause"] == "wait-for-first-consumer");
+        calibration.count(first.confidence, is_right(first));
+    }
+    println!("{all} shared cases: first {top}, among three {third}, false alarms {alarms}");
+    calibration.print();
+    assert!(all > 0 && top * 10 >= all * 9 && alarms == 0);
+}
+
+#[test]
+fn every_cause_of_the_vocabulary_has_a_case() {
+    let vocabulary = include_str!("golden/causes.txt").lines();
+    let cases: Vec<Value> = cases().collect();
+    let lacking: Vec<&str> = vocabulary
+        .filter(|cause| !cases.iter().any(|case| case["cause"] == *cause))
+        .collect();
+    assert!(lacking.is_empty(), "{lacking:?}");
+}
+
 /// Who may not see something is told less, and is not told something else with certainty.
 #[test]
 fn what_cannot_be_seen_makes_no_wrong_certainty() {
@@ -167,8 +217,7 @@ fn what_cannot_be_seen_makes_no_wrong_certainty() {
         (Sight::NoNodes, "without nodes"),
     ] {
         let (mut calibration, mut looked) = (Calibration::default(), 0);
-        for line in include_str!("golden/cases.jsonl").lines() {
-            let case: Value = serde_json::from_str(line).unwrap();
+        for case in cases() {
             let Some(found) = answer(&case, &books, sight) else {
                 continue;
             };
@@ -203,9 +252,7 @@ fn what_cannot_be_seen_makes_no_wrong_certainty() {
 #[test]
 fn a_service_that_is_back_is_blamed_no_longer() {
     let books = common::runbooks();
-    let lines = include_str!("golden/cases.jsonl").lines();
-    let mut cases = lines.map(|line| serde_json::from_str::<Value>(line).unwrap());
-    let case = cases.find(|case| case["name"] == "dependency").unwrap();
+    let case = cases().find(|case| case["name"] == "dependency").unwrap();
     // the container ended at 11:55
     for (since, back) in [("11:56", true), ("11:00", false)] {
         let mut case = case.clone();
