@@ -68,6 +68,7 @@ impl Answer {
             return Said::Cancel;
         }
         let ready = self.is_ready(asks.mild);
+        let on_purpose = self.calm.is_steady();
         self.calm.pressed();
         if !self.calm.counts() {
             return Said::Nothing;
@@ -85,7 +86,8 @@ impl Answer {
             KeyCode::Tab | KeyCode::Right | KeyCode::Left | KeyCode::BackTab => {
                 self.proceed = !self.proceed;
             }
-            // Enter only ever cancels
+            // Enter only ever cancels, and not amid a paste, whose rest would be keys for the screen behind
+            KeyCode::Enter if !self.proceed && !on_purpose => {}
             KeyCode::Enter if !self.proceed => return Said::Cancel,
             KeyCode::Enter => self.vain = Some(Vain::Enter),
             KeyCode::Backspace if !self.proceed => {

@@ -337,3 +337,15 @@ fn a_long_confirmation_is_seen_whole() {
     let shown = drawn(&mut app, 80, 24);
     assert!(shown.contains(&format!("{}▏", plan.typed())), "{shown}");
 }
+
+#[test]
+fn no_line_of_an_unmarked_paste_gets_past_the_question() {
+    let mut app = armed(Rules::default());
+    asked(&mut app, CLAIM, 2, DryRun::Passed);
+    update(&mut app, Msg::Quiet);
+    press(&mut app, "first<enter>:nodes<enter>");
+    assert!(drawn(&mut app, 120, 40).contains("Proceed?"));
+    update(&mut app, Msg::Quiet);
+    key(&mut app, KeyCode::Enter);
+    assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was done"));
+}
