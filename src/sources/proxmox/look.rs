@@ -205,6 +205,12 @@ async fn freshen(client: &Client, keep: &mut Keep, state: &mut PveState) {
         let asked = Instant::now();
         if let Ok(now) = client.get_within(&path, PATIENCE).await {
             keep.fresh.insert(guest.id, (asked, now));
+            // else the newest snapshot to go back to would be the one before that which was just taken
+            let path = format!("{}/snapshot", own_path(guest));
+            if let Ok(rows) = client.get_within(&path, PATIENCE).await {
+                guest.snapshots = Some(translate::snapshots(&rows));
+                keep.details.entry(guest.id).or_default().snapshots = guest.snapshots.clone();
+            }
         }
         if let Some((_, now)) = keep.fresh.get(&guest.id) {
             translate::freshen(guest, now);
