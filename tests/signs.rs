@@ -68,3 +68,26 @@ fn ordinary_lines_are_no_signs() {
         );
     }
 }
+
+#[test]
+fn config_check_names_the_line_of_a_broken_runbook() {
+    let home = tempfile::tempdir().unwrap();
+    let folder = home.path().join("redbutton/runbooks");
+    std::fs::create_dir_all(&folder).unwrap();
+    let head = "[[runbook]]\nid = 'mine'\ntitle = 't'\nwhy = 'w'\nfix = ['f']\nverify = ['v']\n[[runbook.match]]\non = 'log:app'";
+    for (text, code) in [("whole", 0), ("un(closed", 78)] {
+        std::fs::write(
+            folder.join("mine.toml"),
+            format!("{head}\ntext = '{text}'\n"),
+        )
+        .unwrap();
+        let output = std::process::Command::new(env!("CARGO_BIN_EXE_redbutton"))
+            .args(["config", "check"])
+            .env("XDG_CONFIG_HOME", home.path())
+            .output()
+            .unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{said}");
+        assert_eq!(said.contains("mine.toml:9"), code != 0, "{said}");
+    }
+}

@@ -4,7 +4,7 @@ use std::{io::Write, path::Path};
 
 use clap::Subcommand;
 
-use super::{Exit, Globals, policy};
+use super::{Exit, Globals, policy, runbooks};
 use crate::{
     config::{self, Config, Paths, TEMPLATE},
     redbutton::Rules,
@@ -87,6 +87,17 @@ fn init(path: &Path, force: bool) -> Exit {
 }
 
 fn check(path: &Path, globals: &Globals) -> Exit {
+    let of_file = check_file(path, globals);
+    match runbooks::load(&Paths::of_user().runbooks()) {
+        Ok(_) => of_file,
+        Err(why) => {
+            complain!("{why}");
+            Exit::Config
+        }
+    }
+}
+
+fn check_file(path: &Path, globals: &Globals) -> Exit {
     if !path.exists() && globals.config.is_none() {
         say!(
             "{}: not there; everything has its default (write one with `redbutton config init`)",
