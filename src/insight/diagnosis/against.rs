@@ -94,7 +94,7 @@ fn killed_for_memory(pod: &Pod, container: &str) -> Option<Evidence> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::{ContainerStatus, Terminated};
+    use crate::domain::{ContainerStatus, Terminated, Which};
 
     #[test]
     fn only_the_kernels_word_speaks_against_a_probe() {
@@ -105,7 +105,11 @@ mod tests {
                 ..Terminated::default()
             };
             let status = ContainerStatus {
-                name: "app".into(),
+                which: Which {
+                    name: "app".into(),
+                    ..Which::default()
+                }
+                .into(),
                 last: Some(end.into()),
                 ..ContainerStatus::default()
             };

@@ -277,7 +277,9 @@ fn log(look: &mut Inquiry<'_>, one: &Pod, claim: &Claim) {
             Some(Ok(text)) => {
                 for line in containers::tail(text).filter(|line| speaks_of(line, claim)) {
                     let sign = Sign::line(&object, "log:driver", &key, line, None);
-                    look.read(&sign.with("claim", &*claim.meta.key.name));
+                    if look.read(&sign.with("claim", &*claim.meta.key.name)) > 0 {
+                        look.check(format!("log of {} is clean", container.name), false, "");
+                    }
                 }
             }
             Some(Err(why)) => look.unknown(format!("log of {}", container.name), why.to_owned()),
