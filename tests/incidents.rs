@@ -227,3 +227,26 @@ fn only_a_probe_of_the_back_end_speaks_for_it() {
         assert_eq!(printer, None);
     }
 }
+
+#[test]
+fn a_driver_without_a_log_is_not_taken_for_the_sick_one_beside_it() {
+    let mut lab = Lab::read();
+    let own = lab
+        .read
+        .logs
+        .iter()
+        .find(|(key, _)| key.pod.starts_with("truenas-nfs"));
+    let own = own.unwrap().0.clone();
+    lab.read.logs.forget(&own);
+    let claim = ObjectRef::new("PersistentVolumeClaim", "media", "riven-data");
+    let found = diagnose(&lab.case(), &claim).unwrap();
+    let first = found.first().unwrap();
+    assert_eq!(&*first.id, "provisioner-unreachable-backend");
+    assert!(first.confidence < 0.7, "{first:?}");
+    assert!(
+        found
+            .checks
+            .iter()
+            .any(|check| check.title == "logs of the provisioner")
+    );
+}

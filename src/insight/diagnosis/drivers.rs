@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inquiry, workload::pods_of};
-use crate::domain::{EnvValue, Pod, PodSpec, Text, VolumeSource, Workload, WorkloadKind};
+use crate::domain::{EnvValue, Key, Pod, PodSpec, Text, VolumeSource, Workload, WorkloadKind};
 
 /// The variable by which provisioners without a CSI driver are told what to answer to.
 pub(super) const PROVISIONER_NAME: &str = "PROVISIONER_NAME";
@@ -125,7 +125,8 @@ pub(super) fn makers(look: &Inquiry<'_>, driver: &str) -> Vec<Arc<Workload>> {
             (_, true, false, false) if key.name.contains("controller") => 2,
             _ => return None,
         };
-        (said || !is_of_another(look, one, driver)).then(|| (sure, one.clone()))
+        (said || !is_of_another(look, &one.meta.key, &one.template, driver))
+            .then(|| (sure, one.clone()))
     })
     .collect();
     if found.is_empty() {
@@ -140,10 +141,9 @@ pub(super) fn makers(look: &Inquiry<'_>, driver: &str) -> Vec<Arc<Workload>> {
         .collect()
 }
 
-/// Whether a workload works for another driver that is registered. Drivers of one maker share most of their
+/// Whether a workload or a pod works for another driver that is registered. Drivers of one maker share most of their
 /// names: what tells them apart counts.
-fn is_of_another(look: &Inquiry<'_>, one: &Workload, driver: &str) -> bool {
-    let key = &one.meta.key;
+fn is_of_another(look: &Inquiry<'_>, key: &Key, spec: &PodSpec, driver: &str) -> bool {
     let is_called_as = |this: &str, and_not: &str| {
         let words = this.split(['.', '/']).map(own_word);
         let mut own = words.filter(|word| !COMMON.contains(word) && !bears(and_not, word));
@@ -155,15 +155,16 @@ fn is_of_another(look: &Inquiry<'_>, one: &Workload, driver: &str) -> bool {
         .iter()
         .map(|one| &**one.meta.name());
     registered.filter(|other| *other != driver).any(|other| {
-        (mentions(&one.template, other) || is_called_as(other, driver))
-            && !is_called_as(driver, other)
+        (mentions(spec, other) || is_called_as(other, driver)) && !is_called_as(driver, other)
     })
 }
 
 /// The one provisioner that does not run and that has to do with no other driver that is registered.
 fn nameless(look: &Inquiry<'_>, driver: &str) -> Option<Arc<Workload>> {
     let mut silent = look.inventory().deployments.iter().filter(|one| {
-        one.ready == 0 && provisions(&one.template) && !is_of_another(look, one, driver)
+        one.ready == 0
+            && provisions(&one.template)
+            && !is_of_another(look, &one.meta.key, &one.template, driver)
     });
     let first = silent.next().cloned();
     first.filter(|_| silent.next().is_none())
@@ -190,15 +191,22 @@ const MOST_KIN: usize = 24;
 pub(super) fn kin(look: &Inquiry<'_>, driver: &str, makers: &[Arc<Workload>]) -> Vec<Arc<Pod>> {
     let shared = |namespace: &str| matches!(namespace, "default" | "kube-system");
     let pods = &look.inventory().pods;
+    // drivers of one maker share a namespace, and the trouble of one is not the other's
+    let is_own = |one: &&Arc<Pod>| {
+        !is_driver(&one.spec)
+            || mentions(&one.spec, driver)
+            || !is_of_another(look, &one.meta.key, &one.spec, driver)
+    };
     let homes: BTreeSet<&Text> = makers.iter().map(|one| &one.meta.key.namespace).collect();
     if !homes.is_empty() {
         let own = homes.into_iter().filter(|one| !shared(one));
         let beside = own.flat_map(|one| pods.in_namespace(one));
-        return beside.take(MOST_KIN).cloned().collect();
+        return beside.filter(is_own).take(MOST_KIN).cloned().collect();
     }
     let stem = stem(driver);
     pods.iter()
         .filter(|one| bears(&one.meta.key.namespace, stem) || bears(&one.meta.key.name, stem))
+        .filter(is_own)
         .take(MOST_KIN)
         .cloned()
         .collect()

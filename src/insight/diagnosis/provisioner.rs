@@ -51,10 +51,14 @@ pub(super) fn examine(look: &mut Inquiry<'_>, claim: &Claim, class: &StorageClas
         // one of a similar name runs and says nothing of this driver
         nobody(look, claim, class, registered, failed, evidence.clone());
     }
+    let wanted = look.wanted.len();
     for maker in &found {
         for one in pods_of(look, maker) {
             log(look, &one, claim);
         }
+    }
+    if look.wanted.len() > wanted && !look.knows(TOLD) {
+        look.unknown("logs of the provisioner", "not all are at hand");
     }
     if let Some(refusal) = events
         .iter()
