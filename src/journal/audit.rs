@@ -13,7 +13,8 @@ use std::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::{masked::masked, under_way::UnderWay};
+use super::under_way::UnderWay;
+use crate::domain::masked;
 
 /// What kind of entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

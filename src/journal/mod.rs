@@ -1,7 +1,6 @@
 //! Audit log, approved commands, PROGRESS.md scribe, search in past incidents.
 
 mod audit;
-mod masked;
 mod past;
 mod registry;
 mod scribe;

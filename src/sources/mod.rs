@@ -3,6 +3,7 @@
 pub mod argocd;
 pub mod dump;
 pub mod kube;
+mod mask;
 pub mod probe;
 pub mod proxmox;
 pub(crate) mod tls;

@@ -11,13 +11,13 @@ use super::{
     http::{Getter, JSON, ReadError, url_text, whole},
     usage::PATH as METRICS,
 };
-use crate::domain::{Kind, ObjectRef, Text, namespace_there};
+use crate::{
+    domain::{Kind, ObjectRef, Text, namespace_there},
+    sources::mask::{mask_values, tidy},
+};
 
 /// Lists without what the objects hold.
 const METADATA: &str = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
-
-/// What stands in place of a secret.
-const MASK: &str = "(not shown)";
 
 /// Reads from a cluster and can do nothing else.
 #[derive(Clone)]
@@ -275,90 +275,5 @@ impl KubeReader {
             Err(ReadError::NotFound(_)) => Ok(None),
             Err(why) => Err(why.to_string()),
         }
-    }
-}
-
-/// Takes out what nobody reads, and what nobody may.
-fn tidy(object: &mut Value) {
-    let secret = object.get("kind").and_then(Value::as_str) == Some("Secret");
-    if let Some(meta) = object.get_mut("metadata").and_then(Value::as_object_mut) {
-        meta.remove("managedFields");
-        if let Some(annotations) = meta.get_mut("annotations").and_then(Value::as_object_mut) {
-            annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
-        }
-    }
-    if secret {
-        mask_values(object, &["data", "stringData"]);
-    }
-    mask_env(object);
-}
-
-/// Keeps the keys of these fields and nothing else.
-fn mask_values(object: &mut Value, fields: &[&str]) {
-    for field in fields {
-        let Some(values) = object.get_mut(*field).and_then(Value::as_object_mut) else {
-            continue;
-        };
-        values.values_mut().for_each(|value| *value = MASK.into());
-    }
-}
-
-/// Literal values of variables whose name says secret.
-fn mask_env(value: &mut Value) {
-    match value {
-        Value::Object(fields) => {
-            let named = fields
-                .get("name")
-                .and_then(Value::as_str)
-                .is_some_and(says_secret);
-            if let (true, Some(literal)) = (named, fields.get_mut("value"))
-                && literal.is_string()
-            {
-                *literal = MASK.into();
-            }
-            fields.values_mut().for_each(mask_env);
-        }
-        Value::Array(items) => items.iter_mut().for_each(mask_env),
-        _ => {}
-    }
-}
-
-/// Whether the name of a variable or key says that its value is a secret.
-pub(crate) fn says_secret(name: &str) -> bool {
-    let upper = name.to_uppercase();
-    [
-        "PASSWORD",
-        "PASSWD",
-        "TOKEN",
-        "API_KEY",
-        "APIKEY",
-        "SECRET",
-        "PRIVATE_KEY",
-        "CREDENTIAL",
-    ]
-    .iter()
-    .any(|word| upper.contains(word))
-        && !["_FILE", "_NAME", "_PATH", "_URL", "_DIR"]
-            .iter()
-            .any(|end| upper.ends_with(end))
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn secrets_never_reach_the_yaml() {
-        let mut secret = json!({"kind": "Secret", "metadata": {"name": "a", "managedFields": [{}]}, "data": {"k": "czNjcmV0"}});
-        tidy(&mut secret);
-        assert!(
-            !secret.to_string().contains("czNjcmV0")
-                && !secret.to_string().contains("managedFields")
-        );
-        let mut pod = json!({"kind": "Pod", "spec": {"containers": [{"env": [{"name": "DB_PASSWORD", "value": "hunter2"}, {"name": "HOME", "value": "/tmp"}]}]}});
-        tidy(&mut pod);
-        assert!(!pod.to_string().contains("hunter2") && pod.to_string().contains("/tmp"));
     }
 }

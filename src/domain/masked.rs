@@ -13,12 +13,21 @@ const FLAGS: [&str; 5] = [
 ];
 
 /// How the names of flags and variables end whose value is a secret.
-const ENDS: [&str; 6] = [
-    "password", "passwd", "token", "secret", "api-key", "api_key",
+const ENDS: [&str; 9] = [
+    "requirepass",
+    "-pass",
+    "_pass",
+    "password",
+    "passwd",
+    "token",
+    "secret",
+    "api-key",
+    "api_key",
 ];
 
 /// A command without its secrets. Where quotes leave it open where a value ends, more than that is masked.
-pub(super) fn masked(command: &str) -> String {
+#[must_use]
+pub fn masked(command: &str) -> String {
     let mut out = String::with_capacity(command.len());
     let mut rest = command;
     while let Some(at) = secret(rest) {
@@ -27,7 +36,33 @@ pub(super) fn masked(command: &str) -> String {
         out.push_str(MASK);
         rest = &value[end(value)..];
     }
-    out + rest
+    without_passwords(&(out + rest))
+}
+
+/// A text whose addresses have no password: `postgres://riven:***@db`.
+#[must_use]
+pub fn without_passwords(text: &str) -> String {
+    let mut parts = text.split("://");
+    let mut out = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        out.push_str("://");
+        let end = part.find(|c: char| matches!(c, '/' | '"') || c.is_whitespace());
+        let authority = &part[..end.unwrap_or(part.len())];
+        match (authority.find(':'), authority.rfind('@')) {
+            // `name:tag@sha256:…` is an image
+            (Some(colon), Some(at)) if colon < at && !part[at..].starts_with("@sha256:") => {
+                out.extend([&part[..=colon], MASK, &part[at..]]);
+            }
+            _ => out.push_str(part),
+        }
+    }
+    out
+}
+
+/// Whether the word after this one is a secret.
+#[must_use]
+pub fn takes_secret(word: &str) -> bool {
+    word.starts_with("--") && !word.contains('=') && holds_secret(word)
 }
 
 /// Where the first secret value of a text begins.
@@ -92,12 +127,18 @@ mod tests {
                 "PGPASSWORD=abc psql -c 'select 1'",
                 "PGPASSWORD=*** psql -c 'select 1'",
             ),
+            (
+                "psql postgres://riven:a@b@db:5432/riven",
+                "psql postgres://riven:***@db:5432/riven",
+            ),
             ("sh -c \"curl --token=abc\"", "sh -c \"curl --token=***"),
         ] {
             assert_eq!(masked(typed), written);
         }
         for plain in [
             "oc delete pod plex-0 -n media",
+            "git clone ssh://git@forge.lab:2222/ops",
+            "skopeo inspect docker://plex:1@sha256:12",
             "oc whoami --show-token | wc -c",
             "oc get secret token -o yaml",
             "docker login --password-stdin x",

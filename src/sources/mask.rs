@@ -1,0 +1,169 @@
+//! Objects as they may be shown or handed on: without the secrets that are known by their place or form.
+
+use serde_json::{Map, Value};
+
+use crate::domain::{masked, takes_secret, without_passwords};
+
+/// What stands in place of a secret.
+const MASK: &str = "(not shown)";
+
+/// Takes out what nobody reads, and what nobody may.
+pub(super) fn tidy(object: &mut Value) {
+    if let Some(meta) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+        meta.remove("managedFields");
+        if let Some(annotations) = meta.get_mut("annotations").and_then(Value::as_object_mut) {
+            annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
+        }
+    }
+    if object["kind"] == "Secret" {
+        mask_values(object, &["data", "stringData"]);
+    }
+    anywhere(object);
+}
+
+/// Keeps the keys of these fields and nothing else.
+pub(super) fn mask_values(object: &mut Value, fields: &[&str]) {
+    for field in fields {
+        let Some(values) = object.get_mut(*field).and_then(Value::as_object_mut) else {
+            continue;
+        };
+        values.values_mut().for_each(|value| *value = MASK.into());
+    }
+}
+
+/// At every depth, for templates, histories and revisions repeat what a spec holds.
+fn anywhere(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            by_place(fields);
+            fields.values_mut().for_each(anywhere);
+        }
+        Value::Array(items) => items.iter_mut().for_each(anywhere),
+        Value::String(text) if text.contains("PRIVATE KEY-----") => *text = MASK.into(),
+        Value::String(text) if text.contains("://") => *text = without_passwords(text),
+        _ => {}
+    }
+}
+
+fn by_place(fields: &mut Map<String, Value>) {
+    let name = fields.get("name").and_then(Value::as_str);
+    let is_secret = name.is_some_and(says_secret);
+    for (field, value) in fields {
+        match (field.as_str(), value) {
+            ("value", Value::String(text)) if is_secret => *text = MASK.into(),
+            // cloud-init, where a machine gets its first password
+            ("userData" | "userDataBase64", Value::String(text)) => *text = MASK.into(),
+            ("command" | "args", Value::Array(words)) => arguments(words),
+            ("helm", helm) => chart_values(helm),
+            _ => {}
+        }
+    }
+}
+
+fn arguments(words: &mut [Value]) {
+    let mut is_secret = false;
+    for word in words {
+        let Value::String(word) = word else { continue };
+        *word = match is_secret && !word.starts_with("--") {
+            true => MASK.into(),
+            false => masked(word),
+        };
+        is_secret = takes_secret(word);
+    }
+}
+
+/// The values that an application gives its chart: as an object, or as YAML in a text.
+fn chart_values(helm: &mut Value) {
+    if let Some(values) = helm.get_mut("valuesObject") {
+        by_key(values, false);
+    }
+    let Some(Value::String(text)) = helm.get_mut("values") else {
+        return;
+    };
+    let written = serde_yaml::from_str(text).and_then(|mut values: Value| {
+        by_key(&mut values, false);
+        anywhere(&mut values);
+        serde_yaml::to_string(&values)
+    });
+    *text = written.unwrap_or_else(|_| MASK.into());
+}
+
+/// Masks all that stands below a key which says secret.
+fn by_key(value: &mut Value, is_secret: bool) {
+    match value {
+        Value::Object(fields) => {
+            for (key, value) in fields {
+                by_key(value, is_secret || says_secret(key));
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| by_key(item, is_secret)),
+        Value::String(_) | Value::Number(_) if is_secret => *value = MASK.into(),
+        _ => {}
+    }
+}
+
+/// Whether the name of a variable, header or key says that its value is a secret.
+fn says_secret(name: &str) -> bool {
+    const PARTS: [&str; 9] = [
+        "PASSWORD",
+        "PASSWD",
+        "PASSPHRASE",
+        "TOKEN",
+        "APIKEY",
+        "SECRET",
+        "PRIVATEKEY",
+        "ACCESSKEY",
+        "CREDENTIAL",
+    ];
+    const ENDS: [&str; 4] = ["_PASS", "_PWD", "_KEY", "AUTHORIZATION"];
+    /// These say where a secret is.
+    const POINTERS: [&str; 5] = ["FILE", "NAME", "PATH", "URL", "DIR"];
+    let upper = name.to_uppercase();
+    let joined = upper.replace(['_', '-'], "");
+    let ends = |all: &[&str]| all.iter().any(|end| upper.ends_with(end));
+    ends(&ENDS) || (PARTS.iter().any(|part| joined.contains(part)) && !ends(&POINTERS))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn no_secret_stays_wherever_it_stands() {
+        let variable = |name: &str, value: &str| json!({"env": [{"name": name, "value": value}]});
+        let pem = format!("-----BEGIN {}-----\nhunter2", "PRIVATE KEY");
+        for mut object in [
+            json!({"kind": "Secret", "metadata": {"managedFields": ["hunter2"]}, "data": {"k": "hunter2"}}),
+            json!({"kind": "Route", "spec": {"tls": {"key": pem}}}),
+            variable("DB_PASSWORD", "hunter2"),
+            variable("RCLONE_PASS", "hunter2"),
+            variable("Authorization", "Bearer hunter2"),
+            variable("DATABASE_URL", "postgres://riven:hunter2@db:5432/riven"),
+            json!({"args": ["--cookie-secret=hunter2", "--requirepass", "hunter2"]}),
+            json!({"command": ["sh", "-c", "PGPASSWORD=hunter2 psql"]}),
+            json!({"volumes": [{"cloudInitNoCloud": {"userData": "password: hunter2"}}]}),
+            json!({"helm": {"valuesObject": {"driver": {"apiKey": "hunter2"}}}}),
+            json!({"history": [{"helm": {"values": "secrets:\n  db: |\n    hunter2\n"}}]}),
+            json!({"helm": {"values": "password: [hunter2"}}),
+        ] {
+            tidy(&mut object);
+            assert!(!object.to_string().contains("hunter2"), "{object}");
+        }
+    }
+
+    #[test]
+    fn what_a_diagnosis_reads_stays() {
+        let object = json!({
+            "env": [{"name": "HOME", "value": "/tmp"}, {"name": "TOKEN_FILE", "value": "/run/token"}],
+            "args": ["--csi-name=org.democratic-csi.nfs", "--show-token", "--port", "80"],
+            "volumes": [{"secret": {"secretName": "riven"}}],
+            "imageID": "docker-pullable://registry.lab:5000/plex@sha256:12",
+            "helm": {"values": "image:\n  tag: next\n"},
+        });
+        let mut shown = object.clone();
+        tidy(&mut shown);
+        assert_eq!(shown, object);
+    }
+}
