@@ -65,6 +65,18 @@ fn incidents(json: &str) -> BTreeMap<String, String> {
         .collect()
 }
 
+/// Every diagnosis with its causes, checks and quotes; usage and ages move on between two looks.
+fn without_figures(json: &str) -> Vec<String> {
+    let answer: serde_json::Value = serde_json::from_str(json).unwrap();
+    let figure = regex::Regex::new(r"[0-9][0-9.]*").unwrap();
+    let found = answer["diagnoses"].as_array().unwrap().iter();
+    let mut all: Vec<String> = found
+        .map(|one| figure.replace_all(&one.to_string(), "N").into())
+        .collect();
+    all.sort();
+    all
+}
+
 #[test]
 fn a_capture_tells_what_the_live_lab_told() {
     let folder = tempfile::tempdir().unwrap();
@@ -73,11 +85,10 @@ fn a_capture_tells_what_the_live_lab_told() {
     let dump = dump.to_str().unwrap();
     let said = redbutton(folder.path(), &["capture", dump]);
     assert!(said.contains("kinds"), "{said}");
-    let live = incidents(&redbutton(folder.path(), &["diagnose", "-o", "json"]));
-    let again = incidents(&redbutton(
-        folder.path(),
-        &["--dump", dump, "diagnose", "-o", "json"],
-    ));
+    let live = redbutton(folder.path(), &["diagnose", "-o", "json"]);
+    let again = redbutton(folder.path(), &["--dump", dump, "diagnose", "-o", "json"]);
+    assert_eq!(without_figures(&live), without_figures(&again));
+    let (live, again) = (incidents(&live), incidents(&again));
     assert!(live.len() > 10, "{live:?}");
     assert_eq!(live, again);
     // what is there already is not written over

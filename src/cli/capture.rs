@@ -1,6 +1,7 @@
 //! `redbutton capture`: the live cluster as files that `--dump` opens again.
 
 use std::{
+    collections::BTreeMap,
     fs, io,
     path::{Path, PathBuf},
 };
@@ -8,15 +9,19 @@ use std::{
 use clap::Args;
 use serde_json::json;
 
-use super::{Ctx, Exit, Scene, gather, runbooks};
+use super::{Ctx, Exit, Scene, gather, others, runbooks};
 use crate::{
-    domain::{Freshness, Kind, LogKey, Text},
+    domain::{App, AppVia, Freshness, Kind, LogKey, Text},
     insight::{
         diagnosis::{Case, Runbooks},
         incidents,
     },
     inventory::{SourceId, SourceState},
-    sources::{dump::Beside, kube::KubeReader},
+    sources::{
+        argocd::{self, Captured},
+        dump::Beside,
+        kube::KubeReader,
+    },
 };
 
 /// Options of `capture`.
@@ -61,8 +66,9 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     let dir = &args.dir;
     let counted = async {
         let (kinds, missing) = write_objects(dir, &scene, &reader).await?;
-        write_beside(dir, &scene, &reader).await?;
-        Ok((kinds, missing, write_logs(dir, &scene)?))
+        let (argocd, unread) = applications(&scene, ctx).await;
+        write_beside(dir, &scene, &reader, argocd).await?;
+        Ok((kinds, missing + unread, write_logs(dir, &scene)?))
     };
     let (kinds, missing, logs) = match counted.await {
         Ok(counted) => counted,
@@ -152,8 +158,34 @@ async fn write_objects(
     Ok((kinds, missing))
 }
 
-/// Writes what is no object: usage, Proxmox VE, probes, and what the cluster is.
-async fn write_beside(dir: &Path, scene: &Scene, reader: &KubeReader) -> Result<(), Unwritten> {
+/// What the APIs of Argo CD tell, by their names, and how much of that could not be read.
+async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
+    let (mut told, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
+    for one in &ctx.config.argocd {
+        let is_its = |app: &&App| app.via == AppVia::Api && *app.instance == one.name;
+        let apps = scene.inventory.apps.iter().map(|app| &**app);
+        let apps: Vec<&App> = apps.filter(is_its).collect();
+        let read = async { argocd::capture(&others::argo_settings(ctx, one).await?, &apps).await };
+        for answer in read.await.unwrap_or_else(|why| vec![Err(why)]) {
+            match answer {
+                Ok(app) => told.entry(one.name.as_str().into()).or_default().push(app),
+                Err(why) => {
+                    complain!("redbutton: left out of Argo CD {}: {why}", one.name);
+                    unread += 1;
+                }
+            }
+        }
+    }
+    (told, unread)
+}
+
+/// Writes what is no object: usage, Argo CD, Proxmox VE, probes, and what the cluster is.
+async fn write_beside(
+    dir: &Path,
+    scene: &Scene,
+    reader: &KubeReader,
+    argocd: BTreeMap<Text, Vec<Captured>>,
+) -> Result<(), Unwritten> {
     let nodes: Vec<Text> = scene
         .inventory
         .nodes
@@ -163,7 +195,8 @@ async fn write_beside(dir: &Path, scene: &Scene, reader: &KubeReader) -> Result<
     for (file, text) in reader.usage(&nodes).await {
         private(dir.join(file), &text)?;
     }
-    let beside = Beside::of(&scene.inventory, scene.now);
+    let mut beside = Beside::of(&scene.inventory, scene.now);
+    beside.argocd = argocd;
     let file = dir.join("redbutton.json");
     match serde_json::to_string(&beside) {
         Ok(text) => private(file, &text),

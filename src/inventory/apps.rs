@@ -10,11 +10,19 @@ use crate::domain::{App, AppVia, Key, Kind, Operation, key_of_instance, namespac
 const CLUSTER: &str = "cluster";
 
 impl Inventory {
+    /// Whether Argo CD can be asked for more about an application. Of one in a dump it would tell how it
+    /// is today.
+    #[must_use]
+    pub fn can_ask_about(&self, app: &App) -> bool {
+        app.via == AppVia::Api && !self.sources.contains_key(&SourceId::Dump)
+    }
+
     /// Puts an application in, beside another one that only has the same name.
     pub(super) fn put_app(&mut self, app: Arc<App>) {
         if self.knows_better(&app) {
             return;
         }
+        self.give_way_to(&app);
         let held = self.apps.get(&app.meta.key).cloned();
         let another = held.filter(|held| held.via != app.via && !is_same(held, &app));
         match another {
@@ -24,6 +32,16 @@ impl Inventory {
                 self.insert(beside(&object));
                 self.insert(app);
             }
+        }
+    }
+
+    /// Takes away the object of an application that a second instance tells of under a key of its own.
+    fn give_way_to(&mut self, app: &App) {
+        let own = Key::new(app.namespace_there(), &app.meta.key.name);
+        let is_its_object =
+            |held: &Arc<App>| held.via == AppVia::Kubernetes && held.meta.uid == app.meta.uid;
+        if own != app.meta.key && self.apps.get(&own).is_some_and(is_its_object) {
+            self.remove(Kind::App, &own);
         }
     }
 
@@ -184,6 +202,19 @@ mod tests {
             .collect();
         keys.sort();
         keys
+    }
+
+    #[test]
+    fn one_that_is_told_apart_is_listed_once_whoever_speaks_first() {
+        let (object, mut told) = (app("a", AppVia::Kubernetes), app("a", AppVia::Api));
+        Arc::make_mut(&mut told).meta.key = Key::new("argocd@first", "web");
+        for order in [[&object, &told], [&told, &object]] {
+            let mut inventory = inventory();
+            for one in order {
+                inventory.put_app(one.clone());
+            }
+            assert_eq!(keys(&inventory), ["argocd@first Api"]);
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::app_detail::Details;
 use crate::{
-    domain::{AppVia, Condition, DiffLine, Event, Object, ObjectRef, Text, Time},
+    domain::{Condition, DiffLine, Event, Object, ObjectRef, Text, Time},
     insight::{capacity::Level, policy::Finding},
     inventory::Inventory,
     tui::{text::age, views::state_at},
@@ -300,7 +300,7 @@ impl Lines<'_> {
             .collect();
         self.field("labels", labels.join("  "));
         // Argo CD itself tells those of its applications
-        let told = matches!(object, Object::App(app) if app.via == AppVia::Api);
+        let told = matches!(object, Object::App(app) if self.inventory.can_ask_about(app));
         let events: Vec<std::sync::Arc<Event>> = self
             .inventory
             .events_about(kind, meta)

@@ -20,7 +20,7 @@ use super::{
     what_if,
 };
 use crate::{
-    domain::{AppDetails, AppVia, ObjectRef},
+    domain::{AppDetails, ObjectRef},
     inventory::Inventory,
 };
 
@@ -57,7 +57,7 @@ fn ask_for_details(app: &mut App, tick: bool) -> Option<Effect> {
     }
     let known = app.inventory.apps.get(&detail.object.key)?;
     let now = standing(known);
-    if known.via != AppVia::Api || !detail.details.are_wanted(&now) {
+    if !app.inventory.can_ask_about(known) || !detail.details.are_wanted(&now) {
         return None;
     }
     detail.details.wait(now);

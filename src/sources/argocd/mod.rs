@@ -1,6 +1,7 @@
 //! Argo CD by its own API: applications as a stream of events, listed anew every few minutes,
 //! since the server loses what happens between its replay and its subscription.
 
+mod captured;
 mod cli_config;
 mod client;
 mod details;
@@ -19,6 +20,7 @@ use crate::{
     inventory::{Change, SourceId, SourceState, SourceStatus, Update},
     sources::kube::{Json, Translator},
 };
+pub use captured::{Captured, capture};
 use client::{ArgoError, Client};
 pub use details::details;
 use feed::read;

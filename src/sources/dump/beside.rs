@@ -1,12 +1,13 @@
-//! What a capture holds beside the cluster's objects: what the cluster is, Proxmox VE, probes.
+//! What a capture holds beside the cluster's objects: what the cluster is, Argo CD, Proxmox VE, probes.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    domain::{ProbeState, PveState, Text, Time},
-    inventory::{Identity, Inventory, Update},
+    domain::{Object, ProbeState, PveState, Text, Time},
+    inventory::{Change, Identity, Inventory, SourceId, SourceState, SourceStatus, Update},
+    sources::argocd::Captured,
 };
 
 /// Form of the file; it grows when old programs can no longer read new files.
@@ -20,6 +21,9 @@ pub struct Beside {
     pub at: Time,
     /// What the cluster is, and who looked.
     pub identity: Identity,
+    /// Applications by the name of the Argo CD whose API told of them.
+    #[serde(default)]
+    pub argocd: BTreeMap<Text, Vec<Captured>>,
     /// Proxmox VE installations by name.
     #[serde(default)]
     pub proxmox: BTreeMap<Text, PveState>,
@@ -36,6 +40,7 @@ impl Beside {
             redbutton_capture: FORM,
             at,
             identity: (*inventory.identity).clone(),
+            argocd: BTreeMap::new(),
             proxmox: inventory
                 .proxmox
                 .iter()
@@ -70,6 +75,18 @@ impl Beside {
     /// As a source would send it.
     pub(super) fn updates(self) -> Vec<Update> {
         let mut out = vec![Update::Identity(self.identity)];
+        for (name, apps) in self.argocd {
+            let apps = apps.iter().map(|one| Object::App(one.app(&name).into()));
+            let changes = apps.map(Change::Put).collect();
+            let status = SourceStatus {
+                state: SourceState::Live(self.at),
+                ..SourceStatus::default()
+            };
+            out.extend([
+                Update::Source(SourceId::Argo(name), status),
+                Update::Changes(changes),
+            ]);
+        }
         let states = self.proxmox.into_iter();
         out.extend(states.map(|(name, state)| Update::Proxmox(name, Arc::new(state))));
         if !self.probes.is_empty() {
