@@ -112,12 +112,14 @@ pub(super) struct Column {
     pub rank: u8,
     /// Sorted by it, the greatest comes first: of amounts that is what is looked for.
     pub greatest_first: bool,
+    /// Its number is what the row is called by, not an amount.
+    pub identifies: bool,
 }
 
 impl Column {
     /// Whether a bare word of the filter looks into it.
     pub(super) const fn is_searched(&self) -> bool {
-        !self.right && self.rank < DETAIL
+        (!self.right || self.identifies) && self.rank < DETAIL
     }
 }
 
@@ -146,6 +148,7 @@ impl<T> Field<T> {
                 most: 40,
                 rank: 0,
                 greatest_first: false,
+                identifies: false,
             },
             cell,
         }
@@ -171,7 +174,14 @@ impl<T> Field<T> {
         Self::number(name, cell).smallest_first()
     }
 
-    pub(super) const fn smallest_first(mut self) -> Self {
+    /// A number that the row is called by, and looked for.
+    pub(super) const fn identifier(name: &'static str, cell: CellOf<T>) -> Self {
+        let mut field = Self::number(name, cell).smallest_first();
+        field.column.identifies = true;
+        field
+    }
+
+    const fn smallest_first(mut self) -> Self {
         self.column.greatest_first = false;
         self
     }

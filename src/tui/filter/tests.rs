@@ -23,6 +23,7 @@ const fn column(name: &'static str, right: bool, rank: u8) -> Column {
         most: 40,
         rank,
         greatest_first: right,
+        identifies: false,
     }
 }
 

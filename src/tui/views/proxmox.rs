@@ -77,8 +77,7 @@ fn backup<'a>(source: &Source<'_>, guest: &Guest) -> Cell<'a> {
 
 pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
     fields: &[
-        Field::<OfHost<Guest>>::number("ID", |_, one| Cell::count(i64::from(one.it().id)))
-            .smallest_first(),
+        Field::<OfHost<Guest>>::identifier("ID", |_, one| Cell::count(i64::from(one.it().id))),
         Field::<OfHost<Guest>>::name("NAME", |_, one| Cell::text(&*one.it().name)),
         Field::<OfHost<Guest>>::new("TYPE", |_, one| Cell::text(one.it().kind.as_str()))
             .between(4, 4),

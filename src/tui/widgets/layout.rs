@@ -168,6 +168,7 @@ mod tests {
             most: 40,
             rank,
             greatest_first: false,
+            identifies: false,
         }
     }
 
