@@ -152,9 +152,12 @@ impl KubeWriter {
                 verb: Verb::Cordon,
                 ..plan.clone()
             };
-            let closed = carry_out(self, &closing, tell).await;
-            if !matches!(closed, Outcome::Done(_)) {
-                return closed;
+            let undrained = |words: String| format!("no pod was asked to go: {words}");
+            match carry_out(self, &closing, tell).await {
+                Outcome::Done(_) => {}
+                Outcome::Failed(why) => return Outcome::Failed(undrained(why)),
+                Outcome::Unknown(why) => return Outcome::Unknown(undrained(why)),
+                other => return other,
             }
         }
         carry_out(self, plan, tell).await
