@@ -4,6 +4,8 @@
 
 #[path = "terminal/actions.rs"]
 mod actions;
+#[path = "terminal/gauntlet.rs"]
+mod gauntlet;
 #[path = "terminal/in_the_way.rs"]
 mod in_the_way;
 #[path = "terminal/journal.rs"]
@@ -62,8 +64,9 @@ fn a_guest_goes_back_to_its_snapshot_and_its_task_tells_so() {
     screen.wait("8 LXC");
     screen.send(":guests\r");
     screen.wait("guests · 12");
-    screen.send("/traefik\r");
-    screen.wait("guests · 1");
+    // its number is what Proxmox VE calls it by
+    screen.send("/210 traefik\r");
+    screen.wait("guests · 1 of 12 · /210 traefik");
     screen.choose("roll back to snapshot pre-upgrade");
     screen.wait("Why?");
     screen.send("the upgrade broke it\u{13}");

@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 use super::{
     Lab, answer, argocd,
     faults::{FAULTS, set},
-    outage,
+    outage, pve,
 };
 
 /// `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`, `/lab/argocd/…`,
-/// `/lab/compact`; for admins only.
+/// `/lab/guest/ID`, `/lab/compact`; for admins only.
 pub fn admin(
     lab: &Lab,
     method: &Method,
@@ -69,6 +69,8 @@ pub fn admin(
         {
             done()
         }
+        ("POST", ["guest", id]) if pve::lock(lab).reconfigure(id) => done(),
+        ("DELETE", ["guest", id]) if pve::lock(lab).destroy(id) => done(),
         ("POST", ["compact"]) => {
             lab.world.compact();
             done()

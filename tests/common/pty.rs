@@ -73,6 +73,14 @@ fn offers(text: &str, entry: &str) -> bool {
     rest.any(|rest| !rest.starts_with(|c: char| c.is_alphabetic()))
 }
 
+impl Drop for Screen {
+    fn drop(&mut self) {
+        if let Ok(None) = self.child.try_wait() {
+            self.child.kill().ok();
+        }
+    }
+}
+
 impl Screen {
     /// The program with a folder for all it keeps.
     pub fn open(arguments: &[&str], state: &Path) -> Self {
@@ -183,6 +191,8 @@ impl Screen {
         };
         self.master.resize(size).unwrap();
         self.parser.screen_mut().set_size(rows, cols);
+        // what is read from now on was drawn for this size
+        self.parser.process(b"\x1b[2J");
     }
 
     /// Opens a table and leaves one row in it.
@@ -232,11 +242,17 @@ impl Screen {
 
     /// Goes through the gate: types what is asked for, and answers once keys count.
     pub fn proceed(&mut self) {
+        self.make_ready();
+        self.send("y");
+        self.gone("Proceed?");
+    }
+
+    /// Does all that the question asks for but the last key.
+    pub fn make_ready(&mut self) {
         // what is harmless is answered at once
         self.until("tab to Proceed", is_answerable);
         if self.text().contains("press y to do it") {
-            self.send("y");
-            return self.gone("Proceed?");
+            return;
         }
         let text = self.text();
         if let Some((_, rest)) = text.split_once("Type \"") {
@@ -246,8 +262,6 @@ impl Screen {
         }
         self.send("\t");
         self.wait("press y to do it");
-        self.send("y");
-        self.gone("Proceed?");
     }
 
     /// Breaks the glass for a reason.

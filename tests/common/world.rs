@@ -7,7 +7,7 @@ use serde_json::Value;
 pub struct World {
     pub folder: tempfile::TempDir,
     pub client: kube::Client,
-    _lab: Running,
+    pub lab: Running,
 }
 
 impl World {
@@ -22,7 +22,7 @@ impl World {
         Self {
             client: kube::Client::try_from(config).unwrap(),
             folder,
-            _lab: lab,
+            lab,
         }
     }
 
@@ -57,7 +57,7 @@ impl World {
     pub async fn control(&self, method: &str, path: &str) {
         let request = http::Request::builder()
             .method(method)
-            .uri(format!("/lab/{path}"))
+            .uri(format!("https://{}/lab/{path}", self.lab.address()))
             .body(Vec::new())
             .unwrap();
         assert_eq!(self.client.request_text(request).await.unwrap(), "done\n");

@@ -26,8 +26,14 @@ impl Session {
 
     /// The same, as another of the lab's users.
     pub fn with(config: &str, arguments: &[&str]) -> Self {
+        Self::after(|_| {}, config, arguments)
+    }
+
+    /// The same, once something was done to the world and its files.
+    pub fn after(first: fn(&World), config: &str, arguments: &[&str]) -> Self {
         let runtime = Runtime::new().unwrap();
         let world = runtime.block_on(World::open());
+        first(&world);
         let file = world.folder.path().join("config.toml");
         let own = std::fs::read_to_string(&file).unwrap();
         std::fs::write(
@@ -92,18 +98,24 @@ impl Session {
 
     /// A merge patch, as somebody else would send it.
     pub fn patch(&self, path: &str, patch: &Value) {
-        let request = http::Request::patch(path)
-            .header("content-type", "application/merge-patch+json")
-            .body(patch.to_string().into_bytes())
-            .unwrap();
-        let done = self
-            .runtime
-            .block_on(self.world.client.request_text(request));
-        assert!(done.is_ok(), "{path}: {done:?}");
+        self.call("PATCH", path, patch);
     }
 
     pub fn delete(&self, path: &str) {
-        let request = http::Request::delete(path).body(Vec::new()).unwrap();
+        self.call("DELETE", path, &serde_json::json!({}));
+    }
+
+    pub fn call(&self, method: &str, path: &str, body: &Value) {
+        let form = match method {
+            "PATCH" => "application/merge-patch+json",
+            _ => "application/json",
+        };
+        let request = http::Request::builder()
+            .method(method)
+            .uri(path)
+            .header("content-type", form)
+            .body(body.to_string().into_bytes())
+            .unwrap();
         let done = self
             .runtime
             .block_on(self.world.client.request_text(request));

@@ -77,6 +77,18 @@ impl Host {
         self.turn += 1;
     }
 
+    /// Somebody else gives a guest one more core; says whether there is such a guest.
+    pub fn reconfigure(&mut self, id: &str) -> bool {
+        let guest = self.guests.iter_mut().find(|one| one.id.to_string() == id);
+        guest.map(|one| one.cores += 1).is_some()
+    }
+
+    /// Somebody else destroys a guest; says whether there was such a guest.
+    pub fn destroy(&mut self, id: &str) -> bool {
+        let place = self.guests.iter().position(|one| one.id.to_string() == id);
+        place.map(|at| self.guests.remove(at)).is_some()
+    }
+
     /// Its hosts.
     pub(super) fn nodes(&self) -> &'static [Node] {
         let count = if self.setup.cluster { 2 } else { 1 };

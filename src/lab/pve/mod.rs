@@ -169,7 +169,8 @@ pub async fn handle(
     }
 }
 
-fn lock(lab: &Lab) -> std::sync::MutexGuard<'_, Host> {
+/// The host, for as long as nobody else is to touch it.
+pub(super) fn lock(lab: &Lab) -> std::sync::MutexGuard<'_, Host> {
     lab.pve
         .lock()
         .unwrap_or_else(std::sync::PoisonError::into_inner)

@@ -1,0 +1,189 @@
+//! What may be in the way of an action, and what has to come of it.
+
+use std::fs;
+
+use redbutton::lab::PveAccount;
+
+use super::{
+    Action,
+    attempt::{Attempt, says},
+};
+use crate::{
+    pty::{ESC, is_answerable},
+    session::Session,
+    world::World,
+};
+
+const NOT_THERE: [&str; 2] = ["not found", "does not exist"];
+
+fn fails(mut attempt: Attempt, words: &[&str]) {
+    let before = attempt.seen();
+    let outcome = attempt.outcome();
+    assert!(outcome.starts_with("failed: "), "{outcome}");
+    says(&outcome, words);
+    assert_eq!(attempt.seen(), before);
+}
+
+pub fn changed(action: Action) {
+    let attempt = Attempt::asked(action);
+    match action.minds_identity_only() {
+        true => action.subject.replace(&attempt.session, attempt.names[0]),
+        false => action.subject.change(&attempt.session, attempt.names[0]),
+    }
+    fails(
+        attempt,
+        &[
+            "(409)",
+            "changed since",
+            "a new one of its name",
+            "metadata.uid",
+        ],
+    );
+}
+
+pub fn gone(action: Action) {
+    let attempt = Attempt::asked(action);
+    action.subject.remove(&attempt.session, attempt.names[0]);
+    fails(attempt, &NOT_THERE);
+}
+
+/// Gives the console the tokens of Argo CD and Proxmox VE that only read.
+fn demote(world: &World) {
+    let file = |name: &str| world.folder.path().join(name);
+    fs::write(file("argocd-token"), world.lab.argocd(true).2).unwrap();
+    let [own, auditor] = [PveAccount::Console, PveAccount::Auditor].map(|who| world.lab.pve(who).2);
+    let config = fs::read_to_string(file("config.toml")).unwrap();
+    fs::write(file("config.toml"), config.replace(own, auditor)).unwrap();
+}
+
+pub fn no_rights(action: Action) {
+    let mut attempt = Attempt::new(action, Session::after(demote, "", &["--context", "viewer"]));
+    let before = attempt.seen();
+    attempt.ask();
+    if action.is_nudge() {
+        // Argo CD lets everybody refresh what he may read
+        assert!(attempt.outcome().starts_with("done: "));
+    } else {
+        attempt.is_refused(&["forbidden", "permission denied", "the token lacks"]);
+    }
+    assert_eq!(attempt.seen(), before);
+}
+
+pub fn hung(action: Action) {
+    let mut attempt = Attempt::asked(action);
+    let before = attempt.seen();
+    attempt.outage("POST", "/hang");
+    let outcome = attempt.outcome();
+    says(&outcome, &["no answer"]);
+    // where the look before the call hangs, the call is not made
+    let never_sent = outcome.starts_with("failed: ") && outcome.ends_with("nothing was done");
+    assert!(never_sent || outcome.starts_with("unknown: "), "{outcome}");
+    attempt.outage("DELETE", "");
+    assert_eq!(attempt.seen(), before);
+}
+
+pub fn answer_lost(action: Action) {
+    let mut attempt = Attempt::asked(action);
+    let before = attempt.seen();
+    attempt.outage("POST", "/lost");
+    let outcome = attempt.outcome();
+    assert!(
+        outcome.starts_with("unknown: ") && outcome.contains("; now "),
+        "{outcome}"
+    );
+    attempt.is_seen_done(&before);
+}
+
+pub fn dry_run_refused(action: Action) {
+    let mut attempt = Attempt::new(action, Session::open(""));
+    let before = attempt.seen();
+    attempt.session.outage("POST", "/deny?seconds=600");
+    attempt.session.world.lab.deny_syncs("default", false);
+    attempt.ask();
+    if action.subject.server().is_none() || action.entry.ends_with('…') {
+        attempt.is_refused(&["denied the request", "blocked by a sync window"]);
+    } else {
+        attempt.session.screen.wait("no dry run here");
+        attempt.gives_up();
+    }
+    assert_eq!(attempt.seen(), before);
+}
+
+/// It is closed at first, and closes again while the question stands.
+pub fn glass(action: Action) {
+    let mut attempt = Attempt::new(action, Session::open("minutes = 1"));
+    let before = attempt.seen();
+    attempt.choose();
+    if action.is_nudge() {
+        return assert!(attempt.outcome().starts_with("done: "));
+    }
+    attempt.session.screen.wait("Why?");
+    attempt.session.screen.send(ESC);
+    attempt.session.screen.gone("Why?");
+    attempt.ask();
+    let screen = &mut attempt.session.screen;
+    screen.make_ready();
+    screen.wait("the glass is closed");
+    screen.send("y");
+    attempt.gives_up();
+    assert_eq!(attempt.seen(), before);
+}
+
+pub fn resized(action: Action) {
+    let mut attempt = Attempt::asked(action);
+    let before = attempt.seen();
+    for (rows, columns) in [(50, 200), (24, 80)] {
+        attempt.session.screen.resize(rows, columns);
+        attempt.session.screen.until("the whole question", |text| {
+            let parts = ["Command", "Impact", "Scope", "[ Proceed ]"];
+            is_answerable(text) && parts.iter().all(|part| text.contains(part))
+        });
+    }
+    attempt.session.screen.proceed();
+    attempt.is_seen_done(&before);
+    let end = match action.entry {
+        "drain" => {
+            // not all that runs there has another place
+            attempt.session.screen.wait_tray("X stop");
+            attempt.session.screen.send("X");
+            "stopped: "
+        }
+        // its pod still uses it
+        "delete the claim" => "waiting: ",
+        _ => "done: ",
+    };
+    assert!(attempt.recorded().starts_with(end));
+}
+
+/// The second of two is gone by the time it is its turn.
+pub fn half_a_batch(action: Action) {
+    let mut attempt = Attempt::new(action, Session::open(""));
+    let [first, second] = attempt.names;
+    let screen = &mut attempt.session.screen;
+    screen.send(&format!("m/\u{15}{second}\r"));
+    screen.until("the second", |text| {
+        text.contains(&format!("/{second}")) && text.contains(" · 1 of ") && !text.contains('▏')
+    });
+    screen.send("m");
+    screen.wait("2 marked");
+    if action.is_for_one() {
+        screen.send("x");
+        screen.wait("esc nothing");
+        return assert!(!screen.text().contains(action.entry));
+    }
+    attempt.ask();
+    let before = attempt.seen();
+    action.subject.remove(&attempt.session, second);
+    let outcome = attempt.outcome();
+    let (bad, good) = outcome.split_once(" · done").expect(&outcome);
+    assert!(
+        bad.starts_with("failed: ") && bad.contains(second) && good.contains(first),
+        "{outcome}"
+    );
+    says(bad, &NOT_THERE);
+    assert_eq!(
+        bad.contains("no pod was asked to go"),
+        action.entry == "drain"
+    );
+    attempt.is_seen_done(&before);
+}

@@ -1,0 +1,252 @@
+//! What an action is tried on: two objects of a kind, and what somebody else can do to them.
+
+use redbutton::lab::PveAccount;
+use serde_json::{Value, json};
+
+use self::Subject::*;
+use crate::session::Session;
+
+const JOBS: &str = "/apis/batch/v1/namespaces/media/jobs";
+const INSTANCES: &str = "/apis/kubevirt.io/v1/namespaces/vms/virtualmachineinstances";
+const TWINS: [&str; 2] = ["twin-a", "twin-b"];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Subject {
+    Deployment,
+    Pod,
+    Claim,
+    Volume,
+    Job,
+    HeldJob,
+    CronJob,
+    SuspendedCronJob,
+    Blade,
+    CordonedBlade,
+    App,
+    SyncingApp,
+    DeletedApp,
+    Machine,
+    StoppedMachine,
+    PausedMachine,
+    Guest,
+    StoppedGuest,
+}
+
+impl Subject {
+    /// Its table in the console, its list in the API, and the names of the two.
+    pub const fn place(self) -> (&'static str, &'static str, [&'static str; 2]) {
+        match self {
+            Deployment => (
+                "deploy",
+                "/apis/apps/v1/namespaces/media/deployments",
+                TWINS,
+            ),
+            Pod => ("pods", "/api/v1/namespaces/media/pods", TWINS),
+            Claim => (
+                "pvc",
+                "/api/v1/namespaces/media/persistentvolumeclaims",
+                ["plex-config", "sonarr-config"],
+            ),
+            Volume => ("pv", "/api/v1/persistentvolumes", TWINS),
+            Job | HeldJob => ("jobs", JOBS, TWINS),
+            CronJob | SuspendedCronJob => ("cj", "/apis/batch/v1/namespaces/media/cronjobs", TWINS),
+            Blade | CordonedBlade => ("nodes", "/api/v1/nodes", ["wow-ocp-node3", "wow-ocp-node4"]),
+            App | SyncingApp | DeletedApp => (
+                "apps",
+                "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications",
+                ["forgejo", "paperless"],
+            ),
+            Machine | StoppedMachine | PausedMachine => (
+                "vms",
+                "/apis/kubevirt.io/v1/namespaces/vms/virtualmachines",
+                ["rhel9-idm", "technitium"],
+            ),
+            // a container and a machine each
+            Guest => ("guests", "", ["212 vaultwarden", "221 gitlab"]),
+            StoppedGuest => ("guests", "", ["213 netbox", "220 rhel9-test"]),
+        }
+    }
+
+    /// Who is asked, where that is not the cluster.
+    pub const fn server(self) -> Option<&'static str> {
+        match self {
+            App | SyncingApp | DeletedApp => Some("argocd"),
+            Guest | StoppedGuest => Some("proxmox"),
+            _ => None,
+        }
+    }
+
+    fn path(self, name: &str) -> String {
+        format!("{}/{name}", self.place().1)
+    }
+
+    fn guest(self, name: &str) -> Option<&str> {
+        matches!(self, Guest | StoppedGuest).then(|| &name[..3])
+    }
+
+    /// Of what the lab does not have by itself.
+    fn manifest(self, name: &str) -> Option<Value> {
+        let pod = json!({"containers": [{"name": "one", "image": "busybox"}]});
+        let template = json!({"metadata": {"labels": {"app": name}}, "spec": pod});
+        let (version, kind, spec) = match self {
+            Deployment => (
+                "apps/v1",
+                "Deployment",
+                json!({"replicas": 1, "selector": {"matchLabels": {"app": name}}, "template": template}),
+            ),
+            Pod => ("v1", "Pod", pod),
+            Volume => (
+                "v1",
+                "PersistentVolume",
+                json!({"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}),
+            ),
+            Job | HeldJob => ("batch/v1", "Job", json!({"template": template})),
+            CronJob | SuspendedCronJob => (
+                "batch/v1",
+                "CronJob",
+                json!({"schedule": "0 3 29 2 *", "suspend": self != CronJob, "jobTemplate": {"spec": {"template": template}}}),
+            ),
+            _ => return None,
+        };
+        Some(json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec}))
+    }
+
+    /// Brings one of the two into the state in which the action is offered, and lets it come to rest.
+    pub fn prepare(self, session: &Session, name: &str) {
+        let path = &self.path(name);
+        let patch = |patch: Value| session.patch(path, &patch);
+        let until = |field: &str, wanted: Value| {
+            session.until(field, path, |now| {
+                now.unwrap()["status"].pointer(field) == Some(&wanted)
+            });
+        };
+        if let Some(mut manifest) = self.manifest(name) {
+            if self == Pod {
+                manifest["status"] = json!({"phase": "Pending"});
+            }
+            session.make(self.place().1, manifest);
+        }
+        match self {
+            Deployment => until("/readyReplicas", json!(1)),
+            Pod => until("/containerStatuses/0/ready", json!(true)),
+            Job => until("/succeeded", json!(1)),
+            HeldJob => {
+                until("/succeeded", json!(1));
+                patch(json!({"metadata": {"finalizers": ["lab/keeps"]}}));
+                session.delete(path);
+            }
+            CordonedBlade => patch(json!({"spec": {"unschedulable": true}})),
+            App => patch(json!({"spec": {"syncPolicy": {"automated": null}}})),
+            SyncingApp => {
+                session.world.lab.hold_sync(name);
+                patch(json!({"operation": {"initiatedBy": {"username": "somebody"}, "sync": {}}}));
+                until("/operationState/phase", json!("Running"));
+            }
+            DeletedApp => delete_unconfirmed(session, path),
+            StoppedMachine => {
+                patch(json!({"spec": {"runStrategy": "Halted"}}));
+                until("/printableStatus", json!("Stopped"));
+            }
+            PausedMachine => {
+                let below = INSTANCES.replace("kubevirt", "subresources.kubevirt");
+                session.call("PUT", &format!("{below}/{name}/pause"), &json!({}));
+                until("/printableStatus", json!("Paused"));
+            }
+            _ => {}
+        }
+    }
+
+    /// All that an action would change of it.
+    pub fn seen(self, session: &Session, name: &str) -> Value {
+        if let Some(id) = self.guest(name) {
+            return session.runtime.block_on(tasks(session, id));
+        }
+        let now = session.get(&self.path(name)).unwrap_or_default();
+        let (meta, status) = (&now["metadata"], &now["status"]);
+        let beside = match self {
+            CronJob => json!(session.list(JOBS).len()),
+            App | SyncingApp => json!([
+                status["history"],
+                status["operationState"]["phase"] == "Failed"
+            ]),
+            Machine | StoppedMachine | PausedMachine => {
+                let instance = session
+                    .get(&format!("{INSTANCES}/{name}"))
+                    .unwrap_or_default();
+                json!([
+                    status["printableStatus"],
+                    instance["metadata"]["uid"],
+                    instance["status"]["nodeName"]
+                ])
+            }
+            _ => Value::Null,
+        };
+        let approved = &meta["annotations"]["argocd.argoproj.io/deletion-approved"];
+        json!([
+            now["spec"],
+            meta["uid"],
+            meta["deletionTimestamp"],
+            approved,
+            beside
+        ])
+    }
+
+    pub fn change(self, session: &Session, name: &str) {
+        let patch = match (self, self.guest(name)) {
+            (_, Some(id)) => return session.control(&format!("guest/{id}")),
+            (App, _) => json!({"spec": {"source": {"path": "apps/other"}}}),
+            _ => json!({"metadata": {"labels": {"touched": "yes"}}}),
+        };
+        session.patch(&self.path(name), &patch);
+    }
+
+    pub fn remove(self, session: &Session, name: &str) {
+        if let Some(id) = self.guest(name) {
+            return session.delete(&format!("/lab/guest/{id}"));
+        }
+        let path = &self.path(name);
+        session.call("DELETE", path, &json!({"gracePeriodSeconds": 0}));
+        if matches!(self, Claim | HeldJob | DeletedApp) {
+            session.patch(path, &json!({"metadata": {"finalizers": null}}));
+        }
+        session.until("its end", path, |now| now.is_none());
+    }
+
+    /// Puts another one of the same name in its place.
+    pub fn replace(self, session: &Session, name: &str) {
+        let mut object = session.get(&self.path(name)).unwrap();
+        self.remove(session, name);
+        object["metadata"] = json!({"name": name, "labels": object["metadata"]["labels"]});
+        session.make(self.place().1, object);
+    }
+}
+
+/// Deletes an application one of whose resources goes only when somebody says so.
+fn delete_unconfirmed(session: &Session, path: &str) {
+    let app = session.get(path).unwrap();
+    let mut resources = app["status"]["resources"].as_array().unwrap().iter();
+    let held = resources.find(|one| one["kind"] == "Deployment").unwrap();
+    let [namespace, name] = ["namespace", "name"].map(|field| held[field].as_str().unwrap());
+    session.patch(
+        &format!("/apis/apps/v1/namespaces/{namespace}/deployments/{name}"),
+        &json!({"metadata": {"annotations": {"argocd.argoproj.io/sync-options": "Delete=confirm"}}}),
+    );
+    let cascades = json!({"metadata": {"finalizers": ["resources-finalizer.argocd.argoproj.io"]}});
+    session.patch(path, &cascades);
+    session.delete(path);
+}
+
+/// How many tasks a guest has had: all that is done to it is one.
+async fn tasks(session: &Session, id: &str) -> Value {
+    drop(rustls::crypto::ring::default_provider().install_default());
+    let (url, _, token, secret) = session.world.lab.pve(PveAccount::Console);
+    let client = reqwest::Client::builder().no_proxy();
+    let client = client.danger_accept_invalid_certs(true).build().unwrap();
+    let request = client
+        .get(format!(
+            "{url}/api2/json/nodes/wow-prox1/tasks?source=all&vmid={id}"
+        ))
+        .header("authorization", format!("PVEAPIToken={token}={secret}"));
+    let answer: Value = request.send().await.unwrap().json().await.unwrap();
+    answer["data"].as_array().unwrap().len().into()
+}
