@@ -106,4 +106,14 @@ fn a_capture_tells_what_the_live_lab_told() {
         &["--context", "badtoken", "capture", none.to_str().unwrap()],
     );
     assert!(!none.exists());
+    // an Argo CD that refuses is missed aloud
+    std::fs::write(folder.path().join("argocd-token"), "wrong").unwrap();
+    let partial = program(folder.path(), &["capture", none.to_str().unwrap()])
+        .output()
+        .unwrap();
+    let said = String::from_utf8(partial.stderr).unwrap();
+    assert!(
+        said.contains("left out of Argo CD gitops") && !partial.status.success(),
+        "{said}"
+    );
 }

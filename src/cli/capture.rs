@@ -58,7 +58,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     let Some(reader) = scene.reader() else {
         return Exit::Unreadable;
     };
-    if let Some(why) = unreached(&scene) {
+    if let Some(why) = unreached(&scene, &SourceId::Kube) {
         complain!("redbutton: {why}: nothing was captured");
         return Exit::Unreadable;
     }
@@ -88,13 +88,14 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     }
 }
 
-/// Why the cluster could not be read at all.
-fn unreached(scene: &Scene) -> Option<Text> {
-    let status = scene.inventory.sources.get(&SourceId::Kube)?;
+/// Why a back end could not be read at all.
+fn unreached(scene: &Scene, source: &SourceId) -> Option<Text> {
+    let status = scene.inventory.sources.get(source)?;
     match &status.state {
         SourceState::Refused { why, .. } | SourceState::Unreachable { why, .. } => {
             Some(why.clone())
         }
+        SourceState::Connecting => Some("no answer".into()),
         _ => None,
     }
 }
@@ -165,7 +166,12 @@ async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>
         let is_its = |app: &&App| app.via == AppVia::Api && *app.instance == one.name;
         let apps = scene.inventory.apps.iter().map(|app| &**app);
         let apps: Vec<&App> = apps.filter(is_its).collect();
-        let read = async { argocd::capture(&others::argo_settings(ctx, one).await?, &apps).await };
+        let read = async {
+            if let Some(why) = unreached(scene, &SourceId::Argo(one.name.as_str().into())) {
+                return Err(why.to_string());
+            }
+            argocd::capture(&others::argo_settings(ctx, one).await?, &apps).await
+        };
         for answer in read.await.unwrap_or_else(|why| vec![Err(why)]) {
             match answer {
                 Ok(app) => told.entry(one.name.as_str().into()).or_default().push(app),
