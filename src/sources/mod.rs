@@ -6,4 +6,5 @@ pub mod kube;
 mod mask;
 pub mod probe;
 pub mod proxmox;
+mod spread;
 pub(crate) mod tls;

@@ -2,14 +2,17 @@
 
 use std::{
     fs,
-    io::{self, Read},
+    io::{self, Read, Seek},
     path::{Path, PathBuf},
 };
 
 use super::Skipped;
+use crate::sources::spread::spread;
 
 /// A file larger than this is not read, and said to be.
 const LARGEST: u64 = 512 * 1024 * 1024;
+/// Bytes of a file that one core reads at a time.
+pub(super) const STRETCH: usize = 16 << 20;
 /// What is said of an archive that cannot be read to its end.
 const DAMAGED: &str = "the archive ends early or is damaged";
 /// So many files are read at the most.
@@ -56,20 +59,39 @@ pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError
     let name = path
         .file_name()
         .map_or_else(String::new, |name| name.to_string_lossy().into_owned());
-    let mut file = fs::File::open(path).map_err(fail)?;
+    let file = fs::File::open(path).map_err(fail)?;
     match archive_kind(&name) {
         Some(kind) => archive(&name, kind, file, builder),
         None => {
             // where it is the only one there is nothing to go on with
-            if let Some(why) = too_large(file.metadata().map_err(fail)?.len()) {
+            let size = file.metadata().map_err(fail)?.len();
+            if let Some(why) = too_large(size) {
                 return Err(fail(io::Error::other(why)));
             }
-            let mut body = Vec::new();
-            file.read_to_end(&mut body).map_err(fail)?;
-            builder.file(&name, body);
+            builder.file(&name, whole(path, size).map_err(fail)?);
         }
     }
     Ok(())
+}
+
+/// A file of so many bytes. Most of the time goes into making room for a large one, which cores can share.
+fn whole(path: &Path, size: u64) -> io::Result<Vec<u8>> {
+    let size = usize::try_from(size).map_err(io::Error::other)?;
+    if size <= STRETCH {
+        return fs::read(path);
+    }
+    let mut body = vec![0; size];
+    let stretches = (0..)
+        .step_by(STRETCH)
+        .zip(body.chunks_mut(STRETCH))
+        .collect();
+    let read = spread(&mut (), stretches, |(), (from, stretch)| {
+        let mut file = fs::File::open(path)?;
+        file.seek(io::SeekFrom::Start(from))?;
+        file.read_exact(stretch)
+    });
+    read.into_iter().collect::<io::Result<()>>()?;
+    Ok(body)
 }
 
 /// Why a file of so many bytes is not read, where it is not.
@@ -116,7 +138,7 @@ fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
             builder.skip(&name, why);
             continue;
         }
-        match fs::read(&entry) {
+        match whole(&entry, kind.len()) {
             Ok(body) => builder.file(&name, body),
             Err(why) => builder.skip(&name, why.to_string()),
         }

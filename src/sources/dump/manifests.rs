@@ -2,9 +2,7 @@
 
 use std::path::Path;
 
-use serde::Deserialize;
-
-use super::{DumpError, extension, files};
+use super::{DumpError, extension, files, text, yaml};
 use crate::sources::kube::each_manifest;
 
 /// Shows every object of some kinds in a dump: its kind and its text in JSON. What cannot be read is passed
@@ -38,23 +36,21 @@ struct Shower<'a> {
 
 impl files::Takes for Shower<'_> {
     fn file(&mut self, name: &str, body: Vec<u8>) {
-        let Ok(text) = String::from_utf8(body) else {
+        let body = text::plain(&body);
+        let Ok(text) = str::from_utf8(&body) else {
             return;
         };
-        // most files of a large dump are of other kinds, and YAML is slow to read
+        // most files of a large dump are of other kinds
         if !self.kinds.iter().any(|kind| text.contains(kind)) {
             return;
         }
         match extension(name) {
             "json" => {
-                each_manifest(&text, self.take).ok();
+                each_manifest(text, self.take).ok();
             }
             "yaml" | "yml" => {
-                for document in serde_yaml::Deserializer::from_str(&text) {
-                    let Ok(value) = serde_json::Value::deserialize(document) else {
-                        return;
-                    };
-                    each_manifest(&value.to_string(), self.take).ok();
+                for document in yaml::documents(text).unwrap_or_default() {
+                    each_manifest(&document, self.take).ok();
                 }
             }
             _ => {}

@@ -8,18 +8,25 @@ mod files;
 mod logs;
 mod manifests;
 mod objects;
+mod printed;
+mod text;
+mod yaml;
 
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use crate::{
     domain::{Freshness, Kind, LogBook, Object, Text, Time},
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
+    sources::spread::spread,
 };
 
 pub use beside::Beside;
 pub use files::DumpError;
 use files::Takes;
 pub use manifests::manifests;
+
+/// Bytes of files that are collected before all cores read them.
+const PILE: usize = 128 << 20;
 
 /// A dump that was read.
 #[derive(Clone, Debug)]
@@ -51,6 +58,7 @@ pub struct Skipped {
 pub fn read(path: &Path) -> Result<Dump, DumpError> {
     let mut builder = Builder::default();
     files::each(path, &mut builder)?;
+    builder.read_pile();
     if !builder.found {
         return Err(DumpError::nothing(path, builder.skipped.first()));
     }
@@ -66,6 +74,10 @@ struct Builder {
     newest: Option<Time>,
     skipped: Vec<Skipped>,
     reader: objects::Reader,
+    /// Files of objects that are yet to be read, by their names.
+    pile: Vec<(String, Vec<u8>)>,
+    /// Their bytes.
+    piled: usize,
     /// A file told of a cluster.
     found: bool,
 }
@@ -79,11 +91,37 @@ impl Takes for Builder {
             }
             return;
         }
-        let result = match extension(name) {
-            "json" => self.reader.json(&body),
-            "yaml" | "yml" => self.reader.yaml(&body),
-            _ => return,
-        };
+        if !matches!(extension(name), "json" | "yaml" | "yml") {
+            return;
+        }
+        self.piled += body.len();
+        self.pile.push((name.to_owned(), body));
+        if self.piled >= PILE {
+            self.read_pile();
+        }
+    }
+
+    fn skip(&mut self, file: &str, why: String) {
+        self.skipped.push(Skipped {
+            file: file.into(),
+            why,
+        });
+    }
+}
+
+impl Builder {
+    fn read_pile(&mut self) {
+        let pile = std::mem::take(&mut self.pile);
+        self.piled = 0;
+        let all = spread(&mut self.reader, pile, |reader, (name, body)| {
+            (reader.file(&name, &body), name)
+        });
+        for (result, name) in all {
+            self.take(&name, result);
+        }
+    }
+
+    fn take(&mut self, name: &str, result: Result<objects::Read, String>) {
         let read = result.unwrap_or_else(|why| {
             self.skip(name, why);
             objects::Read::default()
@@ -103,15 +141,6 @@ impl Takes for Builder {
         }
     }
 
-    fn skip(&mut self, file: &str, why: String) {
-        self.skipped.push(Skipped {
-            file: file.into(),
-            why,
-        });
-    }
-}
-
-impl Builder {
     fn object(&mut self, object: Object) {
         if let Some(kind) = Kind::parse(object.kind()) {
             self.kinds.insert(kind);
@@ -184,7 +213,13 @@ fn extension(name: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+    use crate::{
+        domain::Pod,
+        sources::kube::{ManifestReader, Pieces},
+    };
 
     /// Writes files below a folder, each with its folders.
     fn write(root: &Path, files: &[(&str, &str)]) {
@@ -229,6 +264,94 @@ mod tests {
         assert_eq!(dump.logs.get("app", "a-0", "a", false), Some(Ok("up\n")));
         let skipped: Vec<&str> = dump.skipped.iter().map(|one| &*one.file).collect();
         assert_eq!(skipped, ["release/cut.json"]);
+    }
+
+    /// A list as `oc get` prints it.
+    fn list() -> serde_json::Value {
+        let pod = |name: &str| json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "app"}, "status": {"message": "it's \"so\":\n- größe"}});
+        let items: Vec<_> = (0..600).map(|nth| pod(&format!("pod-{nth}"))).collect();
+        json!({"apiVersion": "v1", "items": items, "kind": "List", "metadata": {}})
+    }
+
+    fn pods(name: &str, body: &[u8]) -> (Vec<Arc<Pod>>, Vec<Skipped>) {
+        let root = tempfile::tempdir().unwrap();
+        write(
+            root.path(),
+            &[("node.yaml", "apiVersion: v1\nkind: Node\n")],
+        );
+        std::fs::write(root.path().join(name), body).unwrap();
+        let dump = read(root.path()).unwrap();
+        (dump.inventory.pods.iter().cloned().collect(), dump.skipped)
+    }
+
+    #[test]
+    fn a_list_is_the_same_however_it_was_printed_and_saved() {
+        let list = list();
+        let yaml = serde_yaml::to_string(&list).unwrap();
+        // a space before it keeps it from being cut
+        let whole = pods("all.json", format!(" {list}").as_bytes());
+        assert_eq!((whole.0.len(), whole.1.len()), (600, 0));
+        for (name, text, cut) in [
+            (
+                "all.json",
+                list.to_string(),
+                printed::json as fn(&[u8]) -> Option<Pieces<'_>>,
+            ),
+            ("all.json", format!("{list:#}\n"), printed::json),
+            ("all.yaml", yaml, printed::yaml),
+        ] {
+            let pieces = cut(text.as_bytes()).unwrap();
+            let quick = ManifestReader::default().pieces(&pieces).unwrap();
+            assert_eq!(quick.objects.len(), 600);
+            let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+            let wide: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            for body in [text.as_bytes(), windows.as_bytes(), &wide] {
+                assert_eq!(pods(name, body), whole, "{name}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_wrong_cut_or_a_broken_item_loses_nothing_else() {
+        let mut list = list();
+        let inner = list["items"][0].clone();
+        list["items"][1]["spec"] = json!({"unknown": [inner, inner]});
+        assert_eq!(pods("all.json", list.to_string().as_bytes()).0.len(), 600);
+        list["items"][400]["metadata"] = json!(7);
+        let yaml = serde_yaml::to_string(&list).unwrap();
+        for (name, text) in [("all.json", format!("{list:#}")), ("all.yaml", yaml)] {
+            let (read, skipped) = pods(name, text.as_bytes());
+            assert_eq!((read.len(), skipped.len()), (599, 1));
+            assert!(skipped[0].why.starts_with("item 400 (Pod)"), "{skipped:?}");
+        }
+    }
+
+    #[test]
+    fn a_list_that_ends_early_is_named_and_skipped() {
+        let list = list();
+        let yaml = serde_yaml::to_string(&list).unwrap();
+        for (name, text) in [
+            ("all.json", list.to_string()),
+            ("all.json", format!("{list:#}")),
+            ("all.yaml", yaml),
+        ] {
+            // at the end of a line, where what is left of YAML is still YAML
+            let half = text.len() / 2;
+            let end = text
+                .bytes()
+                .skip(half)
+                .position(|byte| byte == b'\n')
+                .map_or(half, |at| half + at + 1);
+            let (read, skipped) = pods(name, &text.as_bytes()[..end]);
+            assert_eq!((read.len(), skipped.len()), (0, 1), "{name}");
+            assert_eq!(skipped[0].file, name);
+        }
+    }
+
+    #[test]
+    fn a_file_that_is_read_in_stretches_is_whole() {
+        let text = format!("{}{}", " ".repeat(files::STRETCH - 100), list());
+        assert_eq!(pods("all.json", text.as_bytes()).0.len(), 600);
     }
 
     #[test]

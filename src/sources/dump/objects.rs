@@ -1,12 +1,10 @@
 //! Objects and statistics in the files of a dump.
 
-use serde::Deserialize;
-
-use super::Beside;
+use super::{Beside, printed, text, yaml};
 use crate::{
     domain::{Kind, Object, Time},
     inventory::Update,
-    sources::kube::{ManifestReader, summary_update, usage_updates},
+    sources::kube::{Manifest, ManifestReader, summary_update, usage_updates},
 };
 
 /// What one file held.
@@ -18,6 +16,8 @@ pub(super) struct Read {
     /// When it was written, where it says so.
     pub at: Option<Time>,
     pub skipped: Vec<String>,
+    /// It is a list that has a version and no kind. YAML that is cut off is YAML still: only this tells.
+    unfinished: bool,
 }
 
 /// Reads files of objects.
@@ -27,44 +27,33 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// A JSON file: objects, lists, or a kubelet's statistics.
-    pub(super) fn json(&mut self, body: &[u8]) -> Result<Read, String> {
-        let text = std::str::from_utf8(body).map_err(|why| format!("no UTF-8 text: {why}"))?;
-        // objects are maps: a list at the top is another program's, as must-gather has them of etcd
-        if text.trim().is_empty() || text.trim_start().starts_with('[') {
-            return Ok(Read::default());
-        }
-        let manifest = self.manifests.read(text)?;
-        let mut read = Read {
-            objects: manifest.objects,
-            kinds: manifest.kinds,
-            skipped: manifest.broken,
-            ..Read::default()
+    /// A file of objects, lists, or statistics, in JSON or in YAML of one or several documents.
+    ///
+    /// # Errors
+    /// In words, with line and column where it is text.
+    pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<Read, String> {
+        let body = text::plain(body);
+        let is_json = super::extension(name) == "json";
+        let cut = if is_json {
+            printed::json
+        } else {
+            printed::yaml
         };
-        if manifest.foreign {
-            match Beside::read(text)? {
-                Some(beside) => {
-                    read.at = Some(beside.at);
-                    read.updates.extend(beside.updates());
-                }
-                None => read.updates.extend(summary_update(text)),
-            }
-        } else if manifest.usage {
-            read.updates.extend(usage_updates(body)?);
+        if let Some(list) = cut(&body).and_then(|pieces| self.manifests.pieces(&pieces)) {
+            return Ok(list.into());
         }
-        Ok(read)
-    }
-
-    /// A YAML file with one or several documents.
-    pub(super) fn yaml(&mut self, body: &[u8]) -> Result<Read, String> {
-        let text = std::str::from_utf8(body).map_err(|why| format!("no UTF-8 text: {why}"))?;
+        let text = str::from_utf8(&body).map_err(|why| format!("no UTF-8 text: {why}"))?;
+        if is_json {
+            return self.json(text);
+        }
         let mut all = Read::default();
-        for document in serde_yaml::Deserializer::from_str(text) {
-            let value = serde_json::Value::deserialize(document).map_err(|why| why.to_string())?;
-            if value.is_null() {
-                continue;
+        for document in yaml::documents(text)? {
+            let read = self.json(&document)?;
+            if read.unfinished {
+                return Err(
+                    "it ends early: the list's `kind`, which comes last, is missing".into(),
+                );
             }
-            let read = self.json(value.to_string().as_bytes())?;
             all.objects.extend(read.objects);
             all.kinds.extend(read.kinds);
             all.updates.extend(read.updates);
@@ -72,5 +61,39 @@ impl Reader {
             all.skipped.extend(read.skipped);
         }
         Ok(all)
+    }
+
+    fn json(&mut self, text: &str) -> Result<Read, String> {
+        // objects are maps: a list at the top is another program's, as must-gather has them of etcd
+        if text.trim().is_empty() || text.trim_start().starts_with('[') {
+            return Ok(Read::default());
+        }
+        let manifest = self.manifests.read(text)?;
+        let (foreign, usage) = (manifest.foreign, manifest.usage);
+        let mut read = Read::from(manifest);
+        if foreign {
+            match Beside::read(text)? {
+                Some(beside) => {
+                    read.at = Some(beside.at);
+                    read.updates.extend(beside.updates());
+                }
+                None => read.updates.extend(summary_update(text)),
+            }
+        } else if usage {
+            read.updates.extend(usage_updates(text.as_bytes())?);
+        }
+        Ok(read)
+    }
+}
+
+impl From<Manifest> for Read {
+    fn from(manifest: Manifest) -> Self {
+        Self {
+            objects: manifest.objects,
+            kinds: manifest.kinds,
+            skipped: manifest.broken,
+            unfinished: manifest.unfinished,
+            ..Self::default()
+        }
     }
 }

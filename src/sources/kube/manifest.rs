@@ -1,16 +1,23 @@
 //! Objects in files: any kind, any list, JSON, without knowing beforehand what comes.
 
-use std::sync::Arc;
+use std::{borrow::Cow, fmt, sync::Arc};
 
-use serde::Deserialize;
+use serde::{
+    Deserialize, Deserializer,
+    de::{IgnoredAny, MapAccess, Visitor},
+};
 use serde_json::value::RawValue;
 
 use super::{
     decode::{self, Form},
+    replicas::Replicas,
     translate::Translator,
     wire,
 };
-use crate::domain::{Kind, Object};
+use crate::{
+    domain::{Kind, Object},
+    sources::spread::spread,
+};
 
 /// Items of a list that are not worth a thread of their own.
 const SHORT: usize = 256;
@@ -28,16 +35,84 @@ pub(crate) struct Manifest {
     pub foreign: bool,
     /// The document is a list of metrics.k8s.io.
     pub usage: bool,
+    /// The document is a list with a version but without the kind, which `oc get` prints after the items.
+    pub unfinished: bool,
 }
 
 #[derive(Deserialize)]
 struct Head<'a> {
     #[serde(default, rename = "apiVersion", borrow)]
-    api_version: std::borrow::Cow<'a, str>,
+    api_version: Cow<'a, str>,
     #[serde(default, borrow)]
-    kind: std::borrow::Cow<'a, str>,
+    kind: Cow<'a, str>,
     #[serde(default, borrow)]
     items: Option<Vec<&'a RawValue>>,
+}
+
+impl Head<'_> {
+    /// The kind of its items, where it is a list of one kind.
+    fn lists(&self) -> Option<&str> {
+        self.kind
+            .strip_suffix("List")
+            .filter(|kind| !kind.is_empty())
+    }
+
+    fn is_usage(&self) -> bool {
+        self.api_version.starts_with("metrics.k8s.io/")
+    }
+}
+
+/// What an object says that it is.
+#[derive(Default)]
+struct Label {
+    api_version: Option<String>,
+    kind: Option<String>,
+}
+
+impl Label {
+    /// Reads no further than both are known, which is mostly two lines. What is wrong with the text is
+    /// found by who reads all of it.
+    fn of(text: &str) -> Self {
+        let mut label = Self::default();
+        // to leave a map before its end is an error too
+        serde_json::Deserializer::from_str(text)
+            .deserialize_map(&mut label)
+            .ok();
+        label
+    }
+}
+
+impl<'de> Visitor<'de> for &mut Label {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<(), A::Error> {
+        while self.api_version.is_none() || self.kind.is_none() {
+            match fields.next_key::<String>()?.as_deref() {
+                Some("apiVersion") => self.api_version = Some(fields.next_value()?),
+                Some("kind") => self.kind = Some(fields.next_value()?),
+                Some(_) => drop(fields.next_value::<IgnoredAny>()?),
+                None => break,
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Gives an item of a list as JSON, where it can.
+type AsJson<Item> = fn(&Item) -> Option<Cow<'_, str>>;
+
+/// A list that was cut into pieces without being read.
+pub(crate) struct Pieces<'a> {
+    /// The document with no items in its list, as JSON.
+    pub frame: String,
+    /// The items as they stand in the file.
+    pub items: Vec<&'a [u8]>,
+    /// How to read one.
+    pub as_json: AsJson<[u8]>,
 }
 
 /// Shows every object of a JSON document with its kind, however deep in lists it is. What is no object of
@@ -50,18 +125,14 @@ pub(crate) fn each_manifest(
     take: &mut dyn FnMut(&str, &str),
 ) -> Result<(), serde_json::Error> {
     let head: Head<'_> = serde_json::from_str(text)?;
-    let Some(items) = head.items else {
+    let Some(items) = &head.items else {
         if !head.kind.is_empty() {
             take(&head.kind, text);
         }
         return Ok(());
     };
-    let of_list = head
-        .kind
-        .strip_suffix("List")
-        .filter(|kind| !kind.is_empty());
     for item in items {
-        match of_list {
+        match head.lists() {
             Some(kind) => take(kind, item.get()),
             None => each_manifest(item.get(), take)?,
         }
@@ -73,6 +144,7 @@ pub(crate) fn each_manifest(
 #[derive(Debug, Default)]
 pub(crate) struct ManifestReader {
     translator: Translator,
+    replicas: Replicas,
 }
 
 impl Manifest {
@@ -91,101 +163,69 @@ impl ManifestReader {
     pub(crate) fn read(&mut self, text: &str) -> Result<Manifest, String> {
         let head: Head<'_> = serde_json::from_str(text).map_err(|why| why.to_string())?;
         let mut manifest = Manifest::default();
-        match head.items {
-            Some(_) if head.api_version.starts_with("metrics.k8s.io/") => manifest.usage = true,
+        match &head.items {
+            Some(_) if head.is_usage() => manifest.usage = true,
             Some(items) => {
-                let of_list = head
-                    .kind
-                    .strip_suffix("List")
-                    .filter(|kind| !kind.is_empty());
-                manifest.kinds.extend(of_list.and_then(Kind::parse));
-                self.items(&items, of_list, &head.api_version, &mut manifest);
+                manifest = self.list(&head, items, |item| Some(item.get().into()));
             }
             None if head.kind.is_empty() => manifest.foreign = true,
-            None => self.item(text, None, "", &mut manifest, 0),
+            None => self.put(&head.kind, &head.api_version, text, 0, &mut manifest),
         }
         Ok(manifest)
     }
 
+    /// Reads a list that was cut into its frame and its items. `None` where any of that cannot be read: the
+    /// cut may be wrong, and [`Self::read`] of the whole tells better what is.
+    pub(crate) fn pieces(&mut self, pieces: &Pieces<'_>) -> Option<Manifest> {
+        let head: Head<'_> = serde_json::from_str(&pieces.frame).ok()?;
+        let is_frame = head.items.as_ref().is_some_and(Vec::is_empty) && !head.is_usage();
+        let list = is_frame.then(|| self.list(&head, &pieces.items, pieces.as_json))?;
+        (list.broken.is_empty() && !list.unfinished).then_some(list)
+    }
+
     /// Reads the items of a list: those of a long one in several threads, in their order all the same.
-    fn items(
+    fn list<Item: Sync + ?Sized>(
         &mut self,
-        items: &[&RawValue],
-        of_list: Option<&str>,
-        version: &str,
-        into: &mut Manifest,
-    ) {
-        let threads = std::thread::available_parallelism().map_or(1, usize::from);
-        let part = items.len().div_ceil(threads).max(SHORT);
-        let mut parts = items.chunks(part).enumerate();
-        let Some((_, first)) = parts.next() else {
-            return;
-        };
-        std::thread::scope(|scope| {
-            let others: Vec<_> = parts
-                .map(|(nth, items)| {
-                    scope.spawn(move || {
-                        let mut read = Manifest::default();
-                        Self::default().some(items, nth * part, of_list, version, &mut read);
-                        read
-                    })
-                })
-                .collect();
-            self.some(first, 0, of_list, version, into);
-            for other in others {
-                match other.join() {
-                    Ok(read) => into.append(read),
-                    Err(_) => into
-                        .broken
-                        .push("a part of the list could not be read".into()),
+        head: &Head<'_>,
+        items: &[&Item],
+        json: AsJson<Item>,
+    ) -> Manifest {
+        let parts: Vec<_> = items.chunks(SHORT).enumerate().collect();
+        let parts = spread(self, parts, |reader, (nth, items)| {
+            let mut part = Manifest::default();
+            for (at, item) in (nth * SHORT..).zip(items) {
+                match json(item) {
+                    Some(text) => reader.item(head, &text, at, &mut part),
+                    None => part.broken.push(format!("item {at} cannot be read")),
                 }
             }
+            part
         });
-    }
-
-    fn some(
-        &mut self,
-        items: &[&RawValue],
-        start: usize,
-        of_list: Option<&str>,
-        version: &str,
-        into: &mut Manifest,
-    ) {
-        for (at, item) in items.iter().enumerate() {
-            self.item(item.get(), of_list, version, into, start + at);
-        }
-    }
-
-    fn item(
-        &mut self,
-        text: &str,
-        of_list: Option<&str>,
-        list_version: &str,
-        into: &mut Manifest,
-        at: usize,
-    ) {
-        if let Some(kind) = of_list {
-            // items of a typed list are of its kind: they need not be read twice to know it
-            return self.put(kind, list_version, text, at, into);
-        }
-        let head: Head<'_> = match serde_json::from_str(text) {
-            Ok(head) => head,
-            Err(why) => return into.broken.push(format!("item {at}: {why}")),
+        let mut list = Manifest {
+            unfinished: head.kind.is_empty() && !head.api_version.is_empty(),
+            ..Manifest::default()
         };
-        if let (Some(_), true) = (&head.items, head.kind.ends_with("List")) {
+        list.kinds.extend(head.lists().and_then(Kind::parse));
+        parts.into_iter().for_each(|part| list.append(part));
+        list
+    }
+
+    fn item(&mut self, list: &Head<'_>, text: &str, at: usize, into: &mut Manifest) {
+        if let Some(kind) = list.lists() {
+            return self.put(kind, &list.api_version, text, at, into);
+        }
+        let label = Label::of(text);
+        match label.kind.as_deref() {
+            Some(kind) if !kind.ends_with("List") => {
+                let version = label.api_version.as_deref().unwrap_or(&list.api_version);
+                self.put(kind, version, text, at, into);
+            }
             // must-gather puts lists into lists
-            match self.read(text) {
+            _ => match self.read(text) {
                 Ok(inner) => into.append(inner),
                 Err(why) => into.broken.push(format!("item {at}: {why}")),
-            }
-            return;
+            },
         }
-        let version = if head.api_version.is_empty() {
-            list_version
-        } else {
-            &head.api_version
-        };
-        self.put(&head.kind, version, text, at, into);
     }
 
     fn put(&mut self, kind: &str, version: &str, text: &str, at: usize, into: &mut Manifest) {
@@ -211,6 +251,7 @@ impl ManifestReader {
             Some(Kind::Secret) => Ok(Object::Secret(Arc::new(
                 translator.keyed_object(serde_json::from_str(text)?),
             ))),
+            Some(Kind::Pod) => Ok(Object::Pod(Arc::new(self.replicas.pod(translator, text)?))),
             Some(known) => decode::object(translator, known, Form::Json, text.as_bytes()),
             None => {
                 // other groups have kinds of the same name: they are kept as they are

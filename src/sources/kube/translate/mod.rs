@@ -20,6 +20,8 @@ use std::{
 
 use hashbrown::HashSet;
 
+pub(crate) use podspec::TOKEN_VOLUME;
+
 use super::wire;
 use crate::domain::{
     self, Container, Interner, Labels, Owner, PodSpec, ResourceList, Said, Shared, Text, Which,

@@ -1,18 +1,26 @@
 //! Pods and the states of their containers.
 
+use std::sync::Arc;
+
 use super::{Translator, meta::conditions, moment, one_of, wire};
-use crate::domain::{ContainerState, ContainerStatus, Pod, Terminated, Which};
+use crate::domain::{ContainerState, ContainerStatus, Pod, PodSpec, Terminated, Which};
 
 impl Translator {
-    pub(crate) fn pod(&mut self, wire: wire::Pod) -> Pod {
-        let spec = wire.spec.unwrap_or_default();
+    pub(crate) fn pod(&mut self, mut wire: wire::Pod) -> Pod {
+        let mut spec = wire.spec.take().unwrap_or_default();
+        let node = std::mem::take(&mut spec.node_name);
+        let spec = self.pod_spec(spec);
+        let spec = self.template(spec);
+        self.pod_with(wire, spec, &node)
+    }
+
+    /// A pod whose spec is known already; `node` is empty where it has none.
+    pub(crate) fn pod_with(&mut self, wire: wire::Pod, spec: Arc<PodSpec>, node: &str) -> Pod {
         let status = wire.status.unwrap_or_default();
-        let node = self.strings.some(&spec.node_name);
-        let template = self.pod_spec(spec);
         Pod {
             meta: self.meta(wire.metadata),
-            spec: self.template(template),
-            node,
+            spec,
+            node: self.strings.some(node),
             phase: self.text(&status.phase),
             reason: self.text(&status.reason),
             message: self.text(&status.message),

@@ -9,7 +9,7 @@ use crate::domain::{
 };
 
 /// Volumes that the API server itself adds to every pod, each under a random name.
-const TOKEN_VOLUME: &str = "kube-api-access-";
+pub(crate) const TOKEN_VOLUME: &str = "kube-api-access-";
 
 impl Translator {
     pub(crate) fn pod_spec(&mut self, wire: wire::PodSpec) -> PodSpec {

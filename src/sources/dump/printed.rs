@@ -1,0 +1,96 @@
+//! Long lists as they are printed, cut into their items without being parsed, so that all cores can read
+//! them at once. A cut is a guess: it holds only if the frame and every item can then be read.
+
+use std::borrow::Cow;
+
+use memchr::memmem::{find, find_iter, rfind};
+
+use super::{text::spaces, yaml};
+use crate::sources::kube::Pieces;
+
+/// How far into a list in one line its items must begin, and into an item its metadata.
+const NEAR: usize = 512;
+
+/// A list in JSON, indented as `oc get` prints it or in one line as a server sends it.
+pub(super) fn json(body: &[u8]) -> Option<Pieces<'_>> {
+    match body.strip_prefix(b"{\n") {
+        Some(fields) => indented(body, &fields[..spaces(fields)]),
+        None => in_one_line(body),
+    }
+}
+
+/// No text in JSON can hold the end of a line, so indentation tells where each item begins.
+fn indented<'a>(body: &'a [u8], outer: &[u8]) -> Option<Pieces<'a>> {
+    let from = after(body, &[b"\n", outer, b"\"items\": [\n"].concat())?;
+    let to = from + rfind(&body[from..], &[b"\n", outer, b"]"].concat())?;
+    let list = &body[from..to];
+    let mut items = split(list, b"\n", &[&list[..spaces(list)], b"{"].concat());
+    for item in items.iter_mut().rev().skip(1) {
+        *item = item.strip_suffix(b",\n")?;
+    }
+    Some(Pieces {
+        frame: String::from_utf8([&body[..from], &body[to..]].concat()).ok()?,
+        items,
+        as_json: |item| String::from_utf8(unindented(item)).ok().map(Cow::Owned),
+    })
+}
+
+/// Two thirds of what `oc get` prints are spaces, which the parser would look at one by one.
+fn unindented(item: &[u8]) -> Vec<u8> {
+    let mut short = Vec::with_capacity(item.len() / 2);
+    let mut from = 0;
+    for end in memchr::memchr_iter(b'\n', item) {
+        short.extend_from_slice(&item[from..=end]);
+        from = end + 1 + spaces(&item[end + 1..]);
+    }
+    short.extend_from_slice(&item[from..]);
+    short
+}
+
+/// All items of one kind begin as the first does, up to their metadata.
+fn in_one_line(body: &[u8]) -> Option<Pieces<'_>> {
+    let near = |from: usize| &body[from..body.len().min(from + NEAR)];
+    let from = after(near(0), b"\"items\":[")?;
+    let start = &body[from..from + after(near(from), b"\"metadata\":{")?];
+    let to = from + rfind(&body[from..], b"]")?;
+    let mut items = split(&body[from..to], b"},", start);
+    for item in items.iter_mut().rev().skip(1) {
+        *item = item.strip_suffix(b",")?;
+    }
+    Some(Pieces {
+        frame: String::from_utf8([&body[..from], &body[to..]].concat()).ok()?,
+        items,
+        as_json: |item| str::from_utf8(item).ok().map(Cow::Borrowed),
+    })
+}
+
+/// A list in YAML whose entries begin in the first column; each keeps its dash.
+pub(super) fn yaml(body: &[u8]) -> Option<Pieces<'_>> {
+    let from = after(body, b"\nitems:\n").filter(|from| body[*from..].starts_with(b"- "))?;
+    let mut items = split(&body[from..], b"\n", b"- ");
+    let last = items.last_mut()?;
+    let is_over = |end: &usize| !matches!(last.get(end + 1), Some(b' ' | b'\n'));
+    let end = memchr::memchr_iter(b'\n', last).find(is_over)?;
+    let (own, rest) = last.split_at(end + 1);
+    *last = own;
+    let frame = [&body[..from - 1], b" []\n", rest].concat();
+    Some(Pieces {
+        frame: yaml::document(str::from_utf8(&frame).ok()?)?,
+        items,
+        as_json: |item| yaml::entry(str::from_utf8(item).ok()?).map(Cow::Owned),
+    })
+}
+
+/// Where the first `mark` ends.
+fn after(body: &[u8], mark: &[u8]) -> Option<usize> {
+    Some(find(body, mark)? + mark.len())
+}
+
+/// Splits wherever `end` is followed by `start`, between the two.
+fn split<'a>(list: &'a [u8], end: &[u8], start: &[u8]) -> Vec<&'a [u8]> {
+    let seam = [end, start].concat();
+    let ends = find_iter(list, &seam).map(|at| at + end.len());
+    let mut from = 0;
+    let piece = |to| &list[std::mem::replace(&mut from, to)..to];
+    ends.chain([list.len()]).map(piece).collect()
+}

@@ -1,0 +1,279 @@
+//! Keys and single values of YAML: plain, in quotes, or as a literal block. `None` leaves the whole
+//! document to the full parser.
+
+use std::{borrow::Cow, fmt::Write, iter::repeat_n};
+
+use super::{Cursor, first_line, spaces};
+
+/// Bytes that JSON takes into a string as they are.
+const BARE: [bool; 256] = {
+    let mut bare = [false; 256];
+    let mut byte = b' ';
+    while byte <= b'~' {
+        bare[byte as usize] = byte != b'"' && byte != b'\\';
+        byte += 1;
+    }
+    bare
+};
+
+/// A line `name: value`.
+pub(super) struct Key<'a> {
+    pub name: Cow<'a, str>,
+    /// Empty where it stands on the lines below.
+    pub value: &'a str,
+}
+
+impl Key<'_> {
+    pub(super) fn write(&self, json: &mut String) -> Option<()> {
+        string(&self.name, json)?;
+        json.push(':');
+        Some(())
+    }
+}
+
+/// The key that a line begins with.
+pub(super) fn key(line: &str) -> Option<Key<'_>> {
+    let (name, after) = match line.bytes().next()? {
+        quote @ (b'"' | b'\'') => {
+            let mut name = String::new();
+            let End::Closed(after) = unquote(&line[1..], quote, &mut name)? else {
+                return None;
+            };
+            (name.into(), after)
+        }
+        _ => {
+            let (name, after) = line.split_at(plain_end(line));
+            let is_marker = name.starts_with("---") || name.starts_with("...");
+            (!is_marker && is_plain(name)).then_some((name.into(), after))?
+        }
+    };
+    let value = after.strip_prefix(':')?;
+    let gap = spaces(value);
+    (gap > 0 || value.is_empty()).then(|| Key {
+        name,
+        value: &value[gap..],
+    })
+}
+
+/// Where a text without quotes ends in its line: at the colon of a key, or at a comment.
+fn plain_end(line: &str) -> usize {
+    let bytes = line.as_bytes();
+    let ends = |at: &usize| match bytes[*at] {
+        b':' => matches!(bytes.get(at + 1), None | Some(b' ')),
+        _ => *at == 0 || bytes[at - 1] == b' ',
+    };
+    let mut marks = memchr::memchr2_iter(b':', b'#', bytes);
+    marks.find(ends).unwrap_or(line.len())
+}
+
+/// Whether a text may stand without quotes, by its ends.
+fn is_plain(text: &str) -> bool {
+    match text.as_bytes() {
+        [] | [.., b' '] | [b'-' | b'?' | b':'] | [b'-' | b'?' | b':', b' ', ..] => false,
+        [first, ..] => first.is_ascii_alphanumeric() || !b",[]{}#&*!|>'\"%@`".contains(first),
+    }
+}
+
+/// How a line within quotes ends.
+enum End<'a> {
+    /// With the quote, and this after it.
+    Closed(&'a str),
+    /// Its end stands for a space.
+    Folded,
+    /// With a backslash: its end stands for nothing.
+    Joined,
+}
+
+/// Adds what one line within quotes says to a text.
+fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<End<'a>> {
+    let escape = if quote == b'"' { b'\\' } else { quote };
+    let mut rest = line;
+    loop {
+        let mark = memchr::memchr2(quote, escape, rest.as_bytes());
+        let run = mark.map_or_else(|| rest.trim_end_matches(' '), |at| &rest[..at]);
+        text.push_str(is_printable(run).then_some(run)?);
+        let Some(at) = mark else {
+            return Some(End::Folded);
+        };
+        let after = &rest[at + 1..];
+        rest = match rest.as_bytes()[at..] {
+            [b'\'', b'\'', ..] => {
+                text.push('\'');
+                &after[1..]
+            }
+            [b'\\'] => return Some(End::Joined),
+            [b'\\', ..] => unescape(after, text)?,
+            _ => return Some(End::Closed(after)),
+        };
+    }
+}
+
+/// Adds the letter that follows a backslash; gives what comes after it.
+fn unescape<'a>(escape: &'a str, text: &mut String) -> Option<&'a str> {
+    let by_number = |digits: usize| {
+        let number = escape.get(1..=digits).filter(|all| !all.starts_with('+'))?;
+        Some((
+            char::from_u32(u32::from_str_radix(number, 16).ok()?)?,
+            digits,
+        ))
+    };
+    let (letter, digits) = match escape.chars().next()? {
+        same @ ('"' | '\\' | '/' | ' ') => (same, 0),
+        'n' => ('\n', 0),
+        't' => ('\t', 0),
+        'r' => ('\r', 0),
+        'e' => ('\u{1b}', 0),
+        'x' => by_number(2)?,
+        'u' => by_number(4)?,
+        'U' => by_number(8)?,
+        _ => return None,
+    };
+    text.push(letter);
+    Some(&escape[1 + digits..])
+}
+
+/// Whether a text has none of the letters that YAML takes for space, for the end of a line, or not at all.
+fn is_printable(text: &str) -> bool {
+    let is_odd = |letter: char| {
+        letter.is_control()
+            || matches!(
+                letter,
+                '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}'
+            )
+    };
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~')) || !text.contains(is_odd)
+}
+
+/// Writes a text that was checked, or that escapes made.
+fn escaped(text: &str, json: &mut String) -> Option<()> {
+    json.push_str(&serde_json::to_string(text).ok()?);
+    Some(())
+}
+
+/// Writes a text of one line.
+fn string(text: &str, json: &mut String) -> Option<()> {
+    if !text.bytes().all(|byte| BARE[usize::from(byte)]) {
+        return is_printable(text).then(|| escaped(text, json))?;
+    }
+    json.push('"');
+    json.push_str(text);
+    json.push('"');
+    Some(())
+}
+
+/// Writes a value without quotes as what it looks like.
+fn typed(text: &str, json: &mut String) -> Option<()> {
+    let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let is_small =
+        |digits: &str| digits.len() < 18 && digits.bytes().all(|byte| byte.is_ascii_digit());
+    match unsigned.as_bytes() {
+        _ if matches!(text, "null" | "true" | "false" | "0") => json.push_str(text),
+        [b'1'..=b'9', ..] if is_small(text) => json.push_str(text),
+        _ if may_be_no_text(text, unsigned) => {
+            let value: serde_json::Value = serde_yaml::from_str(text).ok()?;
+            write!(json, "{value}").ok()?;
+        }
+        _ => string(text, json)?,
+    }
+    Some(())
+}
+
+/// Rarer ways to write nothing, truth and numbers, of which the full parser knows best.
+fn may_be_no_text(text: &str, unsigned: &str) -> bool {
+    match unsigned.as_bytes() {
+        [b'0', b'x' | b'o' | b'b', ..] | [b'.', b'i' | b'I' | b'n' | b'N', _, _] => true,
+        [b'0'..=b'9' | b'.', ..] => unsigned.parse::<f64>().is_ok(),
+        _ => matches!(
+            text,
+            "~" | "Null" | "NULL" | "True" | "TRUE" | "False" | "FALSE"
+        ),
+    }
+}
+
+impl Cursor<'_> {
+    /// The value that begins here. It may go on in lines that are indented beyond the column `outer`.
+    pub(super) fn scalar(&mut self, outer: usize) -> Option<()> {
+        match self.line.as_bytes() {
+            b"{}" | b"[]" => {
+                self.json.push_str(self.line);
+                self.advance();
+                Some(())
+            }
+            [quote @ (b'"' | b'\''), ..] => self.quoted(*quote, outer),
+            [b'|', ..] => self.literal(outer),
+            _ => self.plain(outer),
+        }
+    }
+
+    /// The end of a line is a space, unless blank lines follow: each of those is the end of a line.
+    fn fold(&self, text: &mut String) {
+        match self.blanks {
+            0 => text.push(' '),
+            blanks => text.extend(repeat_n('\n', blanks)),
+        }
+    }
+
+    fn plain(&mut self, outer: usize) -> Option<()> {
+        let is_whole = |line: &str| plain_end(line) == line.len() && !line.ends_with(' ');
+        let first = Some(self.line).filter(|line| is_plain(line) && is_whole(line))?;
+        self.advance();
+        if self.indent <= outer {
+            return typed(first, &mut self.json);
+        }
+        let mut text = is_printable(first).then(|| first.to_owned())?;
+        while self.indent > outer {
+            self.fold(&mut text);
+            text.push_str(Some(self.line).filter(|line| is_whole(line) && is_printable(line))?);
+            self.advance();
+        }
+        escaped(&text, &mut self.json)
+    }
+
+    fn quoted(&mut self, quote: u8, outer: usize) -> Option<()> {
+        let mut text = String::with_capacity(self.line.len());
+        let mut line = &self.line[1..];
+        loop {
+            let end = unquote(line, quote, &mut text)?;
+            self.advance();
+            match end {
+                End::Closed("") => return escaped(&text, &mut self.json),
+                End::Folded if self.indent > outer => self.fold(&mut text),
+                End::Joined if self.indent > outer && self.blanks == 0 => {}
+                _ => return None,
+            }
+            line = self.line;
+        }
+    }
+
+    /// `|`, with how far it is indented where its first line does not tell, and what becomes of the ends of
+    /// lines at its end: `-` none stays, `+` all do, else one.
+    fn literal(&mut self, outer: usize) -> Option<()> {
+        let (column, ending) = match self.line.as_bytes() {
+            [_, digit @ b'1'..=b'9', ending @ ..] => (outer + usize::from(digit - b'0'), ending),
+            [_, ending @ ..] if !self.rest.trim_start_matches(' ').starts_with('\n') => {
+                (spaces(self.rest), ending)
+            }
+            _ => return None,
+        };
+        let mut text = String::new();
+        while !self.rest.is_empty() && column > outer {
+            let (line, rest) = first_line(self.rest);
+            if spaces(line) < column.min(line.len()) {
+                break;
+            }
+            // a last line without its end has rules of its own
+            (line.len() < self.rest.len() && is_printable(line)).then_some(())?;
+            text.extend([line.get(column..).unwrap_or_default(), "\n"]);
+            self.rest = rest;
+        }
+        let bare = text.trim_end_matches('\n').len();
+        let kept = match ending {
+            b"+" => text.len(),
+            b"-" => bare,
+            b"" => bare + 1,
+            _ => return None,
+        };
+        self.advance();
+        (bare > 0).then(|| escaped(&text[..kept], &mut self.json))?
+    }
+}

@@ -1,0 +1,108 @@
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use super::*;
+
+fn value(json: &str) -> Value {
+    serde_json::from_str(json).unwrap_or_else(|why| panic!("{why}: {json}"))
+}
+
+/// Whether the text is understood here; if so, it must be as the full parser understands it.
+fn agrees(text: &str) -> bool {
+    let Some(quick) = rewritten(text) else {
+        return false;
+    };
+    let full = parsed(text).unwrap_or_else(|why| panic!("{why}: {text:?} as {quick}"));
+    assert_eq!(value(&quick), value(&full[0]), "{text:?}");
+    true
+}
+
+#[test]
+fn what_go_prints_is_understood() {
+    for text in [
+        "a: 1\nb:\n- c: x\n  d: {}\n- - 2\n  - []\ne:\n  f: null\ng:\n",
+        "message: 0/3 nodes are available,\n  3 had taints\n\n  - and more\nnext: -x\n",
+        "message: 'back-off: it''s\n  failing\n\n  '\n",
+        "message: \"a \\\"b\\\"\\n\\tc \\u00e9\\\n  \\ d\n  e\"\n",
+        "args:\n- |\n  set -e\n\n    echo \"a: b\" # c\n- |-\n  x\n- |+\n  y\n\n- |2\n    z\n  w\n",
+        "\"80\": tcp\n'k:{\"a\":1}': {}\n.: {}\nurl: http://a/#b\nlisten: :8080\n",
+        "ip: 10.128.0.1\ncpu: 100m\nuid: 86eb0872-fe94\nratio: 0.5\nmode: 0644\nlow: -3\non: True\nname: größe\n",
+    ] {
+        assert!(agrees(text), "{text}");
+    }
+}
+
+#[test]
+fn the_rest_of_the_language_is_left_to_the_full_parser() {
+    let text = "# by hand\na: &x [1, 2] # two\nb: *x\nc: >\n  one\n  two\n---\n---\nd: !!str 1\n";
+    let read: Vec<Value> = documents(text)
+        .unwrap()
+        .iter()
+        .map(|one| value(one))
+        .collect();
+    assert_eq!(
+        read,
+        [
+            json!({"a": [1, 2], "b": [1, 2], "c": "one two\n"}),
+            json!({"d": "1"})
+        ]
+    );
+    assert!(documents("a: 1\n b: 2\n").unwrap_err().contains("line 2"));
+    assert!(documents(&"- ".repeat(100_000)).is_err());
+}
+
+#[test]
+fn documents_are_told_apart_and_managed_fields_left_out() {
+    let text = "---\nmetadata:\n  managedFields:\n  - ? long\n    : {}\n  name: a\n---\ndata:\n  managedFields: kept\n";
+    assert_eq!(
+        documents(text).unwrap(),
+        [
+            r#"{"metadata":{"managedFields":null,"name":"a"}}"#,
+            r#"{"data":{"managedFields":"kept"}}"#
+        ]
+    );
+}
+
+fn anything() -> impl Strategy<Value = Value> {
+    let text = "[-a-c01 .:#'\"\\\\|>{}\n\té]{0,12}";
+    let leaf = prop_oneof![
+        text.prop_map(Value::from),
+        any::<i64>().prop_map(Value::from),
+        Just(Value::Null)
+    ];
+    leaf.prop_recursive(4, 24, 4, move |inner| {
+        prop_oneof![
+            prop::collection::vec(inner.clone(), 0..4).prop_map(Value::from),
+            prop::collection::vec((text, inner), 0..4).prop_map(Value::from_iter),
+        ]
+    })
+}
+
+fn line() -> impl Strategy<Value = String> {
+    const WORDS: [&str; 34] = [
+        "a: ", "b: ", "c:", "- ", "-", "x", "y z", " ", "'", "\"", "''", "\\", "\\n", "\\x41", "|",
+        "|-", "|+", "|1", "#", ":", "{}", "[]", "1", "0", ".", "e", "~", "true", "0x", "\t", "---",
+        "?", "&", "\u{2028}",
+    ];
+    let words = prop::collection::vec(prop::sample::select(&WORDS[..]), 0..3);
+    let start = prop::sample::select(&["", "", "a: ", "b: ", "c:", "- ", "- d: "][..]);
+    (0..4_usize, start, words).prop_map(|(indent, start, words)| {
+        format!("{}{start}{}\n", " ".repeat(indent), words.concat())
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: ProptestConfig::default().cases * 20, ..ProptestConfig::default() })]
+
+    #[test]
+    fn what_was_printed_is_read_as_the_full_parser_reads_it(spec in anything()) {
+        agrees(&serde_yaml::to_string(&json!({"spec": spec})).unwrap());
+    }
+
+    #[test]
+    fn no_lines_are_read_in_another_way(lines in prop::collection::vec(line(), 1..5), cut in 0..2_usize) {
+        let text = format!("k: {}", lines.concat());
+        agrees(&text[..text.len() - cut]);
+        agrees(&format!("k:\n{}", lines.concat()));
+    }
+}
