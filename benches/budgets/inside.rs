@@ -54,7 +54,7 @@ pub fn measure(sheet: &mut Sheet) {
     decoding(sheet, &cluster);
     let inventory = applying(sheet, &cluster);
     thinking(sheet, &inventory);
-    reading_a_dump(sheet, &cluster);
+    reading_dumps(sheet, &cluster);
     frames(sheet, &inventory);
     keys(sheet, &inventory);
 }
@@ -141,17 +141,48 @@ fn thinking(sheet: &mut Sheet, inventory: &Inventory) {
     );
 }
 
-fn reading_a_dump(sheet: &mut Sheet, cluster: &Cluster) {
-    let folder = tempfile::tempdir().unwrap();
-    for kind in kinds() {
-        let file = format!("{}.json", kind.resource().plural);
-        std::fs::write(folder.path().join(file), cluster.get(&path(kind), JSON)).unwrap();
+/// Prints the list that a server sent in the form of a dump.
+type Printer = fn(&[u8]) -> Vec<u8>;
+
+fn as_oc_json(list: &[u8]) -> Vec<u8> {
+    let list: serde_json::Value = serde_json::from_slice(list).unwrap();
+    let four = serde_json::ser::PrettyFormatter::with_indent(b"    ");
+    let mut printer = serde_json::Serializer::with_formatter(Vec::new(), four);
+    serde::Serialize::serialize(&list, &mut printer).unwrap();
+    printer.into_inner()
+}
+
+fn as_yaml(list: &[u8]) -> Vec<u8> {
+    let list: serde_json::Value = serde_json::from_slice(list).unwrap();
+    serde_yaml::to_string(&list).unwrap().into_bytes()
+}
+
+fn reading_dumps(sheet: &mut Sheet, cluster: &Cluster) {
+    let forms: [(&str, &str, Printer); 3] = [
+        ("JSON as sent", "json", <[u8]>::to_vec),
+        ("indented JSON", "json", as_oc_json),
+        ("YAML", "yaml", as_yaml),
+    ];
+    for (form, extension, print) in forms {
+        let folder = tempfile::tempdir().unwrap();
+        let mut size = 0;
+        for kind in kinds() {
+            let file = format!("{}.{extension}", kind.resource().plural);
+            let body = print(&cluster.get(&path(kind), JSON));
+            size += body.len();
+            std::fs::write(folder.path().join(file), body).unwrap();
+        }
+        let title = format!("read a dump and diagnose it, {form}, {} MiB", size >> 20);
+        sheet.time(title, diagnosing_a_dump(folder.path()), Some(1000));
     }
+}
+
+fn diagnosing_a_dump(folder: &Path) -> Duration {
     let books = runbooks();
     let profile = profile("neutral").unwrap();
-    let took = median(3, || {
+    median(5, || {
         once(|| {
-            let read = dump::read(folder.path()).unwrap();
+            let read = dump::read(folder).unwrap();
             assert!(read.inventory.pods.len() == crate::PODS);
             let case = Case {
                 inventory: &read.inventory,
@@ -163,8 +194,7 @@ fn reading_a_dump(sheet: &mut Sheet, cluster: &Cluster) {
             black_box(survey(&case))
         })
         .0
-    });
-    sheet.time("read a dump of all that and diagnose it", took, Some(1000));
+    })
 }
 
 fn app(inventory: &Inventory) -> App {
