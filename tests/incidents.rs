@@ -95,6 +95,28 @@ fn every_fault_of_the_lab_has_its_root() {
     );
 }
 
+/// The options of an application are not among the manifests that it brings.
+#[test]
+fn a_fix_is_committed_where_what_it_changes_is_declared() {
+    let found = survey(&Lab::read().case());
+    let last_step = |id: &str| {
+        let mut causes = found.diagnoses.values().flat_map(|one| &one.causes);
+        let steps = &causes.find(|cause| *cause.id == *id).unwrap().fix.steps;
+        let commits: Vec<&String> = steps
+            .iter()
+            .filter(|step| step.starts_with("Commit"))
+            .collect();
+        assert_eq!(commits.len(), 1, "{steps:?}");
+        commits[0]
+    };
+    assert!(last_step("oom-killed").contains("apps/nautobot"));
+    let step = last_step("crd-annotation-too-long");
+    assert!(
+        step.contains("Application itself") && !step.contains("external-secrets"),
+        "{step}"
+    );
+}
+
 /// What a list or an incident calls wrong, the diagnosis of that object explains.
 #[test]
 fn what_is_accused_is_explained() {

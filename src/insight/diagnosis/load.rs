@@ -48,6 +48,8 @@ struct Entry {
     #[serde(default)]
     symptom: bool,
     #[serde(default)]
+    elsewhere: bool,
+    #[serde(default)]
     via: ViaWord,
     fix: Vec<String>,
     #[serde(default)]
@@ -299,6 +301,7 @@ impl Reader<'_> {
             confidence,
             object: entry.object,
             symptom: entry.symptom,
+            elsewhere: entry.elsewhere,
             via: match entry.via {
                 ViaWord::Git => Via::Git,
                 ViaWord::Ansible => Via::Ansible,

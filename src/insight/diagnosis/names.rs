@@ -65,6 +65,8 @@ pub(super) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
         facts.insert("app".into(), app.meta.key.name.to_string());
         if !app.path().is_empty() {
             facts.insert("path".into(), app.path().to_owned());
+            // an application has a path of its own, which its signs put in the place of that
+            facts.insert("declared".into(), app.path().to_owned());
         }
     }
     facts

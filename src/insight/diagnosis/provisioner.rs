@@ -11,7 +11,7 @@ use super::{
     workload::{counts, pods_of},
 };
 use crate::domain::{
-    Claim, Conditions, EnvValue, Kind, LogKey, ObjectRef, Pod, StorageClass, Workload,
+    Claim, Conditions, EnvValue, Kind, LogKey, ObjectRef, Pod, StorageClass, Workload, counted,
 };
 
 /// A cause that is surer than this was told, not guessed from an error without a reason.
@@ -279,11 +279,19 @@ fn log(look: &mut Inquiry<'_>, one: &Pod, claim: &Claim) {
         let key = LogKey::of(&one.meta.key, &container.name, false);
         match book.at(&key) {
             Some(Ok(text)) => {
+                let mut complaints = 0;
                 for line in containers::tail(text).filter(|line| speaks_of(line, claim)) {
                     let sign = Sign::line(&object, "log:driver", &key, line, None);
-                    if look.read(&sign.with("claim", &*claim.meta.key.name)) > 0 {
-                        look.check(format!("log of {} is clean", container.name), false, "");
-                    }
+                    complaints +=
+                        usize::from(look.read(&sign.with("claim", &*claim.meta.key.name)) > 0);
+                }
+                if complaints > 0 {
+                    let title = format!("{} logs no failure", container.name);
+                    look.check(
+                        title,
+                        false,
+                        format!("it does, in {}", counted(complaints, "line")),
+                    );
                 }
             }
             Some(Err(why)) => look.unknown(format!("log of {}", container.name), why.to_owned()),

@@ -216,7 +216,10 @@ fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
 fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
     let mut steps = known_lines(&runbook.fix, spoken);
     let summary = steps.first().cloned().unwrap_or_default();
-    if let (super::Via::Git, Some(path)) = (runbook.via, facts.get("path")) {
+    if let Some(path) = facts.get("path")
+        && runbook.via == super::Via::Git
+        && !runbook.elsewhere
+    {
         let app = facts.get("app").map_or("", String::as_str);
         steps.push(format!(
             "Commit and push under {path}, then let Argo CD sync {app}"

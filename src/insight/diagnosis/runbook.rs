@@ -27,6 +27,8 @@ pub struct Runbook {
     pub object: String,
     /// It names a symptom: it gives way to a deeper cause.
     pub symptom: bool,
+    /// What has to change is not among the manifests that the application brings.
+    pub elsewhere: bool,
     /// Which way the fix goes first.
     pub via: Via,
     /// Steps by the first way.
