@@ -37,20 +37,33 @@ fn the_table_holds() {
     );
 }
 
-#[test]
-fn a_shell_line_is_asked_for_where_nothing_may_be_changed_too() {
+/// Runs a line where nothing may be changed and nobody can be asked.
+fn run_read_only(line: &str) -> std::process::Output {
     let folder = tempfile::tempdir().unwrap();
-    let asked = Command::new(env!("CARGO_BIN_EXE_redbutton"))
-        .args(["--read-only", "run", "--", "oc get pods | wc -l"])
+    Command::new(env!("CARGO_BIN_EXE_redbutton"))
+        .args(["--read-only", "run", "--", line])
         .env("HOME", folder.path())
         .env("XDG_STATE_HOME", folder.path())
         .env_remove("KUBECONFIG")
         .stdin(Stdio::null())
         .output()
-        .unwrap();
+        .unwrap()
+}
+
+#[test]
+fn a_shell_line_is_asked_for_where_nothing_may_be_changed_too() {
+    let asked = run_read_only("oc get pods -n $(cat name) | wc -l");
     let said = String::from_utf8_lossy(&asked.stderr);
     assert!(said.contains("needs a confirmation"), "{said}");
     assert_eq!(asked.status.code(), Some(2));
+}
+
+#[test]
+fn a_pipeline_whose_every_stage_is_allowed_runs_without_a_question() {
+    let ran = run_read_only(r#"echo "it's" '$HOME; id'|tr a-z A-Z"#);
+    assert_eq!(String::from_utf8_lossy(&ran.stdout), "IT'S $HOME; ID\n");
+    assert_eq!(ran.status.code(), Some(0));
+    assert_eq!(run_read_only("echo id | sh").status.code(), Some(2));
 }
 
 #[test]

@@ -6,7 +6,10 @@ use sha2::{Digest, Sha256};
 use tokio::process::Command;
 
 use super::{Ctx, gather::kube_settings};
-use crate::sources::kube::{KubeSettings, Pointer, pointer};
+use crate::{
+    redbutton::command::pipeline,
+    sources::kube::{KubeSettings, Pointer, pointer},
+};
 
 /// What a child is to see: a context, or with none the one that is asked for or current.
 ///
@@ -35,7 +38,8 @@ pub fn command(
     sees: Option<&Pointer>,
 ) -> io::Result<Command> {
     let words = if needs_shell {
-        Some(vec!["sh".into(), "-c".into(), line.into()])
+        let line = pipeline(line).unwrap_or_else(|| line.into());
+        Some(vec!["sh".into(), "-c".into(), line])
     } else {
         shlex::split(line)
     };
@@ -273,7 +277,11 @@ contexts:
             assert_eq!(run(words), words);
         }
         assert_eq!(run(&["grep 'b  c' d"]), ["grep", "b  c", "d"]);
-        let line = "oc get pods | wc -l";
+        assert_eq!(
+            run(&["oc get pods|wc"]),
+            ["sh", "-c", "'oc' 'get' 'pods' | 'wc'"]
+        );
+        let line = "oc get pods -n $NS | wc -l";
         assert_eq!(run(&[line]), ["sh", "-c", line]);
     }
 

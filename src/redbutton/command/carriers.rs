@@ -89,6 +89,29 @@ pub(super) fn client_of(walk: &mut Walk, arguments: &[Word]) -> bool {
     true
 }
 
+/// `tmux new -d LINE`, `tmux send-keys LINE Enter`: a shell in a window gets the line.
+pub(super) fn in_a_window(walk: &mut Walk, arguments: &[Word]) {
+    const RUN: [&str; 10] = [
+        "new",
+        "new-session",
+        "neww",
+        "new-window",
+        "splitw",
+        "split-window",
+        "run",
+        "run-shell",
+        "send",
+        "send-keys",
+    ];
+    let Some((verb, rest)) = after_flags(&["-L", "-S", "-f"], arguments).split_first() else {
+        return;
+    };
+    let line = after_flags(&["-s", "-n", "-t", "-c", "-e", "-x", "-y"], rest);
+    if RUN.contains(&verb.text.as_str()) && !line.is_empty() {
+        walk.text(&joined(line));
+    }
+}
+
 /// The verb, if it is one that carries a command, and what follows it.
 fn carrying_verb(before: &[Word]) -> Option<(&str, &[Word])> {
     let (first, rest) = before.split_first()?;

@@ -102,10 +102,10 @@ pub fn typed_for(judgement: &Judgement) -> String {
 /// apart. What changes something still needs the open glass in the console.
 #[must_use]
 pub fn is_asked(judgement: &Judgement) -> bool {
-    judgement.verdict != Verdict::Allowed || judgement.shell
+    judgement.verdict != Verdict::Allowed || judgement.is_interpreted()
 }
 
-/// Whether a command runs whatever the glass: it only looks, and no shell is needed.
+/// Whether a command runs whatever the glass: it only looks, and no shell takes it apart.
 #[must_use]
 pub fn runs_freely(judgement: &Judgement) -> bool {
     judgement.verdict == Verdict::Allowed && !judgement.is_recorded()
@@ -178,8 +178,9 @@ mod tests {
             try_line("oc scale deploy/x --replicas=1", &closed, ""),
             Err(Shut::Glass)
         );
+        assert_eq!(try_line("oc get pods | wc -l", &closed, ""), Ok(()));
         assert_eq!(
-            try_line("oc get pods | wc -l", &closed, ""),
+            try_line("oc get pods -n $(cat name) | wc -l", &closed, ""),
             Err(Shut::Glass)
         );
         assert_eq!(

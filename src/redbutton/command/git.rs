@@ -4,12 +4,31 @@ use super::{
     Word,
     call::Call,
     verdict::{Part, Verdict, asked, destructive},
-    walk::texts,
+    walk::{Walk, after_flags, joined, texts},
 };
 use crate::redbutton::Tier;
 
+/// Flags before the verb that take the next word.
+const VALUES: [&str; 4] = ["-C", "-c", "--git-dir", "--work-tree"];
+
+/// Judges what git is told to run: by a setting, in each submodule, at each step of a bisection.
+pub(super) fn programs(walk: &mut Walk, words: &[Word]) {
+    let arguments = &words[1..];
+    if let Some(part) = configured(arguments, &joined(words)) {
+        walk.say(part);
+    }
+    if let [group, verb, rest @ ..] = after_flags(&VALUES, arguments)
+        && matches!(
+            (&*group.text, &*verb.text),
+            ("submodule", "foreach") | ("bisect", "run")
+        )
+    {
+        walk.text(&joined(after_flags::<&str>(&[], rest)));
+    }
+}
+
 /// `git -c KEY=VALUE`: a key may name a program that is run.
-pub(super) fn configured(arguments: &[Word], command: &str) -> Option<Part> {
+fn configured(arguments: &[Word], command: &str) -> Option<Part> {
     const PLAIN: [&str; 12] = [
         "user.",
         "color.",
@@ -59,7 +78,7 @@ pub(super) fn push(arguments: &[Word], command: &str) -> Option<Part> {
     // a verb of its own, not a value: only flags with their values may stand before it
     let mut before = texts(&arguments[..at]);
     while let Some(text) = before.next() {
-        if matches!(text, "-C" | "-c" | "--git-dir" | "--work-tree") {
+        if VALUES.contains(&text) {
             before.next();
         } else if !text.starts_with('-') {
             return None;

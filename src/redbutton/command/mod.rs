@@ -24,6 +24,7 @@ mod lexer;
 mod lexicon;
 mod magnitude;
 mod network;
+mod pipeline;
 mod programs;
 mod python;
 mod reading;
@@ -42,11 +43,13 @@ mod values;
 mod verdict;
 mod walk;
 mod wrappers;
+mod xargs;
 
 pub use as_plan::as_plan;
 pub use clear::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
 pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
+pub use pipeline::pipeline;
 pub use verdict::{Judgement, Part, Verdict};
 pub use walk::{judge_line, judge_words};
 

@@ -15,7 +15,7 @@ pub(super) fn judge(name: &str, arguments: &[Word], command: &str) -> Option<Par
         "curl" | "http" | "https" | "xh" => Some(http::curl(name, arguments, command)),
         "wget" => Some(http::wget(arguments, command)),
         "gh" => http::api(arguments, command),
-        "git" => git::configured(arguments, command).or_else(|| git::push(arguments, command)),
+        "git" => git::push(arguments, command),
         "sed" | "gsed" => Some(scripts::sed(arguments, command)),
         "awk" | "gawk" | "mawk" | "nawk" => Some(scripts::awk(arguments, command)),
         "yq" => Some(scripts::in_place(arguments, command)),

@@ -72,13 +72,22 @@ pub struct Judgement {
     /// It needs a shell to run.
     #[serde(skip)]
     pub shell: bool,
+    /// It needs one only to lay pipes between commands whose words are all known.
+    #[serde(skip)]
+    pub only_pipes: bool,
 }
 
 impl Judgement {
     /// It may change something, and is written down.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
-        self.tier > Tier::Observe || self.shell
+        self.tier > Tier::Observe || self.is_interpreted()
+    }
+
+    /// A shell makes of it what it thinks best, which may not be what was judged.
+    #[must_use]
+    pub const fn is_interpreted(&self) -> bool {
+        self.shell && !self.only_pipes
     }
 
     /// The worst of the parts decides.
@@ -102,6 +111,7 @@ impl Judgement {
             matched: worst.matched,
             parts,
             shell,
+            only_pipes: false,
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{
     Line, Simple, Word, feeds, lex,
     lexer::is_syntax,
-    steering, telling, tools,
+    pipeline, steering, telling, tools,
     values::Values,
     verdict::{Judgement, Part, Verdict, asked, part},
     wrappers,
@@ -19,7 +19,10 @@ pub fn judge_line(text: &str, registry: &Registry) -> Judgement {
     let line = lex(text);
     let mut walk = Walk::new(registry);
     walk.line(&line);
-    Judgement::of(text.into(), walk.parts, line.shell)
+    Judgement {
+        only_pipes: pipeline(text).is_some(),
+        ..Judgement::of(text.into(), walk.parts, line.shell || line.pipes > 0)
+    }
 }
 
 /// Judges the words of one command.
@@ -104,6 +107,15 @@ impl<'r> Walk<'r> {
             ..Simple::default()
         };
         self.deeper(|walk| walk.command(&simple));
+    }
+
+    /// What the words of a command would be judged, without that being noted.
+    pub(super) fn would(&mut self, words: &[Word]) -> Option<Verdict> {
+        let mark = self.mark();
+        self.words(words);
+        let verdict = self.worst_since(mark);
+        self.parts.truncate(mark);
+        verdict
     }
 
     fn deeper(&mut self, step: impl FnOnce(&mut Self)) {

@@ -1,11 +1,12 @@
 //! Commands around commands: `sudo`, `timeout`, `xargs`, `sh -c`, `eval`, `watch`.
 
 use super::{
-    Simple, Word, carriers, finders,
+    Simple, Word, carriers, finders, git,
     lexicon::{Wrapper, lexicon},
     shells, steering,
     verdict::{Verdict, allowed, asked, part},
     walk::{Walk, after_flags, joined, strip_syntax, texts},
+    xargs,
 };
 use crate::redbutton::Tier;
 
@@ -17,7 +18,7 @@ pub(super) fn unwrap(walk: &mut Walk, name: &str, words: &[Word], simple: &Simpl
         .iter()
         .find(|one| one.names.iter().any(|own| own == name))
     {
-        wrapped(walk, wrapper, name, arguments);
+        wrapped(walk, wrapper, name, arguments, simple);
         return true;
     }
     match name {
@@ -31,6 +32,15 @@ pub(super) fn unwrap(walk: &mut Walk, name: &str, words: &[Word], simple: &Simpl
         "ssh" | "mosh" | "autossh" => carriers::remote(walk, arguments),
         "find" | "gfind" => finders::find(walk, words),
         "ansible" => carriers::ansible(walk, arguments),
+        // these two do something of their own as well, which the table judges
+        "git" => {
+            git::programs(walk, words);
+            return false;
+        }
+        "tmux" => {
+            carriers::in_a_window(walk, arguments);
+            return false;
+        }
         "k3s" | "k0s" | "rke2" | "microk8s" | "minikube" => {
             return carriers::client_of(walk, arguments);
         }
@@ -44,7 +54,7 @@ pub(super) fn unwrap(walk: &mut Walk, name: &str, words: &[Word], simple: &Simpl
     true
 }
 
-fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word]) {
+fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word], simple: &Simple) {
     if name == "env"
         && let Some(text) = split_string(arguments)
     {
@@ -80,6 +90,10 @@ fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word]) {
         return;
     }
     walk.words(rest);
+    if name.ends_with("xargs") {
+        let own = &arguments[..arguments.len() - rest.len()];
+        xargs::completed(walk, own, rest, simple.input.as_deref());
+    }
     if wrapper.line {
         walk.text(&joined(rest));
     }

@@ -61,8 +61,10 @@ pub struct Line {
     pub nested: Vec<String>,
     /// It was understood whole: quotes and brackets close.
     pub whole: bool,
-    /// It needs a shell: operators, redirections, expansions.
+    /// It has more of the shell's syntax than plain pipes: other operators, redirections, expansions.
     pub shell: bool,
+    /// How many plain pipes it has.
+    pub pipes: usize,
 }
 
 /// Takes a shell line apart. Never fails: what cannot be understood clears [`Line::whole`].
@@ -131,11 +133,7 @@ impl Lexer {
                 ';' => self.semicolon(),
                 '&' => self.ampersand(),
                 '|' if self.pattern => self.next_pattern(),
-                '|' => {
-                    let wide = usize::from(matches!(self.peek(1), Some('|' | '&'))) + 1;
-                    let pipe = self.peek(1) != Some('|');
-                    self.operator(wide, pipe);
-                }
+                '|' => self.bar(),
                 '(' => self.open_bracket(),
                 ')' => self.close_bracket(),
                 '>' | '<' => self.angle(c),
@@ -208,6 +206,18 @@ impl Lexer {
         self.line.shell = true;
         self.end_command(pipe);
         self.at += wide;
+    }
+
+    fn bar(&mut self) {
+        match self.peek(1) {
+            Some('|') => self.operator(2, false),
+            Some('&') => self.operator(2, true),
+            _ => {
+                self.line.pipes += 1;
+                self.end_command(true);
+                self.at += 1;
+            }
+        }
     }
 
     fn semicolon(&mut self) {

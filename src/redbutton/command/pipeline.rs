@@ -1,0 +1,79 @@
+//! Lines that are no more than commands joined by pipes. A shell lays the pipes, but it gets every word in
+//! quotes and so has nothing to interpret: what runs is what was judged.
+
+use super::{Simple, Word, lex, walk::strip_syntax};
+
+/// Programs that make commands of what comes through the pipe, which nobody has seen.
+const FED: [&str; 2] = ["xargs", "parallel"];
+
+/// The line with every word in quotes, where it is such a line.
+#[must_use]
+pub fn pipeline(text: &str) -> Option<String> {
+    let line = lex(text);
+    let only_pipes = line.whole && !line.shell && line.commands.len() == line.pipes + 1;
+    if line.pipes == 0 || !only_pipes || !line.commands.iter().all(is_literal) {
+        return None;
+    }
+    let stage = |simple: &Simple| {
+        let quoted = |word: &Word| format!("'{}'", word.text.replace('\'', r"'\''"));
+        simple
+            .words
+            .iter()
+            .map(quoted)
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
+    let stages: Vec<String> = line.commands.iter().map(stage).collect();
+    Some(stages.join(" | "))
+}
+
+/// Whether it means the same in quotes, and its words are all that it will be given.
+fn is_literal(simple: &Simple) -> bool {
+    let is_open = |word: &Word| {
+        word.dynamic
+            || word.text.starts_with('~')
+            || FED.iter().any(|tool| word.text.contains(tool))
+    };
+    strip_syntax(&simple.words).len() == simple.words.len() && !simple.words.iter().any(is_open)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shell_gets_nothing_to_interpret() {
+        assert_eq!(
+            pipeline(r#"oc get pods|grep "it's a|b" | jq '.items[]'"#).unwrap(),
+            r"'oc' 'get' 'pods' | 'grep' 'it'\''s a|b' | 'jq' '.items[]'"
+        );
+    }
+
+    #[test]
+    fn any_other_syntax_is_left_to_the_shell_and_its_question() {
+        for line in [
+            "a",
+            "a |",
+            "| a",
+            "a | | b",
+            "a || b",
+            "a |& b",
+            "a | b &",
+            "a | b; c",
+            "(a | b)",
+            "a 2>&1 | b",
+            "a | b > c",
+            "a | b # c",
+            "a $x | b",
+            "a `c` | b",
+            "a *.log | b",
+            "a ~/c | b",
+            "X=1 a | b",
+            "! a | b",
+            "a | sudo xargs b",
+            "a | b 'c",
+        ] {
+            assert_eq!(pipeline(line), None, "{line}");
+        }
+    }
+}
