@@ -86,6 +86,21 @@ async fn what_is_cured_is_no_incident_any_more() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_pod_with_a_local_volume_does_not_outlive_its_blade() {
+    let (_running, folder) = lab().await;
+    let mut told = String::new();
+    for blade in ["wow-ocp-node2", "wow-ocp-node3", "wow-ocp-node4"] {
+        let output = run(folder.path(), &["capacity", "--lose", blade]).await;
+        told += &String::from_utf8_lossy(&output.stdout);
+    }
+    let plex: Vec<&str> = told.lines().filter(|line| line.contains("plex-")).collect();
+    assert!(
+        matches!(plex[..], [line] if line.contains("volume")),
+        "{told}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_role_sees_the_truth_about_what_it_may_see() {
     let (_running, folder) = lab().await;
     let admin = json(&run(folder.path(), &["report", "-o", "json"]).await);

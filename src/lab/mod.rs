@@ -314,6 +314,8 @@ impl Running {
     /// # Errors
     /// When a file cannot be written.
     pub fn write_files(&self, folder: &Path) -> io::Result<()> {
+        // the configuration names files, and is read from anywhere
+        let folder = &std::path::absolute(folder)?;
         std::fs::create_dir_all(folder)?;
         private(&folder.join("kubeconfig"), &self.kubeconfig())?;
         private(&folder.join("pve-token"), &self.lab.secret)?;

@@ -38,7 +38,7 @@ pub fn node(name: &str, address: &str, worker_label: &str) -> Value {
     let size = json!({"cpu": "24", "memory": "131072Mi", "pods": "250", "ephemeral-storage": "480Gi", "devices.kubevirt.io/kvm": "1k", "devices.kubevirt.io/tun": "1k", "devices.kubevirt.io/vhost-net": "1k"});
     json!({
         "kind": "Node",
-        "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name, "kubernetes.io/arch": "amd64", "kubernetes.io/os": "linux", "node-role.kubernetes.io/control-plane": "", "node-role.kubernetes.io/worker": "", "kubevirt.io/schedulable": "true", "network": worker_label}},
+        "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name, "kubernetes.io/arch": "amd64", "kubernetes.io/os": "linux", "node-role.kubernetes.io/control-plane": "", "node-role.kubernetes.io/worker": "", "kubevirt.io/schedulable": "true", "topology.topolvm.io/node": name, "network": worker_label}},
         "spec": {},
         "status": {
             "capacity": size, "allocatable": {"cpu": "23500m", "memory": "128000Mi", "pods": "250", "ephemeral-storage": "440Gi", "devices.kubevirt.io/kvm": "1k", "devices.kubevirt.io/tun": "1k", "devices.kubevirt.io/vhost-net": "1k"},

@@ -10,6 +10,11 @@ use super::{
 };
 
 const CLAIM: &str = "PersistentVolumeClaim";
+const VOLUME: &str = "PersistentVolume";
+/// The driver whose volumes lie on the disks of one node.
+const LOCAL: &str = "topolvm.io";
+/// Keeps a volume for as long as it is bound.
+pub const PROTECTION: &str = "kubernetes.io/pv-protection";
 
 /// Makes volumes for claims whose driver works; says why not for the others. Lets claims go that
 /// are deleted and no longer used.
@@ -38,6 +43,51 @@ pub fn claims(world: &World, at: Timestamp) {
             "csi-unreachable" => fails(world, &claim, at),
             _ => waits(world, &claim, driver, at),
         }
+    }
+}
+
+/// Lets volumes go that are deleted and no longer bound.
+pub fn volumes(world: &World) {
+    let may_go = |one: &Value| {
+        let meta = &one["metadata"];
+        meta["deletionTimestamp"].is_string()
+            && meta["finalizers"] == json!([PROTECTION])
+            && one["status"]["phase"] != "Bound"
+    };
+    for volume in world.some(VOLUME, may_go) {
+        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |held| {
+            held["metadata"]["finalizers"] = json!([])
+        });
+    }
+}
+
+/// The names of the claims that a pod mounts.
+pub fn claims_of(pod: &Value) -> impl Iterator<Item = &str> {
+    let volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
+    volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
+}
+
+fn local_volumes<'a>(world: &'a World, pod: &'a Value) -> impl Iterator<Item = Value> + 'a {
+    claims_of(pod)
+        .filter_map(|name| world.find(CLAIM, text(pod, "/metadata/namespace"), name))
+        .filter_map(|claim| world.find(VOLUME, "", text(&claim, "/spec/volumeName")))
+        .filter(|volume| volume["spec"]["csi"]["driver"] == LOCAL)
+}
+
+/// The node on whose disks a volume of the pod lies.
+pub fn pinned_to(world: &World, pod: &Value) -> Option<String> {
+    let node = "/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0/values/0";
+    local_volumes(world, pod).find_map(|volume| Some(volume.pointer(node)?.as_str()?.to_owned()))
+}
+
+/// A local volume lies where its first pod was placed, for good.
+pub fn pin(world: &World, pod: &Value, node: &str) {
+    let rule = json!({"key": "topology.topolvm.io/node", "operator": "In", "values": [node]});
+    for volume in local_volumes(world, pod).filter(|one| one["spec"]["nodeAffinity"].is_null()) {
+        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |held| {
+            held["spec"]["nodeAffinity"] =
+                json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [rule]}]}});
+        });
     }
 }
 
@@ -110,14 +160,9 @@ fn grow(world: &World, claim: &Value) {
             text(claim, "/metadata/namespace"),
             text(claim, "/metadata/name"),
         );
-        world.edit(
-            "PersistentVolume",
-            "",
-            text(claim, "/spec/volumeName"),
-            |held| {
-                held["spec"]["capacity"]["storage"] = wanted.clone();
-            },
-        );
+        world.edit(VOLUME, "", text(claim, "/spec/volumeName"), |held| {
+            held["spec"]["capacity"]["storage"] = wanted.clone();
+        });
         world.edit(CLAIM, namespace, name, |held| {
             held["status"]["capacity"]["storage"] = wanted.clone();
         });
@@ -127,7 +172,7 @@ fn grow(world: &World, claim: &Value) {
 /// Whether somebody makes volumes for a driver.
 fn made(world: &World, driver: &str) -> bool {
     let stem = driver.rsplit('.').next().unwrap_or(driver);
-    let maker = if driver == "topolvm.io" {
+    let maker = if driver == LOCAL {
         "lvms-operator".to_owned()
     } else {
         format!("{stem}-democratic-csi-controller")
@@ -153,12 +198,10 @@ fn waits(world: &World, claim: &Value, driver: &str, at: Timestamp) {
 
 fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
     let used = world.all("Pod").iter().any(|pod| {
+        // one without a node holds nothing
         text(pod, "/metadata/namespace") == namespace
-            && pod["spec"]["volumes"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .any(|volume| text(volume, "/persistentVolumeClaim/claimName") == name)
+            && pod["spec"]["nodeName"].is_string()
+            && claims_of(pod).any(|one| one == name)
     });
     if used {
         return;
@@ -168,13 +211,13 @@ fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
         claim["metadata"]["finalizers"] = json!([])
     });
     let retained = world
-        .find("PersistentVolume", "", &volume)
+        .find(VOLUME, "", &volume)
         .is_some_and(|held| held["spec"]["persistentVolumeReclaimPolicy"] == "Retain");
     if retained {
-        world.edit("PersistentVolume", "", &volume, |held| {
+        world.edit(VOLUME, "", &volume, |held| {
             held["status"]["phase"] = json!("Released")
         });
-    } else if let Some(kind) = super::kinds::of_kind("PersistentVolume") {
+    } else if let Some(kind) = super::kinds::of_kind(VOLUME) {
         world.remove(kind, "", &volume);
     }
 }
@@ -192,7 +235,7 @@ fn bind(world: &World, claim: &Value, driver: &str, at: Timestamp) {
     }
     put(
         world,
-        json!({"kind": "PersistentVolume", "metadata": {"name": volume, "annotations": {"pv.kubernetes.io/provisioned-by": driver}}, "spec": {"accessModes": claim["spec"]["accessModes"], "capacity": {"storage": size}, "claimRef": {"kind": CLAIM, "namespace": namespace, "name": name, "uid": claim["metadata"]["uid"]}, "csi": backend, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": claim["spec"]["storageClassName"], "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
+        json!({"kind": VOLUME, "metadata": {"name": volume, "annotations": {"pv.kubernetes.io/provisioned-by": driver}, "finalizers": [PROTECTION]}, "spec": {"accessModes": claim["spec"]["accessModes"], "capacity": {"storage": size}, "claimRef": {"kind": CLAIM, "namespace": namespace, "name": name, "uid": claim["metadata"]["uid"]}, "csi": backend, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": claim["spec"]["storageClassName"], "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
         at,
     );
     world.edit(CLAIM, namespace, name, |claim| {

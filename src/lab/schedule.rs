@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::{
     objects::{event, stamp, text},
+    provision,
     world::World,
 };
 
@@ -71,8 +72,9 @@ fn place(world: &World, pod: &Value, at: Timestamp) {
     });
     let mut why: Vec<(usize, &str)> = Vec::new();
     let mut best: Option<((bool, i64), &str)> = None;
+    let pinned = provision::pinned_to(world, pod);
     for node in &nodes {
-        match room(node, pod, &others) {
+        match room(node, pod, &others, pinned.as_deref()) {
             // a preferred node, then the emptiest by memory
             Ok(free) => {
                 let score = (is_preferred(node, pod), free);
@@ -97,7 +99,12 @@ fn place(world: &World, pod: &Value, at: Timestamp) {
 }
 
 /// Memory that a node has left with a pod on it, or why it cannot have the pod.
-fn room(node: &Value, pod: &Value, others: &[Value]) -> Result<i64, &'static str> {
+fn room(
+    node: &Value,
+    pod: &Value,
+    others: &[Value],
+    pinned: Option<&str>,
+) -> Result<i64, &'static str> {
     if node["spec"]["unschedulable"] == true {
         return Err("node(s) were unschedulable");
     }
@@ -128,6 +135,9 @@ fn room(node: &Value, pod: &Value, others: &[Value]) -> Result<i64, &'static str
     let left = mebi(text(node, "/status/allocatable/memory")) - used.1;
     if left < 0 {
         return Err("Insufficient memory");
+    }
+    if pinned.is_some_and(|pinned| pinned != own) {
+        return Err("node(s) didn't match PersistentVolume's node affinity");
     }
     Ok(left)
 }
@@ -167,6 +177,7 @@ fn bind(world: &World, pod: &Value, node: &str, at: Timestamp) {
         text(pod, "/metadata/namespace"),
         text(pod, "/metadata/name"),
     );
+    provision::pin(world, pod, node);
     world.edit("Pod", namespace, name, |pod| {
         pod["spec"]["nodeName"] = json!(node);
         pod["status"]["conditions"] =
@@ -184,17 +195,10 @@ fn bind(world: &World, pod: &Value, node: &str, at: Timestamp) {
 
 fn unbound(world: &World, pod: &Value) -> bool {
     let namespace = text(pod, "/metadata/namespace");
-    pod["spec"]["volumes"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .any(|volume| {
-            let name = text(volume, "/persistentVolumeClaim/claimName");
-            !name.is_empty()
-                && world
-                    .find("PersistentVolumeClaim", namespace, name)
-                    .is_none_or(|claim| claim["status"]["phase"] != "Bound")
-        })
+    provision::claims_of(pod).any(|name| {
+        let claim = world.find("PersistentVolumeClaim", namespace, name);
+        claim.is_none_or(|claim| claim["status"]["phase"] != "Bound")
+    })
 }
 
 fn refuse(world: &World, pod: &Value, message: &str, at: Timestamp) {

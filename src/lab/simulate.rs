@@ -27,6 +27,7 @@ pub fn tick(world: &World, at: Timestamp) {
     }
     // after what the workloads' state is: a provisioner that crashes makes no volume any more
     provision::claims(world, at);
+    provision::volumes(world);
     argocd::controller::tick(world, at);
 }
 

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::super::{
     loads::Store,
     objects::{claim, class, node, put, stamp},
+    provision::PROTECTION,
     world::World,
 };
 
@@ -166,7 +167,7 @@ fn local_storage(world: &World, at: Timestamp) {
 fn library(world: &World, at: Timestamp) {
     put(
         world,
-        json!({"kind": "PersistentVolume", "metadata": {"name": "media-library"}, "spec": {"accessModes": ["ReadWriteMany"], "capacity": {"storage": "11Ti"}, "nfs": {"server": "172.16.160.100", "path": "/mnt/tank/media"}, "persistentVolumeReclaimPolicy": "Retain", "storageClassName": "", "volumeMode": "Filesystem", "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "media", "name": "media-library"}}, "status": {"phase": "Bound"}}),
+        json!({"kind": "PersistentVolume", "metadata": {"name": "media-library", "finalizers": [PROTECTION]}, "spec": {"accessModes": ["ReadWriteMany"], "capacity": {"storage": "11Ti"}, "nfs": {"server": "172.16.160.100", "path": "/mnt/tank/media"}, "persistentVolumeReclaimPolicy": "Retain", "storageClassName": "", "volumeMode": "Filesystem", "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "media", "name": "media-library"}}, "status": {"phase": "Bound"}}),
         at,
     );
     let mut library = claim(&Store::of_share("media", "media-library", "11Ti"));
