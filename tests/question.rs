@@ -117,7 +117,12 @@ fn thirty_affected_objects_are_all_there_and_the_answer_stays_in_sight() {
     assert!(top.contains("more lines below: ↓"), "{top}");
     for _ in 0..60 {
         let shown = drawn(&mut app, 80, 24);
-        for always in ["DESTRUCTIVE OPERATION DETECTED", "Proceed?", "[ Cancel ]"] {
+        for always in [
+            "DESTRUCTIVE OPERATION DETECTED",
+            "Scope ",
+            "Proceed?",
+            "[ Cancel ]",
+        ] {
             assert!(shown.contains(always), "{always}\n{shown}");
         }
         seen.push_str(&shown);

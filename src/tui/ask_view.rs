@@ -91,7 +91,7 @@ fn facts(app: &App, plan: &Plan, head: &'static str, which: impl Fn(Weight) -> b
 fn scope(app: &App, plan: &Plan) -> Part {
     let text = format!("context={}, {}", plan.context, plan.scope);
     Part {
-        head: "Scope",
+        head: question::SCOPE,
         lines: vec![(None, text, app.theme.text())],
     }
 }

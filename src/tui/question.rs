@@ -27,6 +27,12 @@ const MARGIN: u16 = 5;
 /// Lines below a box that would only be such scraps.
 const SCRAPS: usize = 2;
 
+/// Head of the part that says where a change would land; it stays in sight while the rest is scrolled.
+pub(super) const SCOPE: &str = "Scope";
+
+/// Lines that it may have for that: more would take the room of the impact.
+const KEPT: usize = 2;
+
 /// A line with the mark before it, where it has one.
 pub(super) type Told = (Option<(&'static str, Style)>, String, Style);
 
@@ -56,15 +62,31 @@ pub(super) fn draw(
     area: Rect,
     app: &App,
     tier: Tier,
-    (parts, foot): (Vec<Part>, Vec<Line<'static>>),
+    (parts, mut foot): (Vec<Part>, Vec<Line<'static>>),
     offset: &mut usize,
 ) {
     let wide = breadth(area, WIDEST);
     let room = room(area);
-    // the borders, and the rule between
-    let around = foot.len() + 3;
-    let most = usize::from(area.height).saturating_sub(around).max(1);
-    let body = body(app, parts, room, most);
+    // with the borders, and the rule between
+    let above = |foot: &[Line<'_>]| {
+        usize::from(area.height)
+            .saturating_sub(foot.len() + 3)
+            .max(1)
+    };
+    let mut groups: Vec<_> = parts
+        .into_iter()
+        .map(|part| (part.head, wrapped(app, part, room)))
+        .collect();
+    let lines: usize = groups.iter().map(|(_, lines)| lines.len()).sum();
+    if lines > above(&foot)
+        && let Some(at) = groups
+            .iter()
+            .position(|(head, lines)| *head == SCOPE && lines.len() <= KEPT)
+    {
+        foot.splice(..0, groups.remove(at).1);
+    }
+    let (around, most) = (foot.len() + 3, above(&foot));
+    let body = body(groups.into_iter().map(|(_, lines)| lines).collect(), most);
     let shown = body.len().min(most);
     let below = body.len() - shown;
     *offset = below.min(*offset);
@@ -129,12 +151,8 @@ fn rule(app: &App, edge: Style, room: usize, above: usize, below: usize) -> Line
 }
 
 /// Groups with air between them, where there is room for it.
-fn body(app: &App, parts: Vec<Part>, room: usize, most: usize) -> Vec<Line<'static>> {
-    let groups: Vec<Vec<Line<'static>>> = parts
-        .into_iter()
-        .map(|part| wrapped(app, part, room))
-        .filter(|lines| !lines.is_empty())
-        .collect();
+fn body(mut groups: Vec<Vec<Line<'static>>>, most: usize) -> Vec<Line<'static>> {
+    groups.retain(|lines| !lines.is_empty());
     let lines: usize = groups.iter().map(Vec::len).sum();
     if lines + groups.len() > most {
         return groups.concat();

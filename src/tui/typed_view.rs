@@ -42,7 +42,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Comma
                 .into_iter()
                 .collect(),
         },
-        told("Scope", (None, context, theme.dim())),
+        told(question::SCOPE, (None, context, theme.dim())),
     ];
     let foot = foot(app, ask, question::room(area));
     let tier = ask.judgement.tier;
