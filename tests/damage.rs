@@ -97,6 +97,32 @@ fn a_claim_that_goes_already_hides_nothing_of_the_next() {
 }
 
 #[test]
+fn a_claim_is_held_by_the_pods_that_have_a_blade() {
+    let told = |verb: Verb, node: Value, going: Value| {
+        let [mut claim, volume] = claim("data");
+        if verb != Verb::DeleteClaim {
+            claim["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+            claim["metadata"]["finalizers"] = json!(["kubernetes.io/pvc-protection"]);
+        }
+        let spec = json!({"nodeName": node, "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]});
+        let mut pod = object("v1", "Pod", ("db", "pg-0"), json!({"spec": spec}));
+        pod["metadata"]["deletionTimestamp"] = going;
+        let claim_of_db = ObjectRef::new("PersistentVolumeClaim", "db", "data");
+        planned(&cluster(vec![claim, volume, pod]), verb, &[claim_of_db])
+    };
+    let placed = told(Verb::DeleteClaim, json!("w1"), Value::Null);
+    assert!(says(&placed, "in use by 1 pod") && says(&placed, "stays Terminating"));
+    let waiting = told(Verb::DeleteClaim, Value::Null, Value::Null);
+    assert!(says(&waiting, "1 pod cannot start without it") && !says(&waiting, "Terminating"));
+    let hanging = told(
+        Verb::RemoveFinalizers(None),
+        json!("w1"),
+        json!("2026-01-01T00:00:00Z"),
+    );
+    assert!(losses(&hanging).contains(&"it goes at once, though pod pg-0 uses it"));
+}
+
+#[test]
 fn a_set_that_drops_its_claims_loses_their_data_when_it_shrinks() {
     let set = |policy: &str| {
         object(

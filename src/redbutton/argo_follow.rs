@@ -57,7 +57,10 @@ pub(super) async fn watch_operation(
     let now = state(&app);
     match (verdict(&app), verb) {
         // an operation that was terminated counts as failed
-        (Err(words), Verb::Terminate) => End::Reached(format!("{words}; {name} {now}")),
+        (Err(words), Verb::Terminate) => {
+            let words = words.strip_prefix("Failed: ").unwrap_or(&words);
+            End::Reached(format!("{words}; {name} {now}"))
+        }
         (Ok(words), Verb::Terminate) => {
             End::Reached(format!("it had ended before: {words}; {name} {now}"))
         }

@@ -44,7 +44,8 @@ pub(super) fn user(object: &Object, inventory: &Inventory) -> Option<String> {
     match object {
         Object::Claim(claim) => {
             let mut pods = inventory.pods_of_claim(&claim.meta.key);
-            pods.find(|pod| pod.meta.deleting.is_none() && pod.node.is_some())
+            // one that is to go may hang on a dead blade, and write there still
+            pods.find(|pod| pod.node.is_some())
                 .map(|pod| format!("pod {} uses it", pod.meta.key.name))
         }
         Object::Volume(volume) => volume

@@ -157,7 +157,7 @@ fn a_batch_that_takes_all_ready_pods_says_who_falls_silent() {
     let plan = asked(&mut app, "", 2, DryRun::Passed);
     assert_eq!(plan.targets.len(), 2, "{:?}", plan.targets);
     for wanted in [
-        "no ready pod is left: nothing answers until new ones are up",
+        "no ready pod of nautobot-nsplx is left: nothing answers until new ones are up",
         "disruption budget keeps-one lets 1 of these 2 pods go at a time; a delete does not ask it",
         "one after the other: the first that fails ends it",
     ] {

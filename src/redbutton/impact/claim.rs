@@ -83,7 +83,17 @@ fn users(plan: &mut Plan, around: &Around<'_>, claim: &Claim) {
             .collect();
         names(&all)
     };
-    if !live.is_empty() {
+    // Kubernetes keeps a claim only for pods that have a blade
+    let is_held = live.iter().chain(&ended).any(|pod| pod.node.is_some());
+    if !live.is_empty() && !is_held {
+        let text = format!(
+            "{} cannot start without it: {}",
+            counted(live.len(), "pod"),
+            named(&live)
+        );
+        let fact = Fact::new(Weight::Caution, text).of_several("are waited for by pods");
+        plan.impact.push(fact);
+    } else if !live.is_empty() {
         let text = format!("in use by {}: {}", counted(live.len(), "pod"), named(&live));
         let fact = Fact::new(Weight::Caution, text).of_several("are in use by pods");
         plan.impact.push(fact);
@@ -97,7 +107,7 @@ fn users(plan: &mut Plan, around: &Around<'_>, claim: &Claim) {
     if live.is_empty() && ended.is_empty() {
         plan.fact(Weight::Plain, "no pod uses it");
         at_rest(plan, around, claim);
-    } else if plan.verb == Verb::DeleteClaim {
+    } else if is_held && plan.verb == Verb::DeleteClaim {
         let text = "the claim stays Terminating until no pod uses it any more, and no new one can";
         let fact = Fact::new(Weight::Plain, text);
         plan.impact

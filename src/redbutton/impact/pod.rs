@@ -91,7 +91,10 @@ fn silence(around: &Around<'_>, pod: &Pod) -> Option<Fact> {
         ),
     };
     if others().any(|other| is_sibling(&other)) {
-        let text = format!("no ready pod is left: {whose} until new ones are up");
+        // in a batch over several workloads the words must say whose
+        let unnamed = pod.meta.controller().filter(|_| behind.is_empty());
+        let of = unnamed.map_or_else(String::new, |owner| format!(" of {}", owner.name));
+        let text = format!("no ready pod{of} is left: {whose} until new ones are up");
         return Some(Fact::new(Weight::Caution, text).of_whole());
     }
     if owner.is_none() {
