@@ -5,27 +5,29 @@ use std::{borrow::Cow, fmt::Write, iter::repeat_n};
 
 use super::{Cursor, first_line, spaces};
 
-/// Bytes that JSON takes into a string as they are.
-const BARE: [bool; 256] = {
-    let mut bare = [false; 256];
+/// Bytes that mean nothing within a text, neither to YAML nor to JSON.
+const ORDINARY: [bool; 256] = {
+    let mut ordinary = [false; 256];
     let mut byte = b' ';
     while byte <= b'~' {
-        bare[byte as usize] = byte != b'"' && byte != b'\\';
+        ordinary[byte as usize] = !matches!(byte, b'"' | b'\\' | b':' | b'#');
         byte += 1;
     }
-    bare
+    ordinary
 };
 
 /// A line `name: value`.
 pub(super) struct Key<'a> {
     pub name: Cow<'a, str>,
+    /// The name needs no escapes in JSON.
+    is_bare: bool,
     /// Empty where it stands on the lines below.
     pub value: &'a str,
 }
 
 impl Key<'_> {
     pub(super) fn write(&self, json: &mut String) -> Option<()> {
-        string(&self.name, json)?;
+        string(&self.name, self.is_bare, json)?;
         json.push(':');
         Some(())
     }
@@ -33,37 +35,53 @@ impl Key<'_> {
 
 /// The key that a line begins with.
 pub(super) fn key(line: &str) -> Option<Key<'_>> {
-    let (name, after) = match line.bytes().next()? {
+    let (name, is_bare, after) = match line.bytes().next()? {
         quote @ (b'"' | b'\'') => {
             let mut name = String::new();
             let End::Closed(after) = unquote(&line[1..], quote, &mut name)? else {
                 return None;
             };
-            (name.into(), after)
+            (name.into(), false, after)
         }
         _ => {
-            let (name, after) = line.split_at(plain_end(line));
-            let is_marker = name.starts_with("---") || name.starts_with("...");
-            (!is_marker && is_plain(name)).then_some((name.into(), after))?
+            let (end, is_bare) = plain_end(line);
+            let (name, after) = line.split_at(end);
+            let is_marker = matches!(
+                name.as_bytes(),
+                [b'-', b'-', b'-', ..] | [b'.', b'.', b'.', ..]
+            );
+            (!is_marker && is_plain(name)).then_some((name.into(), is_bare, after))?
         }
     };
     let value = after.strip_prefix(':')?;
     let gap = spaces(value);
     (gap > 0 || value.is_empty()).then(|| Key {
         name,
+        is_bare,
         value: &value[gap..],
     })
 }
 
-/// Where a text without quotes ends in its line: at the colon of a key, or at a comment.
-fn plain_end(line: &str) -> usize {
-    let bytes = line.as_bytes();
-    let ends = |at: &usize| match bytes[*at] {
-        b':' => matches!(bytes.get(at + 1), None | Some(b' ')),
-        _ => *at == 0 || bytes[at - 1] == b' ',
-    };
-    let mut marks = memchr::memchr2_iter(b':', b'#', bytes);
-    marks.find(ends).unwrap_or(line.len())
+/// Where a text without quotes ends in its line, at the colon of a key or at a comment, and whether JSON
+/// takes it as it is.
+fn plain_end(line: &str) -> (usize, bool) {
+    let (bytes, mut is_bare) = (line.as_bytes(), true);
+    for (at, byte) in bytes.iter().enumerate() {
+        match byte {
+            _ if ORDINARY[usize::from(*byte)] => {}
+            b':' if matches!(bytes.get(at + 1), None | Some(b' ')) => return (at, is_bare),
+            b'#' if at == 0 || bytes[at - 1] == b' ' => return (at, is_bare),
+            b':' | b'#' => {}
+            _ => is_bare = false,
+        }
+    }
+    (line.len(), is_bare)
+}
+
+/// Where a whole line is text without quotes, whether JSON takes it as it is.
+fn whole(line: &str) -> Option<bool> {
+    let (end, is_bare) = plain_end(line);
+    (end == line.len() && line.as_bytes().last() != Some(&b' ')).then_some(is_bare)
 }
 
 /// Whether a text may stand without quotes, by its ends.
@@ -151,8 +169,8 @@ fn escaped(text: &str, json: &mut String) -> Option<()> {
 }
 
 /// Writes a text of one line.
-fn string(text: &str, json: &mut String) -> Option<()> {
-    if !text.bytes().all(|byte| BARE[usize::from(byte)]) {
+fn string(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
+    if !is_bare {
         return is_printable(text).then(|| escaped(text, json))?;
     }
     json.push('"');
@@ -162,8 +180,8 @@ fn string(text: &str, json: &mut String) -> Option<()> {
 }
 
 /// Writes a value without quotes as what it looks like.
-fn typed(text: &str, json: &mut String) -> Option<()> {
-    let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
+fn typed(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
+    let unsigned = &text[usize::from(matches!(text.as_bytes(), [b'-' | b'+', ..]))..];
     let is_small =
         |digits: &str| digits.len() < 18 && digits.bytes().all(|byte| byte.is_ascii_digit());
     match unsigned.as_bytes() {
@@ -173,7 +191,7 @@ fn typed(text: &str, json: &mut String) -> Option<()> {
             let value: serde_json::Value = serde_yaml::from_str(text).ok()?;
             write!(json, "{value}").ok()?;
         }
-        _ => string(text, json)?,
+        _ => string(text, is_bare, json)?,
     }
     Some(())
 }
@@ -214,16 +232,18 @@ impl Cursor<'_> {
     }
 
     fn plain(&mut self, outer: usize) -> Option<()> {
-        let is_whole = |line: &str| plain_end(line) == line.len() && !line.ends_with(' ');
-        let first = Some(self.line).filter(|line| is_plain(line) && is_whole(line))?;
+        let first = self.line;
+        let is_bare = whole(first).filter(|_| is_plain(first))?;
         self.advance();
         if self.indent <= outer {
-            return typed(first, &mut self.json);
+            return typed(first, is_bare, &mut self.json);
         }
         let mut text = is_printable(first).then(|| first.to_owned())?;
         while self.indent > outer {
             self.fold(&mut text);
-            text.push_str(Some(self.line).filter(|line| is_whole(line) && is_printable(line))?);
+            text.push_str(
+                Some(self.line).filter(|line| whole(line).is_some() && is_printable(line))?,
+            );
             self.advance();
         }
         escaped(&text, &mut self.json)
