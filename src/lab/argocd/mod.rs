@@ -195,7 +195,8 @@ pub async fn handle(
     let answered = route(&method, &path, &asked, &body).await;
     let answered = account::renew(answered, login, &asked.lab.secret);
     let lost = outages::of_argocd(&asked.lab).is_some_and(|(kind, _)| kind == "lost");
-    if lost && method != Method::GET {
+    // a refresh is asked for by a GET
+    if lost && (method != Method::GET || !asked.param("refresh").is_empty()) {
         // the work is done, and nobody hears of it
         let broken = futures::stream::once(async {
             Err::<Bytes, _>(std::io::Error::from(std::io::ErrorKind::ConnectionReset))

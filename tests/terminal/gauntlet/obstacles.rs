@@ -3,6 +3,7 @@
 use std::fs;
 
 use redbutton::lab::PveAccount;
+use serde_json::{Value, json};
 
 use super::{
     Action,
@@ -173,6 +174,9 @@ pub fn half_a_batch(action: Action) {
     }
     attempt.ask();
     let before = attempt.seen();
+    if action.entry == "evict the pod" {
+        return second_is_held_back(attempt, &before);
+    }
     action.subject.remove(&attempt.session, second);
     let outcome = attempt.outcome();
     let (bad, good) = outcome.split_once(" · done").expect(&outcome);
@@ -186,4 +190,29 @@ pub fn half_a_batch(action: Action) {
         action.entry == "drain"
     );
     attempt.is_seen_done(&before);
+}
+
+/// A pod that is gone is what an eviction wants; one that a new budget holds is not.
+fn second_is_held_back(mut attempt: Attempt, before: &Value) {
+    let second = attempt.names[1];
+    let labels = json!({"held": "yes"});
+    let pod = format!("/api/v1/namespaces/media/pods/{second}");
+    attempt
+        .session
+        .patch(&pod, &json!({"metadata": {"labels": labels}}));
+    attempt.session.make(
+        "/apis/policy/v1/namespaces/media/poddisruptionbudgets",
+        json!({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "holds"}, "spec": {"minAvailable": 1, "selector": {"matchLabels": labels}}}),
+    );
+    attempt.session.screen.proceed();
+    attempt.session.screen.wait_tray("1 of 2 pods gone");
+    attempt.session.screen.send("X");
+    let outcome = attempt.recorded();
+    let told = ["stopped: ", "1 of 2 pods gone", second, "disruption budget"];
+    assert!(
+        told.iter().all(|words| outcome.contains(words)),
+        "{outcome}"
+    );
+    attempt.is_seen_done(before);
+    assert!(attempt.session.get(&pod).is_some());
 }

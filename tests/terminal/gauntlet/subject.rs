@@ -151,6 +151,8 @@ impl Subject {
                 let below = INSTANCES.replace("kubevirt", "subresources.kubevirt");
                 session.call("PUT", &format!("{below}/{name}/pause"), &json!({}));
                 until("/printableStatus", json!("Paused"));
+                // that follows a step later, and would be a change under the question
+                until("/ready", json!(false));
             }
             _ => {}
         }
