@@ -159,6 +159,44 @@ fn a_claim_that_was_served_later_speaks_against_a_dead_provisioner() {
 }
 
 #[test]
+fn memory_is_told_as_manifests_have_it() {
+    let room = json!({"cpu": "4", "memory": "130277612Ki", "pods": "110"});
+    let node = json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "w1"}, "status": {"allocatable": room, "conditions": [{"type": "Ready", "status": "True"}]}});
+    let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/1 nodes are available: 1 Insufficient memory."});
+    let container = json!({"name": "db", "resources": {"requests": {"memory": "192Gi"}}});
+    let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": "db", "name": "large"}, "spec": {"containers": [container]}, "status": {"phase": "Pending", "conditions": [refused]}});
+    let objects = json!({"apiVersion": "v1", "kind": "List", "items": [node, pod]});
+    let told = said(&objects.to_string(), &["diagnose", "pod/db/large"]);
+    for words in ["requests.memory: \"192Gi\"", "has 127224Mi", "free 69384Mi"] {
+        assert!(told.contains(words), "{words}: {told}");
+    }
+}
+
+#[test]
+fn what_a_cordon_keeps_from_its_local_volumes_is_one_incident() {
+    let node = |name: &str, closed: bool| json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": {"home": name}}, "spec": {"unschedulable": closed}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+    let mut items = vec![node("w1", true), node("w2", false), node("w3", false)];
+    let message = "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity.";
+    let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message});
+    let home = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "home", "operator": "In", "values": ["w1"]}]}]}});
+    for name in ["db", "metrics"] {
+        let meta =
+            json!({"namespace": "app", "name": name, "creationTimestamp": "2026-01-01T00:00:00Z"});
+        items.extend([
+            json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name}, "spec": {"nodeAffinity": home}, "status": {"phase": "Bound"}}),
+            json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": {"volumeName": name}, "status": {"phase": "Bound"}}),
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name}}]}, "status": {"phase": "Pending", "conditions": [refused]}}),
+        ]);
+    }
+    let objects = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
+    let told = said(&objects, &["diagnose", "--now", "2026-01-01T01:00:00Z"]);
+    assert_eq!(told.matches("pinned to w1").count(), 1, "{told}");
+    assert!(told.contains("holds up 2 pods"), "{told}");
+    let one = said(&objects, &["diagnose", "pod/app/db"]);
+    assert!(one.contains("Break-glass: oc adm uncordon w1"), "{one}");
+}
+
+#[test]
 fn a_second_default_class_is_named_below_what_keeps_the_claim_waiting() {
     let classes = [("good", "09:00"), ("down", "09:10")].map(|(name, made)| {
         let meta = json!({"name": name, "creationTimestamp": format!("2026-12-25T{made}:00Z"), "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}});

@@ -42,7 +42,7 @@ pub fn is_small(inventory: &Inventory) -> bool {
 }
 
 impl Loss {
-    /// What fits nowhere, in words, as `2 VMs, 1 pod (volume vol-1 lives on another blade)`; empty
+    /// What fits nowhere, in words, as `2 VMs, 1 pod (volume vol-1 cannot leave its blade)`; empty
     /// where all finds a place.
     #[must_use]
     pub fn words(&self) -> String {

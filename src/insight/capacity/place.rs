@@ -261,7 +261,7 @@ fn refusal(inventory: &Inventory, demands: &Demands<'_>, room: &Room<'_>) -> Opt
     }
     let elsewhere = |terms: &[NodeTerm]| !terms.iter().any(|term| term.accepts(node));
     if let Some((volume, _)) = demands.pinned.iter().find(|(_, terms)| elsewhere(terms)) {
-        return Some(format!("volume {volume} lives on another blade"));
+        return Some(format!("volume {volume} cannot leave its blade"));
     }
     for (key, values, wanted) in &demands.company {
         let there = (node.meta.labels.get(key)).is_some_and(|value| values.contains(value));

@@ -4,7 +4,7 @@ use super::{
     Evidence, Inquiry, node, refusers,
     sign::{field, uses},
 };
-use crate::domain::{Pod, Quantity};
+use crate::domain::{Conditions, Node, Pod, Quantity};
 
 /// Names and proof that the nodes themselves give for a clause.
 pub(super) fn held_against_nodes(
@@ -88,11 +88,17 @@ fn resource_facts(
     evidence: &mut Vec<Evidence>,
 ) -> Vec<(&'static str, String)> {
     let wanted = one.request(resource);
+    let is_bytes =
+        matches!(resource, "memory" | "ephemeral-storage") || resource.starts_with("hugepages-");
     let object = one.reference();
     evidence.push(field(
         &object,
         &format!("spec.containers[].resources.requests.{resource}"),
-        wanted.to_string(),
+        if is_bytes {
+            wanted.in_manifest()
+        } else {
+            wanted.to_string()
+        },
     ));
     let inventory = look.inventory();
     let best = refusers::open(inventory, one)
@@ -110,6 +116,12 @@ fn resource_facts(
     };
     let mut facts = vec![("request", words(wanted))];
     if let Some((free, node)) = best {
+        // nodes count in Ki, and nobody reads nine digits
+        let free = if is_bytes {
+            Quantity::whole(free.value() >> 20 << 20)
+        } else {
+            free
+        };
         facts.push(("free", words(free)));
         facts.push(("best", node.to_string()));
         facts.push(("lacking", words(wanted - free)));
@@ -198,7 +210,28 @@ fn pinned_volumes(
             facts.push(("pinned", values.join(", ")));
         }
     }
+    if let Some(node) = closed_home(look, one) {
+        let name = node.meta.name().to_string();
+        facts.extend(node.unschedulable.then(|| ("cordoned", name.clone())));
+        facts.push(("closed", name));
+    }
     facts
+}
+
+/// The one node that a volume of the pod can be used on, where that takes no pods now.
+pub(super) fn closed_home<'a>(look: &Inquiry<'a>, one: &Pod) -> Option<&'a Node> {
+    let inventory = look.inventory();
+    let claims = one.claims().filter_map(|key| inventory.claims.get(&key));
+    let mut volumes = claims.filter_map(|claim| inventory.volumes.find("", &claim.volume));
+    volumes.find_map(|volume| {
+        let terms = &volume.node_affinity;
+        let mut homes = inventory
+            .nodes
+            .iter()
+            .filter(|node| terms.iter().any(|term| term.accepts(node)));
+        let home = homes.next().filter(|_| homes.next().is_none())?;
+        (home.unschedulable || !home.conditions.as_slice().holds("Ready")).then_some(&**home)
+    })
 }
 
 /// The pod that holds a claim which only one may use.

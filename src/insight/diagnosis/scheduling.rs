@@ -3,7 +3,7 @@
 use super::{
     Evidence, Inquiry,
     clauses::{Clause, clauses, meaning},
-    fit::held_against_nodes,
+    fit::{closed_home, held_against_nodes},
     lvms, machine, node, pod, refusers,
     sign::{Sign, field},
 };
@@ -269,6 +269,11 @@ fn object_of(look: &Inquiry<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef
         _ => false,
     });
     if let Some(node) = node {
+        return node.reference();
+    }
+    if cause == "pv-node-affinity-conflict"
+        && let Some(node) = closed_home(look, one)
+    {
         return node.reference();
     }
     if cause == "backend-out-of-space" {
