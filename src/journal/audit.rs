@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::under_way::UnderWay;
-use crate::domain::masked;
+use crate::domain::{Time, masked};
 
 /// What kind of entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,6 +72,15 @@ pub struct Record {
 }
 
 impl Record {
+    /// When it was written, as people read it; what cannot be read is told as it is.
+    #[must_use]
+    pub fn moment(&self) -> String {
+        self.at.parse::<Time>().map_or_else(
+            |_| self.at.clone(),
+            |at| at.strftime("%Y-%m-%d %H:%M:%S UTC").to_string(),
+        )
+    }
+
     /// An entry of a kind at a time, everything else empty.
     #[must_use]
     pub fn new(kind: EntryKind, id: &str, at: &str) -> Self {

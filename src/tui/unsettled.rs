@@ -104,7 +104,8 @@ fn one(theme: &Theme, list: &Unsettled, intent: &Record, width: usize) -> Vec<Li
     let room = width.saturating_sub(4);
     let settled = list.settled.iter().find(|one| one.id == intent.id);
     let mark = if settled.is_some() { " ● " } else { " ? " };
-    let who: Vec<&str> = [&intent.at, &intent.who, &intent.reason]
+    let when = intent.moment();
+    let who: Vec<&str> = [&when, &intent.who, &intent.reason]
         .into_iter()
         .map(String::as_str)
         .filter(|word| !word.is_empty())

@@ -2,7 +2,6 @@
 //! damage in sight.
 
 use crate::{
-    domain::Time,
     journal::{EntryKind, Record},
     redbutton::{GIT_WAY, UNKNOWN},
     tui::{clean, seconds, wrap},
@@ -32,7 +31,7 @@ pub(super) fn record(one: &Record, end: &End<'_>) -> String {
         (who, "") => format!(" by {who}"),
         (who, context) => format!(" by {who} on {context}"),
     };
-    let mut page = format!("{}  {kind}{by}\n", moment(&one.at));
+    let mut page = format!("{}  {kind}{by}\n", one.moment());
     said(&mut page, "", std::slice::from_ref(&one.command));
     let took = end.took_ms.map_or_else(String::new, |took| {
         format!(" (after {})", seconds(took.div_ceil(1000)))
@@ -78,14 +77,6 @@ fn said(page: &mut String, label: &str, lines: &[String]) {
             label.clear();
         }
     }
-}
-
-/// A moment as people read it; what cannot be read is told as it is.
-fn moment(at: &str) -> String {
-    at.parse::<Time>().map_or_else(
-        |_| at.to_owned(),
-        |at| at.strftime("%Y-%m-%d %H:%M:%S UTC").to_string(),
-    )
 }
 
 #[cfg(test)]

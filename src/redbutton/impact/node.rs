@@ -125,6 +125,9 @@ fn of_drain(plan: &mut Plan, around: &Around<'_>, name: &Text) {
         let words: Vec<&str> = own.facts.iter().map(|fact| &*fact.text).collect();
         own.fate(words.join("; "))
     }));
+    // of forty pods those come first that somebody has to think about
+    plan.fates
+        .sort_by_key(|fate| std::cmp::Reverse(fate.weight));
     of_budgets(plan, around, &go);
     machine::on_node(plan, around, name, &|machine| {
         let mut pods = go.iter().filter(|pod| machine.pods.contains(&pod.meta.uid));
