@@ -214,7 +214,9 @@ pub(super) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
             && name
                 .bytes()
                 .all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-        match (facts.get(name).map(String::as_str).or(words), is_name) {
+        let fact = facts.get(name).map(String::as_str);
+        let fact = fact.filter(|fact| words.is_none() || !fact.is_empty());
+        match (fact.or(words), is_name) {
             (Some(value), true) => out.push_str(value),
             (None, true) => {
                 known = false;
