@@ -3,11 +3,13 @@
 //! Once the terminal is gone, crossterm reads its end for ever and never comes back. So it must not be
 //! polled by the task that hears signals, and a terminal that is gone has to be noticed elsewhere.
 
-use std::io;
+use std::{io, time::Duration};
 
 use crossterm::event::{self, Event};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use tokio::sync::mpsc;
+
+use super::torn::Mended;
 
 /// Events that may wait for the screen; more make the reader wait.
 const QUEUE: usize = 64;
@@ -24,7 +26,7 @@ impl Terminal {
         std::thread::Builder::new()
             .name("input".into())
             .spawn(move || {
-                while let Ok(event) = event::read() {
+                for event in Mended::of(read) {
                     if tx.blocking_send(event).is_err() {
                         return;
                     }
@@ -36,6 +38,14 @@ impl Terminal {
     /// The next event; `None` where no more can come.
     pub(super) async fn next(&mut self) -> Option<Event> {
         self.events.recv().await
+    }
+}
+
+/// The next event, if it comes within a time where one is given.
+fn read(within: Option<Duration>) -> Option<Event> {
+    match within {
+        Some(time) if !event::poll(time).ok()? => None,
+        _ => event::read().ok(),
     }
 }
 

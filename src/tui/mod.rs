@@ -62,6 +62,7 @@ mod text;
 mod text_view;
 mod texts;
 mod theme;
+mod torn;
 mod tray;
 mod typed;
 mod typed_view;
