@@ -358,7 +358,8 @@ async fn what_is_filed_has_the_form_of_a_real_servers_and_patches_fail_as_there(
     // one that lasts: the dry run may be over by now, or not yet
     lab.hold_sync("nautobot");
     let lasting = || send(post.clone(), "/sync", &token, json!({"revision": "main"}));
-    while lasting().await.status != 200 {}
+    let begun = async { while lasting().await.status != 200 {} };
+    tokio::time::timeout(PATIENCE, begun).await.unwrap();
     let busy = lasting().await;
     assert_eq!((busy.status, busy.json()["code"].as_i64()), (400, Some(9)));
     assert_eq!(

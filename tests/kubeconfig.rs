@@ -300,8 +300,8 @@ async fn a_new_login_is_taken_up_without_a_new_start() {
     let mut until = async |wanted: fn(&SourceState) -> bool| {
         let end = Instant::now() + Duration::from_secs(180);
         loop {
-            let update = rx.recv().await.unwrap();
-            if let Update::Source(SourceId::Kube, status) = update
+            let update = tokio::time::timeout_at(end.into(), rx.recv()).await;
+            if let Update::Source(SourceId::Kube, status) = update.unwrap().unwrap()
                 && wanted(&status.state)
             {
                 return;

@@ -99,18 +99,18 @@ fn nothing_that_is_typed_held_down_or_pasted_confirms() {
     screen.send(&"\ty".repeat(100));
     screen.wait("CONFIRM");
     // as a terminal that marks pastes sends it, and as one that does not
-    let paste = "y\t\u{1b}[B".repeat(2000);
+    let paste = "y\tyy\r".repeat(2000);
     screen.wait("tab to Proceed");
     screen.send(&format!("\u{1b}[200~{paste}\u{1b}[201~"));
     screen.send(&paste);
     screen.send("\ty");
-    screen.wait("one moment, then y");
     // a key that is held down comes again and again, with no moment between
     for _ in 0..100 {
         screen.send("y");
         std::thread::sleep(std::time::Duration::from_millis(10));
     }
-    screen.wait("Proceed?");
+    // only once all of it is read and the keys rest: it still asks, with Proceed in focus
+    screen.wait("press y to do it");
     screen.send(ESC);
     screen.wait("cancelled: nothing was done");
     screen.send("q");

@@ -272,16 +272,18 @@ impl Screen {
         self.wait("GLASS OPEN");
     }
 
-    /// Reads to the end and gives what was written last.
+    /// Reads until the program has ended; gives its exit code and all that it wrote.
     pub fn end(&mut self) -> (u32, String) {
         let end = Instant::now() + PATIENCE;
-        while let Ok(bytes) = self
-            .output
-            .recv_timeout(end.saturating_duration_since(Instant::now()))
-        {
-            self.raw.extend(bytes);
-        }
-        let code = self.child.wait().unwrap().exit_code();
+        let code = loop {
+            // the terminal closes a moment before the exit code is there
+            if self.read(end) == Err(mpsc::RecvTimeoutError::Disconnected)
+                && let Some(status) = self.child.try_wait().unwrap()
+            {
+                break status.exit_code();
+            }
+            assert!(Instant::now() < end, "it does not end:\n{}", self.text());
+        };
         (code, String::from_utf8_lossy(&self.raw).into_owned())
     }
 }

@@ -249,7 +249,7 @@ fn a_typed_command_is_asked_for_like_every_other_change_and_can_be_learnt() {
     session.screen.send(ESC);
     session.screen.gone("$ helm upgrade");
     session.screen.send("q");
-    assert_eq!(session.screen.child.wait().unwrap().exit_code(), 0);
+    assert_eq!(session.screen.end().0, 0);
     let approved = session.book("approved.txt");
     let approved = std::fs::read_to_string(approved).unwrap();
     assert!(
@@ -283,7 +283,7 @@ fn a_command_at_the_shell_is_asked_for_with_the_damage_it_does() {
         // typed before there is anything to read
         shell.send(&format!("{answer}\r"));
         shell.until(end, |text| flat(text).contains(end));
-        assert_eq!(shell.child.wait().unwrap().exit_code(), 1);
+        assert_eq!(shell.end().0, 1);
         flat(&shell.text())
     };
     let asked = ask("delete", "not run");
