@@ -14,12 +14,14 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use drawn::drawn;
 use redbutton::{
-    domain::{Denial, Freshness, Kind, Object, ObjectRef},
+    domain::{Denial, Freshness, Kind, Node, Object, ObjectRef, Pod},
     insight::{
+        diagnosis::{Case, diagnose},
         incidents::Survey,
         timeline::{ChangeKind, TimedChange},
     },
-    inventory::Update,
+    inventory::{Change, Update},
+    sources::dump::Dump,
     tui::{App, Effect, Msg, update},
 };
 use screen::{
@@ -192,6 +194,83 @@ fn an_incident_is_over_once_it_stays_away() {
     survey(&mut app, without("keycloak-db"));
     assert!(!after(&mut app, 40));
     assert!(after(&mut app, 45));
+}
+
+/// The lab once the pod that ran out of memory is followed by one that was made so many seconds ago.
+fn with_new_pod(seconds: u64) -> (Dump, ObjectRef) {
+    let mut read = dump();
+    let found = screen::survey_of(&read);
+    let mut incidents = found.incidents.iter();
+    let root = &incidents
+        .find(|one| &*one.cause == "oom-killed")
+        .unwrap()
+        .root;
+    let mut pod = Pod::clone(read.inventory.pods.get(&root.key).unwrap());
+    pod.meta.created = (now() - Duration::from_secs(seconds)).into();
+    pod.phase = "Pending".into();
+    pod.statuses = Default::default();
+    pod.conditions = Default::default();
+    let change = Change::Put(Object::Pod(pod.into()));
+    read.inventory.apply(Update::Changes(vec![change]));
+    let workload = read.inventory.workload_of(root);
+    (read, workload)
+}
+
+#[test]
+fn a_workload_whose_pod_is_starting_is_no_incident_until_that_takes_too_long() {
+    let (read, workload) = with_new_pod(5);
+    let found = screen::survey_of(&read);
+    assert!(found.diagnoses[&workload].on_its_way);
+    assert_eq!(found.incident_of(&workload), None);
+    let (read, workload) = with_new_pod(600);
+    let found = screen::survey_of(&read);
+    assert!(!found.diagnoses[&workload].on_its_way);
+    assert!(found.incident_of(&workload).is_some());
+}
+
+#[test]
+fn an_incident_is_not_over_while_the_next_pod_is_only_starting() {
+    let mut app = app(true);
+    let (read, workload) = with_new_pod(5);
+    let mut found = screen::survey_of(&read);
+    // what Argo CD still says of it is not what is looked at here
+    found
+        .incidents
+        .retain(|one| &*one.root.kind != "Application" || one.root.key.name != "nautobot");
+    update(
+        &mut app,
+        Msg::Surveyed(Box::new(found.clone()), Duration::ZERO),
+    );
+    let after = |app: &mut App, seconds| {
+        update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
+        drawn(app, 120, 40).contains("over: ")
+    };
+    assert!(!after(&mut app, 60));
+    // all its pods are ready
+    found.diagnoses.remove(&workload);
+    update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
+    assert!(after(&mut app, 61));
+}
+
+#[test]
+fn a_cordon_is_proved_by_its_field_and_not_by_a_bare_true() {
+    let mut read = dump();
+    let mut node = Node::clone(read.inventory.nodes.iter().next().unwrap());
+    node.unschedulable = true;
+    let object = node.reference();
+    let change = Change::Put(Object::Node(node.into()));
+    read.inventory.apply(Update::Changes(vec![change]));
+    let case = Case {
+        inventory: &read.inventory,
+        logs: &read.logs,
+        runbooks: &common::runbooks(),
+        profile: &Default::default(),
+        now: now(),
+    };
+    let found = diagnose(&case, &object).unwrap();
+    let cordon = found.causes.iter().find(|one| &*one.id == "node-cordoned");
+    let proof = &cordon.unwrap().evidence[0];
+    assert_eq!(proof.alone(), "spec.unschedulable: true");
 }
 
 #[test]

@@ -55,7 +55,12 @@ impl Guide {
         let name = |cause: &Cause| (cause.id.clone(), cause.object.clone());
         let before = self.current().map(name);
         let was_fault = self.answer.as_ref().is_some_and(|one| one.fault);
-        let well_since = self.well_since.or(was_fault.then_some(now));
+        // the time in which a fault has to stay away begins once the pods are ready
+        let was_waiting = self.answer.as_ref().is_some_and(|one| one.on_its_way);
+        let well_since = match self.well_since {
+            Some(_) if was_waiting => Some(now),
+            since => since.or(was_fault.then_some(now)),
+        };
         self.well_since = well_since.filter(|_| !answer.fault);
         let mut causes = answer.causes.iter();
         self.cause = causes
@@ -159,6 +164,7 @@ mod tests {
             subject: ObjectRef::new("Pod", "a", "b"),
             state: "Pending".into(),
             fault: true,
+            on_its_way: false,
             causes: pods.iter().map(cause).collect(),
             checks: Vec::new(),
             wanted: Vec::new(),

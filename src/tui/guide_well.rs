@@ -53,7 +53,10 @@ pub(super) fn well(
             lines.push(Line::styled(format!(" {text}"), style));
         }
     };
-    if let Some(since) = guide.well_since {
+    if answer.on_its_way {
+        let words = "◌ Its pods are on their way: no fault so far, and not all are ready yet.";
+        say(words, theme.text());
+    } else if let Some(since) = guide.well_since {
         if stays_away(since, app.now) {
             let words = "● It is over: what was wrong here is in order again.";
             say(words, theme.good());

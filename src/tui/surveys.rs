@@ -218,7 +218,8 @@ fn miss(app: &mut App, found: &Survey) {
 /// Says which incidents are over: those that stayed away.
 fn close(app: &mut App) {
     let now = app.now;
-    let is_busy = |one: &Away| is_being_changed(app, &one.incident);
+    let is_busy =
+        |one: &Away| is_being_changed(app, &one.incident) || waits_for_pods(app, &one.incident);
     let is_over = |one: &Away| stays_away(one.since, now) && !is_busy(one);
     let over: Vec<bool> = app.surveys.away.iter().map(is_over).collect();
     let surveys = &mut app.surveys;
@@ -253,6 +254,18 @@ fn is_being_changed(app: &App, incident: &Incident) -> bool {
         _ => None,
     });
     apps.any(|one| one.finished.is_none_or(|at| !stays_away(at, app.now)))
+}
+
+/// Whether a workload that an incident was about has new pods that are not ready yet: they may fail as
+/// those before them did.
+fn waits_for_pods(app: &App, incident: &Incident) -> bool {
+    let Some(found) = &app.surveys.found else {
+        return false;
+    };
+    let own = [&incident.subject, &incident.root].into_iter();
+    own.chain(incident.held_up())
+        .filter_map(|object| found.diagnoses.get(object))
+        .any(|one| one.on_its_way)
 }
 
 /// Whether what an incident was about is still in trouble, told as another incident by now: a log that

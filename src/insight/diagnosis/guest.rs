@@ -42,6 +42,7 @@ pub(super) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis
         state: words,
         subject: subject.clone(),
         fault,
+        on_its_way: false,
         causes,
         checks: look.checks,
         wanted: Vec::new(),

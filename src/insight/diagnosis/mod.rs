@@ -138,6 +138,8 @@ pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     if fault && let Some(first) = causes.first_mut() {
         trail::complete(&look, &subject, first);
     }
+    let on_its_way =
+        !fault && matches!(&object, Object::Workload(one) if workload::is_on_its_way(&look, one));
     let Inquiry {
         checks, mut wanted, ..
     } = look;
@@ -147,6 +149,7 @@ pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
         state: state::words(case, &object),
         subject,
         fault,
+        on_its_way,
         causes,
         checks,
         wanted,

@@ -14,6 +14,9 @@ pub struct Diagnosis {
     pub state: String,
     /// Something is broken; false for healthy objects and for those that wait as designed.
     pub fault: bool,
+    /// A workload without a fault that waits for pods which are starting: not broken, and not yet well.
+    #[serde(skip)]
+    pub on_its_way: bool,
     /// Causes, the likeliest first.
     pub causes: Vec<Cause>,
     /// What was looked at, and what came out.
@@ -90,6 +93,16 @@ impl Evidence {
     #[must_use]
     pub const fn side(&self) -> &'static str {
         if self.supports { "" } else { "against it: " }
+    }
+
+    /// The quote where it stands alone: a bare `true` says nothing without its field.
+    #[must_use]
+    pub fn alone(&self) -> String {
+        let is_bare = self.quote.parse::<bool>().is_ok();
+        match self.reference.strip_prefix(&format!("{} ", self.object)) {
+            Some(path) if is_bare => format!("{path}: {}", self.quote),
+            _ => self.quote.clone(),
+        }
     }
 }
 

@@ -99,6 +99,19 @@ pub(super) fn examine(look: &mut Inquiry<'_>, workload: &Arc<Workload>) -> bool 
     trouble
 }
 
+/// Whether a workload is short of ready pods while they are being started. A StatefulSet makes one
+/// after the other; where there are too few and none starts, nobody makes them.
+pub(super) fn is_on_its_way(look: &Inquiry<'_>, workload: &Workload) -> bool {
+    if workload.ready >= workload.desired {
+        return false;
+    }
+    let mut pods = pods_of(look, workload);
+    pods.retain(|one| !one.is_finished());
+    let is_young = |one: &Arc<Pod>| pod::stage(look, one) == pod::Stage::Young;
+    let wanted = usize::try_from(workload.desired).unwrap_or_default();
+    pods.len() >= wanted || pods.iter().any(is_young)
+}
+
 /// Whether a workload has all its pods, of the newest template, and complains of nothing.
 pub(super) fn is_whole(look: &Inquiry<'_>, object: &ObjectRef) -> bool {
     let Some(Object::Workload(one)) = look.inventory().object(object) else {

@@ -8,7 +8,7 @@ use crate::{
     insight::{
         Level,
         capacity::{Loss, losses},
-        diagnosis::{Case, Diagnosis, diagnose},
+        diagnosis::{Case, Diagnosis, Evidence, diagnose},
         troubles::{Trouble, troubles},
     },
     inventory::Inventory,
@@ -100,7 +100,10 @@ pub fn survey(case: &Case<'_>) -> Survey {
         };
         if found.fault {
             roots.place(case.inventory, &one, &found);
-        } else if !one.what.is_empty() && !LOOKED_THROUGH.contains(&&*one.object.kind) {
+        } else if !found.on_its_way
+            && !one.what.is_empty()
+            && !LOOKED_THROUGH.contains(&&*one.object.kind)
+        {
             roots.stand_alone(&one);
         }
         out.diagnoses.insert(one.object, found);
@@ -240,7 +243,7 @@ impl Roots {
             evidence: first
                 .evidence
                 .first()
-                .map_or_else(String::new, |one| one.quote.clone()),
+                .map_or_else(String::new, Evidence::alone),
             holds_up: Vec::new(),
             subject: object.clone(),
         });
