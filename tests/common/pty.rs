@@ -203,8 +203,11 @@ impl Screen {
             text.contains("/ filter") && !text.contains(" · /")
         });
         self.send(&format!("/{filter}\r"));
-        self.wait(" · 1 ");
-        self.gone("▏");
+        // in its title, once the filter is whole: the details of another row count things too
+        self.until("one row", |text| {
+            let is_title = |line: &str| line.contains(" · 1 ") && line.contains(" · /");
+            !text.contains('▏') && text.lines().any(is_title)
+        });
     }
 
     /// Opens the menu and takes an entry of it, which may be told by its beginning.
