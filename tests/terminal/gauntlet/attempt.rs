@@ -53,9 +53,20 @@ impl Attempt {
 
     pub fn ask(&mut self) {
         self.session.screen.break_glass("the gauntlet");
-        self.choose();
         let asks = |text: &str| is_answerable(text) || text.contains(REFUSED);
-        self.session.screen.until("the question", asks);
+        let end = Instant::now() + PATIENCE;
+        loop {
+            self.choose();
+            let screen = &mut self.session.screen;
+            screen.until("the question", asks);
+            // the console may not have heard yet of what was prepared
+            if !screen.text().contains("it changed since it was shown") {
+                return;
+            }
+            assert!(Instant::now() < end, "{}", screen.text());
+            screen.send(ESC);
+            screen.gone(REFUSED);
+        }
     }
 
     /// Confirms, and gives the outcome as the journal has it, once the tray shows it too.
