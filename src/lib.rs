@@ -2,6 +2,7 @@
 //!
 //! One crate, one job a room; the arrows between the rooms point one way only and a test reads
 //! them from the `use` lines (see ARCHITECTURE.md).
+// a test fails by panicking; outside tests all three are denied
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::expect_used, clippy::panic))]
 
 pub mod cli;

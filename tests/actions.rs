@@ -1,6 +1,6 @@
 //! What the writer does, against the lab: each action with the change seen in the simulated world,
 //! and each way in which it must not be done.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/act.rs"]
 mod act;

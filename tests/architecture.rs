@@ -1,5 +1,5 @@
 //! The arrows between the rooms of the house, read from the `use` lines and paths of the source.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
     collections::BTreeMap,

@@ -1,6 +1,6 @@
 //! Argo CD's actions against the lab, the whole way: an application as the stream told of it, a plan,
 //! the preflight, the gate, the deed, and the change seen in the simulated world.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "argo_actions/bench.rs"]
 mod bench;

@@ -1,7 +1,7 @@
 //! The source of Argo CD's own API against a server that answers with recorded applications, late
 //! headers, the exact bytes of its streams, and what goes wrong.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
     sync::{Arc, Mutex},

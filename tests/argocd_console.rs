@@ -1,6 +1,6 @@
 //! The console on the lab's Argo CD: the ways to log in, applications in every state that a real server
 //! had, and everything that can be wrong with the server.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/argocd.rs"]
 mod reach;

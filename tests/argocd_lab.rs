@@ -1,5 +1,5 @@
 //! The lab's Argo CD: the forms and errors of the real one, and the program on top of it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/argocd.rs"]
 mod reach;

@@ -1,7 +1,7 @@
 //! The lab's Argo CD against what a real server (3.6) said to the same requests about the same
 //! applications. `transcripts.tsv` has a line for each exchange; `objects.json` the applications and
 //! projects of that server, as Kubernetes gave them; `shapes.txt` every field that its answers had.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, time::Duration};
 

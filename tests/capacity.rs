@@ -1,5 +1,5 @@
 //! Capacity: what fits where, what the loss of a blade leaves behind, and how the answers read.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "capacity/advice.rs"]
 mod advice;

@@ -1,5 +1,5 @@
 //! A capture of the running lab, opened as a dump, tells the same as the live lab did.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
     collections::BTreeMap,

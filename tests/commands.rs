@@ -1,5 +1,5 @@
 //! Typed commands: a table of verdicts, and what no disguise may change.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::process::{Command, Stdio};
 

@@ -1,6 +1,6 @@
 //! Diagnoses of what the real scheduler and controllers of Kubernetes 1.34 made of broken manifests. The dumps in
 //! `controllers/` have a namespace for each fault; only what kubelets and a storage driver write was simulated.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{path::Path, process::Command};
 

@@ -1,5 +1,5 @@
 //! What a change is said to lose before it is confirmed.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 #[path = "common/drawn.rs"]

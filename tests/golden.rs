@@ -1,6 +1,6 @@
 //! Failure cases of this project's own making, one a line in `golden/cases.jsonl`: objects, logs, and
 //! the cause that must come first and the phrases that must be quoted for it, or that nothing is broken.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 

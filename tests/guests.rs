@@ -1,6 +1,6 @@
 //! Guests of Proxmox VE in the lab: what is read of them with which rights, and what is done to them,
 //! with everything that can be in the way.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "guests/in_the_way.rs"]
 mod in_the_way;

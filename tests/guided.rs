@@ -1,5 +1,5 @@
 //! The guided view by its keys: what is copied, which log is opened, and what it says of what is gone.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 #[path = "common/drawn.rs"]

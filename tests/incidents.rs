@@ -1,6 +1,6 @@
 //! The lab's dump: each fault of the standard scenario has its root among the incidents, and what
 //! is in order is no incident.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 #[path = "common/dumped.rs"]

@@ -1,6 +1,6 @@
 //! Kubeconfigs as kubectl reads them: tokens, files with tokens, plugins, proxies, contexts; and what
 //! is said of one that is wrong.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/console.rs"]
 mod console;

@@ -1,6 +1,6 @@
 //! The program against the lab over the wire: each role sees the truth about what it may see, a
 //! capture tells the same as the live cluster, what is cured is no incident any more.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, path::Path, process::Output};
 

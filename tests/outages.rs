@@ -1,5 +1,5 @@
 //! A back end that fails: said within five seconds, whole again within ten of its return, figures too.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::time::Duration;
 

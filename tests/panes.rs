@@ -1,5 +1,5 @@
 //! Every pane at three sizes, with colours and without; and that no frame is ever overrun.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 #[path = "common/drawn.rs"]

@@ -1,5 +1,5 @@
 //! The rules of the house: a lab that keeps them all, and what each change to it breaks.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
     collections::BTreeSet,

@@ -1,5 +1,5 @@
 //! Proxmox VE: the lab's as other programs see it, and the console on it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "proxmox/console.rs"]
 mod console;

@@ -1,6 +1,6 @@
 //! The question before a change: how it looks at three sizes and with much to say, and which keys
 //! answer it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "question/answers.rs"]
 mod answers;

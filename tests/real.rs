@@ -1,6 +1,6 @@
 //! The program against a real kube-apiserver. Needs a folder with `etcd` and `kube-apiserver`, named
 //! by `KUBEBUILDER_ASSETS`; without it the tests say that they were skipped.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/act.rs"]
 mod act;

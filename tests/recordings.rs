@@ -1,6 +1,6 @@
 //! The lab's API server against recordings of a real one: the same questions, the same answers but for
 //! names, numbers and times.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, path::Path};
 

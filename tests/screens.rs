@@ -1,6 +1,6 @@
 //! The pictures of the README are frames of the program: this holds them against it, and writes
 //! them anew with UPDATE_SCREENS=1.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 #[path = "common/screen.rs"]

@@ -1,7 +1,7 @@
 //! Each line of `signs/signs.tsv` is a sign as a cluster or a program writes it, and the cause it
 //! stands for: the runbook that hits with the most confidence must name that cause. Of a path that may
 //! not be written the words alone say that it is the image's; what is mounted there is for the golden cases.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use redbutton::insight::diagnosis::{LOG_TOPICS, Runbooks, bundled_runbooks};
 

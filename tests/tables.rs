@@ -1,5 +1,5 @@
 //! How tables are looked at: filters, orders, namespaces, details beside them, and the command bar.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
 #[path = "tables/contexts.rs"]

@@ -1,6 +1,6 @@
 //! The program in a pseudo-terminal: the demo opens, every action goes through the gate, into the
 //! world and into the journal, and the terminal is put back whatever ends it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "terminal/actions.rs"]
 mod actions;

@@ -1,5 +1,5 @@
 //! Whose changes a timeline tells: told on a dump of the lab in its bad hour.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/dumped.rs"]
 mod dumped;

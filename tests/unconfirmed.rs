@@ -1,5 +1,5 @@
 //! A write without a confirmation does not compile, and for the reason that is meant.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
     path::{Path, PathBuf},

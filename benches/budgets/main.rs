@@ -3,7 +3,7 @@
 //! A lab of ten thousand pods is served on loopback; figures inside this process come first, then the
 //! program itself in a pseudo-terminal. `cargo bench -- inside` or `outside` does one half. Nothing
 //! here passes or fails: machines differ, and the table says what they make of it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod cluster;
 mod inside;

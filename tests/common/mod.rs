@@ -1,5 +1,5 @@
 //! What tests of rules share: the bundled runbooks.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use redbutton::insight::diagnosis::{Runbooks, bundled_runbooks};
 
