@@ -3,83 +3,25 @@
 //! Rules are data where they can be (`assets/runbooks/*.toml`, [`Runbooks`]) and code where they
 //! need the graph of objects. Pure: the inventory, the logs and the time are arguments.
 
-mod against;
-mod app;
-mod argo_cd;
-mod attach;
-mod back_end;
-mod certificate;
-mod claim;
-mod claim_static;
-mod class;
-mod clauses;
-mod consumers;
-mod containers;
-mod corroborate;
-mod crowded;
-mod custom;
-mod data_volume;
-mod dependency;
-mod drift;
-mod drivers;
-mod expression;
-mod fellows;
-mod fit;
-mod follow;
-mod growth;
-mod guest;
-mod hosts;
-mod inquiry;
-mod last_words;
-mod load;
-mod lvms;
-mod machine;
-mod migration;
-mod names;
-mod namespace;
-mod node;
-mod object;
-mod overheard;
-mod permissions;
-mod platform;
-mod pod;
-mod probes;
-mod provisioner;
-mod pve_host;
-mod rank;
-mod references;
-mod refusers;
-mod relayed;
-mod restored;
+mod engine;
+mod lookup;
+mod passes;
+mod rules;
 mod runbook;
-mod scheduling;
-mod served;
-mod sieve;
-mod sign;
-mod source;
-mod stage;
-mod state;
-mod supply;
-mod sync;
-mod trail;
-mod turns;
 mod types;
-mod unexplained;
-mod upkeep;
-mod webhook;
-mod workload;
 
 use crate::{
     domain::{LogBook, Object, ObjectRef, Profile, Time},
     inventory::Inventory,
 };
+use engine::{context::Context, rank};
+use lookup::{controller_logs, log_evidence, summary};
+use passes::{class_capacity, counter_evidence, evidence_chain, upstream, webhook};
+use rules::{fallback, pod, proxmox::guest, workload};
 
-use inquiry::{Inquiry, span};
-use sign::Finding;
-
-pub use clauses::unplaced;
-pub use expression::{Late, Topics};
-pub use load::{RunbookError, bundled_runbooks, parse_runbooks};
+pub use rules::scheduling::message::unplaced;
+pub use runbook::lazy_regex::{Late, Topics};
+pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
 pub use runbook::{Facts, Hit, LOG_TOPICS, Pattern, Runbook, Runbooks, fill, fill_title};
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
 
@@ -108,45 +50,45 @@ pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
         return guest::diagnose(case, subject);
     };
     let subject = object.reference();
-    let mut look = Inquiry::new(*case);
-    look.visit(&subject);
-    let fault = object::examine(&mut look, &object);
+    let mut cx = Context::new(*case);
+    cx.visit(&subject);
+    let fault = rules::examine(&mut cx, &object);
     if fault {
-        webhook::follow(&mut look);
-        follow::follow(&mut look, &subject.key.namespace);
-        overheard::listen(&mut look);
-        unexplained::subject(&mut look, &object);
-        supply::examine(&mut look);
-        corroborate::logs(&mut look);
-        against::weigh(&mut look);
+        webhook::follow(&mut cx);
+        upstream::follow(&mut cx, &subject.key.namespace);
+        controller_logs::listen(&mut cx);
+        fallback::subject(&mut cx, &object);
+        class_capacity::examine(&mut cx);
+        log_evidence::logs(&mut cx);
+        counter_evidence::weigh(&mut cx);
     }
     if let Object::Pod(pod) = &object
         && !fault
     {
-        pod::waits_for(&mut look, pod);
+        pod::waits_for(&mut cx, pod);
     }
-    let on_purpose = look
+    let on_purpose = cx
         .findings
         .iter()
         .any(|found| ON_PURPOSE.contains(&&*found.cause));
-    let findings = std::mem::take(&mut look.findings);
+    let findings = std::mem::take(&mut cx.findings);
     let mut causes = if fault || on_purpose {
         rank::causes(case, &subject, findings)
     } else {
         Vec::new()
     };
     if fault && let Some(first) = causes.first_mut() {
-        trail::complete(&look, &subject, first);
+        evidence_chain::complete(&cx, &subject, first);
     }
     let on_its_way =
-        !fault && matches!(&object, Object::Workload(one) if workload::is_on_its_way(&look, one));
-    let Inquiry {
+        !fault && matches!(&object, Object::Workload(one) if workload::is_on_its_way(&cx, one));
+    let Context {
         checks, mut wanted, ..
-    } = look;
+    } = cx;
     wanted.sort();
     wanted.dedup();
     Some(Diagnosis {
-        state: state::words(case, &object),
+        state: summary::words(case, &object),
         subject,
         fault,
         on_its_way,
@@ -170,12 +112,12 @@ fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
 
 /// Looks into a cluster that has these objects alone.
 #[cfg(test)]
-fn among<T>(objects: Vec<Object>, look: impl FnOnce(&mut Inquiry<'_>) -> T) -> T {
+fn among<T>(objects: Vec<Object>, cx: impl FnOnce(&mut Context<'_>) -> T) -> T {
     use crate::inventory::{Change, Update};
     let mut inventory = Inventory::new();
     let changes = objects.into_iter().map(Change::Put).collect();
     inventory.apply(Update::Changes(changes));
-    look(&mut Inquiry::new(Case {
+    cx(&mut Context::new(Case {
         inventory: &inventory,
         logs: &LogBook::new(),
         runbooks: &Runbooks::new(Vec::new()),

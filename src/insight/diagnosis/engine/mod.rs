@@ -1,0 +1,6 @@
+//! The state of one diagnosis and how its findings are ranked. Knows no rule.
+
+pub(crate) mod context;
+pub(crate) mod placeholders;
+pub(crate) mod rank;
+pub(crate) mod signal;

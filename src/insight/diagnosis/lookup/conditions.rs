@@ -1,0 +1,89 @@
+//! Conditions and status messages of custom resources.
+
+use serde_json::Value;
+
+use crate::{
+    domain::Custom,
+    insight::diagnosis::{
+        Evidence,
+        engine::{context::Context, signal::Signal},
+    },
+};
+
+/// Reads conditions and the messages of the status.
+pub(crate) fn read_texts(cx: &mut Context<'_>, object: &Custom) {
+    let reference = object.reference();
+    for one in &object.conditions {
+        let path = format!("status.conditions[{}]", one.kind);
+        cx.match_runbooks(&Signal::field(
+            &reference,
+            format!("condition:{}", one.kind),
+            &path,
+            &*one.message,
+        ));
+    }
+    for (path, text) in messages(object) {
+        cx.match_runbooks(&Signal::field(&reference, "status", &path, text));
+    }
+}
+
+/// Reads only the conditions that are bad.
+pub(crate) fn read_bad(cx: &mut Context<'_>, object: &Custom) {
+    let reference = object.reference();
+    for one in object.conditions.iter().filter(|one| one.is_bad()) {
+        let path = format!("status.conditions[{}]", one.kind);
+        let topic = format!("condition:{}", one.kind);
+        let text = format!("{}: {}", one.reason, one.message);
+        cx.match_runbooks(&Signal::field(&reference, topic, &path, text));
+    }
+}
+
+/// What the status says in words, as proof.
+pub(crate) fn words(object: &Custom) -> Vec<Evidence> {
+    let reference = object.reference();
+    messages(object)
+        .into_iter()
+        .take(2)
+        .map(|(path, text)| Signal::field(&reference, "status", &path, text).evidence())
+        .collect()
+}
+
+/// Texts of the status at paths that end in reason, message or error.
+pub(crate) fn messages(object: &Custom) -> Vec<(String, String)> {
+    fn walk(value: &Value, path: &str, out: &mut Vec<(String, String)>) {
+        match value {
+            Value::Object(fields) => {
+                for (name, inner) in fields.iter().filter(|(name, _)| *name != "conditions") {
+                    walk(inner, &format!("{path}.{name}"), out);
+                }
+            }
+            Value::Array(items) => {
+                for (at, inner) in items.iter().enumerate().take(50) {
+                    walk(inner, &format!("{path}[{at}]"), out);
+                }
+            }
+            Value::String(text) => {
+                let last = path.rsplit('.').next().unwrap_or(path).to_lowercase();
+                if ["reason", "message", "error"]
+                    .iter()
+                    .any(|word| last.contains(word))
+                    && !text.is_empty()
+                {
+                    out.push((path.to_owned(), text.clone()));
+                }
+            }
+            _ => {}
+        }
+    }
+    let mut out = Vec::new();
+    if let Some(status) = object.at("status") {
+        walk(status, "status", &mut out);
+    }
+    // kinds that are nothing but a status keep it in their spec
+    if object.kind.ends_with("Status")
+        && let Some(spec) = object.at("spec")
+    {
+        walk(spec, "spec", &mut out);
+    }
+    out
+}

@@ -1,0 +1,175 @@
+//! Hosts that a text speaks of, and the services behind them.
+
+use std::{
+    net::Ipv4Addr,
+    sync::{Arc, LazyLock},
+};
+
+use regex::Regex;
+
+use crate::{domain::Service, insight::diagnosis::engine::context::Context};
+
+/// Words of a name that does not resolve.
+static NO_NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    let words = [
+        r"\bENOTFOUND|EAI_AGAIN|no such host|server misbehaving|nodename nor servname|getaddrinfo failed",
+        r"could not translate host name|name or service not known|name does not resolve|NXDOMAIN|bad address",
+        r"temporary failure in name resolution|DNS (resolution|lookup|query)[^\n]{0,20}fail|non-existing domain",
+        r"(can.?t|can ?not|unable to|failed to|could not|could ?n.t) (be )?(resolve|look ?up)|no resolvable",
+        r"host not found in upstream|unknown ?host|UnknownHostException|unknown mysql server host",
+    ];
+    Regex::new(&format!("(?i){}", words.join("|"))).ok()
+});
+/// Names of other things than hosts that do not resolve either.
+static NO_HOST: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)").ok()
+});
+/// Things that look like a host, with or without a port.
+static HOSTS: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?").ok());
+
+/// Whether a text says that the name of a host does not resolve.
+pub(crate) fn is_unresolved(text: &str) -> bool {
+    let says =
+        |words: &LazyLock<Option<Regex>>| words.as_ref().is_some_and(|one| one.is_match(text));
+    says(&NO_NAME) && !says(&NO_HOST)
+}
+
+/// The name that a line says cannot be resolved.
+pub(crate) fn lost_name(text: &str) -> Option<String> {
+    static NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r#"(?i)(?:(?:ENOTFOUND|EAI_AGAIN) |lookup |server host '|(?:can.?t|cannot) resolve ["']?|host name "|could not resolve host:? '?|bad address '?|unknown ?host:? |UnknownHostException: |upstream "|resolve (?:host )?["']?|address of ["']?|host ["'])([A-Za-z0-9][A-Za-z0-9._-]*)|([A-Za-z0-9][A-Za-z0-9.-]*)(?::\d+)?["']?[:,]? (?:Name or service not known|Temporary failure in name resolution|Name does not resolve|no such host)"#).ok()
+    });
+    // else the only thing with a port
+    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r#"(?:^|[\s('"/@\[])([A-Za-z][A-Za-z0-9-]*(?:\.[A-Za-z0-9-]+)*):\d{2,5}\b"#).ok()
+    });
+    let named = NAME.as_ref()?.captures(text);
+    let found = named.or_else(|| PLACE.as_ref()?.captures(text))?;
+    found
+        .get(1)
+        .or_else(|| found.get(2))
+        .map(|name| name.as_str().trim_end_matches(['.', ':']).to_owned())
+}
+
+/// Whether a text says where it wanted to go: to an address, or to a host with a domain or a port.
+pub(crate) fn names_place(text: &str) -> bool {
+    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let places = [
+            r"\b\d{1,3}(?:\.\d{1,3}){3}\b",
+            r"\b[a-z0-9-]+(?:\.[a-z0-9-]+){2,}:\d{2,5}\b",
+            r#"(?:\b(?:to|reach|reaching|host|server at|dial tcp)[ =:]+|//|@)["'`\[(]?[a-z0-9-]+(?:(?:\.[a-z0-9-]+)+|:\d{2,5})\b"#,
+        ];
+        Regex::new(&format!("(?i){}", places.join("|"))).ok()
+    });
+    PLACE.as_ref().is_some_and(|place| place.is_match(text))
+}
+
+/// The service that a line speaks of as of a place, not by a word that is also its name.
+pub(crate) fn addressed(cx: &Context<'_>, namespace: &str, text: &str) -> Option<Arc<Service>> {
+    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r#"(?i)(?:waiting for|connect(?:ing)? to|reach(?:ing)?|host[ =]|//|@)\s?["'`\[(]?([a-z0-9][\w.-]*)|\b([a-z0-9][\w.-]*)[:/]\d"#).ok()
+    });
+    let places = PLACE.as_ref()?.captures_iter(text);
+    let mut names = places.filter_map(|found| found.get(1).or_else(|| found.get(2)));
+    names.find_map(|name| service_in(cx, namespace, name.as_str()))
+}
+
+/// Whether a text has a host name as a word of its own.
+pub(crate) fn says(text: &str, name: &str) -> bool {
+    let hosts = HOSTS.as_ref();
+    hosts.is_some_and(|hosts| {
+        hosts.find_iter(text).any(|word| {
+            let word = word.as_str();
+            word == name
+                || word
+                    .strip_prefix(name)
+                    .is_some_and(|rest| rest.starts_with('.'))
+        })
+    })
+}
+
+/// The first word of a line that names a service of the cluster: by its address, its name, or the host
+/// that it is published at. A host that does not resolve leads nobody to the service behind it.
+pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Option<Arc<Service>> {
+    let services = &cx.inventory().services;
+    let found: Vec<_> = HOSTS.as_ref()?.find_iter(text).collect();
+    let mut addresses = found
+        .iter()
+        .filter_map(|word| word.as_str().parse::<Ipv4Addr>().ok())
+        .map(|address| address.to_string().into());
+    let by_address = addresses.find_map(|address| {
+        let mut all = services.iter();
+        all.find(|one| one.cluster_ip == address || one.balancer.contains(&address))
+    });
+    let by_name = || {
+        found.iter().find_map(|word| {
+            // a word as short as a preposition is a host only in quotes, or where a port follows
+            let quoted = text[..word.start()].ends_with(['"', '\'', '`']);
+            let port = text[word.end()..]
+                .strip_prefix(':')
+                .is_some_and(|rest| rest.starts_with(|digit: char| digit.is_ascii_digit()));
+            let parts: Vec<&str> = word.as_str().split('.').collect();
+            match parts[..] {
+                [name] => services
+                    .find(namespace, name)
+                    .filter(|_| port || quoted || name.len() > 2),
+                // or a pod of a headless service: pod.service
+                [name, ns] => services
+                    .find(ns, name)
+                    .or_else(|| services.find(namespace, ns)),
+                [name, ns, "svc", ..] => services.find(ns, name),
+                // a pod of a headless service: pod.service.namespace.svc
+                [_, name, ns, "svc", ..] => services.find(ns, name),
+                _ => None,
+            }
+        })
+    };
+    let by_host = || {
+        let mut hosts = found.iter().filter(|_| !is_unresolved(text));
+        hosts.find_map(|word| published(cx, word.as_str()))
+    };
+    by_address.or_else(by_name).or_else(by_host).cloned()
+}
+
+/// The service behind a host of an Ingress or a Route.
+fn published<'a>(cx: &Context<'a>, host: &str) -> Option<&'a Arc<Service>> {
+    if !host.contains('.') {
+        return None;
+    }
+    let inventory = cx.case.inventory;
+    let of_ingress = inventory.ingresses.iter().find_map(|one| {
+        let rule = one.rules.iter().find(|(known, ..)| **known == *host)?;
+        inventory.services.find(one.meta.namespace(), &rule.2)
+    });
+    of_ingress.or_else(|| {
+        let mut routes = inventory.custom("Route")?.iter();
+        let route = routes.find(|one| one.text("spec.host") == Some(host))?;
+        let service = route.text("spec.to.name")?;
+        inventory.services.find(route.meta.namespace(), service)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_names_a_place_by_an_address_a_domain_or_a_port() {
+        for (text, names) in [
+            ("error connecting to smtp.gmail.com:587", true),
+            ("smtp.gmail.com:587: connection refused", true),
+            (
+                "connection to server at \"db.example.com\", port 5432 failed",
+                true,
+            ),
+            ("dial tcp mail:25: connection refused", true),
+            ("connect ECONNREFUSED 10.0.0.7:5432", true),
+            ("java.net.ConnectException: Connection refused", false),
+            ("main.go:42: could not connect to server", false),
+            ("12:01:07 failed to connect. Retrying", false),
+        ] {
+            assert_eq!(names_place(text), names, "{text}");
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! Read-only helpers that the rules share. They never descend into another object.
+
+pub(crate) mod applications;
+pub(crate) mod conditions;
+pub(crate) mod controller_logs;
+pub(crate) mod csi_drivers;
+pub(crate) mod hostnames;
+pub(crate) mod log_evidence;
+pub(crate) mod log_tail;
+pub(crate) mod pod_stage;
+pub(crate) mod similar;
+pub(crate) mod summary;
+pub(crate) mod workloads;

@@ -1,0 +1,349 @@
+//! The trail: what the objects between a subject and its likeliest cause say of themselves. It is
+//! quoted after the proof, so that an answer holds the whole way from what is seen to what is to be
+//! fixed. It makes no cause likelier.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{
+        App, AppResource, Claim, Condition, ContainerState, ContainerStatus, Health, Key, Object,
+        ObjectRef, Operation, Phase, Pod, Vmi,
+    },
+    insight::diagnosis::{
+        Cause, Evidence,
+        engine::{
+            context::{Context, is_ended},
+            rank::distinct,
+            signal::{Signal, field, uses},
+        },
+        lookup::{
+            hostnames, log_tail,
+            pod_stage::{self, Stage},
+            workloads::{self, pods_of},
+        },
+        rules::scheduling,
+    },
+};
+
+/// Pieces that a trail may have.
+const MOST: usize = 12;
+/// Pieces of one object.
+const MOST_OF_ONE: usize = 8;
+/// Lines of a log that are quoted of a container.
+const LAST_WORDS: usize = 4;
+/// The exit code of a process that was killed, mostly for its memory.
+const KILLED: i32 = 137;
+/// Events that only tell the usual course of things.
+const ROUTINE: [&str; 14] = [
+    "RegisteredNode",
+    "BackOff",
+    "Scheduled",
+    "Pulling",
+    "Pulled",
+    "Created",
+    "Started",
+    "AddedInterface",
+    "SuccessfulCreate",
+    "SuccessfulDelete",
+    "SuccessfulAttachVolume",
+    "Provisioning",
+    "ProvisioningSucceeded",
+    "OperationStarted",
+];
+/// Events that are quoted of one object, each of another reason.
+const MOST_EVENTS: usize = 3;
+
+/// Parts of an application that are quoted.
+const MOST_PARTS: usize = 2;
+
+/// Adds the trail to a cause.
+pub(crate) fn complete(cx: &Context<'_>, subject: &ObjectRef, cause: &mut Cause) {
+    let mut places = vec![subject.clone(), cause.object.clone()];
+    places.extend(cause.evidence.iter().map(|one| one.object.clone()));
+    places.extend(other_side(cx, subject, cause));
+    let mut told: Vec<ObjectRef> = Vec::new();
+    let mut room = MOST;
+    for place in places {
+        if told.contains(&place) {
+            continue;
+        }
+        let mut own = room.min(MOST_OF_ONE);
+        for one in said_by(cx, &place) {
+            let known = |held: &Evidence| held.quote.contains(&*one.quote);
+            if own > 0 && !one.quote.is_empty() && !cause.evidence.iter().any(known) {
+                cause.evidence.push(one);
+                own -= 1;
+                room -= 1;
+            }
+        }
+        told.push(place);
+    }
+    cause.evidence = distinct(std::mem::take(&mut cause.evidence));
+}
+
+/// The service that the telling line of a log speaks of: what refused may have written why.
+fn other_side(cx: &Context<'_>, subject: &ObjectRef, cause: &Cause) -> Option<ObjectRef> {
+    let refused = ["auth", "dependency"]
+        .iter()
+        .any(|word| cause.id.contains(word));
+    let line = cause
+        .evidence
+        .iter()
+        .find(|one| one.log.is_some() && refused)?;
+    let service = hostnames::service_in(cx, &subject.key.namespace, &line.quote)?;
+    Some(service.reference())
+}
+
+/// What an object, or the pods that it made, say is wrong.
+fn said_by(cx: &Context<'_>, place: &ObjectRef) -> Vec<Evidence> {
+    let Some(object) = cx.inventory().object(place) else {
+        return Vec::new();
+    };
+    let mut said = Vec::new();
+    match &object {
+        Object::Pod(one) => {
+            said.extend(of_pod(cx, one));
+            said.extend(unbound(cx, one));
+            said.extend(kept(cx, one));
+        }
+        Object::Claim(claim) => said.extend(of_claim(cx, claim, place)),
+        Object::App(app) => said.extend(of_app(app, place)),
+        Object::Service(service) => said.extend(behind(cx, &service.meta.key)),
+        Object::Vmi(vmi) => said.extend(of_machine(cx, vmi)),
+        _ => {}
+    }
+    said.extend(complaints(conditions(&object), place));
+    said.extend(events(cx, &object, place));
+    let made: Vec<Arc<Pod>> = match &object {
+        Object::Workload(one) => pods_of(cx, one),
+        _ => (cx.inventory().pods_owned_by(&object.meta().uid).cloned()).collect(),
+    };
+    // the newest is the one that is to work now, and what holds it is said by its events
+    let sick = made
+        .iter()
+        .filter(|one| !matches!(pod_stage::stage(cx, one), Stage::Well));
+    if let Some(one) = sick.max_by_key(|one| (one.meta.created.time(), &one.meta.key)) {
+        said.extend(of_pod(cx, one));
+        said.extend(events(cx, &Object::Pod(one.clone()), &one.reference()));
+    }
+    said
+}
+
+/// Who else uses the claims of a pod that are to go.
+fn kept(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
+    let claims = one
+        .claims()
+        .filter_map(|key| cx.inventory().claims.get(&key));
+    let going = claims.filter(|claim| claim.meta.deleting.time().is_some());
+    let users = going.flat_map(|claim| {
+        let users = cx.inventory().pods_of_claim(&claim.meta.key);
+        users.map(move |user| (claim, user))
+    });
+    let others = users.filter(|(_, user)| user.meta.key != one.meta.key && !user.is_finished());
+    others
+        .map(|(claim, user)| uses(user, claim.meta.name()))
+        .collect()
+}
+
+/// What the pods behind a service say, those first that are not well.
+fn behind(cx: &Context<'_>, service: &Key) -> Vec<Evidence> {
+    let mut pods = workloads::pods_behind(cx, service);
+    pods.sort_by_key(|one| matches!(pod_stage::stage(cx, one), Stage::Well));
+    let Some(one) = pods.first() else {
+        return Vec::new();
+    };
+    let said = of_pod(cx, one);
+    if !said.is_empty() {
+        return said;
+    }
+    // ready, and yet it may have written why it was not a moment ago
+    let statuses = one.all_statuses();
+    let words = statuses.flat_map(|status| log_tail::last_lines(cx, one, status));
+    words
+        .take(LAST_WORDS)
+        .map(|signal| signal.evidence())
+        .collect()
+}
+
+/// How KubeVirt calls the state of a machine that does not run, what it waits for, and who else has its
+/// disks.
+fn of_machine(cx: &Context<'_>, vmi: &Vmi) -> Vec<Evidence> {
+    if &*vmi.phase == "Running" {
+        return Vec::new();
+    }
+    let state = cx.inventory().vms.get(&vmi.meta.key).map(|machine| {
+        let path = "status.printableStatus";
+        field(&machine.reference(), path, &*machine.status)
+    });
+    let disks = vmi.spec.disks.iter().filter_map(|disk| disk.source.claim());
+    let claims = disks.filter_map(|name| cx.inventory().claims.find(vmi.meta.namespace(), name));
+    let disks = claims.flat_map(|claim| {
+        let waits = &*claim.phase == "Pending";
+        let phase = field(&claim.reference(), "status.phase", "Pending");
+        let users = cx.inventory().pods_of_claim(&claim.meta.key);
+        let others = users.filter(|one| {
+            !one.is_finished() && !one.meta.labels.is("vm.kubevirt.io/name", vmi.meta.name())
+        });
+        let others = others.map(|one| uses(one, claim.meta.name()));
+        waits.then_some(phase).into_iter().chain(others)
+    });
+    state.into_iter().chain(disks).collect()
+}
+
+/// What is said of the claims that a pod waits for.
+fn unbound(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
+    let claims = one
+        .claims()
+        .filter_map(|key| cx.inventory().claims.get(&key));
+    let pending = claims.filter(|claim| &*claim.phase == "Pending");
+    pending
+        .flat_map(|claim| {
+            let named = uses(one, claim.meta.name());
+            let object = Object::Claim(claim.clone());
+            let told = events(cx, &object, &claim.reference());
+            std::iter::once(named).chain(told)
+        })
+        .collect()
+}
+
+/// How the containers of a pod stand that are not well, and their last words.
+fn of_pod(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
+    let object = one.reference();
+    let mut said = Vec::new();
+    for status in one.all_statuses().filter(|status| is_ill(status)) {
+        let place = format!("status.containerStatuses[{}]", status.name);
+        if let ContainerState::Waiting { reason, message } = &status.state
+            && !matches!(&**reason, "ContainerCreating" | "PodInitializing")
+        {
+            let path = format!("{place}.state.waiting");
+            let text = format!("{reason}: {message}");
+            let text = text.trim_end_matches([':', ' ']);
+            said.push(field(&object, &path, text));
+        }
+        let Some(end) = log_tail::ended(status) else {
+            let words = log_tail::last_lines(cx, one, status);
+            said.extend(words.iter().take(LAST_WORDS).map(Signal::evidence));
+            continue;
+        };
+        let path = format!("{place}.lastState.terminated");
+        let text = format!("{} (exit code {})", end.reason, end.exit_code);
+        said.push(field(&object, &path, text));
+        let container = one.spec.container(&status.name);
+        let limit = container.and_then(|one| one.limits.get("memory"));
+        if let Some(limit) = limit.filter(|_| end.exit_code == KILLED) {
+            let path = format!("spec.containers[{}].resources.limits.memory", status.name);
+            said.push(field(&object, &path, limit.in_manifest()));
+        }
+        let words = log_tail::last_lines(cx, one, status);
+        said.extend(words.iter().take(LAST_WORDS).map(Signal::evidence));
+    }
+    let node = one.node.as_ref();
+    if let Some(node) = node.and_then(|name| cx.inventory().nodes.find("", name)) {
+        said.extend(complaints(&node.conditions, &node.reference()));
+        let mut ends = one.all_statuses().filter_map(log_tail::ended);
+        if ends.any(|end| end.exit_code == KILLED) {
+            let events = cx.inventory().events_about("Node", &node.meta);
+            let killer = events.iter().rfind(|event| event.reason.contains("OOM"));
+            said.extend(killer.map(|event| Signal::event(event).evidence()));
+        }
+    }
+    said
+}
+
+/// Whether a container is not ready, as far as it ought to be, or ended badly.
+fn is_ill(status: &ContainerStatus) -> bool {
+    let ended_well = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0);
+    !status.ready && !ended_well
+}
+
+/// What Argo CD says of an application: its errors, and an operation that failed.
+fn of_app(app: &App, place: &ObjectRef) -> Vec<Evidence> {
+    let errors = app.conditions.iter().map(|one| {
+        let path = format!("status.conditions[{}]", one.kind);
+        field(place, &path, &*one.message)
+    });
+    let failed = |op: &&Operation| matches!(op.phase, Phase::Failed | Phase::Error);
+    let operation = app.operation.as_ref().filter(failed).map(|op| {
+        let path = "status.operationState.message";
+        field(place, path, &*op.message)
+    });
+    let sick = |one: &&AppResource| one.health.is_some_and(|health| health != Health::Healthy);
+    let sick = app.resources.iter().filter(sick);
+    let parts = sick
+        .filter(|one| !one.health_message.is_empty())
+        .map(|one| {
+            let path = format!("status.resources[{}/{}].health", one.kind, one.name);
+            field(place, &path, &*one.health_message)
+        });
+    errors
+        .chain(operation)
+        .chain(parts.take(MOST_PARTS))
+        .collect()
+}
+
+/// The conditions of an object that has them and no rule of its own here.
+fn conditions(object: &Object) -> &[Condition] {
+    match object {
+        Object::Vm(one) => &one.conditions,
+        Object::Vmi(one) => &one.conditions,
+        Object::DataVolume(one) => &one.conditions,
+        Object::Job(one) => &one.conditions,
+        Object::Node(one) => &one.conditions,
+        Object::Namespace(one) => &one.conditions,
+        Object::Claim(one) => &one.conditions,
+        Object::Custom(one) => &one.conditions,
+        _ => &[],
+    }
+}
+
+/// Conditions that say in words what is wrong.
+fn complaints<'a>(
+    all: &'a [Condition],
+    place: &'a ObjectRef,
+) -> impl Iterator<Item = Evidence> + 'a {
+    all.iter()
+        .filter(|one| one.is_bad() && !one.message.is_empty())
+        .map(move |one| {
+            let path = format!("status.conditions[{}]", one.kind);
+            let text = format!("{}: {}", one.reason, one.message);
+            field(place, &path, text)
+        })
+}
+
+/// What a claim asks for, and why no node takes the pod that wants it.
+fn of_claim(cx: &Context<'_>, claim: &Claim, place: &ObjectRef) -> Vec<Evidence> {
+    let class = claim.class_name().map_or("", |name| name);
+    let mut users = cx.inventory().pods_of_claim(&claim.meta.key);
+    let waiting = users.find(|one| pod_stage::stage(cx, one) == Stage::Unscheduled);
+    let refused = waiting.and_then(|one| scheduling::sentence(cx, one));
+    let asked = [
+        field(place, "spec.storageClassName", class),
+        field(place, "spec.volumeName", &*claim.volume),
+    ];
+    asked
+        .into_iter()
+        .chain(refused.map(|signal| signal.evidence()))
+        .collect()
+}
+
+/// The newest telling events about an object, warnings first, one of each reason, and none that a
+/// success took back.
+fn events(cx: &Context<'_>, object: &Object, place: &ObjectRef) -> Vec<Evidence> {
+    let events = cx.inventory().events_about(&place.kind, object.meta());
+    let mut reasons = Vec::new();
+    let mut said = Vec::new();
+    let newest = || events.iter().rev();
+    let warnings = newest().filter(|event| event.warning);
+    for event in warnings.chain(newest().filter(|event| !event.warning)) {
+        let routine = ROUTINE.contains(&&*event.reason);
+        if routine || reasons.contains(&&event.reason) || is_ended(event, &events) {
+            continue;
+        }
+        reasons.push(&event.reason);
+        said.push(Signal::event(event).evidence());
+        if said.len() == MOST_EVENTS {
+            break;
+        }
+    }
+    said
+}

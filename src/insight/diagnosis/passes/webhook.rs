@@ -1,0 +1,48 @@
+//! A webhook that nobody answers blocks what it watches: what keeps the workload behind its service
+//! from answering is the deeper cause.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::Workload,
+    insight::diagnosis::{engine::context::Context, lookup::workloads, rules::workload},
+};
+
+/// From the webhooks that are blamed so far to the workloads that should answer.
+pub(crate) fn follow(cx: &mut Context<'_>) {
+    let blamed: Vec<(String, String)> = cx
+        .findings
+        .iter()
+        .filter(|found| &*found.cause == "webhook-unavailable")
+        .filter_map(|found| {
+            Some((
+                found.facts.get("service")?.clone(),
+                found.facts.get("service_ns")?.clone(),
+            ))
+        })
+        .collect();
+    for (service, namespace) in blamed {
+        let Some(service) = cx.inventory().services.find(&namespace, &service).cloned() else {
+            continue;
+        };
+        for one in workloads::selected_by(cx, &namespace, &service.selector) {
+            answers(cx, &one);
+        }
+    }
+}
+
+/// Looks whether the workload of a webhook answers, and into it where not.
+fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
+    let object = one.reference();
+    let title = format!("{} answers", one.meta.key);
+    cx.check(title, one.ready > 0, one.ready_words());
+    cx.support("webhook-unavailable", &[workloads::counts(one)]);
+    if one.ready > 0 || one.desired == 0 {
+        return;
+    }
+    let before = cx.findings.len();
+    cx.descend(&object, |cx| {
+        workload::examine(cx, one);
+    });
+    cx.demote_if_deeper("webhook-unavailable", before);
+}

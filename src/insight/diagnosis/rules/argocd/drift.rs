@@ -1,0 +1,164 @@
+//! Self-heal and another writer that undo each other's work: which field, and who writes it.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{App, AppResource, Custom, ObjectRef, Operation, Phase, SyncStatus},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::controller_logs,
+    },
+};
+
+/// So many syncs of the same revision by self-heal are a fight.
+const FIGHT: i64 = 3;
+/// So many of them in the events, which last for an hour, are one too where nothing counts them.
+const MANY: i32 = 10;
+/// A controller that did the same so often does it against somebody.
+const AGAIN: i32 = 5;
+
+/// What sets the replicas of a workload.
+const SCALERS: [&str; 2] = ["HorizontalPodAutoscaler", "ScaledObject"];
+
+/// Who writes against Git, and what.
+struct Rival {
+    writer: String,
+    field: String,
+    evidence: Vec<Evidence>,
+}
+
+/// Looks for a fight over a field. Says whether there is one.
+pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
+    let Some(op) = app.operation.as_ref() else {
+        return false;
+    };
+    if app.sync != SyncStatus::OutOfSync || !matches!(op.phase, Phase::Succeeded | Phase::Running) {
+        return false;
+    }
+    let Some((count, mut evidence)) = rounds(cx, app, object, op) else {
+        return false;
+    };
+    let shared = app
+        .conditions
+        .iter()
+        .any(|one| &*one.kind == "SharedResourceWarning");
+    let rival = rival(cx, app, object);
+    evidence.extend(rival.evidence);
+    cx.report(
+        "selfheal-drift",
+        object,
+        if shared { 0.6 } else { 0.93 },
+        evidence,
+        &[
+            ("writer", &rival.writer),
+            ("field", &rival.field),
+            ("count", &count.to_string()),
+        ],
+    );
+    true
+}
+
+/// How often the same revision was synced, by Argo CD's own count or by its events, with proof.
+fn rounds(
+    cx: &Context<'_>,
+    app: &App,
+    object: &ObjectRef,
+    op: &Operation,
+) -> Option<(i64, Vec<Evidence>)> {
+    if op.self_heals >= FIGHT {
+        let path = "status.operationState.operation.sync.selfHealAttemptsCount";
+        let proof = field(object, path, op.self_heals.to_string());
+        return Some((op.self_heals, vec![proof]));
+    }
+    let told = cx.inventory().self_heal_events(app);
+    if let Some(last) = told.last()
+        && cx.inventory().self_heals(app) >= FIGHT
+    {
+        let proof = vec![Signal::event(last).evidence()];
+        return Some((cx.inventory().self_heals(app), proof));
+    }
+    let again = cx
+        .inventory()
+        .events_about("Application", &app.meta)
+        .into_iter()
+        .filter(|event| event.reason.starts_with("Operation") && event.count >= MANY)
+        .max_by_key(|event| event.count)?;
+    Some((
+        i64::from(again.count),
+        vec![Signal::event(again).evidence()],
+    ))
+}
+
+/// The other writer: a scaler of what drifts, or whoever the events of the drifting objects show.
+fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
+    let mut rival = Rival {
+        writer: "another controller".to_owned(),
+        field: "a field".to_owned(),
+        evidence: Vec::new(),
+    };
+    let drifting = app
+        .resources
+        .iter()
+        .filter(|one| one.sync == SyncStatus::OutOfSync);
+    for one in drifting.take(3) {
+        let words = format!("{} {} OutOfSync", one.kind, one.name);
+        rival
+            .evidence
+            .push(field(object, "status.resources[]", words));
+        let scaler = scaler_of(cx, app, one);
+        if let Some(scaler) = &scaler {
+            let path = "spec.scaleTargetRef";
+            let words = format!("{} {}", one.kind, one.name);
+            rival.evidence.push(field(scaler, path, words));
+            rival.writer = scaler.short();
+            rival.field = "spec.replicas".into();
+        }
+        let parts = [Some(one.reference()), scaler];
+        let named = parts.iter().flatten();
+        let told = named
+            .filter_map(|part| controller_logs::writer(cx, part))
+            .next();
+        rival.evidence.extend(told);
+        let again = cx
+            .inventory()
+            .events
+            .iter()
+            .filter(|event| event.count > AGAIN && parts.contains(&Some(event.subject())));
+        for event in again {
+            if event.message.starts_with("Scaled") {
+                rival.field = "spec.replicas".into();
+            }
+            rival.evidence.push(Signal::event(event).evidence());
+        }
+    }
+    rival
+}
+
+/// The autoscalers that set the replicas of a workload.
+pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> {
+    let of_kind = |kind| cx.inventory().custom(kind);
+    let all = SCALERS.into_iter().filter_map(of_kind);
+    let there = all.flat_map(|all| all.in_namespace(&target.key.namespace));
+    let sets_it = |one: &&Arc<Custom>| {
+        let kind = one.text("spec.scaleTargetRef.kind");
+        one.text("spec.scaleTargetRef.name") == Some(&*target.key.name)
+            && kind.is_none_or(|kind| *kind == *target.kind)
+    };
+    there.filter(sets_it).cloned().collect()
+}
+
+/// The autoscaler that sets the replicas of a resource, from the cluster or from the same application.
+fn scaler_of(cx: &Context<'_>, app: &App, target: &AppResource) -> Option<ObjectRef> {
+    let live = scalers(cx, &target.reference());
+    live.first().map(|one| one.reference()).or_else(|| {
+        app.resources
+            .iter()
+            .find(|one| SCALERS.contains(&&*one.kind))
+            .filter(|_| matches!(&*target.kind, "Deployment" | "StatefulSet"))
+            .map(AppResource::reference)
+    })
+}

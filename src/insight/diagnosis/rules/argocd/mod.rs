@@ -1,0 +1,239 @@
+//! Argo CD applications: what cannot be compared, synced or kept healthy, down to the object that
+//! is at fault.
+
+pub(crate) mod components;
+pub(crate) mod drift;
+pub(crate) mod sync;
+pub(crate) mod write_conflict;
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{App, AppResource, Condition, Health, ObjectRef, Operation, Phase, SyncStatus},
+    insight::diagnosis::{
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{applications, log_evidence},
+        rules::{self, namespace, workload},
+    },
+    inventory::Inventory,
+};
+
+/// Resources of one application that are looked into.
+const MOST: usize = 6;
+/// Taking down all that an application made may take so long, seconds.
+const DELETION_GRACE: i64 = 300;
+
+/// Looks into an application. Says whether it is in trouble.
+pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
+    let object = app.reference();
+    let before = cx.findings.len();
+    let mut trouble = false;
+    let (inventory, conditions) = (cx.inventory(), app.conditions.iter());
+    for one in conditions.filter(|one| !is_false_alarm(inventory, app, one)) {
+        let error = one.kind.ends_with("Error");
+        trouble |= error || &*one.kind == "SharedResourceWarning";
+        cx.check(
+            format!("{} has no {}", app.meta.key.name, one.kind),
+            false,
+            one.message.to_string(),
+        );
+        let signal = Signal::field(
+            &object,
+            format!("app:{}", one.kind),
+            &format!("status.conditions[{}]", one.kind),
+            &*one.message,
+        );
+        cx.match_runbooks(&applications::argo_facts(signal, app));
+    }
+    trouble |= deletion(cx, app, &object);
+    trouble |= sync::examine(cx, app, &object);
+    trouble |= drift::examine(cx, app, &object);
+    // before a comparison works, health says nothing of the resources
+    let compared = app.error().is_none() || app.sync != SyncStatus::Unknown;
+    let (broken, outdated) = if compared {
+        resources(cx, app)
+    } else {
+        components::server(cx);
+        (false, false)
+    };
+    trouble |= broken || components::controller(cx, app, &object);
+    if !trouble {
+        trouble = write_conflict::among(cx, app);
+    }
+    let ill = health(cx, app, outdated);
+    if ill && cx.findings.len() == before {
+        let evidence = vec![field(
+            &object,
+            "status.health",
+            format!("{} {}", app.health.as_str(), app.health_message),
+        )];
+        let facts = [("message", &*app.health_message)];
+        cx.report("resource-health-degraded", &object, 0.4, evidence, &facts);
+        trouble = true;
+    }
+    trouble
+}
+
+/// Argo CD compares no clusters when it warns that two applications share a resource.
+fn is_false_alarm(inventory: &Inventory, app: &App, one: &Condition) -> bool {
+    let named = one
+        .message
+        .rsplit_once(" and ")
+        .map(|(_, name)| name.trim());
+    let Some(name) = named.filter(|_| &*one.kind == "SharedResourceWarning") else {
+        return false;
+    };
+    let name = name.rsplit('/').next().unwrap_or(name);
+    let other = inventory.apps.iter().find(|one| **one.meta.name() == *name);
+    other.is_some_and(|other| other.server != app.server)
+}
+
+/// Checks what Argo CD says of its health. Says whether that is bad and not out of date.
+fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
+    let health = app.true_health();
+    let sick = matches!(
+        health,
+        Health::Degraded | Health::Missing | Health::Progressing | Health::Unknown
+    );
+    let word = health.as_str();
+    let mut missing = app.resources.iter();
+    let waits = missing.any(|one| one.health == Some(Health::Missing) && !was_made(app, one));
+    let words = if outdated {
+        format!("all it runs is well; Argo CD still says {word} until it looks again")
+    } else if waits {
+        format!("{word}: what is new in Git waits for a sync")
+    } else {
+        word.to_owned()
+    };
+    let title = format!("{} is healthy", app.meta.key.name);
+    cx.check(title, !sick || outdated || waits, words);
+    let ill = health == Health::Degraded || health == Health::Missing && !waits;
+    ill && !outdated
+}
+
+/// An application that is to go and stays. Says whether it is one.
+fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
+    let deleted = app.meta.deleting.time();
+    if deleted.is_none_or(|since| cx.age(since) < DELETION_GRACE) {
+        return false;
+    }
+    let finalizers: Vec<&str> = app.meta.finalizers.iter().map(|one| &**one).collect();
+    let finalizers = finalizers.join(", ");
+    let mut evidence = vec![field(object, "metadata.finalizers", finalizers.clone())];
+    let mark = format!("application={}", app.meta.name());
+    let tells = |line: &str| line.contains(&mark) && line.contains("deletion");
+    evidence.extend(log_evidence::written_by(
+        cx,
+        "application-controller",
+        tells,
+    ));
+    let namespaces = &cx.inventory().namespaces;
+    let namespace = namespaces.find("", &app.namespace).cloned();
+    let deeper = namespace.is_some_and(|namespace| {
+        cx.descend(&namespace.reference(), |cx| {
+            namespace::examine(cx, &namespace);
+        })
+    });
+    cx.report(
+        "finalizer-stuck",
+        object,
+        if deeper { 0.8 } else { 0.9 },
+        evidence,
+        &[("finalizer", &finalizers)],
+    );
+    true
+}
+
+/// Managed resources that are not well. Says whether one is broken, and else whether all is well and
+/// Argo CD has not seen it yet.
+fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
+    let (mut trouble, mut outdated) = (false, false);
+    let mut sick: Vec<&AppResource> = app
+        .resources
+        .iter()
+        .filter(|one| !one.hook && may_be_sick(cx, app, one))
+        .collect();
+    sick.sort_by_key(|one| one.health.unwrap_or(Health::Unknown));
+    let all_seen = sick.len() <= MOST;
+    for one in sick.into_iter().take(MOST) {
+        let reference = one.reference();
+        let before = cx.findings.len();
+        let broken = rules::resource(cx, &reference);
+        trouble |= broken;
+        let told = cx.findings[before..]
+            .iter()
+            .any(|found| found.confidence >= 0.3);
+        if let Some(health @ (Health::Degraded | Health::Missing)) = one.health {
+            if health == Health::Missing && !was_made(app, one) {
+                continue;
+            }
+            if !broken && workload::is_whole(cx, &reference) {
+                outdated = true;
+                continue;
+            }
+            trouble = true;
+            let signal = Signal::field(
+                &reference,
+                "health",
+                "status.health",
+                format!("{} {}", health.as_str(), one.health_message),
+            );
+            let hit = cx.match_runbooks(&signal);
+            if !told && hit == 0 {
+                // of workloads Argo CD only repeats that their pods are not ready
+                let workload = matches!(
+                    &*one.kind,
+                    "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Job" | "Pod"
+                );
+                cx.report(
+                    "resource-health-degraded",
+                    &reference,
+                    if workload { 0.5 } else { 0.9 },
+                    vec![signal.evidence()],
+                    &[("message", &one.health_message)],
+                );
+            }
+        }
+    }
+    (trouble, outdated && !trouble && all_seen)
+}
+
+/// Whether a sync ever brought a resource to the cluster. One that is only in Git waits for a sync: what
+/// keeps that one is the trouble, or nothing where somebody syncs by hand.
+fn was_made(app: &App, one: &AppResource) -> bool {
+    let failed = |op: &Operation| op.phase != Phase::Succeeded;
+    match &app.operation {
+        None => app.auto_sync.is_some() || !app.history.is_empty(),
+        Some(op) if failed(op) => false,
+        Some(op) => {
+            let mut known = op.results.iter();
+            app.auto_sync.is_some()
+                || known.any(|made| made.kind == one.kind && made.name == one.name)
+        }
+    }
+}
+
+/// Whether a resource is worth a look: its own health where it is known, else that of the application.
+fn may_be_sick(cx: &Context<'_>, app: &App, one: &AppResource) -> bool {
+    let found = cx.inventory().object(&one.reference());
+    if found
+        .as_ref()
+        .is_some_and(|found| found.meta().deleting.is_some())
+    {
+        return true;
+    }
+    match one.health {
+        Some(Health::Healthy) => false,
+        Some(_) => true,
+        None => {
+            let sick = matches!(
+                app.health,
+                Health::Degraded | Health::Progressing | Health::Missing
+            );
+            sick && found.is_some()
+        }
+    }
+}

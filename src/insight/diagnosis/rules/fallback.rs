@@ -1,0 +1,158 @@
+//! What no rule knows: the cluster's own last complaint is quoted, with little confidence, so that a
+//! fault is never named without a word of proof.
+
+use crate::{
+    domain::{Backend, Claim, Event, Meta, Object, ObjectRef, Pod, VolumeSource},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::summary,
+        rules::storage::provisioner,
+    },
+};
+
+/// Warnings this close to the newest one are of the same time, seconds.
+const RECENT: i64 = 1200;
+
+/// How sure a cause is that is only somebody's last word.
+const GUESS: f64 = 0.45;
+
+/// Names the last complaint about the subject where nothing better is known.
+pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
+    if cx.findings.iter().any(|found| found.confidence >= 0.3) {
+        return;
+    }
+    let reference = object.reference();
+    if let Some(event) = last_warning(cx, &reference.kind, object.meta()) {
+        note(cx, "unexplained", &reference, GUESS, event);
+    } else if cx.findings.is_empty() {
+        silent(cx, object, &reference);
+    }
+}
+
+/// Names the last complaint about a pod that does not start.
+pub(crate) fn pod(cx: &mut Context<'_>, one: &Pod) {
+    let reference = one.reference();
+    let Some(event) = last_warning(cx, "Pod", &one.meta) else {
+        return;
+    };
+    let id = match &*event.reason {
+        "FailedMount" | "FailedAttachVolume" | "FailedMapVolume"
+            if on_nfs(cx, one, &event.message) =>
+        {
+            "mount-failed-nfs"
+        }
+        "FailedMount" | "FailedAttachVolume" | "FailedMapVolume" => "mount-failed",
+        _ => "unexplained",
+    };
+    note(cx, id, &reference, GUESS, event);
+}
+
+/// Names the last complaint about a claim for which no volume is made.
+pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
+    let reference = claim.reference();
+    let Some(event) = last_warning(cx, "PersistentVolumeClaim", &claim.meta) else {
+        return;
+    };
+    // who refuses is known, if not why
+    let (id, confidence) = match &*event.reason {
+        "ProvisioningFailed" => ("provisioning-failed", 0.5),
+        _ => ("unexplained", GUESS),
+    };
+    note(cx, id, &reference, confidence, event);
+    let words = provisioner::last_words(cx, claim);
+    cx.support("provisioner-error-dataset", &words);
+}
+
+/// Names the words with which a controller was refused a pod.
+pub(crate) fn refusal(cx: &mut Context<'_>, signal: &Signal) {
+    let facts = [("message", &*signal.text)];
+    cx.report(
+        "unexplained",
+        &signal.object,
+        GUESS,
+        vec![signal.evidence()],
+        &facts,
+    );
+}
+
+fn note(cx: &mut Context<'_>, id: &str, reference: &ObjectRef, confidence: f64, event: &Event) {
+    let message = event.message.to_string();
+    let facts = [
+        ("message", message.as_str()),
+        ("reason", &*event.reason),
+        ("why", &message),
+    ];
+    cx.report(
+        id,
+        reference,
+        confidence,
+        vec![Signal::event(event).evidence()],
+        &facts,
+    );
+}
+
+/// The fullest of the newest warnings about an object: next to the one that tells stand others
+/// that only say that something was tried again.
+fn last_warning<'a>(
+    cx: &Context<'a>,
+    kind: &str,
+    meta: &Meta,
+) -> Option<&'a std::sync::Arc<Event>> {
+    let warnings = || {
+        cx.inventory()
+            .events_about(kind, meta)
+            .into_iter()
+            .filter(|event| event.warning && &*event.reason != "BackOff")
+    };
+    let newest = warnings().filter_map(|event| event.last).max();
+    warnings()
+        .filter(|event| {
+            newest
+                .zip(event.last)
+                .is_none_or(|(newest, last)| newest.duration_since(last).as_secs() <= RECENT)
+        })
+        .max_by_key(|event| event.message.len())
+}
+
+/// Not even an event: the state itself is all there is to quote.
+fn silent(cx: &mut Context<'_>, object: &Object, reference: &ObjectRef) {
+    let state = summary::words(&cx.case, object);
+    let evidence: Vec<Evidence> = vec![field(reference, "status", state.clone())];
+    cx.report(
+        "unexplained",
+        reference,
+        0.2,
+        evidence,
+        &[("message", &state), ("reason", "")],
+    );
+}
+
+/// Whether the volume that a message names lies on NFS: by its own source, or by its driver.
+fn on_nfs(cx: &Context<'_>, pod: &Pod, message: &str) -> bool {
+    let Some(name) = message
+        .split_once("volume \"")
+        .and_then(|(_, rest)| rest.split('"').next())
+    else {
+        return false;
+    };
+    let nfs_volume = |volume: &str| {
+        cx.inventory()
+            .volumes
+            .find("", volume)
+            .is_some_and(|found| match &found.backend {
+                Backend::Nfs(..) => true,
+                Backend::Csi { driver, .. } => driver.contains("nfs"),
+                _ => false,
+            })
+    };
+    nfs_volume(name)
+        || pod
+            .spec
+            .volumes
+            .iter()
+            .any(|volume| *volume.name == *name && matches!(volume.source, VolumeSource::Nfs(..)))
+}

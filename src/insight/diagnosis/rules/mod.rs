@@ -1,0 +1,127 @@
+//! Any object: who looks into it, and what holds for objects of every kind.
+
+pub(crate) mod argocd;
+pub(crate) mod certificate;
+pub(crate) mod cluster_operator;
+pub(crate) mod custom_resource;
+pub(crate) mod fallback;
+pub(crate) mod issuer_backend;
+pub(crate) mod kubevirt;
+pub(crate) mod namespace;
+pub(crate) mod node;
+pub(crate) mod pod;
+pub(crate) mod proxmox;
+pub(crate) mod scheduling;
+pub(crate) mod storage;
+pub(crate) mod workload;
+
+use crate::{
+    domain::{Meta, Object, ObjectRef, Service},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{conditions, workloads},
+    },
+};
+use kubevirt::{data_volume, vm};
+use storage::{pvc, storage_class};
+
+/// An object of any kind may need so long to go, seconds.
+const DELETION_GRACE: i64 = 300;
+
+/// Looks into any object an application manages. Says whether it is in trouble.
+pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
+    let Some(object) = cx.inventory().object(reference) else {
+        return false;
+    };
+    let mut trouble = false;
+    cx.descend(reference, |cx| trouble = examine(cx, &object));
+    trouble
+}
+
+/// Looks into an object of any kind.
+pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
+    let trouble = match object {
+        // these know themselves why they stay
+        Object::Pod(one) => return pod::examine(cx, one),
+        Object::Claim(claim) => return pvc::examine(cx, claim),
+        Object::App(app) => return argocd::examine(cx, app),
+        Object::Namespace(namespace) => return namespace::examine(cx, namespace),
+        Object::Workload(one) => workload::examine(cx, one),
+        Object::Job(job) => workload::job(cx, job),
+        Object::CronJob(cron) => workload::cron_job(cx, cron),
+        Object::StorageClass(one) => storage_class::examine(cx, one),
+        Object::Node(node) => node::examine(cx, node),
+        Object::Vm(vm) => vm::examine_vm(cx, vm),
+        Object::Vmi(vmi) => vm::examine_vmi(cx, vmi),
+        Object::DataVolume(volume) => data_volume::examine(cx, volume),
+        Object::Service(service) => endpoints(cx, service),
+        Object::Custom(custom) => custom_resource::examine(cx, custom),
+        _ => false,
+    };
+    trouble | deleted(cx, object)
+}
+
+/// An object that is being deleted and stays: whoever set its finalizer does not take it off.
+fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
+    let meta = object.meta();
+    let late = meta
+        .deleting
+        .time()
+        .is_some_and(|since| cx.age(since) >= DELETION_GRACE);
+    if !late {
+        return false;
+    }
+    let reference = object.reference();
+    let list: Vec<&str> = meta.finalizers.iter().map(|one| &**one).collect();
+    let list = list.join(", ");
+    let mut evidence = vec![field(&reference, "metadata.finalizers", list.clone())];
+    if let Object::Custom(custom) = object {
+        evidence.extend(conditions::words(custom));
+    }
+    evidence.extend(told_by_namespace(cx, meta));
+    let events = cx.inventory().events_about(&reference.kind, meta);
+    evidence.extend(
+        events
+            .iter()
+            .rev()
+            .filter(|event| event.warning)
+            .take(2)
+            .map(|event| Signal::event(event).evidence()),
+    );
+    cx.check(
+        format!("{} goes away in time", reference.short()),
+        false,
+        list.clone(),
+    );
+    cx.report(
+        "finalizer-stuck",
+        &reference,
+        0.93,
+        evidence,
+        &[("finalizer", &list)],
+    );
+    true
+}
+
+/// What the namespace says of the finalizers that keep it from going.
+fn told_by_namespace(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
+    let namespace = cx.inventory().namespaces.find("", meta.namespace())?;
+    let mut conditions = namespace.conditions.iter();
+    let names_one = |text: &str| meta.finalizers.iter().any(|one| text.contains(&**one));
+    let told = conditions.find(|one| names_one(&one.message))?;
+    let path = format!("status.conditions[{}]", told.kind);
+    Some(field(&namespace.reference(), &path, &*told.message))
+}
+
+/// A service is as well as the pods behind it.
+fn endpoints(cx: &mut Context<'_>, service: &Service) -> bool {
+    let mut trouble = false;
+    for one in workloads::pods_behind(cx, &service.meta.key) {
+        cx.descend(&one.reference(), |cx| trouble |= pod::examine(cx, &one));
+    }
+    trouble
+}

@@ -1,0 +1,354 @@
+//! Nodes: not ready, under pressure, cordoned, full.
+
+pub(crate) mod maintenance;
+pub(crate) mod overcommit;
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{Condition, Conditions, Custom, Kind, Node, Pod, Truth, counted},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{controller_logs, log_evidence, log_tail},
+    },
+    inventory::Table,
+};
+
+/// Conditions of a node that have causes of their own, and what pods say that it put out for them.
+const CAUSES: [(&str, &str, &[&str]); 4] = [
+    (
+        "DiskPressure",
+        "node-disk-pressure",
+        &[
+            "resource: ephemeral-storage",
+            "resource: inodes",
+            "DiskPressure",
+        ],
+    ),
+    (
+        "MemoryPressure",
+        "node-memory-pressure",
+        &["resource: memory", "MemoryPressure"],
+    ),
+    (
+        "PIDPressure",
+        "node-pid-pressure",
+        &["resource: pids", "PIDPressure"],
+    ),
+    ("NetworkUnavailable", "cni-not-ready", &[]),
+];
+
+fn proof_of(node: &Node, condition: &Condition) -> Evidence {
+    let text = format!("{}: {}", condition.reason, condition.message);
+    let path = format!(
+        "status.conditions[{}]={}",
+        condition.kind,
+        condition.status.as_str()
+    );
+    Signal::field(
+        &node.reference(),
+        format!("condition:{}", condition.kind),
+        &path,
+        text,
+    )
+    .evidence()
+}
+
+/// Looks at the node a pod runs on.
+pub(crate) fn under(cx: &mut Context<'_>, pod: &Pod) {
+    let Some(name) = &pod.node else { return };
+    let Some(node) = cx.inventory().nodes.find("", name).cloned() else {
+        return;
+    };
+    let ready = node.conditions.as_slice().holds("Ready");
+    cx.check(format!("node {name} is ready"), ready, "");
+    if ready {
+        return;
+    }
+    let mut evidence: Vec<Evidence> = node
+        .conditions
+        .as_slice()
+        .condition("Ready")
+        .map(|condition| proof_of(&node, condition))
+        .into_iter()
+        .collect();
+    let events = cx.inventory().events_about("Pod", &pod.meta);
+    evidence.extend(
+        events
+            .iter()
+            .filter(|event| &*event.reason == "NodeNotReady")
+            .map(|event| Signal::event(event).evidence()),
+    );
+    let cause = not_ready_cause(&node);
+    cx.report(cause, &node.reference(), 0.94, evidence, &[("node", name)]);
+}
+
+/// What keeps the nodes that are not ready from being so, where all of them agree.
+pub(crate) fn common_cause(cx: &Context<'_>) -> &'static str {
+    let mut causes = cx
+        .inventory()
+        .nodes
+        .iter()
+        .filter(|node| !node.conditions.as_slice().holds("Ready"))
+        .map(|node| not_ready_cause(node));
+    match causes.next() {
+        Some(first) if causes.all(|cause| cause == first) => first,
+        _ => "node-not-ready",
+    }
+}
+
+/// Whether the kubelet itself is gone, or its network is not set up.
+fn not_ready_cause(node: &Node) -> &'static str {
+    let message = node
+        .conditions
+        .as_slice()
+        .condition("Ready")
+        .map_or("", |ready| &ready.message);
+    let network = [
+        "NetworkPluginNotReady",
+        "cni plugin not initialized",
+        "network is not ready",
+        "No CNI configuration",
+    ];
+    if network.iter().any(|word| message.contains(word)) {
+        "cni-not-ready"
+    } else {
+        "node-not-ready"
+    }
+}
+
+/// Names of the nodes in the state that a cause speaks of, with their own words as proof.
+pub(crate) fn in_state(cx: &Context<'_>, cause: &str, evidence: &mut Vec<Evidence>) -> Vec<String> {
+    let mut names = Vec::new();
+    for node in cx.inventory().nodes.iter() {
+        let conditions = node.conditions.as_slice();
+        let is_csi = cause == "csi-node-plugin-not-running";
+        let mut taints = node.taints.iter();
+        let unserved = taints.find(|taint| {
+            taint.key.ends_with("agent-not-ready") && taint.key.contains("csi") == is_csi
+        });
+        let proof = match cause {
+            "cni-not-ready" | "csi-node-plugin-not-running" if unserved.is_some() => {
+                unserved.map(|taint| field(&node.reference(), "spec.taints", &*taint.key))
+            }
+            "node-cordoned" if node.unschedulable => {
+                Some(field(&node.reference(), "spec.unschedulable", "true"))
+            }
+            "node-disk-pressure" => conditions
+                .condition("DiskPressure")
+                .filter(|one| one.status == Truth::True)
+                .map(|one| proof_of(node, one)),
+            "node-not-ready" | "cni-not-ready" => conditions
+                .condition("Ready")
+                .filter(|one| one.status != Truth::True)
+                .map(|one| proof_of(node, one)),
+            _ => None,
+        };
+        if let Some(proof) = proof {
+            names.push(node.meta.key.name.to_string());
+            if evidence.len() < 6 {
+                evidence.push(proof);
+            }
+        }
+    }
+    names
+}
+
+/// What the pods say that the node put out, or did not take, to save itself from this.
+fn evicted(cx: &Context<'_>, node: &Node, words: &[&str]) -> impl Iterator<Item = Evidence> {
+    let pods = cx.inventory().pods_on(node.meta.name());
+    let out = pods.filter(|one| &*one.reason == "Evicted");
+    let out = out.filter(|one| words.iter().any(|word| one.message.contains(word)));
+    out.map(|one| field(&one.reference(), "status.message", &*one.message))
+}
+
+/// Whether a silent node is shut out for its certificate or its clock: its pods write so, or the API
+/// server does of those it turns away.
+fn shut_out(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
+    let tells = |line: &str| line.contains("certificate has expired or is not yet valid");
+    let beside = cx.inventory().pods_on(node.meta.name()).find_map(|one| {
+        let mut logs = cx.case.logs.of_pod(one.meta.namespace(), one.meta.name());
+        logs.find_map(|(key, text)| {
+            let line = log_tail::tail(text).filter(|line| tells(line)).last()?;
+            Some(Signal::line(&one.reference(), "log:app", key, line, None).evidence())
+        })
+    });
+    // a kubelet that cannot start writes it into the node's journal, which may be collected
+    let collected = || {
+        let ended = |line: &str| line.contains("certificate") && line.contains("expired");
+        controller_logs::line_about(cx, &node.reference(), ended)
+    };
+    let found = beside.or_else(collected);
+    found.or_else(|| log_evidence::written_by(cx, "kube-apiserver", tells))
+}
+
+/// A node whose certificate ended while it was off asks for a new one, and waits for somebody to approve it.
+fn unsigned(cx: &mut Context<'_>, node: &Node) {
+    let own = format!("system:node:{}", node.meta.name());
+    let of_kubelet = |one: &&Arc<Custom>| {
+        let user = one.text("spec.username").unwrap_or_default();
+        let signer = one.text("spec.signerName").unwrap_or_default();
+        signer.ends_with("client-kubelet") && (user == own || user.ends_with(":node-bootstrapper"))
+    };
+    let all = cx.inventory().custom(Kind::SigningRequest.as_str());
+    let waiting = all.into_iter().flat_map(Table::iter);
+    // approved or denied, it says so in a condition
+    let waiting = waiting.filter(|one| one.conditions.is_empty() && of_kubelet(one));
+    let waiting: Vec<Arc<Custom>> = waiting.cloned().collect();
+    let Some(last) = waiting.last() else { return };
+    let user = last.text("spec.username").unwrap_or_default();
+    let proof = vec![field(&last.reference(), "spec.username", user)];
+    let names: Vec<&str> = waiting.iter().map(|one| &**one.meta.name()).collect();
+    let facts = [
+        ("node", &**node.meta.name()),
+        ("count", &*counted(names.len(), "signing request")),
+        ("requests", &*names.join(" ")),
+    ];
+    cx.report("kubelet-not-signed", &node.reference(), 0.97, proof, &facts);
+}
+
+/// Looks into a node. Says whether it is in trouble.
+pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
+    let object = node.reference();
+    let name = node.meta.key.name.to_string();
+    let conditions = node.conditions.as_slice();
+    let mut trouble = false;
+    if let Some(ready) = conditions
+        .condition("Ready")
+        .filter(|one| one.status != Truth::True)
+    {
+        trouble = true;
+        let mut evidence = vec![proof_of(node, ready)];
+        // one that reports that it is not ready is heard
+        if ready.status == Truth::Unknown {
+            evidence.extend(shut_out(cx, node));
+            unsigned(cx, node);
+        }
+        cx.report(
+            not_ready_cause(node),
+            &object,
+            0.95,
+            evidence,
+            &[("node", &name)],
+        );
+    }
+    for (kind, cause, words) in CAUSES {
+        let Some(held) = conditions
+            .condition(kind)
+            .filter(|one| one.status == Truth::True)
+        else {
+            cx.check(format!("no {kind}"), true, "");
+            continue;
+        };
+        trouble = true;
+        cx.check(format!("no {kind}"), false, held.message.to_string());
+        let mut evidence = vec![proof_of(node, held)];
+        let events = cx.inventory().events_about("Node", &node.meta);
+        evidence.extend(
+            events
+                .iter()
+                .rev()
+                .filter(|event| event.warning)
+                .take(2)
+                .map(|event| Signal::event(event).evidence()),
+        );
+        evidence.extend(evicted(cx, node, words).take(2));
+        cx.report(cause, &object, 0.93, evidence, &[("node", &name)]);
+    }
+    let others = node.ailments();
+    for one in others.filter(|one| !CAUSES.iter().any(|(kind, ..)| *one.kind == **kind)) {
+        trouble = true;
+        cx.check(format!("no {}", one.kind), false, one.message.to_string());
+    }
+    trouble |= maintenance::examine(cx, node);
+    if trouble {
+        cx.read_events("Node", &node.meta, |event| event.warning);
+    }
+    trouble | overcommit::examine(cx, node, &object)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        domain::{Container, Key, Object, PodSpec, Said, Taint},
+        insight::diagnosis::among,
+    };
+
+    #[test]
+    fn a_pod_that_was_put_out_for_memory_proves_no_full_disk() {
+        let mut node = Node::default();
+        node.meta.key = Key::new("", "n1");
+        let pod = Pod {
+            node: Some("n1".into()),
+            reason: "Evicted".into(),
+            message: "The node was low on resource: memory.".into(),
+            ..Pod::default()
+        };
+        among(vec![Object::Pod(pod.into())], |cx| {
+            let proofs = CAUSES.map(|(.., words)| evicted(cx, &node, words).count());
+            assert_eq!(proofs, [0, 1, 0, 0]);
+        });
+    }
+
+    #[test]
+    fn only_a_node_that_is_silent_may_be_shut_out() {
+        let server = Container {
+            name: "kube-apiserver".into(),
+            ..Container::default()
+        };
+        let mut pod = Pod {
+            spec: std::sync::Arc::new(PodSpec {
+                containers: vec![server.into()].into(),
+                ..PodSpec::default()
+            }),
+            ..Pod::default()
+        };
+        pod.meta.key = Key::new("kube-system", "kube-apiserver-m0");
+        for (status, logs) in [(Truth::Unknown, 1), (Truth::False, 0)] {
+            let said = Said {
+                kind: "Ready".into(),
+                status,
+                ..Said::default()
+            };
+            let ready = Condition {
+                said: said.into(),
+                ..Condition::default()
+            };
+            let node = Node {
+                conditions: vec![ready].into(),
+                ..Node::default()
+            };
+            among(vec![Object::Pod(pod.clone().into())], |cx| {
+                assert!(examine(cx, &node));
+                assert_eq!(cx.wanted.len(), logs, "{status:?}");
+            });
+        }
+    }
+
+    #[test]
+    fn an_agents_taint_proves_nothing_of_another_agent() {
+        for (key, found) in [
+            ("node.cilium.io/agent-not-ready", [1, 0]),
+            ("ebs.csi.aws.com/agent-not-ready", [0, 1]),
+        ] {
+            let taint = Taint {
+                key: key.into(),
+                ..Taint::default()
+            };
+            let node = Node {
+                taints: vec![taint],
+                ..Node::default()
+            };
+            let causes = ["cni-not-ready", "csi-node-plugin-not-running"];
+            let proofs = among(vec![Object::Node(node.into())], |cx| {
+                causes.map(|cause| in_state(cx, cause, &mut Vec::new()).len())
+            });
+            assert_eq!(proofs, found, "{key}");
+        }
+    }
+}

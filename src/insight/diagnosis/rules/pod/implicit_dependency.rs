@@ -1,0 +1,95 @@
+//! Others that a pod waits for without a word of them in its log: members of its set, services that its
+//! settings name, a Job that is to prepare what it needs.
+
+use crate::{
+    domain::{Conditions, Pod},
+    insight::diagnosis::{
+        engine::{context::Context, signal::Signal},
+        lookup::{
+            log_tail,
+            pod_stage::{Stage, stage},
+        },
+        rules::{pod::service_dependency, scheduling, workload},
+    },
+};
+
+/// The cause of a pod that runs and is not ready, as long as nothing better is known.
+const UNREADY: &str = "app-not-ready";
+/// The same of an init container that does not end well.
+const FAILING_INIT: &str = "init-container-failing";
+/// Words as short as this stand in many names.
+const SHORTEST: usize = 6;
+
+/// Looks at all three.
+pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
+    let before = cx.findings.len();
+    homeless_members(cx, one);
+    silent_services(cx, one);
+    preparing_jobs(cx, one);
+    for shallow in [UNREADY, FAILING_INIT] {
+        cx.demote_if_deeper(shallow, before);
+    }
+}
+
+/// A member of a set may wait for the others, and those for a node.
+fn homeless_members(cx: &mut Context<'_>, one: &Pod) {
+    let owner = one.meta.controller();
+    let Some(owner) = owner.filter(|owner| &*owner.kind == "StatefulSet") else {
+        return;
+    };
+    let members = cx.inventory().pods_owned_by(&owner.uid);
+    let homeless: Vec<_> = members
+        .filter(|one| stage(cx, one) == Stage::Unscheduled)
+        .take(2)
+        .cloned()
+        .collect();
+    for one in homeless {
+        cx.descend(&one.reference(), |cx| scheduling::examine(cx, &one));
+    }
+}
+
+/// Its settings name a service that nobody answers for.
+fn silent_services(cx: &mut Context<'_>, one: &Pod) {
+    let running = stage(cx, one) == Stage::Running;
+    let ready = one.conditions.as_slice().condition("Ready");
+    let Some(ready) = ready.filter(|_| running) else {
+        return;
+    };
+    let path = "status.conditions[Ready]";
+    let signal = Signal::field(&one.reference(), "condition:Ready", path, &*ready.message);
+    for service in service_dependency::silent_by_name(cx, one) {
+        service_dependency::service_down(cx, one, &signal, &service);
+        // it says nowhere that it is this one that it misses
+        cx.cap_confidence("dependency-refused", 0.7);
+    }
+}
+
+/// An init container that waits for what a Job is to do is mostly named like that Job; a program that misses
+/// its schema speaks of a migration.
+fn preparing_jobs(cx: &mut Context<'_>, one: &Pod) {
+    let waits = one.init_statuses.iter().filter(|status| !status.ready);
+    let mut words: Vec<String> = waits
+        .flat_map(|status| status.name.split('-').map(str::to_owned))
+        .filter(|word| word.len() >= SHORTEST)
+        .collect();
+    let mut logs = cx.case.logs.of_pod(one.meta.namespace(), one.meta.name());
+    if logs.any(|(_, text)| log_tail::tail(text).any(|line| line.contains("migration"))) {
+        words.push("migrat".into());
+    }
+    let jobs = cx.inventory().jobs.in_namespace(one.meta.namespace());
+    let named = |name: &str| {
+        words
+            .iter()
+            .any(|word| name.contains(word.trim_end_matches('s')))
+    };
+    let jobs: Vec<_> = jobs
+        .filter(|job| job.succeeded == 0 && named(job.meta.name()))
+        .take(2)
+        .cloned()
+        .collect();
+    for job in jobs {
+        cx.descend(&job.reference(), |cx| {
+            workload::job(cx, &job);
+        });
+    }
+}

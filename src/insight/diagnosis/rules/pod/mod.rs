@@ -1,0 +1,249 @@
+//! Pods: which stage they are stuck in, and what the signs of that stage say.
+
+pub(crate) mod config_refs;
+pub(crate) mod containers;
+pub(crate) mod fs_permissions;
+pub(crate) mod implicit_dependency;
+pub(crate) mod probes;
+pub(crate) mod recovered;
+pub(crate) mod service_dependency;
+pub(crate) mod upstream_error;
+
+use crate::{
+    domain::{ContainerState, Key, Pod, VolumeSource},
+    insight::diagnosis::{
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{
+            pod_stage::{Stage, flaps, is_main, stage},
+            similar, workloads,
+        },
+        rules::{
+            fallback, node, scheduling,
+            storage::{attach, pvc},
+        },
+    },
+};
+
+/// A pod that starts, and of which nothing is said, is called a fault after this, seconds.
+const SILENT: i64 = 600;
+
+/// Looks into a pod. Says whether it is in trouble.
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
+    let stage = stage(cx, pod);
+    cx.check(
+        format!("{} is running and ready", pod.meta.key),
+        stage == Stage::Well,
+        pod.status_word(),
+    );
+    let before = cx.findings.len();
+    match stage {
+        Stage::Well | Stage::Young => return false,
+        Stage::Unscheduled => {
+            scheduling::examine(cx, pod);
+            cx.skip("images, mounts and logs", "the pod has no node yet");
+        }
+        Stage::Starting => starting(cx, pod),
+        Stage::Running => running(cx, pod),
+        Stage::Failed => failed(cx, pod),
+        Stage::Stuck => stuck(cx, pod),
+    }
+    if stage == Stage::Starting && cx.findings.len() == before {
+        fallback::pod(cx, pod);
+    }
+    let silent = stage == Stage::Starting
+        && cx.findings.len() == before
+        && !cx
+            .inventory()
+            .events_about("Pod", &pod.meta)
+            .iter()
+            .any(|event| event.warning);
+    !silent
+        || pod
+            .meta
+            .created
+            .time()
+            .is_none_or(|made| cx.age(made) > SILENT)
+}
+
+/// What a pod waits for that has no node yet and is too young to be a fault.
+pub(crate) fn waits_for(cx: &mut Context<'_>, pod: &Pod) {
+    if stage(cx, pod) == Stage::Young && pod.node.is_none() {
+        scheduling::examine(cx, pod);
+    }
+}
+
+fn starting(cx: &mut Context<'_>, pod: &Pod) {
+    let object = pod.reference();
+    node::under(cx, pod);
+    for status in pod.all_statuses() {
+        if let ContainerState::Waiting { reason, message } = &status.state {
+            let text = if message.is_empty() { reason } else { message };
+            let path = format!(
+                "status.containerStatuses[{}].state.waiting.message",
+                status.name
+            );
+            let signal = Signal::field(&object, format!("waiting:{reason}"), &path, &**text)
+                .with("container", &*status.name)
+                .with("image", workloads::image_of(&pod.spec, &status.name));
+            cx.match_runbooks(&signal);
+        }
+        if let ContainerState::Terminated(end) = &status.state
+            && end.exit_code != 0
+        {
+            containers::examine(cx, pod, status);
+        }
+    }
+    cx.read_events("Pod", &pod.meta, |event| {
+        event.warning && &*event.reason != "FailedScheduling"
+    });
+    initializing(cx, pod);
+    if cx.blames("init-container-failing") {
+        implicit_dependency::examine(cx, pod);
+    }
+    config_refs::examine(cx, pod);
+    claims(cx, pod);
+    mounts(cx, pod);
+}
+
+/// An init container that runs and does not end may say in its log what it waits for.
+fn initializing(cx: &mut Context<'_>, pod: &Pod) {
+    for status in &pod.init_statuses {
+        let sidecar = pod
+            .spec
+            .container(&status.name)
+            .is_some_and(crate::domain::Container::is_sidecar);
+        if !sidecar && matches!(status.state, ContainerState::Running(_)) {
+            containers::logs(cx, pod, status, None);
+            service_dependency::awaited(cx, pod, &status.name);
+        }
+    }
+}
+
+fn running(cx: &mut Context<'_>, pod: &Pod) {
+    node::under(cx, pod);
+    for status in pod.all_statuses() {
+        let ended_well = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0)
+            && !is_main(pod, &status.name);
+        let crashed =
+            status.last.as_ref().is_some_and(|last| last.exit_code != 0) || flaps(cx, pod, status);
+        if !ended_well && (!status.ready || crashed) {
+            containers::examine(cx, pod, status);
+        }
+    }
+    config_refs::examine(cx, pod);
+    if !cx.knows(0.5) {
+        implicit_dependency::examine(cx, pod);
+    }
+}
+
+fn failed(cx: &mut Context<'_>, pod: &Pod) {
+    let object = pod.reference();
+    let text = if pod.message.is_empty() {
+        &pod.reason
+    } else {
+        &pod.message
+    };
+    cx.match_runbooks(
+        &Signal::field(
+            &object,
+            format!("pod:{}", pod.reason),
+            "status.message",
+            &**text,
+        )
+        .with("node", pod.node.as_deref().unwrap_or_default()),
+    );
+    cx.read_events("Pod", &pod.meta, |event| event.warning);
+    node::under(cx, pod);
+    for status in pod.all_statuses() {
+        if matches!(&status.state, ContainerState::Terminated(end) if end.exit_code != 0) {
+            containers::examine(cx, pod, status);
+        }
+    }
+}
+
+fn stuck(cx: &mut Context<'_>, pod: &Pod) {
+    let object = pod.reference();
+    node::under(cx, pod);
+    cx.read_events("Pod", &pod.meta, |event| event.warning);
+    if !pod.meta.finalizers.is_empty() {
+        let list: Vec<&str> = pod.meta.finalizers.iter().map(|one| &**one).collect();
+        let list = list.join(", ");
+        cx.report(
+            "finalizer-stuck",
+            &object,
+            0.7,
+            vec![field(&object, "metadata.finalizers", list.clone())],
+            &[("finalizer", &list)],
+        );
+    }
+}
+
+/// Looks into the claims of a pod that are not bound, or that are in trouble.
+pub(crate) fn claims(cx: &mut Context<'_>, pod: &Pod) {
+    for key in pod.claims() {
+        let Some(claim) = cx.inventory().claims.get(&key).cloned() else {
+            // that of an ephemeral volume is made by a controller, whose event says why it is not
+            let is_named = pod.spec.claims().any(|name| *name == key.name);
+            if is_named && cx.readable(crate::domain::Kind::Claim) {
+                missing_claim(cx, pod, &key);
+            }
+            continue;
+        };
+        let reference = claim.reference();
+        if &*claim.phase != "Bound" {
+            cx.descend(&reference, |cx| {
+                pvc::pending(cx, &claim);
+            });
+        } else if claim.meta.deleting.is_some() {
+            cx.check(format!("claim {key} stays"), false, "it is being deleted");
+            cx.descend(&reference, |cx| {
+                pvc::examine(cx, &claim);
+            });
+        }
+    }
+}
+
+fn missing_claim(cx: &mut Context<'_>, pod: &Pod, key: &Key) {
+    let object = pod.reference();
+    let volume = pod.spec.volumes.iter().find(
+        |volume| matches!(&volume.source, VolumeSource::Claim { name, .. } if **name == *key.name),
+    );
+    let path = volume.map_or_else(String::new, |volume| {
+        format!(
+            "spec.volumes[{}].persistentVolumeClaim.claimName",
+            volume.name
+        )
+    });
+    let near = similar::nearest(
+        &key.name,
+        cx.inventory()
+            .claims
+            .in_namespace(&key.namespace)
+            .map(|claim| claim.meta.key.name.to_string()),
+    );
+    let hint = near.map_or_else(String::new, |near| format!("; {near} is there"));
+    cx.check(
+        format!("claim {key} exists"),
+        false,
+        format!("it does not exist{hint}"),
+    );
+    cx.report(
+        "pvc-missing",
+        &object,
+        0.9,
+        vec![field(&object, &path, &*key.name)],
+        &[("claim", &key.name), ("hint", &hint)],
+    );
+}
+
+/// Volumes that cannot be mounted because their driver is not there, or the volume is held elsewhere.
+fn mounts(cx: &mut Context<'_>, pod: &Pod) {
+    for key in pod.claims() {
+        if let Some(claim) = cx.inventory().claims.get(&key).cloned() {
+            attach::examine(cx, pod, &claim);
+        }
+    }
+}

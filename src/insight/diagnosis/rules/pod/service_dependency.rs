@@ -1,0 +1,378 @@
+//! What a container depends on: from a host name or address in its log to the service, its
+//! endpoints and the pods behind it.
+
+use std::{
+    net::Ipv4Addr,
+    sync::{Arc, LazyLock},
+};
+
+use regex::Regex;
+
+use crate::{
+    domain::{Conditions, EnvValue, Key, ObjectRef, Pod, Service, Workload, counted},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Finding, Signal, field},
+        },
+        lookup::{hostnames, log_tail, similar, workloads},
+        rules::{
+            pod::{self, recovered},
+            workload,
+        },
+    },
+};
+
+/// The cause where all that is known is that a dependency does not answer.
+const REFUSED_BY: &str = "dependency-refused";
+/// How sure it is that the only silent service is meant where nothing names one.
+const GUESSED: f64 = 0.75;
+
+/// Words of a connection that was not taken.
+static REFUSED: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"(?i)connection refused|connection to [^\n]{1,80} refused|ECONNREFUSED|connect: no route to host|EHOSTUNREACH|could not connect to server|can.?t connect to (mysql|server)|no servers available|endpoints were reachable|(can.?t|can ?not|could not|unable to) reach|connection to server at|error connecting to|dial tcp [^ ]+: (connect|i/o)|ECONNRESET|failed to connect|no endpoints available|Connection timed out|ETIMEDOUT").ok()
+});
+/// Words of any complaint or wait: they count where they name a service that nobody answers for.
+static COMPLAINS: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"(?i)\b(error|fail(ed|ure|s)?|fatal|unable|can ?not|can.?t|could ?n.?o?t|time[ds]? ?out|timeout|unreachable|not (be )?(reachable|reached|available|established)|unavailable|waiting|retry(ing)?|refused|no [\w ]{0,30}available)\b").ok()
+});
+/// An IPv4 address and the port after it.
+static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r#"\b(\d{1,3}(?:\.\d{1,3}){3})["')]?[:,] ?(?:port )?(\d{2,5})\b"#).ok()
+});
+
+/// Looks whether a log line names a dependency that is not there, and looks into that one.
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
+    let (text, namespace) = (&*signal.text, &pod.meta.key.namespace);
+    let (refused, no_name) = (hits(&REFUSED, text), hostnames::is_unresolved(text));
+    if !refused && !no_name {
+        if hits(&COMPLAINS, text)
+            && let Some(service) = hostnames::addressed(cx, namespace, text)
+            && is_silent_to(cx, pod, &service)
+        {
+            service_down(cx, pod, signal, &service);
+        }
+    } else if let Some(service) = hostnames::service_in(cx, namespace, text) {
+        service_down(cx, pod, signal, &service);
+    } else if no_name && let Some(host) = hostnames::lost_name(text) {
+        name_missing(cx, pod, signal, &host);
+    } else if no_name && !refused {
+        let evidence = vec![signal.evidence()];
+        let object = pod.reference();
+        cx.report("service-not-found", &object, 0.6, evidence, &[("hint", "")]);
+    } else if let Some(service) = service_at_port(cx, pod, text) {
+        service_down(cx, pod, signal, &service);
+    } else if !hostnames::names_place(text) {
+        somebody_refused(cx, pod, signal);
+    }
+}
+
+fn hits(words: &LazyLock<Option<Regex>>, text: &str) -> bool {
+    words.as_ref().is_some_and(|one| one.is_match(text))
+}
+
+/// Whether a service has pods to ask, and none of them is ready.
+fn is_silent(cx: &Context<'_>, service: &Service) -> bool {
+    !service.selector.is_empty() && !answers(cx, &service.meta.key)
+}
+
+/// The same for a service that is not the pod's own.
+fn is_silent_to(cx: &Context<'_>, pod: &Pod, service: &Service) -> bool {
+    !pod.meta.labels.contains(&service.selector) && is_silent(cx, service)
+}
+
+/// Looks behind the service that an event or a condition says was not reached. Says whether it has
+/// pods, none of which answers.
+pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool {
+    if !hits(&REFUSED, text) {
+        return false;
+    }
+    let service = hostnames::service_in(cx, namespace, text).filter(|one| is_silent(cx, one));
+    let Some(service) = service else { return false };
+    let pods = workloads::pods_behind(cx, &service.meta.key);
+    for one in &pods {
+        cx.descend(&one.reference(), |cx| {
+            pod::examine(cx, one);
+        });
+    }
+    !pods.is_empty()
+}
+
+/// Looks whether a container that does not end waits for a service, which its command or its log
+/// names, and nobody is behind that one.
+pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
+    let object = pod.reference();
+    let (namespace, name) = (&pod.meta.key.namespace, &pod.meta.key.name);
+    let book = cx.case.logs;
+    let line = book.of_pod(namespace, name).find_map(|(key, text)| {
+        let last = log_tail::tail(text).last()?;
+        (*key.container == *container)
+            .then(|| Signal::line(&object, "log:app", key, last, None))
+            .filter(|signal| hostnames::service_in(cx, namespace, &signal.text).is_some())
+    });
+    let command = pod.spec.container(container).map(|one| {
+        let words: Vec<&str> = one.command.iter().chain(&one.args).map(|w| &**w).collect();
+        let path = format!("spec.initContainers[{container}].command");
+        Signal::field(&object, "field", &path, words.join(" "))
+    });
+    for signal in line.into_iter().chain(command) {
+        let Some(service) = hostnames::service_in(cx, namespace, &signal.text) else {
+            continue;
+        };
+        if !answers(cx, &service.meta.key) {
+            service_down(cx, pod, &signal, &service);
+            return;
+        }
+    }
+}
+
+/// Whether a pod behind a service is ready.
+fn answers(cx: &Context<'_>, service: &Key) -> bool {
+    workloads::pods_behind(cx, service)
+        .iter()
+        .any(|one| one.conditions.as_slice().holds("Ready"))
+}
+
+/// The one service of the namespace at the port that a line names by a bare address, where the pod's
+/// own settings or log name that service, or nobody answers for it.
+fn service_at_port(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Service>> {
+    let place = PORT.as_ref()?.captures(text)?;
+    let port: i32 = place[2].parse().ok()?;
+    let inside = place[1]
+        .parse::<Ipv4Addr>()
+        .is_ok_and(|address| address.is_private());
+    let listens = |one: &Service| one.ports.iter().any(|at| at.port == port);
+    let mut named = named_services(cx, pod, listens);
+    let named = named.pop().filter(|_| named.is_empty());
+    named.or_else(|| {
+        only_service(cx, pod, |one| {
+            inside && listens(one) && is_silent_to(cx, pod, one)
+        })
+    })
+}
+
+/// A refusal that says neither name nor address: meant are the silent services that the pod's settings or
+/// log name. There may be several: they often need one another.
+fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
+    let silent = |one: &Service| is_silent_to(cx, pod, one);
+    let named = named_services(cx, pod, |one| one.meta.name().len() > 2 && silent(one));
+    let only = only_service(cx, pod, silent).filter(|_| named.is_empty());
+    for service in &named {
+        service_down(cx, pod, signal, service);
+    }
+    // settings may come from where they cannot be seen: then it may be the only one that there is
+    let is_known = |found: &Finding| &*found.cause == REFUSED_BY && &*found.object.kind != "Pod";
+    if !cx.findings.iter().any(is_known)
+        && let Some(service) = only
+    {
+        service_down(cx, pod, signal, &service);
+        cx.cap_confidence(REFUSED_BY, GUESSED);
+    }
+}
+
+/// The only service of the pod's namespace that fits.
+fn only_service(
+    cx: &Context<'_>,
+    pod: &Pod,
+    fits: impl Fn(&Service) -> bool,
+) -> Option<Arc<Service>> {
+    let services = cx.inventory().services.in_namespace(pod.meta.namespace());
+    let mut fitting = services.filter(|one| fits(one));
+    let first = fitting.next().cloned();
+    first.filter(|_| fitting.next().is_none())
+}
+
+/// The services that the pod's settings or log name and that nobody answers for.
+pub(crate) fn silent_by_name(cx: &Context<'_>, pod: &Pod) -> Vec<Arc<Service>> {
+    let own = |one: &Service| pod.meta.labels.contains(&one.selector);
+    named_services(cx, pod, |one| is_silent(cx, one) && !own(one))
+}
+
+/// The services of the pod's namespace that its settings or its log name, of those that fit.
+fn named_services(
+    cx: &Context<'_>,
+    pod: &Pod,
+    fits: impl Fn(&Service) -> bool,
+) -> Vec<Arc<Service>> {
+    let names = |word: &str| -> bool {
+        let settings = pod.spec.all_containers().flat_map(|one| {
+            let values = one.env.iter().filter_map(|variable| match &variable.value {
+                EnvValue::Literal(text) => Some(text),
+                _ => None,
+            });
+            values.chain(&one.args).chain(&one.command)
+        });
+        let mut logs = cx
+            .case
+            .logs
+            .of_pod(&pod.meta.key.namespace, &pod.meta.key.name);
+        settings.into_iter().any(|text| hostnames::says(text, word))
+            || logs.any(|(_, text)| log_tail::tail(text).any(|line| hostnames::says(line, word)))
+    };
+    let services = cx.inventory().services.in_namespace(pod.meta.namespace());
+    let fitting = services.filter(|one| fits(one));
+    fitting
+        .filter(|one| names(one.meta.name()))
+        .cloned()
+        .collect()
+}
+
+/// A service that exists and does not answer.
+pub(crate) fn service_down(
+    cx: &mut Context<'_>,
+    pod: &Pod,
+    signal: &Signal,
+    service: &Arc<Service>,
+) {
+    let object = service.reference();
+    let mut behind = workloads::pods_behind(cx, &service.meta.key);
+    behind.retain(|one| one.meta.key != pod.meta.key);
+    let well = behind
+        .iter()
+        .any(|one| one.conditions.as_slice().holds("Ready"));
+    let name = service.meta.key.name.to_string();
+    cx.check(
+        format!("service {} has endpoints that are ready", service.meta.key),
+        well,
+        format!("{} behind it", counted(behind.len(), "pod")),
+    );
+    if recovered::is_back(pod, signal, &behind) {
+        return recovered::tell(cx, pod, signal, &name);
+    }
+    let mut evidence = vec![signal.evidence()];
+    if behind.is_empty() {
+        let labels: Vec<String> = service
+            .selector
+            .iter()
+            .map(|(key, value)| format!("{key}={value}"))
+            .collect();
+        evidence.push(field(&object, "spec.selector", labels.join(",")));
+    }
+    let before = cx.findings.len();
+    for one in &behind {
+        cx.descend(&one.reference(), |cx| {
+            pod::examine(cx, one);
+        });
+    }
+    if behind.is_empty() {
+        for one in workloads::behind(cx, service) {
+            if one.desired == 0 {
+                scaled_down(cx, service, &one, evidence);
+                return;
+            }
+            cx.descend(&one.reference(), |cx| {
+                workload::examine(cx, &one);
+            });
+        }
+    }
+    let deeper = has_cause(cx, signal, &behind, before);
+    let confidence = if deeper {
+        0.6
+    } else if well {
+        0.7
+    } else {
+        0.9
+    };
+    cx.report(
+        REFUSED_BY,
+        &object,
+        confidence,
+        evidence,
+        &[("service", &name), ("host", &name)],
+    );
+}
+
+/// Whether it is known why the pods behind a service do not answer: the line is proof of that too.
+fn has_cause(cx: &mut Context<'_>, signal: &Signal, behind: &[Arc<Pod>], before: usize) -> bool {
+    // an earlier line may have led to the same pods
+    let theirs = |found: &Finding| {
+        let of = |object: &ObjectRef| behind.iter().any(|one| one.reference() == *object);
+        of(&found.object) || found.evidence.iter().any(|one| of(&one.object))
+    };
+    let causes: Vec<_> = cx
+        .findings
+        .iter()
+        .enumerate()
+        .filter(|(nth, found)| *nth >= before || theirs(found))
+        .filter(|(_, found)| !found.symptom && found.confidence > 0.5)
+        .map(|(_, found)| found.cause.clone())
+        .filter(|cause| &**cause != REFUSED_BY)
+        .collect();
+    for cause in &causes {
+        cx.support(cause, &[signal.evidence()]);
+    }
+    !causes.is_empty()
+}
+
+/// What depends on it finds nobody, for it was told to run no pods.
+fn scaled_down(
+    cx: &mut Context<'_>,
+    service: &Service,
+    workload: &Workload,
+    mut evidence: Vec<Evidence>,
+) {
+    let object = workload.reference();
+    cx.check(
+        format!("{} is scaled up", workload.meta.key),
+        false,
+        "0 replicas wanted",
+    );
+    evidence.push(field(&object, "spec.replicas", "0"));
+    cx.report(
+        "dependency-scaled-down",
+        &object,
+        0.93,
+        evidence,
+        &[
+            ("service", &service.meta.key.name),
+            ("stopped", &workload.meta.key.name),
+        ],
+    );
+}
+
+/// A name that resolves to nothing.
+fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
+    let namespace = pod.meta.key.namespace.clone();
+    let inside = !host.contains('.') || host.ends_with(".svc") || host.contains(".svc.");
+    let readable = cx.readable(crate::domain::Kind::Service);
+    if inside && readable {
+        let first = host.split('.').next().unwrap_or(host);
+        let near = similar::nearest(
+            first,
+            cx.inventory()
+                .services
+                .in_namespace(&namespace)
+                .map(|one| one.meta.key.name.to_string()),
+        );
+        let other = cx
+            .inventory()
+            .services
+            .in_namespace(&namespace)
+            .map(|one| one.meta.key.name.to_string())
+            .find(|name| first.starts_with(name.as_str()) || name.starts_with(first));
+        let hint = near.or(other).map_or_else(String::new, |near| {
+            format!("; the service is called {near}")
+        });
+        cx.check(
+            format!("service {host} exists in {namespace}"),
+            false,
+            format!("it does not{hint}"),
+        );
+        cx.report(
+            "service-not-found",
+            &pod.reference(),
+            0.92,
+            vec![signal.evidence()],
+            &[("host", host), ("hint", &hint)],
+        );
+    } else {
+        cx.report(
+            "service-not-found",
+            &pod.reference(),
+            0.8 * signal.weight,
+            vec![signal.evidence()],
+            &[("host", host), ("hint", "")],
+        );
+    }
+}

@@ -1,0 +1,266 @@
+//! What the nodes themselves say to a clause: who has room, who is pinned, who holds what is wanted.
+
+use crate::{
+    domain::{Conditions, Node, Pod, Quantity},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{field, uses},
+        },
+        rules::{node, scheduling::filters},
+    },
+};
+
+/// Names and proof that the nodes themselves give for a clause.
+pub(crate) fn held_against_nodes(
+    cx: &Context<'_>,
+    one: &Pod,
+    cause: &str,
+    why: &str,
+    evidence: &mut Vec<Evidence>,
+) -> Vec<(&'static str, String)> {
+    let object = one.reference();
+    let mut facts: Vec<(&'static str, String)> = Vec::new();
+    match cause {
+        "insufficient-cpu" | "insufficient-memory" | "insufficient-ephemeral-storage" => {
+            let resource = cause.trim_start_matches("insufficient-");
+            facts.extend(resource_facts(cx, one, resource, evidence));
+        }
+        "insufficient-extended-resource" | "kvm-unavailable" => {
+            let resource = why.trim_start_matches("Insufficient ").to_owned();
+            facts.extend(resource_facts(cx, one, &resource, evidence));
+            facts.push(("resource", resource));
+        }
+        "node-selector-mismatch" | "node-cpu-model-incompatible" => {
+            let wanted = wanted_labels(one);
+            if !wanted.is_empty() {
+                evidence.push(field(&object, "spec.nodeSelector", wanted.clone()));
+            }
+            facts.push(("selector", wanted));
+        }
+        "untolerated-taint" => {
+            let taint = why
+                .split_once('{')
+                .and_then(|(_, rest)| rest.split_once('}'))
+                .map(|(inside, _)| inside.trim_end_matches([' ', ':']));
+            facts.extend(taint.map(|taint| ("taint", taint.to_owned())));
+        }
+        "node-cordoned"
+        | "node-not-ready"
+        | "cni-not-ready"
+        | "csi-node-plugin-not-running"
+        | "node-disk-pressure" => {
+            let names = node::in_state(cx, cause, evidence);
+            if let Some(first) = names.first() {
+                facts.push(("node", first.clone()));
+                facts.push(("each", names.join(" ")));
+            }
+            if names.len() > 1 {
+                facts.push(("several", names.join(", ")));
+            }
+        }
+        "topology-spread-conflict" | "affinity-conflict" => {
+            let (path, text) = apart_or_together(one, cause);
+            if cause == "affinity-conflict" && !why.contains("anti-affinity") {
+                facts.push(("company", text.clone()));
+            }
+            if !text.is_empty() {
+                evidence.push(field(&object, path, text));
+            }
+        }
+        "pv-node-affinity-conflict" => facts.extend(pinned_volumes(cx, one, evidence)),
+        "pvc-missing" | "pv-lost" => {
+            if let Some(name) = why.split('"').nth(1) {
+                facts.push(("claim", name.to_owned()));
+            }
+        }
+        "rwop-in-use" => facts.extend(holder(cx, one, evidence)),
+        "host-port-conflict" => {
+            let ports = host_ports(one);
+            let path = "spec.containers[].ports[].hostPort";
+            evidence.push(field(&object, path, ports.clone()));
+            facts.push(("port", ports));
+        }
+        _ => {}
+    }
+    facts
+}
+
+fn resource_facts(
+    cx: &Context<'_>,
+    one: &Pod,
+    resource: &str,
+    evidence: &mut Vec<Evidence>,
+) -> Vec<(&'static str, String)> {
+    let wanted = one.request(resource);
+    let is_bytes =
+        matches!(resource, "memory" | "ephemeral-storage") || resource.starts_with("hugepages-");
+    let object = one.reference();
+    evidence.push(field(
+        &object,
+        &format!("spec.containers[].resources.requests.{resource}"),
+        if is_bytes {
+            wanted.in_manifest()
+        } else {
+            wanted.to_string()
+        },
+    ));
+    let inventory = cx.inventory();
+    let best = filters::open(inventory, one)
+        .map(|node| (filters::free(inventory, node, resource), node.meta.name()))
+        // a node that has room turns the pod away for another reason
+        .filter(|(free, _)| *free < wanted)
+        .max();
+    let words = |amount: Quantity| {
+        if resource == "cpu" {
+            // exactly: a request that was rounded up would still not fit
+            amount.as_f64().to_string()
+        } else {
+            amount.in_manifest()
+        }
+    };
+    let mut facts = vec![("request", words(wanted))];
+    if let Some((free, node)) = best {
+        // nodes count in Ki, and nobody reads nine digits
+        let free = if is_bytes {
+            Quantity::whole(free.value() >> 20 << 20)
+        } else {
+            free
+        };
+        facts.push(("free", words(free)));
+        facts.push(("best", node.to_string()));
+        facts.push(("lacking", words(wanted - free)));
+        if free > Quantity::ZERO {
+            facts.push(("most", words(free)));
+        }
+    }
+    facts
+}
+
+/// Labels and required affinity of a pod in one line.
+fn wanted_labels(one: &Pod) -> String {
+    let mut words: Vec<String> = one
+        .spec
+        .node_selector
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    for term in &one.spec.affinity.node_required {
+        for want in term.labels.iter().chain(&term.fields) {
+            let values: Vec<&str> = want.values.iter().map(|value| &**value).collect();
+            words.push(
+                format!("{} {} {}", want.key, want.operator, values.join("|"))
+                    .trim_end()
+                    .to_owned(),
+            );
+        }
+    }
+    words.join(", ")
+}
+
+/// Ports of its node that a pod wants for itself.
+fn host_ports(one: &Pod) -> String {
+    let ports = one.spec.host_ports();
+    let ports: Vec<String> = ports.map(|port| port.host.to_string()).collect();
+    ports.join(", ")
+}
+
+/// What a pod asks of its place among other pods: the field, and its terms in one line.
+fn apart_or_together(one: &Pod, cause: &str) -> (&'static str, String) {
+    let affinity = &one.spec.affinity;
+    if cause == "topology-spread-conflict" {
+        let terms = one
+            .spec
+            .spread
+            .iter()
+            .map(|term| format!("{}, maxSkew {}", term.topology_key, term.max_skew));
+        let text = terms.collect::<Vec<_>>().join("; ");
+        return ("spec.topologySpreadConstraints", text);
+    }
+    let terms = affinity.anti_required.iter().chain(&affinity.pod_required);
+    let words = terms.map(|term| {
+        let labels = term.selector.labels.iter();
+        let labels: Vec<_> = labels
+            .map(|(key, value)| format!("{key}={value}"))
+            .collect();
+        format!("{} {}", term.topology_key, labels.join(","))
+    });
+    ("spec.affinity", words.collect::<Vec<_>>().join("; "))
+}
+
+/// Volumes of the pod that are pinned to nodes.
+fn pinned_volumes(
+    cx: &Context<'_>,
+    one: &Pod,
+    evidence: &mut Vec<Evidence>,
+) -> Vec<(&'static str, String)> {
+    let mut facts = Vec::new();
+    for name in one.spec.claims() {
+        let Some(claim) = cx.inventory().claims.find(&one.meta.key.namespace, name) else {
+            continue;
+        };
+        let Some(volume) = cx.inventory().volumes.find("", &claim.volume) else {
+            continue;
+        };
+        for want in volume
+            .node_affinity
+            .iter()
+            .flat_map(|term| term.labels.iter().chain(&term.fields))
+        {
+            let values: Vec<&str> = want.values.iter().map(|value| &**value).collect();
+            let object = volume.reference();
+            let text = format!("{} {} [{}]", want.key, want.operator, values.join(", "));
+            evidence.push(field(&object, "spec.nodeAffinity.required", text));
+            facts.push(("volume", volume.meta.key.name.to_string()));
+            facts.push(("pinned", values.join(", ")));
+        }
+    }
+    if let Some(node) = closed_home(cx, one) {
+        let name = node.meta.name().to_string();
+        facts.extend(node.unschedulable.then(|| ("cordoned", name.clone())));
+        facts.push(("closed", name));
+    }
+    facts
+}
+
+/// The one node that a volume of the pod can be used on, where that takes no pods now.
+pub(crate) fn closed_home<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Node> {
+    let inventory = cx.inventory();
+    let claims = one.claims().filter_map(|key| inventory.claims.get(&key));
+    let mut volumes = claims.filter_map(|claim| inventory.volumes.find("", &claim.volume));
+    volumes.find_map(|volume| {
+        let terms = &volume.node_affinity;
+        let mut homes = inventory
+            .nodes
+            .iter()
+            .filter(|node| terms.iter().any(|term| term.accepts(node)));
+        let home = homes.next().filter(|_| homes.next().is_none())?;
+        (home.unschedulable || !home.conditions.as_slice().holds("Ready")).then_some(&**home)
+    })
+}
+
+/// The pod that holds a claim which only one may use.
+fn holder(
+    cx: &Context<'_>,
+    one: &Pod,
+    evidence: &mut Vec<Evidence>,
+) -> Vec<(&'static str, String)> {
+    for name in one.spec.claims() {
+        let key = crate::domain::Key {
+            namespace: one.meta.key.namespace.clone(),
+            name: name.clone(),
+        };
+        let other = cx.inventory().pods_of_claim(&key).find(|other| {
+            other.meta.key != one.meta.key && other.node.is_some() && !other.is_finished()
+        });
+        if let Some(other) = other {
+            evidence.push(uses(other, name));
+            return vec![
+                ("holder", other.meta.key.name.to_string()),
+                ("claim", name.to_string()),
+            ];
+        }
+    }
+    Vec::new()
+}

@@ -1,0 +1,307 @@
+//! Pods without a node: each clause of the scheduler's sentence held against the nodes.
+
+pub(crate) mod filters;
+pub(crate) mod fit;
+pub(crate) mod message;
+
+use crate::{
+    domain::{Conditions, ObjectRef, Pod, Truth, told},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::pod_stage::{self, Stage},
+        rules::{kubevirt::vm, node, pod, storage::lvms},
+    },
+};
+use fit::{closed_home, held_against_nodes};
+use message::{Clause, clauses, meaning};
+
+/// Nodes of a clause that are named.
+const NAMED: usize = 3;
+
+/// The pod's own sentence: the condition, else the last event.
+pub(crate) fn sentence(cx: &Context<'_>, one: &Pod) -> Option<Signal> {
+    let object = one.reference();
+    let event = cx
+        .inventory()
+        .events_about("Pod", &one.meta)
+        .into_iter()
+        .rfind(|event| &*event.reason == "FailedScheduling");
+    if let Some(event) = event {
+        return Some(Signal::event(event));
+    }
+    let condition = one.conditions.as_slice().condition("PodScheduled")?;
+    (condition.status == Truth::False && !condition.message.is_empty()).then(|| {
+        Signal::field(
+            &object,
+            "condition:PodScheduled",
+            "status.conditions[PodScheduled].message",
+            &*condition.message,
+        )
+    })
+}
+
+/// Whether a pod finds no node because nodes are cordoned.
+pub(crate) fn waits_for_cordoned(cx: &Context<'_>) -> bool {
+    cx.inventory().pods.iter().any(|one| {
+        pod_stage::stage(cx, one) == Stage::Unscheduled
+            && sentence(cx, one).is_some_and(|signal| {
+                clauses(&signal.text).1.iter().any(|part| {
+                    meaning(&part.why).is_some_and(|(cause, _)| cause == "node-cordoned")
+                })
+            })
+    })
+}
+
+/// Looks into a pod without a node.
+pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
+    let object = one.reference();
+    if !one.spec.gates.is_empty() {
+        gated(cx, one, &object);
+        return;
+    }
+    cx.read_events("Pod", &one.meta, |event| {
+        event.warning && &*event.reason != "FailedScheduling"
+    });
+    pod::claims(cx, one);
+    if one.spec.node_selector.is("kubevirt.io/schedulable", "true") {
+        let proof = vm::scheduling_proof(cx, one);
+        vm::handler(cx, &object, proof);
+    }
+    let before = cx.findings.len();
+    match sentence(cx, one) {
+        Some(signal) => read_sentence(cx, one, &signal),
+        None => nobody_cares(cx, one, &object),
+    }
+    if cx.inventory().nodes.is_empty() {
+        // what the nodes themselves say may be the deeper cause
+        cx.unknown("what the nodes say", "no node could be read");
+        for found in cx.findings.iter_mut().skip(before) {
+            found.confidence = found.confidence.min(0.7);
+        }
+    }
+}
+
+fn gated(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
+    let gates: Vec<&str> = one.spec.gates.iter().map(|gate| &**gate).collect();
+    let mut evidence = vec![field(object, "spec.schedulingGates", gates.join(", "))];
+    if let Some(condition) = one.conditions.as_slice().condition("PodScheduled") {
+        evidence.push(
+            Signal::field(
+                object,
+                "condition",
+                "status.conditions[PodScheduled].message",
+                &*condition.message,
+            )
+            .evidence(),
+        );
+    }
+    cx.report(
+        "scheduling-gated",
+        object,
+        0.96,
+        evidence,
+        &[("gate", &gates.join(", "))],
+    );
+}
+
+/// No condition, no event: no scheduler has looked at the pod.
+fn nobody_cares(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
+    let name = if one.spec.scheduler.is_empty() {
+        "default-scheduler"
+    } else {
+        &one.spec.scheduler
+    };
+    let runs = cx.inventory().pods.iter().any(|other| {
+        other
+            .meta
+            .key
+            .name
+            .contains(name.trim_start_matches("default-"))
+            && other.conditions.as_slice().holds("Ready")
+    });
+    cx.check(
+        format!("scheduler {name} has looked at the pod"),
+        false,
+        "neither an event nor a condition of it",
+    );
+    let custom = name != "default-scheduler";
+    if custom || !runs {
+        let evidence = vec![field(object, "spec.schedulerName", name)];
+        cx.report(
+            "scheduler-not-found",
+            object,
+            if custom { 0.92 } else { 0.3 },
+            evidence,
+            &[("scheduler", name)],
+        );
+    }
+}
+
+fn read_sentence(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
+    let (total, parts) = clauses(&signal.text);
+    let parts = filters::with_taints(cx.inventory(), one, parts);
+    let missing = missing_on_its_node(&parts);
+    let chosen = chosen_nodes(cx, one);
+    if parts.iter().all(|part| meaning(&part.why).is_none()) {
+        cx.match_runbooks(signal);
+    }
+    for part in &parts {
+        let Some((cause, weight)) = meaning(&part.why) else {
+            continue;
+        };
+        if cause == "pvc-protection-in-use" && cx.blames(cause) {
+            // who uses the claim is known, and says more than the scheduler
+            cx.support(cause, &[signal.evidence()]);
+            continue;
+        }
+        let of = if chosen == 0 { total } else { chosen };
+        let share = if of == 0 || part.nodes == 0 {
+            1.0
+        } else {
+            (f64::from(part.nodes) / f64::from(of)).min(1.0)
+        };
+        let weight = if chosen == 0 { weight } else { 1.0 };
+        let cause = deeper(cx, one, cause);
+        let blocked = cause == "backend-out-of-space" && cx.blames("lvm-");
+        // where the volume is, something else is missing: that it is only there is as it should be
+        let blocked = blocked || cause == "pv-node-affinity-conflict" && missing;
+        let blocked = blocked || cause == "node-selector-mismatch" && chosen > 0;
+        let nodes = filters::of(cx.inventory(), one, part);
+        // nodes that it would not go to anyway keep it from nothing
+        let unwanted = !nodes.is_empty() && !nodes.iter().any(|node| one.spec.selects(node));
+        let blocked = blocked || unwanted && chosen > 0;
+        let confidence = (0.58 + 0.36 * share) * if blocked { 0.6 } else { weight };
+        let names: Vec<&str> = nodes.iter().map(|node| &**node.meta.name()).collect();
+        let which = match part.nodes {
+            0 => String::new(),
+            count if names.is_empty() => format!("{count} of {total} nodes"),
+            _ => told(&names, NAMED),
+        };
+        cx.check(format!("nodes fit: {}", part.why), false, which.clone());
+        let mut evidence = vec![quoted(signal, part)];
+        evidence.extend(nodes.first().and_then(|node| filters::proof(one, node)));
+        let facts = held_against_nodes(cx, one, cause, &part.why, &mut evidence);
+        let mut all = vec![("nodes", which.as_str()), ("why", part.why.as_str())];
+        all.extend(facts.iter().map(|(name, value)| (*name, value.as_str())));
+        let object = object_of(cx, one, cause, &part.why);
+        cx.report(cause, &object, confidence, evidence, &all);
+    }
+}
+
+/// The scheduler's sentence, with one of its clauses as the telling phrase.
+fn quoted(signal: &Signal, part: &Clause) -> Evidence {
+    let place = |words: &str| signal.text.find(words).map(|at| (at, at + words.len()));
+    Evidence {
+        telling: place(&part.why).or_else(|| place(filters::NAMELESS_TAINT)),
+        ..signal.evidence()
+    }
+}
+
+/// How many nodes a pod has chosen itself, by selector or affinity, where it turned down others: what keeps
+/// it from these is the cause, not that the others are none of them.
+fn chosen_nodes(cx: &Context<'_>, one: &Pod) -> u32 {
+    let nodes = &cx.inventory().nodes;
+    let fit = nodes.iter().filter(|node| one.spec.selects(node)).count();
+    if fit == nodes.iter().count() {
+        return 0;
+    }
+    u32::try_from(fit).unwrap_or(u32::MAX)
+}
+
+/// Whether the nodes that a volume is not pinned away from lack something that the pod wants.
+fn missing_on_its_node(parts: &[Clause]) -> bool {
+    parts.iter().any(|part| {
+        meaning(&part.why).is_some_and(|(cause, _)| {
+            cause.starts_with("insufficient-")
+                || matches!(
+                    cause,
+                    "rwop-in-use" | "too-many-pods" | "max-volume-count" | "host-port-conflict"
+                )
+        })
+    })
+}
+
+/// What stands behind a clause: a node that is not ready for want of a network, a volume group that
+/// offers no space because it was never set up.
+fn deeper(cx: &mut Context<'_>, one: &Pod, cause: &'static str) -> &'static str {
+    match cause {
+        "node-not-ready" => node::common_cause(cx),
+        "node-selector-mismatch" if wants_strange_cpu(cx, one) => "node-cpu-model-incompatible",
+        "backend-out-of-space" => {
+            let drivers: Vec<_> = one
+                .claims()
+                .filter_map(|key| cx.inventory().claims.get(&key))
+                .filter_map(|claim| {
+                    let name = claim.class_name();
+                    let classes = &cx.inventory().classes;
+                    name.map_or_else(
+                        || cx.inventory().default_class(),
+                        |name| classes.find("", name),
+                    )
+                })
+                .map(|class| class.provisioner.clone())
+                .collect();
+            for driver in drivers {
+                lvms::examine(cx, &driver);
+            }
+            cause
+        }
+        _ => cause,
+    }
+}
+
+/// Whether a machine's pod asks for a processor model or feature that no node has.
+fn wants_strange_cpu(cx: &Context<'_>, one: &Pod) -> bool {
+    one.spec.node_selector.iter().any(|(key, value)| {
+        let of_cpu = [
+            "cpu-model.node.kubevirt.io/",
+            "cpu-feature.node.kubevirt.io/",
+            "host-model-cpu.node.kubevirt.io/",
+            "cpu-model-migration.node.kubevirt.io/",
+        ]
+        .iter()
+        .any(|prefix| key.starts_with(prefix));
+        let nodes = &cx.inventory().nodes;
+        of_cpu && !nodes.iter().any(|node| node.meta.labels.is(key, value))
+    })
+}
+
+/// What has to be changed for a clause: mostly the pod's own template, sometimes a node.
+fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
+    let node = cx.inventory().nodes.iter().find(|node| match cause {
+        "node-cordoned" => node.unschedulable,
+        "node-not-ready" | "cni-not-ready" => !node.conditions.as_slice().holds("Ready"),
+        "node-disk-pressure" => node.conditions.as_slice().holds("DiskPressure"),
+        _ => false,
+    });
+    if let Some(node) = node {
+        return node.reference();
+    }
+    if cause == "pv-node-affinity-conflict"
+        && let Some(node) = closed_home(cx, one)
+    {
+        return node.reference();
+    }
+    if cause == "backend-out-of-space" {
+        let claims = one
+            .claims()
+            .filter_map(|key| cx.inventory().claims.get(&key));
+        let mut waiting = claims.filter(|claim| &*claim.phase == "Pending");
+        if let (Some(claim), None) = (waiting.next(), waiting.next()) {
+            return claim.reference();
+        }
+    }
+    if cause == "pvc-missing"
+        && let Some(name) = why.split('"').nth(1)
+    {
+        return match cx.inventory().claims.find(&one.meta.key.namespace, name) {
+            Some(claim) => claim.reference(),
+            None => one.reference(),
+        };
+    }
+    one.reference()
+}

@@ -1,0 +1,12 @@
+//! Rules for PVCs, StorageClasses and CSI drivers.
+
+pub(crate) mod attach;
+pub(crate) mod backend;
+pub(crate) mod data_source;
+pub(crate) mod first_consumer;
+pub(crate) mod lvms;
+pub(crate) mod provisioner;
+pub(crate) mod pvc;
+pub(crate) mod resize;
+pub(crate) mod static_binding;
+pub(crate) mod storage_class;

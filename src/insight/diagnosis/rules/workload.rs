@@ -1,0 +1,239 @@
+//! Controllers of pods: what keeps them from making pods, and what their pods suffer from.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{
+        Conditions, CronJob, Job, Meta, Object, ObjectRef, Pod, Truth, Workload, WorkloadKind,
+    },
+    insight::diagnosis::{
+        engine::{context::Context, signal::Signal},
+        lookup::{
+            pod_stage::{self, Stage},
+            workloads,
+        },
+        rules::{argocd::write_conflict, fallback, pod},
+    },
+};
+
+/// Pods of one controller that are looked into.
+const MOST_PODS: usize = 4;
+
+/// Looks into a workload. Says whether it is in trouble.
+pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
+    let short = workload.ready < workload.desired;
+    cx.check(
+        format!("{} has its pods", workload.meta.key),
+        !short,
+        workload.ready_words(),
+    );
+    let mut trouble = !short && write_conflict::examine(cx, workload);
+    if workload.desired == 0 {
+        return trouble;
+    }
+    let mut looked = 0;
+    for one in workloads::pods_of(cx, workload) {
+        match pod_stage::stage(cx, &one) {
+            Stage::Well | Stage::Young => continue,
+            // a pod that ended has long been replaced where all that are wanted are ready
+            Stage::Failed if !short => continue,
+            _ => {}
+        }
+        if looked < MOST_PODS {
+            looked += 1;
+            cx.descend(&one.reference(), |cx| {
+                pod::examine(cx, &one);
+            });
+        }
+        trouble = true;
+    }
+    // the old pods of a rollout are all ready while the new ones are refused
+    if short || workload.is_refused() {
+        trouble |= creation(cx, workload);
+    }
+    trouble
+}
+
+/// Whether a workload is short of ready pods while they are being started. A StatefulSet makes one
+/// after the other; where there are too few and none starts, nobody makes them.
+pub(crate) fn is_on_its_way(cx: &Context<'_>, workload: &Workload) -> bool {
+    if workload.ready >= workload.desired {
+        return false;
+    }
+    let mut pods = workloads::pods_of(cx, workload);
+    pods.retain(|one| !one.is_finished());
+    let is_young = |one: &Arc<Pod>| pod_stage::stage(cx, one) == Stage::Young;
+    let wanted = usize::try_from(workload.desired).unwrap_or_default();
+    pods.len() >= wanted || pods.iter().any(is_young)
+}
+
+/// Whether a workload has all its pods, of the newest template, and complains of nothing.
+pub(crate) fn is_whole(cx: &Context<'_>, object: &ObjectRef) -> bool {
+    let Some(Object::Workload(one)) = cx.inventory().object(object) else {
+        return false;
+    };
+    let complains = one.conditions.iter().any(|condition| condition.is_bad());
+    let newest = one.observed_generation >= one.meta.generation && one.updated >= one.desired;
+    newest && one.ready >= one.desired && !complains
+}
+
+/// What keeps a controller from making pods. Says whether anything does.
+pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
+    let mut hits = refused(cx, workload);
+    if workload.kind == WorkloadKind::Deployment {
+        let is_own = |set: &Workload| {
+            set.meta
+                .owners
+                .iter()
+                .any(|owner| owner.name == workload.meta.key.name)
+        };
+        let sets = cx
+            .inventory()
+            .replica_sets
+            .in_namespace(workload.meta.namespace());
+        for set in sets.filter(|set| set.desired > 0 && is_own(set)) {
+            hits += refused(cx, set);
+        }
+    }
+    if hits > 0 {
+        return true;
+    }
+    // a refusal in words that no runbook knows is one all the same
+    let lacks_pods = workload.current < workload.desired;
+    let event =
+        || last_refusal(cx, workload.kind.kind().as_str(), &workload.meta).filter(|_| lacks_pods);
+    let Some(signal) = failure(workload).or_else(event) else {
+        return false;
+    };
+    fallback::refusal(cx, &signal);
+    true
+}
+
+/// Holds the runbooks against what one controller says of the pods it may not make.
+fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
+    let told = refusals(cx, workload.kind.kind().as_str(), &workload.meta);
+    told + failure(workload).map_or(0, |signal| cx.match_runbooks(&signal))
+}
+
+/// The condition by which a controller says that it may not make a pod.
+fn failure(workload: &Workload) -> Option<Signal> {
+    let conditions = workload.conditions.as_slice();
+    let failure = conditions
+        .condition("ReplicaFailure")
+        .filter(|_| workload.is_refused())?;
+    Some(Signal::field(
+        &workload.reference(),
+        format!("event:{}", failure.reason),
+        "status.conditions[ReplicaFailure].message",
+        &*failure.message,
+    ))
+}
+
+/// The event of a controller's last try to make a pod, if that failed.
+fn last_refusal(cx: &Context<'_>, kind: &str, meta: &Meta) -> Option<Signal> {
+    let mut events = cx.inventory().events_about(kind, meta).into_iter();
+    let last =
+        events.rfind(|event| matches!(&*event.reason, "FailedCreate" | "SuccessfulCreate"))?;
+    last.warning.then(|| Signal::event(last))
+}
+
+/// Reads the warnings about a controller that came after its last success.
+fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
+    let made = cx
+        .inventory()
+        .events_about(kind, meta)
+        .iter()
+        .filter(|event| &*event.reason == "SuccessfulCreate")
+        .filter_map(|event| event.last)
+        .max();
+    cx.read_events(kind, meta, |event| {
+        event.warning && made.is_none_or(|made| event.last.is_none_or(|last| last >= made))
+    })
+}
+
+/// Looks into a Job. Says whether it is in trouble.
+pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
+    let object = job.reference();
+    let failed = job
+        .conditions
+        .as_slice()
+        .condition("Failed")
+        .filter(|one| one.status == Truth::True)
+        .cloned();
+    cx.check(
+        format!("{} has not failed", job.meta.key),
+        failed.is_none(),
+        failed
+            .as_ref()
+            .map_or(String::new(), |one| one.message.to_string()),
+    );
+    if job.succeeded >= job.completions.max(1) {
+        return false;
+    }
+    let mut trouble = failed.is_some();
+    let pods: Vec<_> = cx
+        .inventory()
+        .pods_owned_by(&job.meta.uid)
+        .cloned()
+        .collect();
+    for one in pods.iter().rev().take(MOST_PODS) {
+        if matches!(pod_stage::stage(cx, one), Stage::Well | Stage::Young) {
+            continue;
+        }
+        trouble = true;
+        cx.descend(&one.reference(), |cx| {
+            pod::examine(cx, one);
+        });
+    }
+    let hits = cx.read_events("Job", &job.meta, |event| event.warning);
+    if hits == 0
+        && job.active == 0
+        && let Some(signal) = last_refusal(cx, "Job", &job.meta)
+    {
+        fallback::refusal(cx, &signal);
+        trouble = true;
+    }
+    if let Some(failed) = failed
+        && !cx.knows(0.5)
+    {
+        let signal = Signal::field(
+            &object,
+            "condition:Failed",
+            "status.conditions[Failed]",
+            format!("{}: {}", failed.reason, failed.message),
+        );
+        cx.report("job-failed", &object, 0.5, vec![signal.evidence()], &[]);
+    }
+    trouble || hits > 0
+}
+
+/// Looks into a CronJob: its newest run tells how it is. Says whether it is in trouble.
+pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
+    cx.check(
+        format!("{} is not suspended", cron.meta.key),
+        !cron.suspended,
+        "",
+    );
+    if cron.suspended {
+        return false;
+    }
+    let newest = cx
+        .inventory()
+        .jobs
+        .in_namespace(&cron.meta.key.namespace)
+        .filter(|job| {
+            job.meta
+                .owners
+                .iter()
+                .any(|owner| &*owner.kind == "CronJob" && owner.name == cron.meta.key.name)
+        })
+        .max_by_key(|job| job.meta.created.time())
+        .cloned();
+    let mut trouble = false;
+    if let Some(newest) = newest {
+        let reference = newest.reference();
+        cx.descend(&reference, |cx| trouble = job(cx, &newest));
+    }
+    let hits = cx.read_events("CronJob", &cron.meta, |event| event.warning);
+    trouble || hits > 0
+}
