@@ -1,0 +1,30 @@
+//! Checks whose title states their result.
+
+use super::context::Context;
+
+impl Context<'_> {
+    /// Records a check that passed.
+    pub fn pass(&mut self, title: impl Into<String>, detail: impl Into<String>) {
+        self.check(title, true, detail);
+    }
+
+    /// Records a check that failed. The title says what is wrong, not what was expected.
+    pub fn fail(&mut self, title: impl Into<String>, detail: impl Into<String>) {
+        self.check(title, false, detail);
+    }
+
+    /// Records a check under the title that matches its result.
+    pub fn expect(
+        &mut self,
+        good: bool,
+        passed_title: impl Into<String>,
+        failed_title: impl Into<String>,
+        detail: impl Into<String>,
+    ) {
+        if good {
+            self.pass(passed_title, detail);
+        } else {
+            self.fail(failed_title, detail);
+        }
+    }
+}
