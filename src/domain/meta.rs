@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{List, Moment, Shared, Text};
+use super::{EXTRA_MARK, List, Moment, Shared, Text};
 
 /// Sorted, shared string pairs: labels, annotations, node selectors, class parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -19,6 +19,9 @@ impl Labels {
     /// The value of `key`.
     #[must_use]
     pub fn get(&self, key: &str) -> Option<&Text> {
+        if key.starts_with(EXTRA_MARK) {
+            return None;
+        }
         let at = self
             .0
             .binary_search_by(|(name, _)| (**name).cmp(key))
@@ -40,13 +43,23 @@ impl Labels {
 
     /// All pairs by key.
     pub fn iter(&self) -> impl Iterator<Item = (&Text, &Text)> {
-        self.0.iter().map(|(key, value)| (key, value))
+        let visible = &self.0[self.extras().len()..];
+        visible.iter().map(|(key, value)| (key, value))
     }
 
     /// Whether there is no pair.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.0.len() == self.extras().len()
+    }
+
+    /// The pairs under reserved keys, which the other methods leave out: see [`super::Extra`].
+    pub(crate) fn extras(&self) -> &[(Text, Text)] {
+        let reserved = self
+            .0
+            .iter()
+            .take_while(|(key, _)| key.starts_with(EXTRA_MARK));
+        &self.0[..reserved.count()]
     }
 
     /// Whether every pair of `wanted` is here too.

@@ -49,7 +49,8 @@ pub struct Ingress {
     pub meta: Meta,
     /// Class; may be empty.
     pub class: Text,
-    /// Rules: host, path, service, port (number or name).
+    /// Rules: host, path, service, port (number or name). The default backend comes last, without host
+    /// and path.
     pub rules: Vec<(Text, Text, Text, Text)>,
     /// TLS blocks: hosts and Secret.
     pub tls: Vec<(Vec<Text>, Text)>,

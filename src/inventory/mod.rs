@@ -5,6 +5,7 @@
 
 mod apps;
 mod index;
+mod kinds;
 mod lookup;
 mod news;
 mod sources;

@@ -7,7 +7,7 @@ use memchr::memmem;
 use serde::de::IgnoredAny;
 
 use super::{
-    translate::{TOKEN_VOLUME, Translator},
+    translate::{Extras, TOKEN_VOLUME, Translator},
     wire,
 };
 use crate::domain::{Pod, PodSpec};
@@ -25,6 +25,8 @@ struct Pattern {
     before: Vec<(String, Own)>,
     end: String,
     spec: Arc<PodSpec>,
+    /// Fields of the spec that are kept with the metadata.
+    extras: Extras,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -95,7 +97,13 @@ impl Pattern {
             from = at + name(&text[at..])?.0.len();
         }
         let (end, spec) = (text[from..].to_owned(), pod.spec.clone());
-        Some(Self { before, end, spec })
+        let extras = pod.meta.annotations.extras().to_vec();
+        Some(Self {
+            before,
+            end,
+            spec,
+            extras,
+        })
     }
 
     /// The pod whose text up to its spec is `head`, if `rest` begins with this spec.
@@ -112,7 +120,7 @@ impl Pattern {
         let wire: wire::Pod = serde_json::from_str(&without).ok()?;
         // else what was cut out was a field of that name further inside
         let is_its_spec = wire.spec.is_none();
-        is_its_spec.then(|| translator.pod_with(wire, self.spec.clone(), node))
+        is_its_spec.then(|| translator.pod_with(wire, self.spec.clone(), self.extras.clone(), node))
     }
 }
 
@@ -164,6 +172,7 @@ mod tests {
             with("/spec/nodeName", Value::Null),
             with("/spec", pinned("one")),
             with("/spec", pinned("other")),
+            with("/spec", json!({"dnsPolicy": "Default"})),
             inner("app:1"),
             inner("app:2"),
             json!({"metadata": {"name": "bare"}}),

@@ -143,6 +143,7 @@ fn encrypted(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
     let meta = &ingress.meta;
     if ingress.tls.is_empty() {
         let mut hosts: Vec<&str> = ingress.rules.iter().map(|(host, ..)| &**host).collect();
+        hosts.retain(|host| !host.is_empty());
         hosts.dedup();
         let tls = json!([{"hosts": hosts, "secretName": format!("{}-tls", meta.key.name)}]);
         return Some(

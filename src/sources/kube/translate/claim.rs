@@ -63,13 +63,14 @@ impl Translator {
     pub(crate) fn volume(&mut self, wire: wire::PersistentVolume) -> Volume {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
+        let extras = self.volume_extras(&spec);
         let affinity = spec
             .node_affinity
             .unwrap_or_default()
             .required
             .unwrap_or_default();
         Volume {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             class: self.text(&spec.storage_class_name),
             capacity: spec
                 .capacity

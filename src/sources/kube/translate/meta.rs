@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Translator, moment, one_of, wire};
+use super::{Extras, Translator, moment, one_of, wire};
 use crate::domain::{
-    Condition, Key, Labels, Meta, Owner, Requirement, Said, Selector, Shared, Text, Truth,
+    Condition, EXTRA_MARK, Key, Labels, Meta, Owner, Requirement, Said, Selector, Shared, Text,
+    Truth,
 };
 
 /// Annotations longer than this are not kept: they are for machines.
@@ -21,6 +22,11 @@ const FOR_MACHINES: [&str; 6] = [
 
 impl Translator {
     pub(crate) fn meta(&mut self, wire: Option<wire::ObjectMeta>) -> Meta {
+        self.meta_with(wire, Extras::new())
+    }
+
+    /// Metadata that also holds fields of the spec under reserved keys.
+    pub(super) fn meta_with(&mut self, wire: Option<wire::ObjectMeta>, extras: Extras) -> Meta {
         let wire = wire.unwrap_or_default();
         Meta {
             key: Key {
@@ -35,18 +41,21 @@ impl Translator {
             deleting: moment(wire.deletion_timestamp).into(),
             finalizers: self.texts(&wire.finalizers),
             labels: self.pairs(&wire.labels),
-            annotations: self.annotations(&wire.annotations),
+            annotations: self.annotations(&wire.annotations, extras),
             owners: self.owners(&wire.owner_references),
         }
     }
 
-    fn annotations(&mut self, map: &BTreeMap<String, String>) -> Labels {
+    fn annotations(&mut self, map: &BTreeMap<String, String>, extras: Extras) -> Labels {
         let kept = map
             .iter()
             .filter(|(key, value)| {
-                value.len() <= LONGEST_ANNOTATION && !FOR_MACHINES.contains(&key.as_str())
+                value.len() <= LONGEST_ANNOTATION
+                    && !FOR_MACHINES.contains(&key.as_str())
+                    && !key.starts_with(EXTRA_MARK)
             })
             .map(|(key, value)| (self.strings.text(key), self.strings.text(value)))
+            .chain(extras)
             .collect();
         self.shared_pairs(kept)
     }

@@ -3,6 +3,7 @@
 mod claim;
 mod cluster;
 mod event;
+mod extra;
 mod meta;
 mod network;
 mod node;
@@ -20,6 +21,7 @@ use std::{
 
 use hashbrown::HashSet;
 
+pub(crate) use extra::Extras;
 pub(crate) use podspec::TOKEN_VOLUME;
 
 use super::wire;

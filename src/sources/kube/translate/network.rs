@@ -13,8 +13,9 @@ impl Translator {
             .unwrap_or_default()
             .load_balancer
             .unwrap_or_default();
+        let extras = self.service_extras(&spec);
         Service {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             kind: self.text(if spec.kind.is_empty() {
                 "ClusterIP"
             } else {
@@ -75,19 +76,11 @@ impl Translator {
                     .as_ref()
                     .and_then(|backend| backend.service.clone())
                     .unwrap_or_default();
-                let port = service.port.unwrap_or_default();
-                let port = if port.name.is_empty() {
-                    port.number.to_string()
-                } else {
-                    port.name
-                };
-                rules.push((
-                    self.text(&rule.host),
-                    self.text(&path.path),
-                    self.text(&service.name),
-                    self.text(&port),
-                ));
+                rules.push(self.ingress_rule(&rule.host, &path.path, service));
             }
+        }
+        if let Some(service) = spec.default_backend.and_then(|backend| backend.service) {
+            rules.push(self.ingress_rule("", "", service));
         }
         Ingress {
             meta: self.meta(wire.metadata),
@@ -106,6 +99,26 @@ impl Translator {
         }
     }
 
+    fn ingress_rule(
+        &mut self,
+        host: &str,
+        path: &str,
+        service: wire::IngressServiceBackend,
+    ) -> (Text, Text, Text, Text) {
+        let port = service.port.unwrap_or_default();
+        let port = if port.name.is_empty() {
+            port.number.to_string()
+        } else {
+            port.name
+        };
+        (
+            self.text(host),
+            self.text(path),
+            self.text(&service.name),
+            self.text(&port),
+        )
+    }
+
     pub(crate) fn network_policy(&mut self, wire: wire::NetworkPolicy) -> NetworkPolicy {
         let spec = wire.spec.unwrap_or_default();
         let inbound = spec
@@ -122,8 +135,9 @@ impl Translator {
             .chain(outbound)
             .map(|(inbound, peer)| self.peer(inbound, peer))
             .collect();
+        let extras = self.policy_extras(&spec);
         NetworkPolicy {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             pods: self.selector(spec.pod_selector.as_ref()),
             types: self.texts(&spec.policy_types),
             peers,

@@ -2,23 +2,30 @@
 
 use std::sync::Arc;
 
-use super::{Translator, meta::conditions, moment, one_of, wire};
+use super::{Extras, Translator, meta::conditions, moment, one_of, wire};
 use crate::domain::{ContainerState, ContainerStatus, Pod, PodSpec, Terminated, Which};
 
 impl Translator {
     pub(crate) fn pod(&mut self, mut wire: wire::Pod) -> Pod {
         let mut spec = wire.spec.take().unwrap_or_default();
         let node = std::mem::take(&mut spec.node_name);
+        let extras = self.pod_extras(&spec);
         let spec = self.pod_spec(spec);
         let spec = self.template(spec);
-        self.pod_with(wire, spec, &node)
+        self.pod_with(wire, spec, extras, &node)
     }
 
     /// A pod whose spec is known already; `node` is empty where it has none.
-    pub(crate) fn pod_with(&mut self, wire: wire::Pod, spec: Arc<PodSpec>, node: &str) -> Pod {
+    pub(crate) fn pod_with(
+        &mut self,
+        wire: wire::Pod,
+        spec: Arc<PodSpec>,
+        extras: Extras,
+        node: &str,
+    ) -> Pod {
         let status = wire.status.unwrap_or_default();
         Pod {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             spec,
             node: self.strings.some(node),
             phase: self.text(&status.phase),

@@ -173,6 +173,12 @@ pub(crate) struct CSIPersistentVolumeSource {
     #[serde(rename = "volumeAttributes", deserialize_with = "null")]
     #[prost(btree_map = "string, string", tag = "5")]
     pub volume_attributes: BTreeMap<String, String>,
+    #[serde(rename = "nodeStageSecretRef")]
+    #[prost(message, optional, tag = "7")]
+    pub node_stage_secret_ref: Option<LocalObjectReference>,
+    #[serde(rename = "nodePublishSecretRef")]
+    #[prost(message, optional, tag = "8")]
+    pub node_publish_secret_ref: Option<LocalObjectReference>,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]

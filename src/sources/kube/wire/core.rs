@@ -195,6 +195,12 @@ pub(crate) struct ServiceSpec {
     #[serde(rename = "externalName", deserialize_with = "null")]
     #[prost(string, tag = "10")]
     pub external_name: String,
+    #[serde(rename = "loadBalancerIP", deserialize_with = "null")]
+    #[prost(string, tag = "8")]
+    pub load_balancer_ip: String,
+    #[serde(rename = "externalTrafficPolicy", deserialize_with = "null")]
+    #[prost(string, tag = "11")]
+    pub external_traffic_policy: String,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]

@@ -35,6 +35,9 @@ pub(crate) struct NetworkPolicySpec {
 #[serde(default)]
 pub(crate) struct NetworkPolicyIngressRule {
     #[serde(deserialize_with = "null")]
+    #[prost(message, repeated, tag = "1")]
+    pub ports: Vec<NetworkPolicyPort>,
+    #[serde(deserialize_with = "null")]
     #[prost(message, repeated, tag = "2")]
     pub from: Vec<NetworkPolicyPeer>,
 }
@@ -43,8 +46,24 @@ pub(crate) struct NetworkPolicyIngressRule {
 #[serde(default)]
 pub(crate) struct NetworkPolicyEgressRule {
     #[serde(deserialize_with = "null")]
+    #[prost(message, repeated, tag = "1")]
+    pub ports: Vec<NetworkPolicyPort>,
+    #[serde(deserialize_with = "null")]
     #[prost(message, repeated, tag = "2")]
     pub to: Vec<NetworkPolicyPeer>,
+}
+
+#[derive(Clone, PartialEq, Message, Deserialize)]
+#[serde(default)]
+pub(crate) struct NetworkPolicyPort {
+    #[serde(deserialize_with = "null")]
+    #[prost(string, tag = "1")]
+    pub protocol: String,
+    #[prost(message, optional, tag = "2")]
+    pub port: Option<IntOrString>,
+    #[serde(rename = "endPort")]
+    #[prost(int32, optional, tag = "3")]
+    pub end_port: Option<i32>,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]
@@ -83,6 +102,9 @@ pub(crate) struct Ingress {
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
 pub(crate) struct IngressSpec {
+    #[serde(rename = "defaultBackend")]
+    #[prost(message, optional, tag = "1")]
+    pub default_backend: Option<IngressBackend>,
     #[serde(rename = "ingressClassName", deserialize_with = "null")]
     #[prost(string, tag = "4")]
     pub ingress_class_name: String,

@@ -85,6 +85,18 @@ pub(crate) struct PodSpec {
     #[serde(rename = "runtimeClassName", deserialize_with = "null")]
     #[prost(string, tag = "29")]
     pub runtime_class_name: String,
+    #[serde(rename = "dnsPolicy", deserialize_with = "null")]
+    #[prost(string, tag = "6")]
+    pub dns_policy: String,
+    #[serde(rename = "hostAliases", deserialize_with = "null")]
+    #[prost(message, repeated, tag = "23")]
+    pub host_aliases: Vec<HostAlias>,
+    #[serde(rename = "dnsConfig")]
+    #[prost(message, optional, tag = "26")]
+    pub dns_config: Option<PodDNSConfig>,
+    #[serde(rename = "enableServiceLinks")]
+    #[prost(bool, optional, tag = "30")]
+    pub enable_service_links: Option<bool>,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]

@@ -1,0 +1,158 @@
+//! Fields that the public structs have no place for.
+//!
+//! They are kept among an object's annotations, under keys that no annotation can have, and only where
+//! they differ from the default. The public methods of [`Labels`](super::Labels) do not show them.
+
+use super::{Meta, NetworkPolicy, Peer, Pod, Service, Volume};
+
+/// The first character of every reserved key. It sorts before all that an annotation may contain.
+pub(crate) const EXTRA_MARK: char = '\0';
+
+/// A field that is kept under a reserved key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Extra {
+    /// A pod's `spec.dnsPolicy`.
+    DnsPolicy,
+    /// A pod's `spec.dnsConfig.nameservers`, separated by spaces.
+    Nameservers,
+    /// The host names of a pod's `spec.hostAliases`, separated by spaces.
+    HostAliases,
+    /// Present where a pod has `spec.enableServiceLinks: false`.
+    NoServiceLinks,
+    /// Present where a Service has `spec.externalTrafficPolicy: Local`.
+    LocalTraffic,
+    /// A Service's `spec.loadBalancerIP`.
+    RequestedAddress,
+    /// Present where a CSI volume names a Secret for staging or publishing.
+    MountSecret,
+    /// A NetworkPolicy's rules, one a line: `in` or `out`, the number of its peers, and each port as
+    /// `protocol/port/endPort`, separated by spaces.
+    PolicyRules,
+}
+
+impl Extra {
+    /// Its reserved key.
+    pub(crate) const fn key(self) -> &'static str {
+        match self {
+            Self::DnsPolicy => "\0dnsPolicy",
+            Self::Nameservers => "\0nameservers",
+            Self::HostAliases => "\0hostAliases",
+            Self::NoServiceLinks => "\0noServiceLinks",
+            Self::LocalTraffic => "\0localTraffic",
+            Self::RequestedAddress => "\0loadBalancerIP",
+            Self::MountSecret => "\0mountSecret",
+            Self::PolicyRules => "\0policyRules",
+        }
+    }
+}
+
+impl Meta {
+    fn extra(&self, field: Extra) -> Option<&str> {
+        let mut extras = self.annotations.extras().iter();
+        let (_, value) = extras.find(|(key, _)| **key == *field.key())?;
+        Some(value)
+    }
+
+    fn extra_words(&self, field: Extra) -> Vec<&str> {
+        let words = self.extra(field).unwrap_or_default();
+        words.split_whitespace().collect()
+    }
+}
+
+impl Pod {
+    /// The `dnsPolicy` of a pod that names none.
+    pub(crate) const DEFAULT_DNS_POLICY: &str = "ClusterFirst";
+
+    /// `spec.dnsPolicy`.
+    pub(crate) fn dns_policy(&self) -> &str {
+        let policy = self.meta.extra(Extra::DnsPolicy);
+        policy.unwrap_or(Self::DEFAULT_DNS_POLICY)
+    }
+
+    /// `spec.dnsConfig.nameservers`.
+    pub(crate) fn nameservers(&self) -> Vec<&str> {
+        self.meta.extra_words(Extra::Nameservers)
+    }
+
+    /// The host names of `spec.hostAliases`.
+    pub(crate) fn host_aliases(&self) -> Vec<&str> {
+        self.meta.extra_words(Extra::HostAliases)
+    }
+
+    /// `spec.enableServiceLinks`.
+    pub(crate) fn has_service_links(&self) -> bool {
+        self.meta.extra(Extra::NoServiceLinks).is_none()
+    }
+}
+
+impl Service {
+    /// Whether `spec.externalTrafficPolicy` is `Local`.
+    pub(crate) fn has_local_traffic_policy(&self) -> bool {
+        self.meta.extra(Extra::LocalTraffic).is_some()
+    }
+
+    /// `spec.loadBalancerIP`.
+    pub(crate) fn requested_address(&self) -> Option<&str> {
+        self.meta.extra(Extra::RequestedAddress)
+    }
+}
+
+impl Volume {
+    /// Whether it has `csi.nodeStageSecretRef` or `csi.nodePublishSecretRef`.
+    pub(crate) fn has_mount_secret(&self) -> bool {
+        self.meta.extra(Extra::MountSecret).is_some()
+    }
+}
+
+/// One entry of a NetworkPolicy's `ingress` or `egress`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PolicyRule<'a> {
+    /// An ingress rule, else an egress rule.
+    pub inbound: bool,
+    /// Whom it allows; empty means everybody.
+    pub peers: &'a [Peer],
+    /// Which ports it allows; empty means all.
+    pub ports: Vec<PolicyPort<'a>>,
+}
+
+/// A port of a NetworkPolicy's rule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PolicyPort<'a> {
+    /// `TCP`, `UDP` or `SCTP`.
+    pub protocol: &'a str,
+    /// A number or a name; empty means all ports of the protocol.
+    pub port: &'a str,
+    /// The last port of a range.
+    pub end: Option<i32>,
+}
+
+impl<'a> PolicyPort<'a> {
+    fn parse(text: &'a str) -> Self {
+        let mut parts = text.split('/');
+        Self {
+            protocol: parts.next().unwrap_or_default(),
+            port: parts.next().unwrap_or_default(),
+            end: parts.next().and_then(|end| end.parse().ok()),
+        }
+    }
+}
+
+impl NetworkPolicy {
+    /// Its ingress rules, then its egress rules.
+    pub(crate) fn rules(&self) -> Vec<PolicyRule<'_>> {
+        let mut rest = self.peers.as_slice();
+        let lines = self.meta.extra(Extra::PolicyRules).unwrap_or_default();
+        let rules = lines.lines().filter_map(|line| {
+            let mut words = line.split_whitespace();
+            let inbound = words.next()? == "in";
+            let peers;
+            (peers, rest) = rest.split_at_checked(words.next()?.parse().ok()?)?;
+            Some(PolicyRule {
+                inbound,
+                peers,
+                ports: words.map(PolicyPort::parse).collect(),
+            })
+        });
+        rules.collect()
+    }
+}
