@@ -1,4 +1,4 @@
-//! What is not as it should be on Proxmox VE: guests, storages, nodes and backups.
+//! Proxmox VE symptoms: guests, storages, nodes and backups.
 
 use super::{Trouble, trouble};
 use crate::{
@@ -7,32 +7,29 @@ use crate::{
     inventory::Inventory,
 };
 
-/// All of them.
+/// Collects the symptoms of every Proxmox VE host.
 pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
     for (host, state) in inventory.proxmox.iter() {
         stopped(state, host, found);
-        silent(state, host, found);
+        not_reporting(state, host, found);
         failed_backups(state, host, found);
         storages(state, host, profile, found);
         nodes(state, host, found);
     }
 }
 
-/// Guests that rest though they are to start with their host.
+/// Stopped guests that are set to start at boot.
 fn stopped(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
-    let resting = state.guests.iter().filter(|guest| {
+    let stopped = state.guests.iter().filter(|guest| {
         !guest.template && &*guest.status == "stopped" && guest.onboot == Some(true)
     });
-    for guest in resting {
+    for guest in stopped {
         let change = guest.last_change.as_ref();
         let who = change
             .filter(|change| !change.user.is_empty())
             .map(|change| format!("; last {} by {}", change.words(), change.user));
         found.push(Trouble {
-            why: format!(
-                "it is set to start with its host{}",
-                who.unwrap_or_default()
-            ),
+            why: format!("it is set to start at boot{}", who.unwrap_or_default()),
             since: change.and_then(|change| change.at),
             ..trouble(
                 Level::Critical,
@@ -43,7 +40,7 @@ fn stopped(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     }
 }
 
-/// Storages that are full, or that a host which is up does not reach.
+/// Storages that are full, or inactive on an online host.
 #[allow(clippy::cast_precision_loss)] // a share, for thresholds
 fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Trouble>) {
     let bounds = &profile.thresholds;
@@ -55,13 +52,13 @@ fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Tr
         if storage.active == Some(false) && up {
             found.push(Trouble {
                 why: format!(
-                    "{} does not reach it, or does not report: pvesm status there",
+                    "{} cannot reach it or reports no status: run pvesm status there",
                     storage.node
                 ),
                 ..trouble(
                     Level::Critical,
                     ObjectRef::new("storage", host, &storage.name),
-                    "not reached",
+                    "unreachable",
                 )
             });
         }
@@ -82,7 +79,7 @@ fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Tr
     }
 }
 
-/// Hosts that are off, and a cluster that may change nothing.
+/// Offline hosts, and a cluster without quorum.
 fn nodes(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     for node in state.nodes.iter().filter(|node| &*node.status == "offline") {
         found.push(trouble(
@@ -93,7 +90,7 @@ fn nodes(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     }
     if state.quorate == Some(false) {
         found.push(Trouble {
-            why: "nothing can be changed or started until most hosts see each other: pvecm status"
+            why: "nothing can be changed or started until a majority of hosts is connected: run pvecm status"
                 .into(),
             ..trouble(
                 Level::Critical,
@@ -104,9 +101,9 @@ fn nodes(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     }
 }
 
-/// A node whose guests are all unknown while its API answers: the daemon that reports hangs, as on a
-/// dead share. The guests themselves may well run.
-fn silent(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
+/// A node whose API responds while all its guests are unknown: pvestatd hangs, often on a dead
+/// share. The guests may still be running.
+fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     for node in state.nodes.iter().filter(|node| &*node.status != "offline") {
         let mut own = state
             .guests
@@ -117,18 +114,17 @@ fn silent(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
             continue;
         }
         found.push(Trouble {
-            why: "its API answers, so pvestatd hangs: look for a storage that does not answer"
-                .into(),
+            why: "its API responds, so pvestatd hangs: look for an unresponsive storage".into(),
             ..trouble(
                 Level::Critical,
                 ObjectRef::new("pve-node", host, &node.name),
-                "reports nothing of its guests",
+                "reports no guest status",
             )
         });
     }
 }
 
-/// The newest backup task of a node, where it failed.
+/// Each node's newest backup task, if it failed.
 fn failed_backups(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     for node in &state.nodes {
         let newest = state.last_backup(&node.name);
@@ -161,7 +157,7 @@ mod tests {
         inventory::Update,
     };
 
-    fn told(state: PveState) -> Vec<String> {
+    fn symptoms(state: PveState) -> Vec<String> {
         let mut inventory = Inventory::new();
         inventory.apply(Update::Proxmox("prox".into(), Arc::new(state)));
         let mut found = Vec::new();
@@ -181,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_guest_that_should_run_tells_who_stopped_it() {
+    fn names_the_user_who_stopped_a_guest() {
         let guest = Guest {
             name: "web".into(),
             node: "a".into(),
@@ -200,13 +196,13 @@ mod tests {
             ..PveState::default()
         };
         assert_eq!(
-            told(state),
-            ["web stopped: it is set to start with its host; last shut down by root@pam"]
+            symptoms(state),
+            ["web stopped: it is set to start at boot; last shut down by root@pam"]
         );
     }
 
     #[test]
-    fn a_storage_is_missed_only_where_its_host_is_up() {
+    fn a_storage_is_unreachable_only_if_its_host_is_online() {
         let storage = PveStorage {
             name: "nfs".into(),
             node: "a".into(),
@@ -219,23 +215,23 @@ mod tests {
                 storages: vec![storage.clone()],
                 ..PveState::default()
             };
-            let missed = told(state)
+            let missed = symptoms(state)
                 .iter()
-                .filter(|text| text.starts_with("not reached: a does not reach it"))
+                .filter(|text| text.starts_with("unreachable: a cannot reach it"))
                 .count();
             assert_eq!(missed, count, "{status}");
         }
     }
 
     #[test]
-    fn a_lost_quorum_is_said_and_a_single_host_has_none_to_lose() {
+    fn reports_lost_quorum_but_not_for_a_single_host() {
         for (quorate, count) in [(Some(false), 1), (Some(true), 0), (None, 0)] {
             let state = PveState {
                 cluster: "lab".into(),
                 quorate,
                 ..PveState::default()
             };
-            assert_eq!(told(state).len(), count, "{quorate:?}");
+            assert_eq!(symptoms(state).len(), count, "{quorate:?}");
         }
     }
 }

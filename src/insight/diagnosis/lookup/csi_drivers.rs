@@ -1,4 +1,5 @@
-//! Storage drivers, found by what workloads run and say of themselves: names are no rule.
+//! CSI driver lookup. Workloads are identified by their pod specs, because their names are
+//! unreliable.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -7,18 +8,17 @@ use crate::{
     insight::diagnosis::{engine::context::Context, lookup::workloads::pods_of},
 };
 
-/// The variable by which provisioners without a CSI driver are told what to answer to.
+/// The environment variable that gives a non-CSI provisioner its name.
 pub(crate) const PROVISIONER_NAME: &str = "PROVISIONER_NAME";
 
-/// Parts that the name of any driver may have.
+/// Name segments that do not identify a driver.
 const COMMON: [&str; 9] = [
     "io", "com", "org", "csi", "k8s", "storage", "sh", "cluster", "local",
 ];
 
-/// Whether a template runs a CSI driver or a provisioner: by the name of a container, or by what it
-/// is told of its driver and socket.
+/// Whether a pod spec runs a CSI driver or provisioner, judging by container names and arguments.
 pub(crate) fn is_driver(spec: &PodSpec) -> bool {
-    let told = |word: &str| {
+    let configures = |word: &str| {
         word.contains("csi.sock")
             || ["--csi", "--drivername", "--driver-name="]
                 .iter()
@@ -29,11 +29,15 @@ pub(crate) fn is_driver(spec: &PodSpec) -> bool {
             one.name.split('-').any(|word| word == "csi")
                 || one.name.contains("driver-registrar")
                 || one.image.contains("node-driver-registrar")
-                || one.args.iter().chain(&one.command).any(|word| told(word))
+                || one
+                    .args
+                    .iter()
+                    .chain(&one.command)
+                    .any(|word| configures(word))
         })
 }
 
-/// Whether a template has the container that makes volumes.
+/// Whether a pod spec has a provisioner container.
 fn provisions(spec: &PodSpec) -> bool {
     spec.containers.iter().any(|one| {
         one.name.contains("provisioner")
@@ -42,35 +46,36 @@ fn provisions(spec: &PodSpec) -> bool {
     })
 }
 
-/// Whether a template has to do with a driver: an argument, a variable, a path or a name says so.
+/// Whether a pod spec mentions a driver in an argument, variable or path.
 pub(crate) fn mentions(spec: &PodSpec, driver: &str) -> bool {
     let in_containers = spec.all_containers().any(|one| {
         let words = one.args.iter().chain(&one.command);
-        let told = one.env.iter().any(|variable| match &variable.value {
-            // a whole name: `local/nfs` does not answer for `nfs`
+        let configures = one.env.iter().any(|variable| match &variable.value {
+            // Compare the whole name: `local/nfs` does not serve `nfs`.
             EnvValue::Literal(text) if &*variable.name == PROVISIONER_NAME => **text == *driver,
             EnvValue::Literal(text) => text.contains(driver),
             _ => false,
         });
-        told || words.into_iter().any(|text| text.contains(driver))
+        configures
+            || words.into_iter().any(|text| text.contains(driver))
             || one.mounts.iter().any(|mount| mount.path.contains(driver))
     });
     in_containers
         || spec.volumes.iter().any(|volume| matches!(&volume.source, VolumeSource::HostPath(path, _) if path.contains(driver)))
 }
 
-/// The word of a driver that names of workloads share: `topolvm` of `topolvm.io`, `truenas-nfs` of
+/// The distinctive part of a driver name: `topolvm` of `topolvm.io`, `truenas-nfs` of
 /// `org.democratic-csi.truenas-nfs`.
 pub(crate) fn stem(driver: &str) -> &str {
     driver
         .split(['.', '/'])
         .filter(|part| !COMMON.contains(part))
         .max_by_key(|part| part.len())
-        .map_or(driver, own_word)
+        .map_or(driver, strip_affixes)
 }
 
-/// A name without what any driver may be called: `seaweedfs` of `seaweedfs-csi-driver`.
-fn own_word(name: &str) -> &str {
+/// Strips generic affixes: `seaweedfs` of `seaweedfs-csi-driver`.
+fn strip_affixes(name: &str) -> &str {
     let name = name.strip_prefix("csi-").unwrap_or(name);
     let common = [
         "-csi-driver",
@@ -83,7 +88,7 @@ fn own_word(name: &str) -> &str {
     shorter.filter(|rest| rest.len() > 2).unwrap_or(name)
 }
 
-/// Whether a name has a word as a whole, between its dashes and dots.
+/// Whether `name` contains `word` as a whole word.
 pub(crate) fn bears(name: &str, word: &str) -> bool {
     let edge = |c: Option<char>| c.is_none_or(|c| !c.is_ascii_alphanumeric());
     name.match_indices(word).any(|(at, found)| {
@@ -91,7 +96,7 @@ pub(crate) fn bears(name: &str, word: &str) -> bool {
     })
 }
 
-/// LVMS makes the volumes of `TopoLVM` in its operator.
+/// LVMS provisions `TopoLVM` volumes in its operator.
 fn is_lvms(spec: &PodSpec, driver: &str) -> bool {
     driver.contains("topolvm")
         && spec
@@ -100,7 +105,7 @@ fn is_lvms(spec: &PodSpec, driver: &str) -> bool {
             .any(|one| one.image.contains("/lvms"))
 }
 
-/// Workloads that make the volumes of a driver, the surest first.
+/// The workloads that most likely provision a driver's volumes.
 pub(crate) fn makers(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     let inventory = cx.inventory();
     let stem = stem(driver);
@@ -116,10 +121,10 @@ pub(crate) fn makers(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
         let named = key.name.contains(stem) || key.namespace.contains(stem);
         // `nas` is a part of `truenas` too
         let bears = bears(&key.name, stem) || bears(&key.namespace, stem);
-        let said = mentions(&one.template, driver) || is_lvms(&one.template, driver);
+        let mentioned = mentions(&one.template, driver) || is_lvms(&one.template, driver);
         let makes = provisions(&one.template);
         let daemon = one.kind == WorkloadKind::DaemonSet;
-        let sure = match (said, named, makes, daemon) {
+        let score = match (mentioned, named, makes, daemon) {
             (true, _, true, _) => 6,
             (_, true, true, _) if bears => 5,
             (true, _, false, false) => 4,
@@ -127,27 +132,27 @@ pub(crate) fn makers(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
             (_, true, false, false) if key.name.contains("controller") => 2,
             _ => return None,
         };
-        (said || !is_of_another(cx, &one.meta.key, &one.template, driver))
-            .then(|| (sure, one.clone()))
+        (mentioned || !belongs_to_other_driver(cx, &one.meta.key, &one.template, driver))
+            .then(|| (score, one.clone()))
     })
     .collect();
     if found.is_empty() {
-        return nameless(cx, driver).into_iter().collect();
+        return only_stopped_provisioner(cx, driver).into_iter().collect();
     }
     found.sort_by(|a, b| b.0.cmp(&a.0).then_with(|| a.1.meta.key.cmp(&b.1.meta.key)));
-    let best = found.first().map_or(0, |(sure, _)| *sure);
+    let best = found.first().map_or(0, |(score, _)| *score);
     found
         .into_iter()
-        .filter(|(sure, _)| *sure == best)
+        .filter(|(score, _)| *score == best)
         .map(|(_, one)| one)
         .collect()
 }
 
-/// Whether a workload or a pod works for another driver that is registered. Drivers of one maker share most of their
-/// names: what tells them apart counts.
-fn is_of_another(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: &str) -> bool {
+/// Whether a workload or pod belongs to another registered driver. One vendor's drivers have
+/// similar names, so only the differing parts count.
+fn belongs_to_other_driver(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: &str) -> bool {
     let is_called_as = |this: &str, and_not: &str| {
-        let words = this.split(['.', '/']).map(own_word);
+        let words = this.split(['.', '/']).map(strip_affixes);
         let mut own = words.filter(|word| !COMMON.contains(word) && !bears(and_not, word));
         own.any(|word| bears(&key.name, word) || bears(&key.namespace, word))
     };
@@ -161,15 +166,15 @@ fn is_of_another(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: &str) -> b
     })
 }
 
-/// The one provisioner that does not run and that has to do with no other driver that is registered.
-fn nameless(cx: &Context<'_>, driver: &str) -> Option<Arc<Workload>> {
-    let mut silent = cx.inventory().deployments.iter().filter(|one| {
+/// The only provisioner that is down and belongs to no other registered driver.
+fn only_stopped_provisioner(cx: &Context<'_>, driver: &str) -> Option<Arc<Workload>> {
+    let mut stopped = cx.inventory().deployments.iter().filter(|one| {
         one.ready == 0
             && provisions(&one.template)
-            && !is_of_another(cx, &one.meta.key, &one.template, driver)
+            && !belongs_to_other_driver(cx, &one.meta.key, &one.template, driver)
     });
-    let first = silent.next().cloned();
-    first.filter(|_| silent.next().is_none())
+    let first = stopped.next().cloned();
+    first.filter(|_| stopped.next().is_none())
 }
 
 /// Pods of a driver on the nodes that a message names.
@@ -185,31 +190,35 @@ pub(crate) fn plugin_on(cx: &Context<'_>, driver: &str, message: &str) -> Vec<Ar
         .collect()
 }
 
-/// Pods that are looked at where nobody names a culprit.
-const MOST_KIN: usize = 24;
+/// Maximum number of related pods to examine.
+const MAX_RELATED: usize = 24;
 
-/// Pods that work for a driver: those beside its makers, if they have a namespace of their own, else
-/// those whose namespace or name has the driver's word.
+/// Pods related to a driver: those in its provisioners' dedicated namespaces or, if no provisioner
+/// is known, those named after it.
 pub(crate) fn kin(cx: &Context<'_>, driver: &str, makers: &[Arc<Workload>]) -> Vec<Arc<Pod>> {
     let shared = |namespace: &str| matches!(namespace, "default" | "kube-system");
     let pods = &cx.inventory().pods;
-    // drivers of one maker share a namespace, and the trouble of one is not the other's
+    // One vendor's drivers share a namespace, but fail independently.
     let is_own = |one: &&Arc<Pod>| {
         !is_driver(&one.spec)
             || mentions(&one.spec, driver)
-            || !is_of_another(cx, &one.meta.key, &one.spec, driver)
+            || !belongs_to_other_driver(cx, &one.meta.key, &one.spec, driver)
     };
-    let homes: BTreeSet<&Text> = makers.iter().map(|one| &one.meta.key.namespace).collect();
-    if !homes.is_empty() {
-        let own = homes.into_iter().filter(|one| !shared(one));
-        let beside = own.flat_map(|one| pods.in_namespace(one));
-        return beside.filter(is_own).take(MOST_KIN).cloned().collect();
+    let namespaces: BTreeSet<&Text> = makers.iter().map(|one| &one.meta.key.namespace).collect();
+    if !namespaces.is_empty() {
+        let own = namespaces.into_iter().filter(|one| !shared(one));
+        let neighbours = own.flat_map(|one| pods.in_namespace(one));
+        return neighbours
+            .filter(is_own)
+            .take(MAX_RELATED)
+            .cloned()
+            .collect();
     }
     let stem = stem(driver);
     pods.iter()
         .filter(|one| bears(&one.meta.key.namespace, stem) || bears(&one.meta.key.name, stem))
         .filter(is_own)
-        .take(MOST_KIN)
+        .take(MAX_RELATED)
         .cloned()
         .collect()
 }

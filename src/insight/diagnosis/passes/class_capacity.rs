@@ -1,26 +1,26 @@
-//! What the class of a stuck claim has to give, and whether it is the class that was meant.
+//! StorageClass capacity and competing defaults, checked for every pending PVC.
 
 use crate::{
     domain::{Claim, Kind, StorageCapacity},
     insight::diagnosis::engine::{context::Context, signal::field},
 };
 
-/// Below what a controller's own complaint counts: neither of these need be why the claim waits.
-const MAYBE: f64 = 0.4;
+/// Lower than a controller's own error: neither finding has to be why the PVC is pending.
+const LOW_CONFIDENCE: f64 = 0.4;
 
-/// Looks at the class of each claim that was met waiting.
+/// Checks the StorageClass of each pending PVC that the diagnosis visited.
 pub(crate) fn examine(cx: &mut Context<'_>) {
     let waiting: Vec<&Claim> = cx.pending_claims().collect();
     for claim in waiting.into_iter().filter(|one| one.volume.is_empty()) {
         if let Some(class) = claim.class_name() {
-            room(cx, claim, class);
-            rival_defaults(cx, class);
+            check_capacity(cx, claim, class);
+            several_defaults(cx, class);
         }
     }
 }
 
-/// Holds the claim against the largest volume that the driver says it can make anywhere.
-fn room(cx: &mut Context<'_>, claim: &Claim, class: &str) {
+/// Compares the request with the largest volume that CSIStorageCapacity reports anywhere.
+fn check_capacity(cx: &mut Context<'_>, claim: &Claim, class: &str) {
     let largest = |one: &StorageCapacity| {
         if one.maximum.is_zero() {
             (one.capacity, "capacity")
@@ -35,35 +35,36 @@ fn room(cx: &mut Context<'_>, claim: &Claim, class: &str) {
     else {
         return;
     };
-    let (most, path) = largest(best);
-    let words = format!(
-        "{} wanted, at most {} in one place",
+    let (maximum_size, path) = largest(best);
+    let detail = format!(
+        "{} requested, the largest possible volume is {}",
         claim.requested.in_manifest(),
-        most.in_manifest()
+        maximum_size.in_manifest()
     );
-    cx.check(
-        format!("class {class} has room"),
-        claim.requested <= most,
-        words.clone(),
+    cx.expect(
+        claim.requested <= maximum_size,
+        format!("StorageClass {class} has enough capacity"),
+        format!("StorageClass {class} does not have enough capacity"),
+        detail.clone(),
     );
-    if claim.requested > most {
-        let proof = vec![field(
+    if claim.requested > maximum_size {
+        let evidence = vec![field(
             &Kind::StorageCapacity.at(&best.meta.key),
             path,
-            words,
+            detail,
         )];
         cx.report(
             "backend-out-of-space",
             &claim.reference(),
-            MAYBE,
-            proof,
+            LOW_CONFIDENCE,
+            evidence,
             &[],
         );
     }
 }
 
-/// Of several defaults the server writes the newest into a claim that names none, and says nothing.
-fn rival_defaults(cx: &mut Context<'_>, class: &str) {
+/// With several defaults, the API server silently assigns the newest to a PVC that names none.
+fn several_defaults(cx: &mut Context<'_>, class: &str) {
     let inventory = cx.inventory();
     let defaults: Vec<_> = inventory
         .classes
@@ -78,16 +79,16 @@ fn rival_defaults(cx: &mut Context<'_>, class: &str) {
     };
     let names: Vec<&str> = defaults.iter().map(|one| &**one.meta.name()).collect();
     let names = names.join(", ");
-    cx.check("one class is the default", false, names.clone());
+    cx.fail("more than one StorageClass is the default", names.clone());
     let path = "metadata.annotations[storageclass.kubernetes.io/is-default-class]";
-    let proof = defaults
+    let evidence = defaults
         .iter()
         .map(|one| field(&one.reference(), path, "true"));
     cx.report(
         "several-default-storageclasses",
         &newest.reference(),
-        MAYBE,
-        proof.collect(),
+        LOW_CONFIDENCE,
+        evidence.collect(),
         &[("defaults", &names)],
     );
 }

@@ -1,4 +1,4 @@
-//! cert-manager: from a certificate to its order, its challenge and its issuer, and when it ends.
+//! cert-manager rules: a Certificate's requests, orders, challenges, issuer and expiry.
 
 use std::sync::Arc;
 
@@ -17,34 +17,36 @@ use crate::{
     },
 };
 
-/// An ACME server and the zone's name servers may need so long, seconds.
-const ON_ITS_WAY: i64 = 600;
+/// Seconds that the ACME server and DNS propagation may take.
+const ISSUANCE_GRACE: i64 = 600;
 
-/// What cert-manager makes for a certificate on its way.
-const MADE: [&str; 3] = ["CertificateRequest", "Order", "Challenge"];
+/// The kinds that cert-manager creates while it issues a certificate.
+const CHILD_KINDS: [&str; 3] = ["CertificateRequest", "Order", "Challenge"];
 
-/// Whether it is being issued, since a short while, and nobody speaks of an error yet.
+/// Whether issuance started recently and has no error yet.
 pub(crate) fn is_on_its_way(cx: &Context<'_>, object: &Custom) -> bool {
     let conditions = object.conditions.as_slice();
     let issuing = conditions
         .condition("Issuing")
         .filter(|one| one.status == Truth::True)
         .and_then(|one: &Condition| one.since.time());
-    let Some(since) = issuing.filter(|since| cx.age(*since) < ON_ITS_WAY) else {
+    let Some(since) = issuing.filter(|since| cx.age(*since) < ISSUANCE_GRACE) else {
         return false;
     };
     let attempts = object.at("status.failedIssuanceAttempts");
     let failed_before = attempts.and_then(serde_json::Value::as_i64).unwrap_or(0) > 0;
-    let refused = made(cx, object)
+    let failed = children(cx, object)
         .iter()
-        .any(|one| custom_resource::has_ended(one) || speaks_of_error(one));
-    !failed_before && !refused && end(cx, object).is_none() && cx.age(since) >= 0
+        .any(|one| custom_resource::has_ended(one) || has_error(one));
+    !failed_before && !failed && end(cx, object).is_none() && cx.age(since) >= 0
 }
 
-/// Whether nobody has said a word of it since it was made: then its controller is the one to look at.
+/// Whether a Certificate never got a status and the cert-manager controller has a fault.
 pub(crate) fn is_unattended(cx: &mut Context<'_>, object: &Custom) -> bool {
-    let made = object.meta.created.time();
-    if !object.conditions.is_empty() || made.is_none_or(|made| cx.age(made) <= ON_ITS_WAY) {
+    let created = object.meta.created.time();
+    if !object.conditions.is_empty()
+        || created.is_none_or(|created| cx.age(created) <= ISSUANCE_GRACE)
+    {
         return false;
     }
     let deployments = cx.inventory().deployments.iter();
@@ -58,7 +60,7 @@ pub(crate) fn is_unattended(cx: &mut Context<'_>, object: &Custom) -> bool {
     cx.findings.len() > before
 }
 
-fn speaks_of_error(one: &Custom) -> bool {
+fn has_error(one: &Custom) -> bool {
     conditions::messages(one).iter().any(|(_, text)| {
         let text = text.to_lowercase();
         ["error", "fail", "denied", "invalid"]
@@ -67,21 +69,21 @@ fn speaks_of_error(one: &Custom) -> bool {
     })
 }
 
-/// What its dates say: it has ended, or should have been renewed by now.
+/// The status field and a description, if the certificate has expired or its renewal is overdue.
 pub(crate) fn end(cx: &Context<'_>, object: &Custom) -> Option<(String, String)> {
-    let (date, words) = match lapse(object, cx.case.now)? {
+    let (date, description) = match lapse(object, cx.case.now)? {
         Lapse::Expired(ended) => ("notAfter", format!("expired {} ago", span(cx.age(ended)))),
         Lapse::Overdue(due) => (
             "renewalTime",
             format!("renewal is {} late", span(cx.age(due))),
         ),
     };
-    Some((date.to_owned(), words))
+    Some((date.to_owned(), description))
 }
 
-/// Looks into what was made for a certificate, and into its issuer.
+/// Examines a Certificate's requests, orders, challenges and issuer.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
-    for one in made(cx, object) {
+    for one in children(cx, object) {
         conditions::read_texts(cx, &one);
         cx.read_events(&one.kind, &one.meta, |event| event.warning);
         challenge(cx, &one);
@@ -90,12 +92,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
     if !cx.knows(0.6) {
         controller_logs::of_controller(cx, &object.reference(), "cert-manager-controller");
     }
-    if let Some((date, words)) = end(cx, object) {
+    if let Some((date, description)) = end(cx, object) {
         let reference = object.reference();
         let path = format!("status.{date}");
         let text = object.text(&path).unwrap_or_default().to_owned();
         let evidence = vec![field(&reference, &path, text)];
-        // whoever keeps it from being renewed is the deeper cause
+        // Whatever blocks the renewal is the deeper cause.
         let confidence = if cx.knows(0.7) { 0.6 } else { 0.85 };
         let ended = date == "notAfter";
         let cause = if ended {
@@ -108,40 +110,41 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
             &reference,
             confidence,
             evidence,
-            &[("words", &words)],
+            &[("words", &description)],
         );
     }
 }
 
-/// A challenge that says why it is not done, in whatever words its solver or its own check has.
+/// Reports a Challenge that has a `status.reason`, whatever its wording.
 fn challenge(cx: &mut Context<'_>, one: &Custom) {
-    let says = one.text("status.reason").unwrap_or_default();
+    let reason = one.text("status.reason").unwrap_or_default();
     let (cause, confidence) = match one.text("spec.type") {
         Some("DNS-01") => ("acme-dns01-failed", 0.85),
-        // who does not answer at that address is looked for by its words
+        // Lower, so that a runbook that matches the reason can name what does not respond.
         Some("HTTP-01") => ("challenge-not-answered", 0.7),
         _ => return,
     };
-    if !says.is_empty() {
+    if !reason.is_empty() {
         let reference = one.reference();
-        let proof = Signal::field(&reference, "status", "status.reason", says).evidence();
-        cx.report(cause, &reference, confidence, vec![proof], &[]);
+        let evidence = Signal::field(&reference, "status", "status.reason", reason).evidence();
+        cx.report(cause, &reference, confidence, vec![evidence], &[]);
     }
 }
 
 /// Requests, orders and challenges of a certificate.
-fn made(cx: &Context<'_>, object: &Custom) -> Vec<Arc<Custom>> {
+fn children(cx: &Context<'_>, object: &Custom) -> Vec<Arc<Custom>> {
     let inventory = cx.inventory();
     let namespace = &object.meta.key.namespace;
-    MADE.iter()
+    CHILD_KINDS
+        .iter()
         .filter_map(|kind| inventory.custom(kind))
         .flat_map(|table| table.in_namespace(namespace))
-        .filter(|one| is_named_after(one, object) || descends(cx, one, object))
+        .filter(|one| is_named_after(one, object) || is_owned_by(cx, one, object))
         .cloned()
         .collect()
 }
 
-/// `NAME-1`, `NAME-1-2345`: cert-manager counts up what it makes for a certificate.
+/// `NAME-1`, `NAME-1-2345`: cert-manager numbers the objects it creates for a Certificate.
 fn is_named_after(one: &Custom, object: &Custom) -> bool {
     one.meta
         .key
@@ -151,8 +154,8 @@ fn is_named_after(one: &Custom, object: &Custom) -> bool {
         .is_some_and(|rest| rest.chars().all(|c| c.is_ascii_digit() || c == '-'))
 }
 
-/// An owner chain of at most three steps leads to the object.
-fn descends(cx: &Context<'_>, one: &Custom, above: &Custom) -> bool {
+/// Whether `above` is an owner of the object, at most three levels up.
+fn is_owned_by(cx: &Context<'_>, one: &Custom, above: &Custom) -> bool {
     let mut owner = one.meta.owners.first().cloned();
     for _ in 0..3 {
         let Some(up) = owner else { return false };
@@ -168,7 +171,7 @@ fn descends(cx: &Context<'_>, one: &Custom, above: &Custom) -> bool {
     false
 }
 
-/// An issuer that is not ready issues nothing, and is what has to be fixed.
+/// Checks the Certificate's issuer. If it is not ready, it is the object to fix.
 fn issuer(cx: &mut Context<'_>, object: &Custom) {
     let Some(name) = object.text("spec.issuerRef.name") else {
         return;
@@ -179,14 +182,16 @@ fn issuer(cx: &mut Context<'_>, object: &Custom) {
     } else {
         &*object.meta.key.namespace
     };
-    let title = format!("issuer {name} is ready");
     let found = cx
         .inventory()
         .custom(kind)
         .and_then(|table| table.find(namespace, name))
         .cloned();
     let Some(issuer) = found else {
-        cx.unknown(title, "it is not among what was read");
+        cx.unknown(
+            format!("issuer {name} was not checked"),
+            "it is not among the objects that were read",
+        );
         return;
     };
     let reference = issuer.reference();
@@ -195,10 +200,13 @@ fn issuer(cx: &mut Context<'_>, object: &Custom) {
         .condition("Ready")
         .filter(|one| one.status == Truth::False)
     else {
-        cx.check(title, true, "");
+        cx.pass(format!("issuer {name} is ready"), "");
         return;
     };
-    cx.check(title, false, ready.message.to_string());
+    cx.fail(
+        format!("issuer {name} is not ready"),
+        ready.message.to_string(),
+    );
     let before = cx.findings.len();
     cx.descend(&reference, |cx| {
         conditions::read_texts(cx, &issuer);
@@ -207,7 +215,7 @@ fn issuer(cx: &mut Context<'_>, object: &Custom) {
     let deeper = cx.findings[before..]
         .iter()
         .any(|found| found.confidence >= 0.7);
-    let proof = field(
+    let evidence = field(
         &reference,
         "status.conditions[Ready].message",
         format!("{}: {}", ready.reason, ready.message),
@@ -216,7 +224,7 @@ fn issuer(cx: &mut Context<'_>, object: &Custom) {
         "certificate-issuer-not-ready",
         &reference,
         if deeper { 0.6 } else { 0.92 },
-        vec![proof],
+        vec![evidence],
         &[("message", &ready.message)],
     );
 }

@@ -1,4 +1,5 @@
-//! Argo CD's own servers: without them its word on an application is missing or old.
+//! Rules for Argo CD's repo server and application controller. Without them an Application's status
+//! is missing or stale.
 
 use crate::{
     domain::{App, ContainerStatus, ObjectRef, Pod, WorkloadKind},
@@ -9,13 +10,14 @@ use crate::{
     },
 };
 
-/// An application is compared every few minutes; one that was not for so long is left alone, seconds.
+/// Seconds without reconciliation after which a status is stale. The usual interval is a few
+/// minutes.
 const STALE: i64 = 1800;
 
-/// The cause that the repository server is to blame for.
+/// The cause when the repo server is down.
 const SERVER_DOWN: &str = "argocd-repo-server-down";
 
-/// Looks into the repository server, whose log and pods tell why manifests do not come.
+/// Examines the repo server, whose pods and logs explain why manifests are not generated.
 pub(crate) fn server(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
     let servers: Vec<_> = inventory
@@ -25,16 +27,22 @@ pub(crate) fn server(cx: &mut Context<'_>) {
         .cloned()
         .collect();
     for one in servers {
-        let title = format!("{} is running", one.meta.key);
-        cx.check(title, one.ready > 0, one.ready_words());
+        cx.expect(
+            one.ready > 0,
+            format!("{} is running", one.meta.key),
+            format!("{} has no ready pod", one.meta.key),
+            one.ready_words(),
+        );
         let object = one.reference();
-        // what has to be brought back is the server, not the application that shows it
+        // The object to fix is the server, not the Application that shows the error.
         for found in &mut cx.findings {
             if &*found.cause == SERVER_DOWN {
                 found.object = object.clone();
-                let (name, place) = (one.meta.name(), one.meta.namespace());
+                let (name, namespace) = (one.meta.name(), one.meta.namespace());
                 found.facts.insert("server".into(), name.to_string());
-                found.facts.insert("server_ns".into(), place.to_string());
+                found
+                    .facts
+                    .insert("server_ns".into(), namespace.to_string());
             }
         }
         if one.ready == 0 {
@@ -45,7 +53,7 @@ pub(crate) fn server(cx: &mut Context<'_>) {
             continue;
         }
         for running in workloads::pods_of(cx, &one) {
-            killed(cx, &running);
+            oom_killed(cx, &running);
             let (namespace, name) = (running.meta.namespace(), running.meta.name());
             for (key, text) in cx.case.logs.of_pod(namespace, name) {
                 log_evidence::quote(cx, &running, "log:argocd", key, text);
@@ -54,13 +62,14 @@ pub(crate) fn server(cx: &mut Context<'_>) {
     }
 }
 
-/// A tool that was killed while it rendered, for the server's memory: the manifests are in order.
-fn killed(cx: &mut Context<'_>, server: &Pod) {
-    let told = cx.findings.iter().flat_map(|found| &found.evidence);
-    let told = told
+/// A rendering tool was killed because the repo server ran out of memory: the manifests are not at
+/// fault.
+fn oom_killed(cx: &mut Context<'_>, server: &Pod) {
+    let quotes = cx.findings.iter().flat_map(|found| &found.evidence);
+    let quotes = quotes
         .filter(|one| one.quote.contains("signal: killed"))
         .cloned();
-    let proof: Vec<_> = told.take(1).collect();
+    let kills: Vec<_> = quotes.take(1).collect();
     let last = |one: &&ContainerStatus| {
         one.last
             .as_ref()
@@ -69,7 +78,7 @@ fn killed(cx: &mut Context<'_>, server: &Pod) {
     let status = server
         .all_statuses()
         .find(last)
-        .filter(|_| !proof.is_empty());
+        .filter(|_| !kills.is_empty());
     if let Some(status) = status {
         let before = cx.findings.len();
         cx.descend(&server.reference(), |cx| {
@@ -79,8 +88,8 @@ fn killed(cx: &mut Context<'_>, server: &Pod) {
     }
 }
 
-/// Looks into the controller where an application was not compared for long: what Argo CD says of it is as
-/// old, and what Git has is not synced. Says whether the controller is down.
+/// Examines the application controller if an Application was not reconciled for long. Returns
+/// whether the controller is down.
 pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     let Some(compared) = app.reconciled.filter(|at| cx.age(*at) > STALE) else {
         return false;
@@ -96,23 +105,28 @@ pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) ->
     let Some(down) = down.cloned() else {
         return false;
     };
-    cx.check(
-        format!("{} is running", down.meta.key),
-        false,
+    cx.fail(
+        format!("{} is not ready", down.meta.key),
         down.ready_words(),
     );
     let before = cx.findings.len();
-    let place = down.reference();
-    cx.descend(&place, |cx| {
+    let reference = down.reference();
+    cx.descend(&reference, |cx| {
         workload::examine(cx, &down);
     });
     if down.desired == 0 {
-        let evidence = vec![field(&place, "spec.replicas", "0")];
-        cx.report("argocd-controller-scaled-down", &place, 0.9, evidence, &[]);
+        let evidence = vec![field(&reference, "spec.replicas", "0")];
+        cx.report(
+            "argocd-controller-scaled-down",
+            &reference,
+            0.9,
+            evidence,
+            &[],
+        );
     }
-    let proof = field(object, "status.reconciledAt", compared.to_string());
+    let reconciled_at = field(object, "status.reconciledAt", compared.to_string());
     for found in &mut cx.findings[before..] {
-        found.evidence.push(proof.clone());
+        found.evidence.push(reconciled_at.clone());
     }
     cx.findings.len() > before
 }

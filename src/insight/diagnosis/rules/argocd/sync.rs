@@ -1,4 +1,4 @@
-//! The operation of an application: what the last or running sync met, its hooks, what it waits for.
+//! Rules for an Application's sync operation: its errors, its hooks and the resources it waits for.
 
 use std::sync::Arc;
 
@@ -12,18 +12,18 @@ use crate::{
     },
 };
 
-/// What a sync takes away may need so long to go, seconds.
+/// Seconds that a pruned resource may take to be deleted.
 const DELETION_GRACE: i64 = 300;
-/// A hook that runs for longer than this is not waited for by anybody, seconds.
+/// Seconds after which a running hook counts as stuck.
 const LONGEST_HOOK: i64 = 3600;
 
-/// The last or running operation and what it made of each resource.
+/// Examines the last or running operation and its result for each resource.
 pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) -> bool {
-    let Some(op) = app.operation.as_ref().filter(|op| !is_over(app, op)) else {
+    let Some(op) = app.operation.as_ref().filter(|op| !is_resolved(app, op)) else {
         return false;
     };
     let before = cx.findings.len();
-    let mut trouble = matches!(op.phase, Phase::Failed | Phase::Error) || app.is_retrying();
+    let mut fault = matches!(op.phase, Phase::Failed | Phase::Error) || app.is_retrying();
     let signal = Signal::field(
         object,
         "sync",
@@ -44,12 +44,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
             cx.match_runbooks(&argo_facts(signal, app));
         }
         if !result.hook.is_empty() && &*result.hook_phase != "Succeeded" {
-            trouble |= hook(cx, app, object, result, op);
+            fault |= hook(cx, app, object, result, op);
         }
     }
-    refused(cx, object, op, before);
-    trouble |= waits(cx, app, object, op);
-    if trouble && cx.findings.len() == before {
+    add_resource_errors(cx, object, op, before);
+    fault |= waits(cx, app, object, op);
+    if fault && cx.findings.len() == before {
         let evidence = vec![message(object, op)];
         cx.report(
             "sync-failed",
@@ -59,17 +59,17 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
             &[("message", &op.message)],
         );
     }
-    trouble
+    fault
 }
 
-/// The message of the resource that was refused says more than the operation's own: it is proof of
-/// the surest cause.
-fn refused(cx: &mut Context<'_>, object: &ObjectRef, op: &Operation, before: usize) {
-    let surest = cx.findings[before.min(cx.findings.len())..]
+/// Adds the messages of the resources that failed to sync, which are more specific than the
+/// operation's, as evidence of the most likely cause.
+fn add_resource_errors(cx: &mut Context<'_>, object: &ObjectRef, op: &Operation, before: usize) {
+    let likeliest = cx.findings[before.min(cx.findings.len())..]
         .iter()
         .max_by(|a, b| a.confidence.total_cmp(&b.confidence))
         .map(|found| found.cause.clone());
-    let Some(cause) = surest else { return };
+    let Some(cause) = likeliest else { return };
     let results = op.results.iter().filter(|one| &*one.status == "SyncFailed");
     for one in results.take(2) {
         let path = format!(
@@ -81,18 +81,18 @@ fn refused(cx: &mut Context<'_>, object: &ObjectRef, op: &Operation, before: usi
     }
 }
 
-/// Whether an operation went well, or what it failed at was mended since, by hand or by a later refresh.
-fn is_over(app: &App, op: &Operation) -> bool {
-    let hooks_ended_well = op
+/// Whether an operation succeeded, or its failure has since been fixed.
+fn is_resolved(app: &App, op: &Operation) -> bool {
+    let hooks_succeeded = op
         .results
         .iter()
         .all(|one| one.hook.is_empty() || &*one.hook_phase == "Succeeded");
-    let mended = matches!(op.phase, Phase::Failed | Phase::Error)
+    let fixed = matches!(op.phase, Phase::Failed | Phase::Error)
         && app.sync == SyncStatus::Synced
         && app.true_health() == Health::Healthy
         && app.error().is_none()
-        && hooks_ended_well;
-    op.phase == Phase::Succeeded || mended
+        && hooks_succeeded;
+    op.phase == Phase::Succeeded || fixed
 }
 
 fn message(object: &ObjectRef, op: &Operation) -> Evidence {
@@ -105,7 +105,7 @@ fn message(object: &ObjectRef, op: &Operation) -> Evidence {
     .evidence()
 }
 
-/// Looks into the resources that the operation says it waits for. Says whether one is in trouble.
+/// Examines the resources that the operation waits for. Returns whether one has a fault.
 fn waits(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) -> bool {
     let deletion = op.message.contains("waiting for deletion of");
     if !deletion
@@ -114,7 +114,7 @@ fn waits(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) ->
     {
         return false;
     }
-    let mut trouble = false;
+    let mut fault = false;
     let named = op.message.split([' ', ',']).filter_map(|word| {
         let mut parts = word.split('/');
         match (parts.next(), parts.next(), parts.next(), parts.next()) {
@@ -123,10 +123,10 @@ fn waits(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) ->
         }
     });
     for (kind, name) in named {
-        let place = place_of(app, kind, name);
+        let reference = resolve(app, kind, name);
         let before = cx.findings.len();
-        let broken = rules::resource(cx, &place);
-        trouble |= broken;
+        let broken = rules::resource(cx, &reference);
+        fault |= broken;
         let causes: Vec<_> = cx.findings[before..]
             .iter()
             .map(|found| found.cause.clone())
@@ -136,24 +136,24 @@ fn waits(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) ->
         }
         let since = op.started.map_or(0, |at| cx.age(at));
         let late = since >= DELETION_GRACE;
-        trouble |= !deletion && !broken && endless(cx, object, op, &place, since);
+        fault |= !deletion && !broken && hook_is_stuck(cx, object, op, &reference, since);
         if deletion && late && !broken {
-            trouble = true;
+            fault = true;
             cx.report(
                 "finalizer-stuck",
-                &place,
+                &reference,
                 0.7,
                 vec![message(object, op)],
-                &[("finalizer", "(not among what was read)")],
+                &[("finalizer", "(unknown: the object was not read)")],
             );
         }
     }
-    trouble
+    fault
 }
 
-/// A hook whose end never comes: its Job is gone before Argo CD saw it end, or it runs for longer than
-/// anybody waits.
-fn endless(
+/// Reports a hook that will not complete: its Job was deleted before Argo CD saw it finish, or it
+/// has run too long.
+fn hook_is_stuck(
     cx: &mut Context<'_>,
     object: &ObjectRef,
     op: &Operation,
@@ -165,16 +165,16 @@ fn endless(
     if !op.message.contains("completion of hook") || !sure && since < LONGEST_HOOK {
         return false;
     }
-    cx.check(format!("{} comes to its end", hook.short()), false, "");
+    cx.fail(format!("hook {} has not completed", hook.short()), "");
     let facts = [("hook", &*hook.key.name), ("phase", "a")];
     let confidence = if sure { 0.9 } else { 0.7 };
-    let proof = vec![message(object, op)];
-    cx.report("sync-hook-failed", hook, confidence, proof, &facts);
+    let evidence = vec![message(object, op)];
+    cx.report("sync-hook-failed", hook, confidence, evidence, &facts);
     true
 }
 
-/// Where a resource lies that an operation names without its namespace.
-fn place_of(app: &App, kind: &str, name: &str) -> ObjectRef {
+/// Resolves the namespace of a resource that the operation names without one.
+fn resolve(app: &App, kind: &str, name: &str) -> ObjectRef {
     let known = app
         .resources
         .iter()
@@ -183,7 +183,7 @@ fn place_of(app: &App, kind: &str, name: &str) -> ObjectRef {
     ObjectRef::new(kind, namespace, name)
 }
 
-/// A hook that failed or does not end: its Job's pods tell why.
+/// Examines a failed or unfinished hook through its Job's pods.
 fn hook(
     cx: &mut Context<'_>,
     app: &App,
@@ -199,15 +199,15 @@ fn hook(
     let reference = ObjectRef::new(&result.kind, namespace, &result.name);
     let failed = matches!(&*result.hook_phase, "Failed" | "Error");
     let before = cx.findings.len();
-    let sick = rules::resource(cx, &reference);
+    let unhealthy = rules::resource(cx, &reference);
     let deeper = cx.findings[before..]
         .iter()
         .any(|found| !found.symptom && found.confidence >= 0.5);
-    if !failed && !sick && op.phase == Phase::Running {
+    if !failed && !unhealthy && op.phase == Phase::Running {
         return false;
     }
     let mut evidence = vec![message(object, op)];
-    let words = if result.message.is_empty() {
+    let text = if result.message.is_empty() {
         &result.hook_phase
     } else {
         &result.message
@@ -220,7 +220,7 @@ fn hook(
                 "status.operationState.syncResult.resources[{}/{}]",
                 result.kind, result.name
             ),
-            &**words,
+            &**text,
         )
         .evidence(),
     );

@@ -1,4 +1,4 @@
-//! DataVolumes: what keeps an image from being fetched into its claim.
+//! DataVolume rules: why an image is not imported into its PVC.
 
 use std::sync::Arc;
 
@@ -16,10 +16,10 @@ use crate::{
     },
 };
 
-/// The importer may need so long to start, seconds.
+/// Seconds that the importer may take to start.
 const START_GRACE: i64 = 600;
 
-/// Looks into a DataVolume. Says whether it is in trouble.
+/// Examines a DataVolume. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
     if &*volume.phase == "Succeeded" {
         return false;
@@ -61,15 +61,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
             pvc::pending(cx, &claim);
         });
     }
-    let complaint = cx
+    let warning = cx
         .events("DataVolume", &**volume)
         .last()
         .filter(|event| event.warning)
         .map(|event| Signal::event(event).evidence());
-    let failing = &*volume.phase == "Failed" || volume.restarts > 2 || complaint.is_some();
+    let failing = &*volume.phase == "Failed" || volume.restarts > 2 || warning.is_some();
     if failing && cx.findings.len() == before {
         let phase = field(&object, "status.phase", &*volume.phase);
-        let evidence = complaint.into_iter().chain([phase]).collect();
+        let evidence = warning.into_iter().chain([phase]).collect();
         cx.report(
             "datavolume-import-failed",
             &object,
@@ -78,33 +78,33 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
             &[("source", &volume.source)],
         );
     }
-    cx.check(
-        format!("{} is filled", volume.meta.key),
-        false,
+    cx.fail(
+        format!("DataVolume {} is not populated", volume.meta.key),
         format!("{} {}", volume.phase, volume.progress),
     );
     let mut found = cx.findings[before..].iter();
     found.any(|found| &*found.cause != "wait-for-first-consumer") || is_late(cx, volume)
 }
 
-/// Whether it is to be filled since long, and nobody has begun.
+/// Whether the import was scheduled long ago and has not started.
 fn is_late(cx: &Context<'_>, volume: &DataVolume) -> bool {
-    let made = volume.meta.created.time();
-    volume.phase.ends_with("Scheduled") && made.is_some_and(|made| cx.age(made) > START_GRACE)
+    let created = volume.meta.created.time();
+    volume.phase.ends_with("Scheduled")
+        && created.is_some_and(|created| cx.age(created) > START_GRACE)
 }
 
-/// Whether a claim is to be filled by an import that fails: it gets its volume only after that, so its
-/// provisioner keeps it from nothing.
+/// Whether a PVC waits for a failing import. It binds only afterwards, so its provisioner is not at
+/// fault.
 pub(crate) fn keeps_waiting(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let volumes = &cx.inventory().data_volumes;
-    let mut beside = volumes.in_namespace(claim.meta.namespace());
-    let volume = beside.find(|one| one.claim == *claim.meta.name());
+    let mut in_namespace = volumes.in_namespace(claim.meta.namespace());
+    let volume = in_namespace.find(|one| one.claim == *claim.meta.name());
     let Some(volume) = volume.cloned() else {
         return false;
     };
     let before = cx.findings.len();
-    let place = volume.reference();
-    cx.descend(&place, |cx| {
+    let reference = volume.reference();
+    cx.descend(&reference, |cx| {
         examine(cx, &volume);
     });
     cx.findings[before..]
@@ -112,7 +112,7 @@ pub(crate) fn keeps_waiting(cx: &mut Context<'_>, claim: &Claim) -> bool {
         .any(|found| !found.symptom && found.confidence >= 0.6)
 }
 
-/// Looks into the pods that fill a claim: named after it, or after the claim that is primed for it.
+/// Examines the importer pods of a PVC, which are named after it or after its prime PVC.
 pub(crate) fn importers(cx: &mut Context<'_>, claim: &Key) {
     let uid = cx
         .inventory()
@@ -143,7 +143,7 @@ pub(crate) fn importers(cx: &mut Context<'_>, claim: &Key) {
     for one in pods {
         cx.descend(&one.reference(), |cx| {
             pod::examine(cx, &one);
-            // a server that waits for an upload runs on, whatever it could not do
+            // An upload server keeps running after an error, so read its log too.
             for status in one.statuses.iter().filter(|status| status.ready) {
                 containers::logs(cx, &one, status, None);
             }

@@ -1,4 +1,4 @@
-//! Live migration: every reason against it, and migrations that find no place.
+//! Live migration rules: why a VM is not migratable, and why a migration's target is not scheduled.
 
 use std::sync::Arc;
 
@@ -17,26 +17,25 @@ use crate::{
     },
 };
 
-/// Every reason against live migration at once. Says whether it is a fault.
+/// Reports every obstacle to live migration. Returns whether that is a fault.
 pub(crate) fn migratable(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) -> bool {
     let conditions = vmi.conditions.as_slice();
     let Some(condition) = conditions
         .condition("LiveMigratable")
         .filter(|one| one.status == Truth::False)
     else {
-        cx.check("it can be migrated live", true, "");
+        cx.pass("the VM is live-migratable", "");
         return false;
     };
-    cx.check(
-        "it can be migrated live",
-        false,
+    cx.fail(
+        "the VM is not live-migratable",
         condition.message.to_string(),
     );
-    let complained = cx
+    let has_event = cx
         .events("VirtualMachineInstance", &**vmi)
         .iter()
         .any(|event| event.message.contains("not migratable"));
-    let wanted = complained
+    let wanted = has_event
         || vmi.spec.eviction.starts_with("LiveMigrate")
             && &*vmi.spec.eviction != "LiveMigrateIfPossible";
     if !wanted {
@@ -72,12 +71,12 @@ pub(crate) fn migratable(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRe
     true
 }
 
-/// KubeVirt names one reason at a time; the object shows the others.
+/// KubeVirt reports one obstacle at a time; this finds the others in the VMI's spec.
 pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) {
     for disk in &vmi.spec.disks {
         match &disk.source {
             DiskSource::Host(path) => {
-                let proof = field(
+                let evidence = field(
                     object,
                     &format!("spec.volumes[{}].hostDisk.path", disk.name),
                     &**path,
@@ -86,7 +85,7 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
                     "not-migratable-hostdisk",
                     object,
                     0.6,
-                    vec![proof],
+                    vec![evidence],
                     &[("disk", &disk.name)],
                 );
             }
@@ -98,12 +97,12 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
                     .find(&vmi.meta.key.namespace, name)
                     .map(|claim| (claim.short_modes(), claim.reference()));
                 if let Some((modes, claim)) = modes.filter(|(modes, _)| !modes.contains("RWX")) {
-                    let proof = field(&claim, "spec.accessModes", modes);
+                    let evidence = field(&claim, "spec.accessModes", modes);
                     cx.report(
                         "not-migratable-rwo",
                         object,
                         0.55,
-                        vec![proof],
+                        vec![evidence],
                         &[("claim", name)],
                     );
                 }
@@ -111,12 +110,12 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
         }
     }
     for device in &vmi.spec.host_devices {
-        let proof = field(object, "spec.domain.devices.hostDevices", &**device);
+        let evidence = field(object, "spec.domain.devices.hostDevices", &**device);
         cx.report(
             "not-migratable-hostdevice",
             object,
             0.6,
-            vec![proof],
+            vec![evidence],
             &[("device", device)],
         );
     }
@@ -126,7 +125,7 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
         .iter()
         .filter(|one| &*one.binding == "bridge" && &*one.network == "pod")
     {
-        let proof = field(
+        let evidence = field(
             object,
             &format!("spec.domain.devices.interfaces[{}]", one.name),
             "bridge on the pod network",
@@ -135,18 +134,18 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
             "not-migratable-interface",
             object,
             0.6,
-            vec![proof],
+            vec![evidence],
             &[("interface", &one.name)],
         );
     }
 }
 
-/// Whether the machine runs already, so that a pod without a node can only be a migration's target.
+/// Whether the VM already runs, so that an unscheduled launcher pod must be a migration target.
 pub(crate) fn has_source(vmi: &Vmi, pods: &[Arc<Pod>]) -> bool {
     &*vmi.phase == "Running" || pods.len() > 1 && pods.iter().any(|one| &*one.phase == "Running")
 }
 
-/// Whether the machine's newest migration came to its end: what was said of earlier ones is over.
+/// Whether the VM's newest migration succeeded, which makes earlier failures obsolete.
 pub(crate) fn has_succeeded(cx: &Context<'_>, vmi: &Vmi) -> bool {
     let all = cx
         .inventory()
@@ -157,19 +156,19 @@ pub(crate) fn has_succeeded(cx: &Context<'_>, vmi: &Vmi) -> bool {
     newest.is_some_and(|one| &*one.phase == "Succeeded")
 }
 
-/// A migration that finds no place. Says whether it is in trouble.
+/// Examines a VM's unfinished migrations. Returns whether there is a fault.
 pub(crate) fn migration(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) -> bool {
-    let settled = has_succeeded(cx, vmi);
+    let succeeded = has_succeeded(cx, vmi);
     let running: Vec<_> = cx
         .inventory()
         .migrations
         .in_namespace(&vmi.meta.key.namespace)
-        .filter(|one| one.vmi == vmi.meta.key.name && !settled && &*one.phase != "Succeeded")
+        .filter(|one| one.vmi == vmi.meta.key.name && !succeeded && &*one.phase != "Succeeded")
         .cloned()
         .collect();
     for one in &running {
         let reference = one.reference();
-        // that a target was given up is told as if nothing was wrong
+        // An abandoned target is reported as a Normal event.
         cx.read_events("VirtualMachineInstanceMigration", &one.meta, |event| {
             event.warning || &*event.reason == "SuccessfulDelete"
         });
@@ -201,19 +200,19 @@ pub(crate) fn migration(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef
     };
     let mut evidence = scheduling_proof(cx, target);
     if !vmi.spec.node_selector.is_empty() {
-        let words: Vec<String> = vmi
+        let labels: Vec<String> = vmi
             .spec
             .node_selector
             .iter()
             .map(|(key, value)| format!("{key}={value}"))
             .collect();
-        evidence.push(field(object, "spec.nodeSelector", words.join(", ")));
+        evidence.push(field(object, "spec.nodeSelector", labels.join(", ")));
     }
     let model = cx
         .findings
         .iter()
         .any(|found| &*found.cause == "node-cpu-model-incompatible");
-    cx.check("the migration target finds a node", false, "");
+    cx.fail("the migration's target pod cannot be scheduled", "");
     cx.report(
         "migration-target-unschedulable",
         object,

@@ -1,4 +1,4 @@
-//! Virtual machines: why they do not start, cannot migrate, are paused or silent.
+//! VM rules: why a VM does not start, cannot migrate, is paused or has no guest agent.
 
 use std::sync::Arc;
 
@@ -24,46 +24,47 @@ use crate::{
     },
 };
 
-/// The DaemonSet that starts machines on their nodes.
+/// The DaemonSet that starts VMs on their nodes.
 pub(crate) const HANDLER: &str = "virt-handler";
-/// A machine's agent may take so long to show up, seconds.
+/// Seconds that the guest agent may take to connect.
 const AGENT_GRACE: i64 = 300;
-/// virt-handler may take so long to start a machine whose pod runs, seconds.
+/// Seconds that virt-handler may take to start a VM whose pod is running.
 const START_GRACE: i64 = 300;
 
-/// Looks into a machine. Says whether it is in trouble.
+/// Examines a VM. Returns whether it has a fault.
 pub(crate) fn examine_vm(cx: &mut Context<'_>, vm: &Arc<Vm>) -> bool {
     let object = vm.reference();
     let always = &*vm.run_strategy == "Always";
     let stopped = &*vm.status == "Stopped" && !always || &*vm.run_strategy == "Halted";
-    let mut trouble = false;
+    let mut fault = false;
     if !stopped {
         let namespace = &vm.meta.key.namespace;
-        trouble |= volumes(cx, namespace, &vm.spec.disks, &vm.data_volumes);
-        trouble |= complaints(cx, &object, vm.complaints());
+        fault |= volumes(cx, namespace, &vm.spec.disks, &vm.data_volumes);
+        fault |= match_conditions(cx, &object, vm.complaints());
     }
     if let Some(vmi) = cx.inventory().vmis.get(&vm.meta.key).cloned() {
         let reference = vmi.reference();
-        cx.descend(&reference, |cx| trouble |= examine_vmi(cx, &vmi));
+        cx.descend(&reference, |cx| fault |= examine_vmi(cx, &vmi));
     }
     let good = vm.is_in_order();
-    cx.check(
-        format!("{} has the state it should", vm.meta.key),
+    cx.expect(
         good,
+        format!("VM {} is in its desired state", vm.meta.key),
+        format!("VM {} is not in its desired state", vm.meta.key),
         vm.status.to_string(),
     );
     cx.read_events("VirtualMachine", &vm.meta, |event| event.warning);
-    trouble || !(good || stopped)
+    fault || !(good || stopped)
 }
 
-/// Reads what the conditions of a machine complain of. Says whether a runbook knows it.
-fn complaints<'a>(
+/// Matches a VM's failing conditions. Returns whether a runbook matched.
+fn match_conditions<'a>(
     cx: &mut Context<'_>,
     object: &ObjectRef,
-    told: impl Iterator<Item = &'a Condition>,
+    conditions: impl Iterator<Item = &'a Condition>,
 ) -> bool {
     let mut known = false;
-    for one in told {
+    for one in conditions {
         let path = format!("status.conditions[{}]", one.kind);
         let topic = format!("condition:{}", one.kind);
         let text = format!("{}: {}", one.reason, one.message);
@@ -72,43 +73,43 @@ fn complaints<'a>(
     known
 }
 
-/// Claims and DataVolumes behind the disks. Says whether one is in trouble.
+/// Examines the PVCs and DataVolumes behind the disks. Returns whether one has a fault.
 fn volumes(
     cx: &mut Context<'_>,
     namespace: &str,
     disks: &[crate::domain::Disk],
-    made: &[crate::domain::Text],
+    templates: &[crate::domain::Text],
 ) -> bool {
-    let mut trouble = false;
+    let mut fault = false;
     let names = disks
         .iter()
         .filter_map(|disk| disk.source.claim())
-        .chain(made);
+        .chain(templates);
     for name in names {
         let key = Key::new(namespace, name);
         if let Some(volume) = cx.inventory().data_volumes.get(&key).cloned() {
             cx.descend(&volume.reference(), |cx| {
-                trouble |= data_volume::examine(cx, &volume)
+                fault |= data_volume::examine(cx, &volume)
             });
         } else if let Some(claim) = cx.inventory().claims.get(&key).cloned() {
             let reference = claim.reference();
-            cx.descend(&reference, |cx| trouble |= pvc::examine(cx, &claim));
+            cx.descend(&reference, |cx| fault |= pvc::examine(cx, &claim));
         } else if !cx.inventory().claims.is_empty() && cx.readable(Kind::Claim) {
-            trouble |= no_claim(cx, &key);
+            fault |= missing_pvc(cx, &key);
         }
     }
-    trouble
+    fault
 }
 
-/// A disk names a claim that is not there. Says whether somebody waits for it.
-fn no_claim(cx: &mut Context<'_>, claim: &Key) -> bool {
+/// A disk refers to a PVC that does not exist. Returns whether an event mentions it.
+fn missing_pvc(cx: &mut Context<'_>, claim: &Key) -> bool {
     let events = cx.inventory().events.in_namespace(&claim.namespace);
-    let told = events.filter(|event| csi_drivers::bears(&event.message, &claim.name));
-    let evidence: Vec<_> = told
+    let mentions = events.filter(|event| csi_drivers::bears(&event.message, &claim.name));
+    let evidence: Vec<_> = mentions
         .map(|event| Signal::event(event).evidence())
         .take(2)
         .collect();
-    cx.check(format!("claim {claim} exists"), false, "");
+    cx.fail(format!("PVC {claim} does not exist"), "");
     if evidence.is_empty() {
         return false;
     }
@@ -123,47 +124,47 @@ fn no_claim(cx: &mut Context<'_>, claim: &Key) -> bool {
     true
 }
 
-/// Looks into a running instance. Says whether it is in trouble.
+/// Examines a VMI. Returns whether it has a fault.
 pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
     let object = vmi.reference();
     let before = cx.findings.len();
-    let mut trouble = volumes(cx, &vmi.meta.key.namespace, &vmi.spec.disks, &[]);
-    // a complaint of before it could move is over
-    let movable = vmi.conditions.as_slice().holds("LiveMigratable");
-    let settled = migration::has_succeeded(cx, vmi);
+    let mut fault = volumes(cx, &vmi.meta.key.namespace, &vmi.spec.disks, &[]);
+    // Ignore warnings from before it became migratable.
+    let migratable = vmi.conditions.as_slice().holds("LiveMigratable");
+    let migrated = migration::has_succeeded(cx, vmi);
     cx.read_events("VirtualMachineInstance", &vmi.meta, |event| {
-        let over = movable && event.message.contains("migratable")
-            || settled && &*event.reason == "FailedMigration";
-        event.warning && !over
+        let obsolete = migratable && event.message.contains("migratable")
+            || migrated && &*event.reason == "FailedMigration";
+        event.warning && !obsolete
     });
-    complaints(cx, &object, vmi.complaints());
+    match_conditions(cx, &object, vmi.complaints());
     launchers(cx, vmi);
-    unplaced(cx, vmi);
-    trouble |= migration::migratable(cx, vmi, &object);
-    trouble |= migration::migration(cx, vmi, &object);
+    unscheduled_without_pod(cx, vmi);
+    fault |= migration::migratable(cx, vmi, &object);
+    fault |= migration::migration(cx, vmi, &object);
     if &*vmi.phase != "Running" || !vmi.conditions.as_slice().holds("Ready") {
-        let proof = workloads::launcher_pods(cx, vmi)
+        let scheduling = workloads::launcher_pods(cx, vmi)
             .iter()
             .flat_map(|one| scheduling_proof(cx, one))
             .collect();
-        handler(cx, &object, proof);
+        handler(cx, &object, scheduling);
     }
-    // a probe that fails because the agent is silent is no other trouble
-    let other = trouble || cx.findings[before..].iter().any(|found| !found.symptom);
-    trouble |= cx.findings.len() > before || is_late(cx, vmi);
+    // A probe that fails for lack of a guest agent is not a separate fault.
+    let other = fault || cx.findings[before..].iter().any(|found| !found.symptom);
+    fault |= cx.findings.len() > before || is_late(cx, vmi);
     if !other || cx.blames("guest-agent-missing") {
-        trouble |= agent(cx, vmi, &object);
+        fault |= agent(cx, vmi, &object);
     }
-    trouble
+    fault
 }
 
-/// Whether its pod runs since long, and the machine in it does not.
+/// Whether the launcher pod started long ago and the VM still does not run.
 fn is_late(cx: &Context<'_>, vmi: &Vmi) -> bool {
-    let made = vmi.meta.created.time();
-    &*vmi.phase == "Scheduled" && made.is_some_and(|made| cx.age(made) > START_GRACE)
+    let created = vmi.meta.created.time();
+    &*vmi.phase == "Scheduled" && created.is_some_and(|created| cx.age(created) > START_GRACE)
 }
 
-/// The pods that run it: their log tells of input and output errors, their scheduling of room.
+/// Examines the launcher pods: their scheduling, and their logs for I/O errors.
 fn launchers(cx: &mut Context<'_>, vmi: &Arc<Vmi>) {
     let pods = workloads::launcher_pods(cx, vmi);
     let migrating = migration::has_source(vmi, &pods);
@@ -202,25 +203,25 @@ pub(crate) fn scheduling_proof(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
         .collect()
 }
 
-/// An instance repeats what the scheduler said of its pod: that is all there is where the pod is out of sight.
-fn unplaced(cx: &mut Context<'_>, vmi: &Vmi) {
-    let refusal = vmi.conditions.as_slice().condition("PodScheduled");
+/// A VMI mirrors its pod's `PodScheduled` condition: the only evidence when the pod is not visible.
+fn unscheduled_without_pod(cx: &mut Context<'_>, vmi: &Vmi) {
+    let condition = vmi.conditions.as_slice().condition("PodScheduled");
     let is_old = vmi
         .meta
         .created
         .time()
-        .is_some_and(|made| cx.age(made) > START_GRACE);
-    if let Some(refusal) = refusal.filter(|one| &*one.reason == "Unschedulable")
+        .is_some_and(|created| cx.age(created) > START_GRACE);
+    if let Some(condition) = condition.filter(|one| &*one.reason == "Unschedulable")
         && is_old
         && workloads::launcher_pods(cx, vmi).is_empty()
     {
         let object = vmi.reference();
-        let proof = field(
+        let message = field(
             &object,
             "status.conditions[PodScheduled].message",
-            &*refusal.message,
+            &*condition.message,
         );
-        cx.report("unschedulable", &object, 0.7, vec![proof], &[]);
+        cx.report("unschedulable", &object, 0.7, vec![message], &[]);
     }
 }
 
@@ -234,22 +235,22 @@ fn unschedulable(cx: &mut Context<'_>, vmi: &Vmi, one: &Pod) {
         &[("vm", &vmi.meta.key.name)],
     );
     if cx.blames("kvm-unavailable") {
-        let tells = |line: &str| line.contains("/dev/kvm");
-        let told = log_evidence::written_by(cx, HANDLER, tells);
-        cx.support("kvm-unavailable", told.as_slice());
+        let relevant = |line: &str| line.contains("/dev/kvm");
+        let mentions = log_evidence::written_by(cx, HANDLER, relevant);
+        cx.support("kvm-unavailable", mentions.as_slice());
     }
 }
 
-/// Nodes that may run no machine because nobody handles them there.
-pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, proof: Vec<Evidence>) {
-    let off: Vec<String> = cx
+/// Reports nodes that cannot run VMs because virt-handler is not running there.
+pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<Evidence>) {
+    let unschedulable_nodes: Vec<String> = cx
         .inventory()
         .nodes
         .iter()
         .filter(|node| node.meta.labels.is("kubevirt.io/schedulable", "false"))
         .map(|node| node.meta.key.name.to_string())
         .collect();
-    if off.is_empty() {
+    if unschedulable_nodes.is_empty() {
         return;
     }
     let down: Vec<_> = cx
@@ -259,8 +260,8 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, proof: Vec<Evide
         .filter(|one| &*one.meta.key.name == HANDLER && one.ready < one.desired.max(1))
         .cloned()
         .collect();
-    let mut evidence = proof;
-    evidence.extend(off.iter().take(3).map(|name| {
+    let mut evidence = scheduling;
+    evidence.extend(unschedulable_nodes.iter().take(3).map(|name| {
         field(
             &ObjectRef::new("Node", "", name),
             "metadata.labels[kubevirt.io/schedulable]",
@@ -268,23 +269,23 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, proof: Vec<Evide
         )
     }));
     for one in &down {
-        let place = one.reference();
+        let reference = one.reference();
         evidence.push(workloads::counts(one));
-        let placed: Vec<String> = (one.template.node_selector.iter())
+        let selector: Vec<String> = (one.template.node_selector.iter())
             .map(|(label, value)| format!("{label}={value}"))
             .collect();
-        if one.desired == 0 && !placed.is_empty() {
+        if one.desired == 0 && !selector.is_empty() {
             let path = "spec.template.spec.nodeSelector";
-            evidence.push(field(&place, path, placed.join(", ")));
+            evidence.push(field(&reference, path, selector.join(", ")));
         }
-        cx.descend(&place, |cx| {
+        cx.descend(&reference, |cx| {
             workload::examine(cx, one);
         });
     }
     let target = down
         .first()
         .map_or_else(|| object.clone(), |one| one.reference());
-    let all = off.len() == cx.inventory().nodes.len();
+    let all = unschedulable_nodes.len() == cx.inventory().nodes.len();
     let confidence = match (down.is_empty(), all) {
         (false, _) => 0.95,
         (true, true) => 0.8,
@@ -295,18 +296,23 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, proof: Vec<Evide
         &target,
         confidence,
         evidence,
-        &[("nodes", &off.join(", "))],
+        &[("nodes", &unschedulable_nodes.join(", "))],
     );
 }
 
-/// A running guest that does not talk. Says whether it is a fault.
+/// Checks the guest agent of a running VM. Returns whether its absence is a fault.
 fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
     let connected = vmi.conditions.as_slice().holds("AgentConnected");
     let old = vmi
         .running_since
         .or(vmi.meta.created.time())
         .is_some_and(|since| cx.age(since) > AGENT_GRACE);
-    cx.check("the guest agent is connected", connected, "");
+    cx.expect(
+        connected,
+        "the guest agent is connected",
+        "the guest agent is not connected",
+        "",
+    );
     if connected || !old || &*vmi.phase != "Running" {
         return false;
     }
@@ -315,7 +321,7 @@ fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
         .as_slice()
         .condition("AgentConnected")
         .map_or_else(
-            || "no AgentConnected among the conditions".to_owned(),
+            || "no AgentConnected condition".to_owned(),
             |one| format!("{} {} {}", one.kind, one.status.as_str(), one.message),
         );
     let mut evidence = vec![
@@ -328,11 +334,11 @@ fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
         .evidence(),
     ];
     for one in workloads::launcher_pods(cx, vmi) {
-        let said = cx
+        let warning = cx
             .events("Pod", &*one)
             .into_iter()
             .rfind(|event| event.warning && event.message.to_lowercase().contains("guest agent"));
-        evidence.extend(said.map(|event| Signal::event(event).evidence()));
+        evidence.extend(warning.map(|event| Signal::event(event).evidence()));
     }
     cx.report(
         "guest-agent-missing",

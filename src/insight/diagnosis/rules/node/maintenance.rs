@@ -1,5 +1,4 @@
-//! What is done to a node on purpose or by its own helpers: a cordon that was forgotten, a drain that
-//! does not end, an agent that does not answer.
+//! Node maintenance rules: a forgotten cordon, a blocked drain, an unresponsive virt-handler.
 
 use std::sync::Arc;
 
@@ -22,35 +21,34 @@ use crate::{
     },
 };
 
-/// virt-handler reports every minute; after so many seconds without a word it counts as hung.
+/// Seconds without a heartbeat after which virt-handler counts as hung. It sends one every minute.
 const HEARTBEAT: i64 = 300;
-/// A drain that takes longer than this is held up, seconds.
+/// Seconds after which a drain counts as blocked.
 const LONG_DRAIN: i64 = 900;
-/// Controllers that drain nodes for their upkeep, by the names of their pods.
+/// Pod names of controllers that drain nodes for maintenance.
 const DRAINERS: [&str; 2] = ["machine-config-controller", "kured"];
-/// Where OpenShift notes at a node why its upkeep does not go on.
+/// The node annotation in which OpenShift explains a stalled update.
 const REASON: &str = "machineconfiguration.openshift.io/reason";
 
-/// Looks at all three. Says whether one of them is a fault.
+/// Checks cordon, drain and virt-handler. Returns whether one of them is a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let stuck = node.unschedulable && drain(cx, node);
-    cordon(cx, node) | stuck | machines(cx, node)
+    cordon(cx, node) | stuck | virt_handler(cx, node)
 }
 
-/// Somebody cordoned it on purpose: it is named as what it is, and a fault only where pods find no
-/// other place.
+/// Reports a cordon. It is deliberate, so it is a fault only if pods cannot be scheduled elsewhere.
 fn cordon(cx: &mut Context<'_>, node: &Node) -> bool {
-    let missed = node.unschedulable && scheduling::waits_for_cordoned(cx);
-    cx.check(
-        "it takes new pods, or nobody misses it",
-        !missed,
-        if node.unschedulable { "cordoned" } else { "" },
-    );
+    let blocks_pods = node.unschedulable && scheduling::waits_for_cordoned(cx);
+    match (node.unschedulable, blocks_pods) {
+        (false, _) => cx.pass("the node is not cordoned", ""),
+        (true, false) => cx.pass("the node is cordoned, but no pod is waiting for it", ""),
+        (true, true) => cx.fail("the node is cordoned and pods cannot be scheduled", ""),
+    }
     if node.unschedulable {
         let object = node.reference();
         let mut evidence = vec![field(&object, "spec.unschedulable", "true")];
         evidence.extend(last_event(cx, node, "NodeNotSchedulable"));
-        let confidence = if missed { 0.8 } else { 0.6 };
+        let confidence = if blocks_pods { 0.8 } else { 0.6 };
         let name = node.meta.name();
         cx.report(
             "node-cordoned",
@@ -60,68 +58,68 @@ fn cordon(cx: &mut Context<'_>, node: &Node) -> bool {
             &[("node", name), ("each", name)],
         );
     }
-    missed
+    blocks_pods
 }
 
-/// A drain that does not end: what holds it are machines that cannot leave, or pods that may not.
+/// Reports a drain that is blocked by non-migratable VMs or by pods that cannot be evicted.
 fn drain(cx: &mut Context<'_>, node: &Node) -> bool {
     let name = node.meta.name();
-    let machines = cx.inventory().vmis.iter();
-    let machines: Vec<_> = machines.filter(|one| one.node == *name).cloned().collect();
+    let vmis = cx.inventory().vmis.iter();
+    let vmis: Vec<_> = vmis.filter(|one| one.node == *name).cloned().collect();
     let pods = cx.inventory().pods_on(name);
     let pods: Vec<&Arc<Pod>> = pods
         .filter(|one| !one.is_finished() && !one.stays_with_node())
         .collect();
-    if machines.is_empty() && pods.is_empty() {
-        // a later drain went to its end
+    if vmis.is_empty() && pods.is_empty() {
+        // A later drain completed.
         return false;
     }
     let names_one = |line: &str| pods.iter().any(|one| line.contains(&**one.meta.name()));
-    let tells = |line: &str| line.contains("error when evicting") && names_one(line);
+    let relevant = |line: &str| line.contains("error when evicting") && names_one(line);
     let mut drainers = DRAINERS.into_iter();
-    let said = drainers.find_map(|one| log_evidence::written_by(cx, one, tells));
-    // others drain nodes too: a job that patches them, a script
-    let said = said.or_else(|| controller_logs::line(cx, tells));
-    let given_up = given_up(cx, node);
-    let proof: Vec<Evidence> = given_up.clone().into_iter().chain(said).collect();
-    let Some(first) = proof
+    let log_line = drainers.find_map(|one| log_evidence::written_by(cx, one, relevant));
+    // Jobs and scripts drain nodes too.
+    let log_line = log_line.or_else(|| controller_logs::line(cx, relevant));
+    let drain_failure = drain_failure(cx, node);
+    let evidence: Vec<Evidence> = drain_failure.clone().into_iter().chain(log_line).collect();
+    let Some(first) = evidence
         .first()
-        .filter(|_| given_up.is_some() || is_long(cx, node))
+        .filter(|_| drain_failure.is_some() || is_long(cx, node))
     else {
         return false;
     };
-    cx.check("it can be drained", false, first.quote.to_string());
+    cx.fail("the drain is blocked", first.quote.to_string());
     let before = cx.findings.len();
-    for one in machines {
+    for one in vmis {
         let object = one.reference();
         cx.descend(&object, |cx| {
             migration::migratable(cx, &one, &object);
         });
     }
-    let held: Vec<Text> = cx.findings[before..]
+    let blockers: Vec<Text> = cx.findings[before..]
         .iter()
         .map(|found| found.cause.clone())
         .collect();
-    for cause in &held {
-        cx.support(cause, &proof);
+    for cause in &blockers {
+        cx.support(cause, &evidence);
     }
-    if held.is_empty() {
-        refused(cx, node, &pods, proof);
+    if blockers.is_empty() {
+        eviction_blocked(cx, node, &pods, evidence);
     }
     true
 }
 
-/// Who says that a drain failed: an event, or the node's own account of its upkeep.
-fn given_up(cx: &Context<'_>, node: &Node) -> Option<Evidence> {
+/// Evidence of a failed drain: an event or the machine config annotation.
+fn drain_failure(cx: &Context<'_>, node: &Node) -> Option<Evidence> {
     last_event(cx, node, "FailedToDrain").or_else(|| {
         let reason = node.meta.annotations.get(REASON)?;
         let path = format!("metadata.annotations[{REASON}]");
-        let told = reason.contains("drain");
-        told.then(|| field(&node.reference(), &path, &**reason))
+        let about_drain = reason.contains("drain");
+        about_drain.then(|| field(&node.reference(), &path, &**reason))
     })
 }
 
-/// Whether it is cordoned for longer than pods need that only wait for their replacement.
+/// Whether the node has been cordoned for longer than a normal drain takes.
 fn is_long(cx: &Context<'_>, node: &Node) -> bool {
     let mut taints = node.taints.iter();
     let cordon = taints.find(|one| &*one.key == "node.kubernetes.io/unschedulable");
@@ -129,27 +127,32 @@ fn is_long(cx: &Context<'_>, node: &Node) -> bool {
     since.is_some_and(|since| cx.age(since) > LONG_DRAIN)
 }
 
-/// Pods that may not leave, mostly because a disruption budget lets none go.
-fn refused(cx: &mut Context<'_>, node: &Node, pods: &[&Arc<Pod>], mut proof: Vec<Evidence>) {
-    let holds = |budget: &DisruptionBudget| {
+/// Reports pods that cannot be evicted, usually because a PDB allows no disruption.
+fn eviction_blocked(
+    cx: &mut Context<'_>,
+    node: &Node,
+    pods: &[&Arc<Pod>],
+    mut evidence: Vec<Evidence>,
+) {
+    let blocks = |pdb: &DisruptionBudget| {
         let mut own = pods
             .iter()
-            .filter(|one| one.meta.namespace() == budget.meta.namespace());
-        budget.allowed == 0 && own.any(|one| budget.selector.matches(&one.meta.labels))
+            .filter(|one| one.meta.namespace() == pdb.meta.namespace());
+        pdb.allowed == 0 && own.any(|one| pdb.selector.matches(&one.meta.labels))
     };
     let mut budgets = cx.inventory().budgets.iter();
-    let budget = budgets.find(|one| holds(one)).map(|one| &one.meta.key);
-    if let Some(key) = budget {
+    let pdb = budgets.find(|one| blocks(one)).map(|one| &one.meta.key);
+    if let Some(key) = pdb {
         let object = Kind::DisruptionBudget.at(key);
-        proof.push(field(&object, "status.disruptionsAllowed", "0"));
+        evidence.push(field(&object, "status.disruptionsAllowed", "0"));
     }
-    let budget = budget.map_or_else(String::new, ToString::to_string);
-    let facts = [("node", &**node.meta.name()), ("budget", &*budget)];
-    cx.report("drain-blocked", &node.reference(), 0.9, proof, &facts);
+    let pdb = pdb.map_or_else(String::new, ToString::to_string);
+    let facts = [("node", &**node.meta.name()), ("budget", &*pdb)];
+    cx.report("drain-blocked", &node.reference(), 0.9, evidence, &facts);
 }
 
-/// Where virt-handler hangs, no machine can start, though the node is ready.
-fn machines(cx: &mut Context<'_>, node: &Node) -> bool {
+/// Reports a hung virt-handler: no VM can start although the node is ready.
+fn virt_handler(cx: &mut Context<'_>, node: &Node) -> bool {
     if !node.meta.labels.is("kubevirt.io/schedulable", "false") {
         return false;
     }
@@ -165,7 +168,12 @@ fn machines(cx: &mut Context<'_>, node: &Node) -> bool {
     let last: Option<Time> = heartbeat.and_then(|time| time.parse().ok());
     let hung = last.is_some_and(|last| cx.age(last) > HEARTBEAT)
         || pod_stage::stage(cx, &handler) != Stage::Well;
-    cx.check("virt-handler answers there", !hung, "");
+    cx.expect(
+        !hung,
+        "virt-handler responds on the node",
+        "virt-handler does not respond on the node",
+        "",
+    );
     if !hung {
         return false;
     }

@@ -1,4 +1,4 @@
-//! Nodes: not ready, under pressure, cordoned, full.
+//! Node rules: not ready, under pressure, cordoned or overcommitted.
 
 pub(crate) mod maintenance;
 pub(crate) mod overcommit;
@@ -18,7 +18,7 @@ use crate::{
     inventory::Table,
 };
 
-/// Conditions of a node that have causes of their own, and what pods say that it put out for them.
+/// Node conditions with their cause and the phrases in the messages of pods evicted for them.
 const CAUSES: [(&str, &str, &[&str]); 4] = [
     (
         "DiskPressure",
@@ -42,7 +42,7 @@ const CAUSES: [(&str, &str, &[&str]); 4] = [
     ("NetworkUnavailable", "cni-not-ready", &[]),
 ];
 
-fn proof_of(node: &Node, condition: &Condition) -> Evidence {
+fn condition_evidence(node: &Node, condition: &Condition) -> Evidence {
     let text = format!("{}: {}", condition.reason, condition.message);
     let path = format!(
         "status.conditions[{}]={}",
@@ -58,14 +58,19 @@ fn proof_of(node: &Node, condition: &Condition) -> Evidence {
     .evidence()
 }
 
-/// Looks at the node a pod runs on.
+/// Checks the node that a pod runs on.
 pub(crate) fn under(cx: &mut Context<'_>, pod: &Pod) {
     let Some(name) = &pod.node else { return };
     let Some(node) = cx.inventory().nodes.find("", name).cloned() else {
         return;
     };
     let ready = node.conditions.as_slice().holds("Ready");
-    cx.check(format!("node {name} is ready"), ready, "");
+    cx.expect(
+        ready,
+        format!("node {name} is ready"),
+        format!("node {name} is not ready"),
+        "",
+    );
     if ready {
         return;
     }
@@ -73,7 +78,7 @@ pub(crate) fn under(cx: &mut Context<'_>, pod: &Pod) {
         .conditions
         .as_slice()
         .condition("Ready")
-        .map(|condition| proof_of(&node, condition))
+        .map(|condition| condition_evidence(&node, condition))
         .into_iter()
         .collect();
     let events = cx.inventory().events_about("Pod", &pod.meta);
@@ -87,7 +92,7 @@ pub(crate) fn under(cx: &mut Context<'_>, pod: &Pod) {
     cx.report(cause, &node.reference(), 0.94, evidence, &[("node", name)]);
 }
 
-/// What keeps the nodes that are not ready from being so, where all of them agree.
+/// The cause that all unready nodes share, or the generic one.
 pub(crate) fn common_cause(cx: &Context<'_>) -> &'static str {
     let mut causes = cx
         .inventory()
@@ -101,7 +106,7 @@ pub(crate) fn common_cause(cx: &Context<'_>) -> &'static str {
     }
 }
 
-/// Whether the kubelet itself is gone, or its network is not set up.
+/// Tells an unready CNI from any other reason for NotReady.
 fn not_ready_cause(node: &Node) -> &'static str {
     let message = node
         .conditions
@@ -121,19 +126,19 @@ fn not_ready_cause(node: &Node) -> &'static str {
     }
 }
 
-/// Names of the nodes in the state that a cause speaks of, with their own words as proof.
+/// Names of the nodes in the state that a cause describes. Appends their evidence.
 pub(crate) fn in_state(cx: &Context<'_>, cause: &str, evidence: &mut Vec<Evidence>) -> Vec<String> {
     let mut names = Vec::new();
     for node in cx.inventory().nodes.iter() {
         let conditions = node.conditions.as_slice();
         let is_csi = cause == "csi-node-plugin-not-running";
         let mut taints = node.taints.iter();
-        let unserved = taints.find(|taint| {
+        let agent_taint = taints.find(|taint| {
             taint.key.ends_with("agent-not-ready") && taint.key.contains("csi") == is_csi
         });
-        let proof = match cause {
-            "cni-not-ready" | "csi-node-plugin-not-running" if unserved.is_some() => {
-                unserved.map(|taint| field(&node.reference(), "spec.taints", &*taint.key))
+        let found = match cause {
+            "cni-not-ready" | "csi-node-plugin-not-running" if agent_taint.is_some() => {
+                agent_taint.map(|taint| field(&node.reference(), "spec.taints", &*taint.key))
             }
             "node-cordoned" if node.unschedulable => {
                 Some(field(&node.reference(), "spec.unschedulable", "true"))
@@ -141,53 +146,54 @@ pub(crate) fn in_state(cx: &Context<'_>, cause: &str, evidence: &mut Vec<Evidenc
             "node-disk-pressure" => conditions
                 .condition("DiskPressure")
                 .filter(|one| one.status == Truth::True)
-                .map(|one| proof_of(node, one)),
+                .map(|one| condition_evidence(node, one)),
             "node-not-ready" | "cni-not-ready" => conditions
                 .condition("Ready")
                 .filter(|one| one.status != Truth::True)
-                .map(|one| proof_of(node, one)),
+                .map(|one| condition_evidence(node, one)),
             _ => None,
         };
-        if let Some(proof) = proof {
+        if let Some(found) = found {
             names.push(node.meta.key.name.to_string());
             if evidence.len() < 6 {
-                evidence.push(proof);
+                evidence.push(found);
             }
         }
     }
     names
 }
 
-/// What the pods say that the node put out, or did not take, to save itself from this.
-fn evicted(cx: &Context<'_>, node: &Node, words: &[&str]) -> impl Iterator<Item = Evidence> {
+/// Messages of the pods that the node evicted or rejected under this pressure.
+fn evicted(cx: &Context<'_>, node: &Node, phrases: &[&str]) -> impl Iterator<Item = Evidence> {
     let pods = cx.inventory().pods_on(node.meta.name());
     let out = pods.filter(|one| &*one.reason == "Evicted");
-    let out = out.filter(|one| words.iter().any(|word| one.message.contains(word)));
+    let out = out.filter(|one| phrases.iter().any(|word| one.message.contains(word)));
     out.map(|one| field(&one.reference(), "status.message", &*one.message))
 }
 
-/// Whether a silent node is shut out for its certificate or its clock: its pods write so, or the API
-/// server does of those it turns away.
-fn shut_out(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
-    let tells = |line: &str| line.contains("certificate has expired or is not yet valid");
-    let beside = cx.inventory().pods_on(node.meta.name()).find_map(|one| {
+/// Evidence that an unresponsive node is rejected for its certificate or clock, from the logs of
+/// its pods or of the API server.
+fn certificate_rejected(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
+    let relevant = |line: &str| line.contains("certificate has expired or is not yet valid");
+    let in_pod_logs = cx.inventory().pods_on(node.meta.name()).find_map(|one| {
         let mut logs = cx.case.logs.of_pod(one.meta.namespace(), one.meta.name());
         logs.find_map(|(key, text)| {
-            let line = log_tail::tail(text).filter(|line| tells(line)).last()?;
+            let line = log_tail::tail(text).filter(|line| relevant(line)).last()?;
             Some(Signal::line(&one.reference(), "log:app", key, line, None).evidence())
         })
     });
-    // a kubelet that cannot start writes it into the node's journal, which may be collected
+    // A kubelet that cannot start logs this to the node's journal, which a collector may forward.
     let collected = || {
         let ended = |line: &str| line.contains("certificate") && line.contains("expired");
         controller_logs::line_about(cx, &node.reference(), ended)
     };
-    let found = beside.or_else(collected);
-    found.or_else(|| log_evidence::written_by(cx, "kube-apiserver", tells))
+    let found = in_pod_logs.or_else(collected);
+    found.or_else(|| log_evidence::written_by(cx, "kube-apiserver", relevant))
 }
 
-/// A node whose certificate ended while it was off asks for a new one, and waits for somebody to approve it.
-fn unsigned(cx: &mut Context<'_>, node: &Node) {
+/// Reports pending kubelet CSRs: a node whose certificate expired while it was off waits for
+/// approval.
+fn pending_csrs(cx: &mut Context<'_>, node: &Node) {
     let own = format!("system:node:{}", node.meta.name());
     let of_kubelet = |one: &&Arc<Custom>| {
         let user = one.text("spec.username").unwrap_or_default();
@@ -196,37 +202,43 @@ fn unsigned(cx: &mut Context<'_>, node: &Node) {
     };
     let all = cx.inventory().custom(Kind::SigningRequest.as_str());
     let waiting = all.into_iter().flat_map(Table::iter);
-    // approved or denied, it says so in a condition
+    // An approved or denied CSR has a condition.
     let waiting = waiting.filter(|one| one.conditions.is_empty() && of_kubelet(one));
     let waiting: Vec<Arc<Custom>> = waiting.cloned().collect();
     let Some(last) = waiting.last() else { return };
     let user = last.text("spec.username").unwrap_or_default();
-    let proof = vec![field(&last.reference(), "spec.username", user)];
+    let evidence = vec![field(&last.reference(), "spec.username", user)];
     let names: Vec<&str> = waiting.iter().map(|one| &**one.meta.name()).collect();
     let facts = [
         ("node", &**node.meta.name()),
         ("count", &*counted(names.len(), "signing request")),
         ("requests", &*names.join(" ")),
     ];
-    cx.report("kubelet-not-signed", &node.reference(), 0.97, proof, &facts);
+    cx.report(
+        "kubelet-not-signed",
+        &node.reference(),
+        0.97,
+        evidence,
+        &facts,
+    );
 }
 
-/// Looks into a node. Says whether it is in trouble.
+/// Examines a node. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let object = node.reference();
     let name = node.meta.key.name.to_string();
     let conditions = node.conditions.as_slice();
-    let mut trouble = false;
+    let mut fault = false;
     if let Some(ready) = conditions
         .condition("Ready")
         .filter(|one| one.status != Truth::True)
     {
-        trouble = true;
-        let mut evidence = vec![proof_of(node, ready)];
-        // one that reports that it is not ready is heard
+        fault = true;
+        let mut evidence = vec![condition_evidence(node, ready)];
+        // A node that reports Ready=False can still reach the API server.
         if ready.status == Truth::Unknown {
-            evidence.extend(shut_out(cx, node));
-            unsigned(cx, node);
+            evidence.extend(certificate_rejected(cx, node));
+            pending_csrs(cx, node);
         }
         cx.report(
             not_ready_cause(node),
@@ -236,17 +248,20 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
             &[("node", &name)],
         );
     }
-    for (kind, cause, words) in CAUSES {
-        let Some(held) = conditions
+    for (kind, cause, phrases) in CAUSES {
+        let Some(condition) = conditions
             .condition(kind)
             .filter(|one| one.status == Truth::True)
         else {
-            cx.check(format!("no {kind}"), true, "");
+            cx.pass(format!("no {kind}"), "");
             continue;
         };
-        trouble = true;
-        cx.check(format!("no {kind}"), false, held.message.to_string());
-        let mut evidence = vec![proof_of(node, held)];
+        fault = true;
+        cx.fail(
+            format!("the node reports {kind}"),
+            condition.message.to_string(),
+        );
+        let mut evidence = vec![condition_evidence(node, condition)];
         let events = cx.inventory().events_about("Node", &node.meta);
         evidence.extend(
             events
@@ -256,19 +271,22 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
                 .take(2)
                 .map(|event| Signal::event(event).evidence()),
         );
-        evidence.extend(evicted(cx, node, words).take(2));
+        evidence.extend(evicted(cx, node, phrases).take(2));
         cx.report(cause, &object, 0.93, evidence, &[("node", &name)]);
     }
     let others = node.ailments();
     for one in others.filter(|one| !CAUSES.iter().any(|(kind, ..)| *one.kind == **kind)) {
-        trouble = true;
-        cx.check(format!("no {}", one.kind), false, one.message.to_string());
+        fault = true;
+        cx.fail(
+            format!("the node reports {}", one.kind),
+            one.message.to_string(),
+        );
     }
-    trouble |= maintenance::examine(cx, node);
-    if trouble {
+    fault |= maintenance::examine(cx, node);
+    if fault {
         cx.read_events("Node", &node.meta, |event| event.warning);
     }
-    trouble | overcommit::examine(cx, node, &object)
+    fault | overcommit::examine(cx, node, &object)
 }
 
 #[cfg(test)]
@@ -280,7 +298,7 @@ mod tests {
     };
 
     #[test]
-    fn a_pod_that_was_put_out_for_memory_proves_no_full_disk() {
+    fn a_memory_eviction_is_no_evidence_of_disk_pressure() {
         let mut node = Node::default();
         node.meta.key = Key::new("", "n1");
         let pod = Pod {
@@ -290,13 +308,13 @@ mod tests {
             ..Pod::default()
         };
         among(vec![Object::Pod(pod.into())], |cx| {
-            let proofs = CAUSES.map(|(.., words)| evicted(cx, &node, words).count());
-            assert_eq!(proofs, [0, 1, 0, 0]);
+            let counts = CAUSES.map(|(.., phrases)| evicted(cx, &node, phrases).count());
+            assert_eq!(counts, [0, 1, 0, 0]);
         });
     }
 
     #[test]
-    fn only_a_node_that_is_silent_may_be_shut_out() {
+    fn only_an_unresponsive_node_is_checked_for_certificate_errors() {
         let server = Container {
             name: "kube-apiserver".into(),
             ..Container::default()
@@ -331,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn an_agents_taint_proves_nothing_of_another_agent() {
+    fn one_agents_taint_is_no_evidence_for_another() {
         for (key, found) in [
             ("node.cilium.io/agent-not-ready", [1, 0]),
             ("ebs.csi.aws.com/agent-not-ready", [0, 1]),
@@ -345,10 +363,10 @@ mod tests {
                 ..Node::default()
             };
             let causes = ["cni-not-ready", "csi-node-plugin-not-running"];
-            let proofs = among(vec![Object::Node(node.into())], |cx| {
+            let counts = among(vec![Object::Node(node.into())], |cx| {
                 causes.map(|cause| in_state(cx, cause, &mut Vec::new()).len())
             });
-            assert_eq!(proofs, found, "{key}");
+            assert_eq!(counts, found, "{key}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Nodes of which more is asked for than their threshold: by whom, and what would free them.
+//! Overcommitted nodes: which pods request the most, and which could be moved.
 
 use std::sync::Arc;
 
@@ -15,32 +15,39 @@ use crate::{
     inventory::Asked,
 };
 
-/// Pods that are named.
-const MOST: usize = 4;
+/// Maximum number of pods to name.
+const MAX_NAMED: usize = 4;
 
-/// Looks at what is asked for of a node. Says whether it is over its threshold.
+/// Checks a node's requests. Returns whether they exceed the threshold.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> bool {
     let profile = cx.case.profile;
-    let blade = capacity::blade(cx.inventory(), profile, node);
-    let bound = profile.thresholds.blade_warning;
-    let percent = format!("{:.0}", bound * 100.0);
-    let well = blade.level == Level::Ok;
-    let asked = blade.asked_words();
-    cx.check(
-        format!("less than {percent} % of it is asked for"),
-        well,
-        asked.clone(),
+    let load = capacity::blade(cx.inventory(), profile, node);
+    let threshold = profile.thresholds.blade_warning;
+    let percent = format!("{:.0}", threshold * 100.0);
+    let healthy = load.level == Level::Ok;
+    let requests = load.asked_words();
+    cx.expect(
+        healthy,
+        format!("requests are below {percent} % of allocatable"),
+        format!("requests are {percent} % of allocatable or more"),
+        requests.clone(),
     );
-    if well {
+    if healthy {
         return false;
     }
-    let pods = by_weight(cx, &blade);
-    let evidence = pods.iter().take(MOST).map(|one| proof(cx, one)).collect();
-    let first = pods.first().map_or_else(String::new, |one| spoken(cx, one));
-    let enough = relief(cx, &pods, &blade, bound);
+    let pods = by_requests(cx, &load);
+    let evidence = pods
+        .iter()
+        .take(MAX_NAMED)
+        .map(|one| request_evidence(cx, one))
+        .collect();
+    let first = pods
+        .first()
+        .map_or_else(String::new, |one| display_name(cx, one));
+    let enough = pods_to_move(cx, &pods, &load, threshold);
     let mut facts = vec![
-        ("node", &*blade.node),
-        ("asked", &asked),
+        ("node", &*load.node),
+        ("asked", &requests),
         ("percent", &percent),
         ("first", &first),
     ];
@@ -49,35 +56,35 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     true
 }
 
-/// The larger of the two shares of a blade that a pod asks for.
-fn share(asked: &Asked, blade: &Blade) -> f64 {
-    let cpu = asked.cpu.share_of(blade.cpu.allocatable);
-    let memory = asked.memory.share_of(blade.memory.allocatable);
+/// The larger of a pod's CPU and memory requests, as a share of the node.
+fn share(requests: &Asked, load: &Blade) -> f64 {
+    let cpu = requests.cpu.share_of(load.cpu.allocatable);
+    let memory = requests.memory.share_of(load.memory.allocatable);
     cpu.unwrap_or_default().max(memory.unwrap_or_default())
 }
 
-/// The pods of a blade, those that ask for most first.
-fn by_weight(cx: &Context<'_>, blade: &Blade) -> Vec<Arc<Pod>> {
-    let pods = cx.inventory().pods_on(&blade.node);
+/// The pods of a node, largest requests first.
+fn by_requests(cx: &Context<'_>, load: &Blade) -> Vec<Arc<Pod>> {
+    let pods = cx.inventory().pods_on(&load.node);
     let mut pods: Vec<_> = pods.filter(|one| !one.is_finished()).cloned().collect();
     pods.sort_by(|a, b| {
-        let weight = |one: &Pod| share(&Asked::of(one), blade);
+        let weight = |one: &Pod| share(&Asked::of(one), load);
         let heavier = weight(b).total_cmp(&weight(a));
         heavier.then_with(|| a.meta.key.cmp(&b.meta.key))
     });
     pods
 }
 
-/// What a pod asks for, and what it uses of it.
-fn proof(cx: &Context<'_>, one: &Pod) -> Evidence {
-    let asked = Asked::of(one);
+/// A pod's requests and usage, as evidence.
+fn request_evidence(cx: &Context<'_>, one: &Pod) -> Evidence {
+    let requests = Asked::of(one);
     let used = cx.inventory().usage_of(&one.meta.key).map(|usage| {
-        let words = amounts(usage.cpu(), usage.memory());
-        format!("; uses {words}")
+        let usage = amounts(usage.cpu(), usage.memory());
+        format!("; uses {usage}")
     });
     let text = format!(
-        "asks for {}{}",
-        amounts(asked.cpu, asked.memory),
+        "requests {}{}",
+        amounts(requests.cpu, requests.memory),
         used.unwrap_or_default()
     );
     let path = "spec.containers[].resources.requests";
@@ -86,36 +93,44 @@ fn proof(cx: &Context<'_>, one: &Pod) -> Evidence {
 
 fn amounts(cpu: Quantity, memory: Quantity) -> String {
     let memory = bytes(memory.value().unsigned_abs());
-    format!("{:.1} cpu, {memory} of memory", cpu.as_f64())
+    format!("{:.1} CPU, {memory} memory", cpu.as_f64())
 }
 
-/// A pod as one speaks of it: by its machine or by the workload that made it.
-fn spoken(cx: &Context<'_>, one: &Pod) -> String {
+/// The name of a pod's VM or workload, else its own.
+fn display_name(cx: &Context<'_>, one: &Pod) -> String {
     let names = cx.names(&one.reference());
     let known = names.get("vm").or_else(|| names.get("workload"));
     known.map_or_else(|| one.meta.name().to_string(), String::clone)
 }
 
-/// Whether a pod can go to another blade: what each node has to run stays, and so does a machine that
-/// cannot move.
-fn can_go(cx: &Context<'_>, one: &Pod) -> bool {
-    let machine = cx.inventory().machine_of(one);
-    !one.stays_with_node() && machine.is_none_or(|vmi| vmi.immobile().is_empty())
+/// Whether a pod can move to another node. Per-node pods and non-migratable VMs cannot.
+fn is_movable(cx: &Context<'_>, one: &Pod) -> bool {
+    let vm = cx.inventory().machine_of(one);
+    !one.stays_with_node() && vm.is_none_or(|vmi| vmi.immobile().is_empty())
 }
 
-/// A few pods without which the blade is below its threshold, by name.
-fn relief(cx: &Context<'_>, pods: &[Arc<Pod>], blade: &Blade, bound: f64) -> Option<String> {
-    let mut rest = (blade.cpu.requested, blade.memory.requested);
+/// Names of a few pods whose removal brings the node below its threshold.
+fn pods_to_move(
+    cx: &Context<'_>,
+    pods: &[Arc<Pod>],
+    load: &Blade,
+    threshold: f64,
+) -> Option<String> {
+    let mut rest = (load.cpu.requested, load.memory.requested);
     let mut names: Vec<String> = Vec::new();
-    for one in pods.iter().filter(|one| can_go(cx, one)).take(MOST) {
-        let asked = Asked::of(one);
-        rest = (rest.0.minus(asked.cpu), rest.1.minus(asked.memory));
-        names.push(spoken(cx, one));
+    for one in pods
+        .iter()
+        .filter(|one| is_movable(cx, one))
+        .take(MAX_NAMED)
+    {
+        let requests = Asked::of(one);
+        rest = (rest.0.minus(requests.cpu), rest.1.minus(requests.memory));
+        names.push(display_name(cx, one));
         let shares = [
-            rest.0.share_of(blade.cpu.allocatable),
-            rest.1.share_of(blade.memory.allocatable),
+            rest.0.share_of(load.cpu.allocatable),
+            rest.1.share_of(load.memory.allocatable),
         ];
-        if shares.into_iter().flatten().all(|share| share < bound) {
+        if shares.into_iter().flatten().all(|share| share < threshold) {
             return Some(names.join(", "));
         }
     }

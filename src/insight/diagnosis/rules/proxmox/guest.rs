@@ -1,4 +1,4 @@
-//! Guests of Proxmox VE: what they are and why they are not as they should be.
+//! Rules for Proxmox VE guests and tasks.
 
 use crate::{
     domain::{Guest, GuestKind, ObjectRef, PveNode, PveState, PveStorage, PveTask, task_words},
@@ -13,14 +13,14 @@ use crate::{
     },
 };
 
-/// A lock that is older than this without a task of its own was left behind, seconds.
-const LEFT_BEHIND: i64 = 3600;
+/// Seconds after which a lock without a running task is stale.
+const STALE_LOCK: i64 = 3600;
 
-/// Diagnoses a guest, a storage or a host; `None` where it is none of these.
+/// Diagnoses a guest, storage, host or task; `None` for any other subject.
 pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     let state = case.inventory.proxmox.get(&subject.key.namespace)?;
     let mut cx = Context::new(*case);
-    let (words, fault) = match &*subject.kind {
+    let (text, fault) = match &*subject.kind {
         "lxc" | "qemu" => guest(&mut cx, subject, state)?,
         "storage" => {
             let named = |one: &&PveStorage| one.name == subject.key.name;
@@ -41,7 +41,7 @@ pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis
         Vec::new()
     };
     Some(Diagnosis {
-        state: words,
+        state: text,
         subject: subject.clone(),
         fault,
         on_its_way: false,
@@ -51,29 +51,31 @@ pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis
     })
 }
 
-/// State of a guest in words, and whether something is broken.
+/// Returns the guest's state text and whether it has a fault.
 fn guest(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(String, bool)> {
     let guest = cx.inventory().guest(subject)?.clone();
-    let words = Guest::standing(&guest.status, &guest.lock);
+    let text = Guest::standing(&guest.status, &guest.lock);
     let node = state.nodes.iter().find(|one| one.name == guest.node);
     if let Some(node) = node {
         let online = &*node.status == "online";
-        cx.check(
-            format!("host {} is online", node.name),
+        cx.expect(
             online,
+            format!("host {} is online", node.name),
+            format!("host {} is not online", node.name),
             &*node.status,
         );
         if !online {
             let object = ObjectRef::new("pve-node", &guest.host, &node.name);
             offline(cx, &object, node);
-            return Some((words, true));
+            return Some((text, true));
         }
     }
     let running = &*guest.status == "running";
-    cx.check(
-        format!("it runs ({})", guest.kind.as_str()),
+    cx.expect(
         running,
-        &*guest.status,
+        "the guest is running",
+        "the guest is not running",
+        format!("{}, {}", guest.kind.as_str(), guest.status),
     );
     storages_of(cx, &guest, state);
     let mut fault = lock(cx, subject, &guest, state);
@@ -83,23 +85,22 @@ fn guest(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<
             down(cx, subject, &guest, state);
         }
         Some(wanted) => {
-            let wish = if wanted { "yes" } else { "no" };
-            cx.check(
-                "it is as its configuration wants it",
-                true,
-                format!("starts with its host: {wish}"),
+            let onboot_text = if wanted { "yes" } else { "no" };
+            cx.pass(
+                "the guest's state matches its configuration",
+                format!("start at boot: {onboot_text}"),
             );
         }
         None => cx.unknown(
-            "whether it is meant to run",
-            "its configuration could not be read (VM.Audit)",
+            "start at boot was not checked",
+            "the guest's configuration could not be read (needs VM.Audit)",
         ),
     }
     backups(cx, &guest);
-    Some((words, fault))
+    Some((text, fault))
 }
 
-/// Names for the runbooks.
+/// Placeholder values for the runbooks.
 fn names(guest: &Guest) -> Vec<(&'static str, String)> {
     let word = match guest.kind {
         GuestKind::Lxc => "LXC",
@@ -145,18 +146,23 @@ fn tasks_of<'s>(guest: &Guest, state: &'s PveState) -> impl Iterator<Item = &'s 
         .filter(move |task| *task.about == *id && task.node == node)
 }
 
-/// How a task of Proxmox VE went, in words, and whether it failed.
+/// Returns a task's state text and whether it failed.
 fn task(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(String, bool)> {
     let mut tasks = state.tasks.iter();
     let one = tasks.find(|one| one.upid == subject.key.name)?;
     let what = format!("{} {}", task_words(&one.kind), one.about);
     let what = what.trim_end();
     if one.ended.is_none() {
-        cx.check("it has ended", true, "it still runs");
+        cx.pass("the task is still running", "");
         return Some((format!("{what} by {}, running", one.user), false));
     }
     let failed = one.failed();
-    cx.check("it ended well", !failed, &*one.status);
+    cx.expect(
+        !failed,
+        "the task succeeded",
+        "the task failed",
+        &*one.status,
+    );
     if failed {
         let names = [
             ("what", what.to_owned()),
@@ -173,11 +179,11 @@ fn task(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(
 
 pub(crate) fn task_proof(task: &PveTask) -> Evidence {
     let object = ObjectRef::new("task", &task.host, &task.upid);
-    let words = format!("{} by {}: {}", task.kind, task.user, task.status);
-    field(&object, "status", words)
+    let text = format!("{} by {}: {}", task.kind, task.user, task.status);
+    field(&object, "status", text)
 }
 
-/// A guest that should run and does not: what the newest task about it says.
+/// Explains from its newest task why a guest that should run is stopped.
 fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveState) {
     let mut names = names(guest);
     let mut evidence = vec![
@@ -197,8 +203,8 @@ fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
             let when = change
                 .at
                 .map_or_else(String::new, |at| format!(" {} ago", span(cx.age(at))));
-            let words = format!("{} by {}{when}", change.task, change.user);
-            evidence.insert(0, field(subject, "last task", words));
+            let text = format!("{} by {}{when}", change.task, change.user);
+            evidence.insert(0, field(subject, "last task", text));
             names.push(("user", change.user.to_string()));
             blame(cx, "guest-stopped", subject, 0.95, evidence, &names);
         }
@@ -206,23 +212,24 @@ fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
     }
 }
 
-/// Whether a lock stands that no running task owns.
+/// Whether the guest has a lock that no running task owns.
 fn lock(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveState) -> bool {
     if guest.lock.is_empty() {
         return false;
     }
-    let works = state
+    let task_running = state
         .tasks
         .iter()
         .any(|task| task.node == guest.node && task.ended.is_none());
     let since = tasks_of(guest, state).find_map(|task| task.ended.or(task.started));
-    let fresh = since.is_some_and(|at| cx.age(at) < LEFT_BEHIND);
-    cx.check(
-        "its lock belongs to a task that runs",
-        works || fresh,
+    let fresh = since.is_some_and(|at| cx.age(at) < STALE_LOCK);
+    cx.expect(
+        task_running || fresh,
+        "the lock belongs to a running or recent task",
+        "no running task owns the lock",
         &*guest.lock,
     );
-    if works || fresh {
+    if task_running || fresh {
         return false;
     }
     let evidence = vec![field(subject, "lock", &*guest.lock)];
@@ -230,7 +237,7 @@ fn lock(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
     true
 }
 
-/// The storages that a guest's configuration names: `rootfs: truenas-nfs:213/vm-213-disk-0.raw,…`.
+/// Checks the storages in a guest's configuration: `rootfs: truenas-nfs:213/vm-213-disk-0.raw,…`.
 fn storages_of(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
     for one in &state.storages {
         let named = guest.config.iter().any(|(_, value)| {
@@ -248,11 +255,11 @@ fn storages_of(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
 fn backups(cx: &mut Context<'_>, guest: &Guest) {
     match guest.last_backup {
         Some(Some(at)) => {
-            let words = format!("{} ago", span(cx.age(at)));
-            cx.check("it has a backup", true, words);
+            let text = format!("{} ago", span(cx.age(at)));
+            cx.pass("the guest has a backup", text);
         }
-        Some(None) => cx.check("it has a backup", false, "none"),
-        None => cx.unknown("it has a backup", "backups could not be read"),
+        Some(None) => cx.fail("the guest has no backup", ""),
+        None => cx.unknown("backups were not checked", "they could not be read"),
     }
 }
 
@@ -314,7 +321,7 @@ pub(crate) mod tests {
         }
     }
 
-    pub(in crate::insight::diagnosis) fn told(
+    pub(in crate::insight::diagnosis) fn diagnosed(
         state: PveState,
         kind: &str,
         name: &str,
@@ -337,51 +344,51 @@ pub(crate) mod tests {
 
     #[test]
     fn a_guest_that_runs_is_no_fault() {
-        let found = told(state(container("running")), "lxc", "101");
+        let found = diagnosed(state(container("running")), "lxc", "101");
         assert!(!found.fault && found.causes.is_empty());
     }
 
     #[test]
-    fn who_stopped_a_guest_is_named() {
+    fn names_the_user_who_stopped_a_guest() {
         let mut guest = container("stopped");
         guest.last_change = Some(GuestChange {
             task: "vzshutdown".into(),
             at: Some(time("2026-03-01T09:00:00Z")),
             user: "anna@pve".into(),
         });
-        let found = told(state(guest), "lxc", "101");
+        let found = diagnosed(state(guest), "lxc", "101");
         assert_eq!(first(&found), "guest-stopped");
         assert!(found.causes[0].title.contains("anna@pve"));
         assert!(found.causes[0].evidence[0].quote.contains("vzshutdown"));
     }
 
     #[test]
-    fn a_guest_that_nobody_wants_running_is_no_fault() {
+    fn a_stopped_guest_without_onboot_is_no_fault() {
         let mut guest = container("stopped");
         guest.onboot = Some(false);
-        assert!(!told(state(guest), "lxc", "101").fault);
+        assert!(!diagnosed(state(guest), "lxc", "101").fault);
     }
 
     #[test]
     fn the_error_of_its_last_start_comes_before_everything() {
         let mut state = state(container("stopped"));
-        let words = "startup for container '101' failed";
-        state.tasks = vec![task("vzstart", "101", words)];
-        let found = told(state, "lxc", "101");
+        let text = "startup for container '101' failed";
+        state.tasks = vec![task("vzstart", "101", text)];
+        let found = diagnosed(state, "lxc", "101");
         assert_eq!(first(&found), "guest-start-failed");
-        assert!(found.causes[0].title.contains(words));
+        assert!(found.causes[0].title.contains(text));
     }
 
     #[test]
-    fn a_lock_is_left_behind_only_where_no_task_could_own_it() {
+    fn a_lock_is_stale_only_if_no_task_could_own_it() {
         let mut guest = container("running");
         guest.lock = "backup".into();
-        let left = told(state(guest.clone()), "lxc", "101");
+        let left = diagnosed(state(guest.clone()), "lxc", "101");
         assert_eq!(first(&left), "guest-locked");
         let mut busy = state(guest);
         let mut backup = task("vzdump", "", "");
         backup.ended = None;
         busy.tasks = vec![backup];
-        assert!(!told(busy, "lxc", "101").fault);
+        assert!(!diagnosed(busy, "lxc", "101").fault);
     }
 }

@@ -1,4 +1,4 @@
-//! Storages and hosts of Proxmox VE: full, gone, silent, or without a backup.
+//! Rules for Proxmox VE storages and hosts: full, offline, not reporting, or a failed backup.
 
 use crate::{
     domain::{ObjectRef, PveNode, PveState, PveStorage, bytes},
@@ -20,15 +20,15 @@ fn share(one: &PveStorage) -> Option<f64> {
 /// How full a storage is.
 pub(crate) fn fill_words(one: &PveStorage) -> String {
     share(one).map_or_else(
-        || "there".to_owned(),
+        || "usage unknown".to_owned(),
         |share| format!("{:.0} % full", share * 100.0),
     )
 }
 
-/// Looks at a storage; says whether it is in trouble.
+/// Examines a storage. Returns whether it has a fault.
 pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage) -> bool {
-    let bounds = &cx.case.profile.thresholds;
-    let (warning, critical) = (bounds.storage_warning, bounds.storage_critical);
+    let thresholds = &cx.case.profile.thresholds;
+    let (warning, critical) = (thresholds.storage_warning, thresholds.storage_critical);
     let names = |percent: String| {
         vec![
             ("storage", one.name.to_string()),
@@ -38,7 +38,7 @@ pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage
         ]
     };
     if one.active == Some(false) {
-        cx.check(format!("storage {} answers", one.name), false, "not active");
+        cx.fail(format!("storage {} is not active", one.name), "");
         let evidence = vec![field(object, "active", "0")];
         blame(
             cx,
@@ -51,9 +51,10 @@ pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage
         return true;
     }
     let level = Level::of(share(one), warning, critical);
-    cx.check(
-        format!("storage {} answers and has room", one.name),
+    cx.expect(
         level == Level::Ok,
+        format!("storage {} is active", one.name),
+        format!("storage {} is low on space", one.name),
         fill_words(one),
     );
     if level == Level::Ok {
@@ -78,14 +79,14 @@ pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage
     true
 }
 
-/// A host that is off takes its guests with it.
+/// Reports an offline host, which is also the cause for its guests.
 pub(crate) fn offline(cx: &mut Context<'_>, object: &ObjectRef, node: &PveNode) {
     let evidence = vec![field(object, "status", &*node.status)];
     let names = [("node", node.name.to_string())];
     blame(cx, "pve-node-offline", object, 0.96, evidence, &names);
 }
 
-/// Looks at a host; says whether it is in trouble.
+/// Examines a host. Returns whether it has a fault.
 pub(crate) fn host(
     cx: &mut Context<'_>,
     object: &ObjectRef,
@@ -93,7 +94,12 @@ pub(crate) fn host(
     node: &PveNode,
 ) -> bool {
     let online = &*node.status != "offline";
-    cx.check("it is online", online, &*node.status);
+    cx.expect(
+        online,
+        "the host is online",
+        "the host is offline",
+        &*node.status,
+    );
     if !online {
         offline(cx, object, node);
         return true;
@@ -104,7 +110,12 @@ pub(crate) fn host(
         .filter(|one| one.node == node.name)
         .peekable();
     let silent = own.peek().is_some() && own.all(|one| &*one.status == "unknown");
-    cx.check("it reports its guests", !silent, "");
+    cx.expect(
+        !silent,
+        "the host reports its guests' status",
+        "the host reports no status for its guests",
+        "",
+    );
     if silent {
         let storages: Vec<&str> = state.storages.iter().map(|one| &*one.name).collect();
         let names = [
@@ -117,25 +128,30 @@ pub(crate) fn host(
     silent | last_backup(cx, object, state, node)
 }
 
-/// The newest backup task of a host, where it failed.
+/// Reports the host's newest backup task if it failed.
 fn last_backup(cx: &mut Context<'_>, object: &ObjectRef, state: &PveState, node: &PveNode) -> bool {
     let Some(task) = state.last_backup(&node.name) else {
         cx.unknown(
-            "its last backup succeeded",
-            "no backup in the tasks that are kept",
+            "the last backup was not checked",
+            "the task history has no backup",
         );
         return false;
     };
-    cx.check("its last backup succeeded", !task.failed(), &*task.status);
+    cx.expect(
+        !task.failed(),
+        "the last backup succeeded",
+        "the last backup failed",
+        &*task.status,
+    );
     if task.failed() {
         let mut evidence = vec![task_proof(task)];
         let mut reason = &*task.status;
         if !task.error.is_empty() {
-            // `Backup of VM 213 failed - no such volume`: the proof has the whole
+            // `Backup of VM 213 failed - no such volume`: the evidence keeps the whole line.
             let why = task.error.split_once(" failed - ");
             reason = why.map_or(&*task.error, |(_, why)| why);
-            let place = ObjectRef::new("task", &task.host, &task.upid);
-            evidence.insert(0, field(&place, "log", &*task.error));
+            let reference = ObjectRef::new("task", &task.host, &task.upid);
+            evidence.insert(0, field(&reference, "log", &*task.error));
         }
         let names = [
             ("node", node.name.to_string()),
@@ -149,19 +165,21 @@ fn last_backup(cx: &mut Context<'_>, object: &ObjectRef, state: &PveState, node:
 #[cfg(test)]
 mod tests {
     use crate::domain::PveStorage;
-    use crate::insight::diagnosis::rules::proxmox::guest::tests::{container, first, state, told};
+    use crate::insight::diagnosis::rules::proxmox::guest::tests::{
+        container, diagnosed, first, state,
+    };
 
     #[test]
     fn a_host_that_is_offline_is_the_cause_for_its_guests() {
         let mut state = state(container("unknown"));
         state.nodes[0].status = "offline".into();
-        let found = told(state, "lxc", "101");
+        let found = diagnosed(state, "lxc", "101");
         assert_eq!(first(&found), "pve-node-offline");
         assert_eq!(&*found.causes[0].object.kind, "pve-node");
     }
 
     #[test]
-    fn storages_are_full_or_gone() {
+    fn storages_are_full_or_offline() {
         let mut state = state(container("running"));
         state.storages = vec![PveStorage {
             host: "pve".into(),
@@ -173,14 +191,14 @@ mod tests {
             ..PveStorage::default()
         }];
         assert_eq!(
-            first(&told(state.clone(), "storage", "tank")),
+            first(&diagnosed(state.clone(), "storage", "tank")),
             "pve-storage-full"
         );
         // a guest that runs is no fault because its storage is nearly full
-        assert!(!told(state.clone(), "lxc", "101").fault);
+        assert!(!diagnosed(state.clone(), "lxc", "101").fault);
         state.storages[0].active = Some(false);
         assert_eq!(
-            first(&told(state, "storage", "tank")),
+            first(&diagnosed(state, "storage", "tank")),
             "pve-storage-offline"
         );
     }

@@ -1,5 +1,5 @@
-//! Which nodes a clause speaks of. The scheduler only counts them, and newer ones do not name a taint either:
-//! its filters are gone through again here, in its order (cordon, taints, selector, the rest).
+//! Scheduler filters, replayed in order (cordon, taints, selector, the rest) to find the nodes
+//! behind a clause. The scheduler only counts them, and newer versions do not name the taint.
 
 use std::collections::BTreeMap;
 
@@ -13,38 +13,38 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What a newer scheduler says of a dead node, a full one and one of the control plane alike.
+/// The clause that newer schedulers use for every taint.
 pub(crate) const NAMELESS_TAINT: &str = "node(s) had untolerated taint(s)";
 
-/// A node that is cordoned but for pods that tolerate this.
+/// The taint of a cordoned node.
 const CORDON: &str = "node.kubernetes.io/unschedulable";
 
-fn is_closed(pod: &Pod, node: &Node) -> bool {
+fn is_cordoned(pod: &Pod, node: &Node) -> bool {
     let tolerated = |taint: &Taint| &*taint.key == CORDON && pod.spec.tolerates(taint);
     node.unschedulable && !node.taints.iter().any(tolerated)
 }
 
-/// The taint for which a node turns a pod away.
+/// The first taint of a node that the pod does not tolerate.
 fn taint<'a>(pod: &Pod, node: &'a Node) -> Option<&'a Taint> {
     let first = node.taints.iter().find(|taint| !pod.spec.tolerates(taint));
-    first.filter(|_| !is_closed(pod, node))
+    first.filter(|_| !is_cordoned(pod, node))
 }
 
-/// Nodes that the pod may go to if there is room.
+/// Nodes that pass the cordon, taint and selector filters.
 pub(crate) fn open<'a>(inventory: &'a Inventory, pod: &Pod) -> impl Iterator<Item = &'a Node> {
     let nodes = inventory.nodes.iter().map(|node| &**node);
     nodes.filter(|node| {
-        !is_closed(pod, node) && taint(pod, node).is_none() && pod.spec.selects(node)
+        !is_cordoned(pod, node) && taint(pod, node).is_none() && pod.spec.selects(node)
     })
 }
 
-/// What is left of a resource on a node, by requests.
+/// Allocatable minus requests, for one resource of a node.
 pub(crate) fn free(inventory: &Inventory, node: &Node, resource: &str) -> Quantity {
-    let asked = inventory.indexes.asked_by_node.get(node.meta.name());
-    let asked = asked.copied().unwrap_or_default();
+    let requests = inventory.indexes.asked_by_node.get(node.meta.name());
+    let requests = requests.copied().unwrap_or_default();
     let taken = match resource {
-        "cpu" => asked.cpu,
-        "memory" => asked.memory,
+        "cpu" => requests.cpu,
+        "memory" => requests.memory,
         _ => inventory
             .pods_on(node.meta.name())
             .filter(|pod| !pod.is_finished())
@@ -54,7 +54,7 @@ pub(crate) fn free(inventory: &Inventory, node: &Node, resource: &str) -> Quanti
     node.allocatable.of(resource) - taken
 }
 
-/// The clauses, with one for each taint that the nodes have in place of the one that names none.
+/// Replaces the unnamed-taint clause with one clause per taint found on the nodes.
 pub(crate) fn with_taints(inventory: &Inventory, pod: &Pod, mut parts: Vec<Clause>) -> Vec<Clause> {
     let Some(at) = parts.iter().position(|part| part.why == NAMELESS_TAINT) else {
         return parts;
@@ -74,7 +74,7 @@ pub(crate) fn with_taints(inventory: &Inventory, pod: &Pod, mut parts: Vec<Claus
     parts
 }
 
-/// The nodes of a clause; none where they do not come to the scheduler's count, for then they would be a guess.
+/// The nodes behind a clause; empty if their number differs from the scheduler's count.
 pub(crate) fn of<'a>(inventory: &'a Inventory, pod: &Pod, part: &Clause) -> Vec<&'a Node> {
     let all = inventory.nodes.iter().map(|node| &**node);
     let lacks = |node: &Node, resource| free(inventory, node, resource) < pod.request(resource);
@@ -84,9 +84,9 @@ pub(crate) fn of<'a>(inventory: &'a Inventory, pod: &Pod, part: &Clause) -> Vec<
         all.filter(|node| taint(pod, node).is_some_and(is_meant))
             .collect()
     } else if cause == Some("node-cordoned") {
-        all.filter(|node| is_closed(pod, node)).collect()
+        all.filter(|node| is_cordoned(pod, node)).collect()
     } else if cause == Some("node-selector-mismatch") {
-        let reached = all.filter(|node| !is_closed(pod, node) && taint(pod, node).is_none());
+        let reached = all.filter(|node| !is_cordoned(pod, node) && taint(pod, node).is_none());
         reached.filter(|node| !pod.spec.selects(node)).collect()
     } else if let Some(resource) = part.why.strip_prefix("Insufficient ") {
         open(inventory, pod)
@@ -102,8 +102,8 @@ pub(crate) fn of<'a>(inventory: &'a Inventory, pod: &Pod, part: &Clause) -> Vec<
     }
 }
 
-/// The taint of a node that keeps the pod away, as proof.
-pub(crate) fn proof(pod: &Pod, node: &Node) -> Option<Evidence> {
+/// The untolerated taint of a node, as evidence.
+pub(crate) fn taint_evidence(pod: &Pod, node: &Node) -> Option<Evidence> {
     let Taint {
         key, value, effect, ..
     } = taint(pod, node)?;

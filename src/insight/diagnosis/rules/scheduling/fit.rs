@@ -1,4 +1,4 @@
-//! What the nodes themselves say to a clause: who has room, who is pinned, who holds what is wanted.
+//! Facts and evidence for a scheduler clause: free resources, pinned volumes, conflicting pods.
 
 use crate::{
     domain::{Conditions, Node, Pod, Quantity},
@@ -12,8 +12,8 @@ use crate::{
     },
 };
 
-/// Names and proof that the nodes themselves give for a clause.
-pub(crate) fn held_against_nodes(
+/// Returns the facts for a clause and appends its evidence.
+pub(crate) fn clause_facts(
     cx: &Context<'_>,
     one: &Pod,
     cause: &str,
@@ -61,7 +61,7 @@ pub(crate) fn held_against_nodes(
             }
         }
         "topology-spread-conflict" | "affinity-conflict" => {
-            let (path, text) = apart_or_together(one, cause);
+            let (path, text) = placement_terms(one, cause);
             if cause == "affinity-conflict" && !why.contains("anti-affinity") {
                 facts.push(("company", text.clone()));
             }
@@ -109,12 +109,12 @@ fn resource_facts(
     let inventory = cx.inventory();
     let best = filters::open(inventory, one)
         .map(|node| (filters::free(inventory, node, resource), node.meta.name()))
-        // a node that has room turns the pod away for another reason
+        // A node with enough room rejects the pod for another reason.
         .filter(|(free, _)| *free < wanted)
         .max();
     let words = |amount: Quantity| {
         if resource == "cpu" {
-            // exactly: a request that was rounded up would still not fit
+            // Not rounded: a request based on a rounded-up value would still not fit.
             amount.as_f64().to_string()
         } else {
             amount.in_manifest()
@@ -122,7 +122,7 @@ fn resource_facts(
     };
     let mut facts = vec![("request", words(wanted))];
     if let Some((free, node)) = best {
-        // nodes count in Ki, and nobody reads nine digits
+        // Nodes report Ki; round down to Mi for readability.
         let free = if is_bytes {
             Quantity::whole(free.value() >> 20 << 20)
         } else {
@@ -159,15 +159,15 @@ fn wanted_labels(one: &Pod) -> String {
     words.join(", ")
 }
 
-/// Ports of its node that a pod wants for itself.
+/// The host ports of a pod.
 fn host_ports(one: &Pod) -> String {
     let ports = one.spec.host_ports();
     let ports: Vec<String> = ports.map(|port| port.host.to_string()).collect();
     ports.join(", ")
 }
 
-/// What a pod asks of its place among other pods: the field, and its terms in one line.
-fn apart_or_together(one: &Pod, cause: &str) -> (&'static str, String) {
+/// The pod's spread or pod affinity constraints: the field, and its terms on one line.
+fn placement_terms(one: &Pod, cause: &str) -> (&'static str, String) {
     let affinity = &one.spec.affinity;
     if cause == "topology-spread-conflict" {
         let terms = one
@@ -216,7 +216,7 @@ fn pinned_volumes(
             facts.push(("pinned", values.join(", ")));
         }
     }
-    if let Some(node) = closed_home(cx, one) {
+    if let Some(node) = unavailable_volume_node(cx, one) {
         let name = node.meta.name().to_string();
         facts.extend(node.unschedulable.then(|| ("cordoned", name.clone())));
         facts.push(("closed", name));
@@ -224,23 +224,23 @@ fn pinned_volumes(
     facts
 }
 
-/// The one node that a volume of the pod can be used on, where that takes no pods now.
-pub(crate) fn closed_home<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Node> {
+/// The only node that one of the pod's volumes allows, if it is cordoned or not ready.
+pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Node> {
     let inventory = cx.inventory();
     let claims = one.claims().filter_map(|key| inventory.claims.get(&key));
     let mut volumes = claims.filter_map(|claim| inventory.volumes.find("", &claim.volume));
     volumes.find_map(|volume| {
         let terms = &volume.node_affinity;
-        let mut homes = inventory
+        let mut allowed = inventory
             .nodes
             .iter()
             .filter(|node| terms.iter().any(|term| term.accepts(node)));
-        let home = homes.next().filter(|_| homes.next().is_none())?;
-        (home.unschedulable || !home.conditions.as_slice().holds("Ready")).then_some(&**home)
+        let node = allowed.next().filter(|_| allowed.next().is_none())?;
+        (node.unschedulable || !node.conditions.as_slice().holds("Ready")).then_some(&**node)
     })
 }
 
-/// The pod that holds a claim which only one may use.
+/// The other pod that is using a ReadWriteOncePod PVC.
 fn holder(
     cx: &Context<'_>,
     one: &Pod,

@@ -1,15 +1,15 @@
-//! The scheduler's sentence taken apart, clause by clause, and what each clause means.
+//! Parser for the scheduler's `FailedScheduling` message, and the cause of each clause.
 
-/// One clause of the scheduler's sentence: how many nodes, and why.
+/// One clause of the scheduler's message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Clause {
-    /// Nodes; 0 where it speaks of the pod as a whole.
+    /// Number of nodes; 0 if the clause is about the pod as a whole.
     pub nodes: u32,
-    /// Why.
+    /// The scheduler's reason.
     pub why: String,
 }
 
-/// Takes the sentence apart: nodes in all, and its clauses.
+/// Splits the message into the total number of nodes and its clauses.
 pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
     let head = message.split(" preemption: ").next().unwrap_or(message);
     let (total, rest) = match head.split_once(" nodes are available: ") {
@@ -40,17 +40,17 @@ pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
     (total, out)
 }
 
-/// Why a pod finds no node: the scheduler's sentence without what all such sentences have.
+/// Why a pod cannot be scheduled: the scheduler's message without its boilerplate.
 #[must_use]
 pub fn unplaced(message: &str) -> String {
-    let told = clauses(message).1.into_iter().map(|part| match part.nodes {
+    let reasons = clauses(message).1.into_iter().map(|part| match part.nodes {
         0 => part.why,
         nodes => format!("{nodes} {}", part.why),
     });
-    told.collect::<Vec<_>>().join(", ")
+    reasons.collect::<Vec<_>>().join(", ")
 }
 
-/// Commas part clauses, except inside braces (`{key: value, …}`) and brackets.
+/// Splits at commas, except inside braces (`{key: value, …}`) and brackets.
 fn split_clauses(text: &str) -> Vec<&str> {
     let mut out = Vec::new();
     let (mut depth, mut start) = (0_i32, 0);
@@ -69,7 +69,7 @@ fn split_clauses(text: &str) -> Vec<&str> {
     out
 }
 
-/// What a clause means, how much it counts, and the names in it.
+/// The cause id of a clause, and its weight.
 pub(crate) fn meaning(why: &str) -> Option<(&'static str, f64)> {
     let taint = |key: &str| why.contains("taint") && why.contains(key);
     Some(match why {
@@ -78,7 +78,7 @@ pub(crate) fn meaning(why: &str) -> Option<(&'static str, f64)> {
             ("node-not-ready", 1.0)
         }
         _ if taint("node.kubernetes.io/network-unavailable") => ("cni-not-ready", 1.0),
-        // an agent takes such a taint off once it works
+        // An agent removes this taint once it is ready.
         _ if taint("agent-not-ready") && why.contains("csi") => {
             ("csi-node-plugin-not-running", 1.0)
         }
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn takes_the_schedulers_sentence_apart() {
+    fn parses_the_schedulers_message() {
         let (total, parts) = clauses(
             "0/6 nodes are available: 1 node(s) had untolerated taint {dedicated: gpu, x}, 2 Insufficient cpu, 3 node(s) didn't match Pod's node affinity/selector. no new claims to deallocate, preemption: 0/6 nodes are available: 6 Preemption is not helpful for scheduling.",
         );

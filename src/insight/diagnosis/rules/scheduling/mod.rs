@@ -1,4 +1,4 @@
-//! Pods without a node: each clause of the scheduler's sentence held against the nodes.
+//! Scheduling rules: checks each clause of the scheduler's message against the nodes.
 
 pub(crate) mod filters;
 pub(crate) mod fit;
@@ -16,13 +16,13 @@ use crate::{
         rules::{kubevirt::vm, node, pod, storage::lvms},
     },
 };
-use fit::{closed_home, held_against_nodes};
+use fit::{clause_facts, unavailable_volume_node};
 use message::{Clause, clauses, meaning};
 
-/// Nodes of a clause that are named.
-const NAMED: usize = 3;
+/// Maximum number of nodes to name per clause.
+const MAX_NAMED: usize = 3;
 
-/// The pod's own sentence: the condition, else the last event.
+/// The scheduler's message: the last `FailedScheduling` event, else the `PodScheduled` condition.
 pub(crate) fn sentence(cx: &Context<'_>, one: &Pod) -> Option<Signal> {
     let object = one.reference();
     let event = cx
@@ -44,7 +44,7 @@ pub(crate) fn sentence(cx: &Context<'_>, one: &Pod) -> Option<Signal> {
     })
 }
 
-/// Whether a pod finds no node because nodes are cordoned.
+/// Whether any pod is unschedulable because nodes are cordoned.
 pub(crate) fn waits_for_cordoned(cx: &Context<'_>) -> bool {
     cx.inventory().pods.iter().any(|one| {
         pod_stage::stage(cx, one) == Stage::Unscheduled
@@ -56,7 +56,7 @@ pub(crate) fn waits_for_cordoned(cx: &Context<'_>) -> bool {
     })
 }
 
-/// Looks into a pod without a node.
+/// Examines an unscheduled pod.
 pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     let object = one.reference();
     if !one.spec.gates.is_empty() {
@@ -68,17 +68,17 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     });
     pod::claims(cx, one);
     if one.spec.node_selector.is("kubevirt.io/schedulable", "true") {
-        let proof = vm::scheduling_proof(cx, one);
-        vm::handler(cx, &object, proof);
+        let evidence = vm::scheduling_proof(cx, one);
+        vm::handler(cx, &object, evidence);
     }
     let before = cx.findings.len();
     match sentence(cx, one) {
-        Some(signal) => read_sentence(cx, one, &signal),
-        None => nobody_cares(cx, one, &object),
+        Some(signal) => read_message(cx, one, &signal),
+        None => no_scheduler(cx, one, &object),
     }
     if cx.inventory().nodes.is_empty() {
-        // what the nodes themselves say may be the deeper cause
-        cx.unknown("what the nodes say", "no node could be read");
+        // The nodes' status might show a deeper cause.
+        cx.unknown("nodes were not checked", "no node could be read");
         for found in cx.findings.iter_mut().skip(before) {
             found.confidence = found.confidence.min(0.7);
         }
@@ -108,8 +108,8 @@ fn gated(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
     );
 }
 
-/// No condition, no event: no scheduler has looked at the pod.
-fn nobody_cares(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
+/// There is no condition and no event, so no scheduler has processed the pod.
+fn no_scheduler(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
     let name = if one.spec.scheduler.is_empty() {
         "default-scheduler"
     } else {
@@ -123,10 +123,9 @@ fn nobody_cares(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
             .contains(name.trim_start_matches("default-"))
             && other.conditions.as_slice().holds("Ready")
     });
-    cx.check(
-        format!("scheduler {name} has looked at the pod"),
-        false,
-        "neither an event nor a condition of it",
+    cx.fail(
+        format!("scheduler {name} has not processed the pod"),
+        "no scheduling event or condition",
     );
     let custom = name != "default-scheduler";
     if custom || !runs {
@@ -141,7 +140,7 @@ fn nobody_cares(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
     }
 }
 
-fn read_sentence(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
+fn read_message(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
     let (total, parts) = clauses(&signal.text);
     let parts = filters::with_taints(cx.inventory(), one, parts);
     let missing = missing_on_its_node(&parts);
@@ -154,7 +153,7 @@ fn read_sentence(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
             continue;
         };
         if cause == "pvc-protection-in-use" && cx.blames(cause) {
-            // who uses the claim is known, and says more than the scheduler
+            // The pod that uses the PVC is already known, which is more specific.
             cx.support(cause, &[signal.evidence()]);
             continue;
         }
@@ -167,11 +166,11 @@ fn read_sentence(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
         let weight = if chosen == 0 { weight } else { 1.0 };
         let cause = deeper(cx, one, cause);
         let blocked = cause == "backend-out-of-space" && cx.blames("lvm-");
-        // where the volume is, something else is missing: that it is only there is as it should be
+        // The volume's node lacks something else; its node affinity is not the fault.
         let blocked = blocked || cause == "pv-node-affinity-conflict" && missing;
         let blocked = blocked || cause == "node-selector-mismatch" && chosen > 0;
         let nodes = filters::of(cx.inventory(), one, part);
-        // nodes that it would not go to anyway keep it from nothing
+        // Nodes that the pod does not select anyway do not block it.
         let unwanted = !nodes.is_empty() && !nodes.iter().any(|node| one.spec.selects(node));
         let blocked = blocked || unwanted && chosen > 0;
         let confidence = (0.58 + 0.36 * share) * if blocked { 0.6 } else { weight };
@@ -179,12 +178,16 @@ fn read_sentence(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
         let which = match part.nodes {
             0 => String::new(),
             count if names.is_empty() => format!("{count} of {total} nodes"),
-            _ => told(&names, NAMED),
+            _ => told(&names, MAX_NAMED),
         };
-        cx.check(format!("nodes fit: {}", part.why), false, which.clone());
+        cx.fail(format!("cannot be scheduled: {}", part.why), which.clone());
         let mut evidence = vec![quoted(signal, part)];
-        evidence.extend(nodes.first().and_then(|node| filters::proof(one, node)));
-        let facts = held_against_nodes(cx, one, cause, &part.why, &mut evidence);
+        evidence.extend(
+            nodes
+                .first()
+                .and_then(|node| filters::taint_evidence(one, node)),
+        );
+        let facts = clause_facts(cx, one, cause, &part.why, &mut evidence);
         let mut all = vec![("nodes", which.as_str()), ("why", part.why.as_str())];
         all.extend(facts.iter().map(|(name, value)| (*name, value.as_str())));
         let object = object_of(cx, one, cause, &part.why);
@@ -192,7 +195,7 @@ fn read_sentence(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
     }
 }
 
-/// The scheduler's sentence, with one of its clauses as the telling phrase.
+/// The scheduler's message as evidence, with one clause highlighted.
 fn quoted(signal: &Signal, part: &Clause) -> Evidence {
     let place = |words: &str| signal.text.find(words).map(|at| (at, at + words.len()));
     Evidence {
@@ -201,8 +204,8 @@ fn quoted(signal: &Signal, part: &Clause) -> Evidence {
     }
 }
 
-/// How many nodes a pod has chosen itself, by selector or affinity, where it turned down others: what keeps
-/// it from these is the cause, not that the others are none of them.
+/// How many nodes the pod selects by selector or affinity, or 0 if it selects all. The cause is
+/// what blocks it on these nodes, not that the others do not match.
 fn chosen_nodes(cx: &Context<'_>, one: &Pod) -> u32 {
     let nodes = &cx.inventory().nodes;
     let fit = nodes.iter().filter(|node| one.spec.selects(node)).count();
@@ -212,7 +215,7 @@ fn chosen_nodes(cx: &Context<'_>, one: &Pod) -> u32 {
     u32::try_from(fit).unwrap_or(u32::MAX)
 }
 
-/// Whether the nodes that a volume is not pinned away from lack something that the pod wants.
+/// Whether the nodes that a volume allows lack something that the pod needs.
 fn missing_on_its_node(parts: &[Clause]) -> bool {
     parts.iter().any(|part| {
         meaning(&part.why).is_some_and(|(cause, _)| {
@@ -225,12 +228,12 @@ fn missing_on_its_node(parts: &[Clause]) -> bool {
     })
 }
 
-/// What stands behind a clause: a node that is not ready for want of a network, a volume group that
-/// offers no space because it was never set up.
+/// Refines a clause's cause: a node that is not ready for lack of a CNI, or a volume group without
+/// space because it was never created.
 fn deeper(cx: &mut Context<'_>, one: &Pod, cause: &'static str) -> &'static str {
     match cause {
         "node-not-ready" => node::common_cause(cx),
-        "node-selector-mismatch" if wants_strange_cpu(cx, one) => "node-cpu-model-incompatible",
+        "node-selector-mismatch" if needs_missing_cpu(cx, one) => "node-cpu-model-incompatible",
         "backend-out-of-space" => {
             let drivers: Vec<_> = one
                 .claims()
@@ -254,8 +257,8 @@ fn deeper(cx: &mut Context<'_>, one: &Pod, cause: &'static str) -> &'static str 
     }
 }
 
-/// Whether a machine's pod asks for a processor model or feature that no node has.
-fn wants_strange_cpu(cx: &Context<'_>, one: &Pod) -> bool {
+/// Whether a VM's pod selects a CPU model or feature that no node has.
+fn needs_missing_cpu(cx: &Context<'_>, one: &Pod) -> bool {
     one.spec.node_selector.iter().any(|(key, value)| {
         let of_cpu = [
             "cpu-model.node.kubevirt.io/",
@@ -270,7 +273,7 @@ fn wants_strange_cpu(cx: &Context<'_>, one: &Pod) -> bool {
     })
 }
 
-/// What has to be changed for a clause: mostly the pod's own template, sometimes a node.
+/// The object to change for a clause: usually the pod, sometimes a node or PVC.
 fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
     let node = cx.inventory().nodes.iter().find(|node| match cause {
         "node-cordoned" => node.unschedulable,
@@ -282,7 +285,7 @@ fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
         return node.reference();
     }
     if cause == "pv-node-affinity-conflict"
-        && let Some(node) = closed_home(cx, one)
+        && let Some(node) = unavailable_volume_node(cx, one)
     {
         return node.reference();
     }

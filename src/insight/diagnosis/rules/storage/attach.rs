@@ -1,4 +1,4 @@
-//! Attaching and mounting: volumes held by another node, drivers not registered on this one.
+//! Attach and mount rules: volumes attached to another node, CSI drivers missing on this one.
 
 use std::sync::Arc;
 
@@ -19,17 +19,17 @@ use crate::{
     inventory::Table,
 };
 
-/// The cause where another node or pod holds a volume.
-const HELD: &str = "volume-in-use-multi-attach";
+/// The cause when another node or pod is using a volume.
+const MULTI_ATTACH: &str = "volume-in-use-multi-attach";
 
-/// Looks why a pod with a node cannot have a bound claim's volume.
+/// Examines why a scheduled pod cannot attach or mount a bound PVC.
 pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
     let Some(node) = one.node.clone() else { return };
     let Some(volume) = cx.inventory().volumes.find("", &claim.volume).cloned() else {
         return;
     };
-    held_elsewhere(cx, one, claim, &node);
-    noted(cx, &volume);
+    attached_elsewhere(cx, one, claim, &node);
+    backend_errors(cx, &volume);
     let Backend::Csi { driver, .. } = &volume.backend else {
         return;
     };
@@ -37,9 +37,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
         return;
     };
     let registered = csi_node.drivers.iter().any(|(name, _)| name == driver);
-    cx.check(
-        format!("driver {driver} is registered on {node}"),
+    cx.expect(
         registered,
+        format!("CSI driver {driver} is registered on {node}"),
+        format!("CSI driver {driver} is not registered on {node}"),
         "",
     );
     if registered {
@@ -51,9 +52,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
         .filter(|event| event.warning && event.message.contains(&**driver))
         .map(|event| Signal::event(event).evidence())
         .collect();
-    let told = !evidence.is_empty();
-    // a driver that answers on this node is there, whatever the list says
-    let answered = !told && cx.knows(0.8);
+    let has_event = !evidence.is_empty();
+    // A driver that responds on this node is present, whatever the CSINode lists.
+    let answered = !has_event && cx.knows(0.8);
     let object = csi_node.reference();
     let list: Vec<&str> = csi_node.drivers.iter().map(|(name, _)| &**name).collect();
     let list = if list.is_empty() {
@@ -75,17 +76,17 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
         let registrars = plugin
             .all_statuses()
             .filter(|one| one.name.contains("registrar"));
-        let words = registrars.flat_map(|one| log_tail::last_lines(cx, plugin, one));
-        evidence.extend(words.take(2).map(|signal| signal.evidence()));
-        // one that does not reach its back end from here is what does not run
+        let lines = registrars.flat_map(|one| log_tail::last_lines(cx, plugin, one));
+        evidence.extend(lines.take(2).map(|signal| signal.evidence()));
+        // A plugin that cannot reach its backend from this node counts as not running.
         cx.cap_confidence_at(&target, "provisioner-unreachable-backend", 0.6);
     } else {
-        evidence.extend(unmade_plugin(cx, driver));
+        evidence.extend(missing_plugin(cx, driver));
     }
-    let confidence = match (answered, told) {
+    let confidence = match (answered, has_event) {
         (true, _) => 0.5,
         (false, true) => 0.95,
-        // the list alone: nobody has complained yet
+        // Only the CSINode shows it: there is no event yet.
         (false, false) => 0.75,
     };
     let mut names = vec![("driver", &**driver), ("node", &*node)];
@@ -103,9 +104,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
     cx.demote_if_deeper("csi-node-plugin-not-running", before);
 }
 
-/// Some back ends note at the volume itself why it cannot be had, or at an object of their own that bears
-/// its name, as Longhorn does.
-fn noted(cx: &mut Context<'_>, volume: &Volume) {
+/// Matches errors that a backend records on the PV, or on a custom resource of the same name
+/// (Longhorn).
+fn backend_errors(cx: &mut Context<'_>, volume: &Volume) {
     let customs = cx.inventory().customs.values();
     let name = volume.meta.name();
     let same: Vec<_> = customs
@@ -116,7 +117,7 @@ fn noted(cx: &mut Context<'_>, volume: &Volume) {
     for one in same {
         conditions::read_bad(cx, &one);
     }
-    // logs speak of a volume by its name, not by the claim's
+    // Logs mention the PV's name, not the PVC's.
     cx.visit(&volume.reference());
     let object = volume.reference();
     for (name, text) in volume.meta.annotations.iter() {
@@ -127,8 +128,8 @@ fn noted(cx: &mut Context<'_>, volume: &Volume) {
     }
 }
 
-/// Looks into the DaemonSets of a driver that has no pod on a node: what refuses their pods is at fault.
-fn unmade_plugin(cx: &mut Context<'_>, driver: &str) -> Vec<Evidence> {
+/// Examines why a driver's DaemonSets have no pod on a node.
+fn missing_plugin(cx: &mut Context<'_>, driver: &str) -> Vec<Evidence> {
     let sets = cx.inventory().daemon_sets.iter();
     let sets: Vec<_> = sets
         .filter(|one| serves(&one.template, &one.meta.key, driver))
@@ -147,7 +148,7 @@ fn unmade_plugin(cx: &mut Context<'_>, driver: &str) -> Vec<Evidence> {
     counts
 }
 
-/// Whether pods of a template serve a driver: they say so, or they are a driver's and bear its name.
+/// Whether a pod spec is a CSI plugin that mentions the driver or is named after it.
 fn serves(spec: &PodSpec, key: &Key, driver: &str) -> bool {
     let stem = csi_drivers::stem(driver);
     (csi_drivers::is_driver(spec) || csi_drivers::bears(&key.name, "csi"))
@@ -156,7 +157,7 @@ fn serves(spec: &PodSpec, key: &Key, driver: &str) -> bool {
             || key.namespace.contains(stem))
 }
 
-/// The pod of the node plugin on a node.
+/// The CSI node plugin's pod on a node.
 fn plugin_on(cx: &Context<'_>, driver: &str, node: &str) -> Option<Arc<Pod>> {
     cx.inventory()
         .pods_on(node)
@@ -170,8 +171,8 @@ fn plugin_on(cx: &Context<'_>, driver: &str, node: &str) -> Option<Arc<Pod>> {
         .cloned()
 }
 
-/// The newest word that a volume of the pod is attached elsewhere, where no success came after it.
-fn said_to_be_held<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Arc<Event>> {
+/// The newest multi-attach event of the pod, unless a successful attach followed.
+fn multi_attach_event<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Arc<Event>> {
     let elsewhere = [
         "Multi-Attach",
         "attached to different node",
@@ -185,8 +186,8 @@ fn said_to_be_held<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Arc<Event>> {
         .filter(|event| !is_ended(event, &events))
 }
 
-/// A volume for one node that a pod on another one still uses.
-fn held_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
+/// Reports a single-node volume that a pod on another node still uses.
+fn attached_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
     if claim
         .modes
         .iter()
@@ -194,7 +195,7 @@ fn held_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
     {
         return;
     }
-    let said = said_to_be_held(cx, one);
+    let multi_attach = multi_attach_event(cx, one);
     let holder = cx
         .inventory()
         .pods_of_claim(&claim.meta.key)
@@ -208,12 +209,14 @@ fn held_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
         .inventory()
         .attachments
         .iter()
-        .find(|held| held.volume == claim.volume && *held.node != *node && held.attached)
+        .find(|attachment| {
+            attachment.volume == claim.volume && *attachment.node != *node && attachment.attached
+        })
         .cloned();
-    if said.is_none() && (holder.is_none() || attached.is_none()) {
+    if multi_attach.is_none() && (holder.is_none() || attached.is_none()) {
         return;
     }
-    let evidence = held_proof(said, holder.as_deref(), attached.as_deref());
+    let evidence = multi_attach_evidence(multi_attach, holder.as_deref(), attached.as_deref());
     let strategy = cx.inventory().top_owner(&one.meta).and_then(|owner| {
         cx.inventory()
             .workloads(WorkloadKind::Deployment)
@@ -227,13 +230,13 @@ fn held_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
     let object = holder
         .as_ref()
         .map_or_else(|| claim.reference(), |holder| holder.reference());
-    let confidence = if said.is_some() { 0.95 } else { 0.6 };
+    let confidence = if multi_attach.is_some() { 0.95 } else { 0.6 };
     let before = cx.findings.len();
     let place = holder.as_deref().and_then(|one| one.node.as_deref());
     let place = place.or_else(|| attached.as_deref().map(|one| &*one.node));
-    let dead = dead_holder(cx, node, said, place);
+    let dead = attached_node_is_down(cx, node, multi_attach, place);
     cx.report(
-        HELD,
+        MULTI_ATTACH,
         &object,
         confidence,
         evidence,
@@ -244,47 +247,49 @@ fn held_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
             ("strategy", &strategy.unwrap_or_default()),
         ],
     );
-    cx.demote_if_deeper(HELD, before);
-    // whether the node that holds it lives decides what is to be fixed
+    cx.demote_if_deeper(MULTI_ATTACH, before);
+    // The fix depends on whether the other node is alive.
     if dead || cx.inventory().nodes.is_empty() {
-        cx.cap_confidence(HELD, if dead { 0.6 } else { 0.7 });
+        cx.cap_confidence(MULTI_ATTACH, if dead { 0.6 } else { 0.7 });
     }
 }
 
-/// What says that a volume is held, by which pod and on which node.
-fn held_proof(
-    said: Option<&Arc<Event>>,
+/// Evidence of which pod and node are using a volume.
+fn multi_attach_evidence(
+    multi_attach: Option<&Arc<Event>>,
     holder: Option<&Pod>,
     attached: Option<&VolumeAttachment>,
 ) -> Vec<Evidence> {
     let on = |object: ObjectRef, node: &str| field(&object, "spec.nodeName", node);
     let holder = holder.map(|one| on(one.reference(), one.node.as_deref().unwrap_or_default()));
-    let told = said.map(|event| Signal::event(event).evidence());
-    let kept = attached.filter(|one| !one.detach_error.is_empty());
-    let kept = kept.map(|one| {
+    let event = multi_attach.map(|event| Signal::event(event).evidence());
+    let detach_error = attached.filter(|one| !one.detach_error.is_empty());
+    let detach_error = detach_error.map(|one| {
         let path = "status.detachError.message";
         field(&one.reference(), path, &*one.detach_error)
     });
     let attached = attached.map(|one| on(one.reference(), &one.node));
-    [told, holder, kept, attached]
+    [event, holder, detach_error, attached]
         .into_iter()
         .flatten()
         .collect()
 }
 
-/// A node that is not ready lets nothing go that is attached to it. Says whether there is one.
-fn dead_holder(
+/// Examines the other node if it is not ready, since it then cannot detach. Returns whether it is
+/// not.
+fn attached_node_is_down(
     cx: &mut Context<'_>,
     own: &str,
-    said: Option<&Arc<Event>>,
+    multi_attach: Option<&Arc<Event>>,
     holder: Option<&str>,
 ) -> bool {
-    let told = |name: &str| {
-        holder == Some(name) || said.is_some_and(|event| csi_drivers::bears(&event.message, name))
+    let is_named = |name: &str| {
+        holder == Some(name)
+            || multi_attach.is_some_and(|event| csi_drivers::bears(&event.message, name))
     };
     let nodes = cx.inventory().nodes.iter();
     let dead = nodes
-        .filter(|one| &*one.meta.key.name != own && told(&one.meta.key.name))
+        .filter(|one| &*one.meta.key.name != own && is_named(&one.meta.key.name))
         .find(|one| !one.conditions.as_slice().holds("Ready"))
         .cloned();
     if let Some(dead) = &dead {

@@ -1,4 +1,4 @@
-//! The storage behind a class, as the probes of the configuration see it.
+//! The storage backend of a StorageClass, as seen by the configured probes and by Ceph.
 
 use std::collections::BTreeSet;
 
@@ -15,12 +15,12 @@ use crate::{
     inventory::Table,
 };
 
-/// The cause for which a silent back end is proof.
+/// The cause that a failed backend probe supports.
 const UNREACHABLE: &str = "provisioner-unreachable-backend";
 
-/// Asks the probes of the class's own back end; what else does not answer says nothing about it.
+/// Checks the probes of this StorageClass's backend. Other probes are ignored.
 pub(crate) fn probes(cx: &mut Context<'_>, class: &StorageClass) {
-    let named = places(cx, class);
+    let named = backend_mentions(cx, class);
     for probe in cx.inventory().probes.iter() {
         let host = probe
             .target
@@ -31,47 +31,52 @@ pub(crate) fn probes(cx: &mut Context<'_>, class: &StorageClass) {
             continue;
         }
         let good = matches!(last.outcome, ProbeOutcome::Open(_));
-        let title = format!("probe {} ({})", probe.name, probe.target);
-        cx.check(title, good, last.outcome.to_string());
+        let name = format!("probe {} ({})", probe.name, probe.target);
+        cx.expect(
+            good,
+            format!("{name} succeeds"),
+            format!("{name} fails"),
+            last.outcome.to_string(),
+        );
         if !good {
             let object = ObjectRef::new("Probe", "", &probe.name);
-            let told = Signal::field(&object, "probe", &probe.target, last.outcome.to_string());
+            let signal = Signal::field(&object, "probe", &probe.target, last.outcome.to_string());
             let evidence = Evidence {
                 from: Origin::Probe,
-                ..told.evidence()
+                ..signal.evidence()
             };
             cx.support(UNREACHABLE, &[evidence]);
         }
     }
 }
 
-/// Ceph says in its own object what is wrong with it: more proof that it does not serve.
-pub(crate) fn ceph(cx: &mut Context<'_>, homes: &BTreeSet<Text>) {
+/// Adds the health details of an unhealthy CephCluster as evidence.
+pub(crate) fn ceph(cx: &mut Context<'_>, namespaces: &BTreeSet<Text>) {
     let clusters = cx.inventory().custom("CephCluster").into_iter();
-    let sick = clusters.flat_map(Table::iter).find(|one| {
+    let unhealthy = clusters.flat_map(Table::iter).find(|one| {
         let health = one.text("status.ceph.health");
-        homes.contains(one.meta.namespace()) && health.is_some_and(|word| word != "HEALTH_OK")
+        namespaces.contains(one.meta.namespace()) && health.is_some_and(|word| word != "HEALTH_OK")
     });
-    let Some(sick) = sick else { return };
-    let reference = sick.reference();
-    let details = conditions::messages(sick).into_iter();
+    let Some(unhealthy) = unhealthy else { return };
+    let reference = unhealthy.reference();
+    let details = conditions::messages(unhealthy).into_iter();
     let details = details.filter(|(path, _)| path.starts_with("status.ceph.details"));
-    let proof: Vec<_> = details
+    let evidence: Vec<_> = details
         .map(|(path, text)| field(&reference, &path, text))
         .collect();
     for cause in [UNREACHABLE, "provisioner-error-dataset"] {
-        cx.support(cause, &proof);
+        cx.support(cause, &evidence);
     }
 }
 
-/// Texts that name the back end: what the profile and the class know, and what was said of it.
-fn places(cx: &Context<'_>, class: &StorageClass) -> Vec<String> {
+/// Texts that may name the backend: profile, StorageClass parameters and evidence so far.
+fn backend_mentions(cx: &Context<'_>, class: &StorageClass) -> Vec<String> {
     let facts = cx.case.profile.storage.get(&*class.meta.key.name);
     let parameters = class.parameters.iter().map(|(_, value)| value.to_string());
-    let blamed = cx.findings.iter().filter(|one| &*one.cause == UNREACHABLE);
-    let said = blamed
+    let unreachable = cx.findings.iter().filter(|one| &*one.cause == UNREACHABLE);
+    let quotes = unreachable
         .flat_map(|one| &one.evidence)
         .map(|one| one.quote.clone());
     let server = facts.map(|facts| facts.server.clone());
-    server.into_iter().chain(parameters).chain(said).collect()
+    server.into_iter().chain(parameters).chain(quotes).collect()
 }

@@ -1,4 +1,4 @@
-//! What a claim is to be filled from: another claim, or a snapshot.
+//! Rules for a PVC's data source: another PVC or a VolumeSnapshot.
 
 use crate::{
     domain::{Claim, Custom, Kind, ObjectRef},
@@ -13,32 +13,37 @@ use crate::{
     },
 };
 
-/// What the claim is to be filled from.
+/// Checks that the PVC's data source exists and is ready.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     let Some(source) = &claim.source else { return };
     let namespace = claim.meta.key.namespace.clone();
-    let proof = field(
+    let source_field = field(
         object,
         "spec.dataSource",
         format!("{} {}", source.kind, source.name),
     );
     match &*source.kind {
         "PersistentVolumeClaim" => {
-            let there = cx
+            let exists = cx
                 .inventory()
                 .claims
                 .find(&namespace, &source.name)
                 .is_some();
-            let waits = cx.inventory().claims.find(&namespace, &source.name);
-            if let Some(waits) = waits.filter(|one| &*one.phase == "Pending").cloned() {
-                cx.descend(&waits.reference(), |cx| {
-                    pending(cx, &waits);
+            let source_pvc = cx.inventory().claims.find(&namespace, &source.name);
+            if let Some(source_pvc) = source_pvc.filter(|one| &*one.phase == "Pending").cloned() {
+                cx.descend(&source_pvc.reference(), |cx| {
+                    pending(cx, &source_pvc);
                 });
             }
             if cx.readable(Kind::Claim) {
-                cx.check(format!("source claim {} exists", source.name), there, "");
-                if !there {
-                    let mut evidence = vec![proof];
+                cx.expect(
+                    exists,
+                    format!("source PVC {} exists", source.name),
+                    format!("source PVC {} does not exist", source.name),
+                    "",
+                );
+                if !exists {
+                    let mut evidence = vec![source_field];
                     evidence.extend(failures(cx, claim));
                     cx.report(
                         "clone-source-missing",
@@ -50,27 +55,30 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
                 }
             }
         }
-        "VolumeSnapshot" => snapshot(cx, claim, object, &source.name, proof),
+        "VolumeSnapshot" => snapshot(cx, claim, object, &source.name, source_field),
         _ => {}
     }
 }
 
-/// Snapshots of a claim that never became ready keep it from going: which ones, and what the controller
-/// says of it.
+/// Unready snapshots that block the deletion of a PVC, with the snapshot controller's log lines.
 pub(crate) fn unfinished_snapshots(cx: &mut Context<'_>, claim: &Claim) -> Vec<Evidence> {
     let path = "spec.source.persistentVolumeClaimName";
     let name = claim.meta.name();
     let snapshots = cx.inventory().custom("VolumeSnapshot").into_iter();
-    let beside = snapshots.flat_map(|table| table.in_namespace(claim.meta.namespace()));
-    let unready = beside.filter(|one| one.text(path) == Some(name) && !is_ready(one));
-    let mut proof: Vec<_> = unready
+    let in_namespace = snapshots.flat_map(|table| table.in_namespace(claim.meta.namespace()));
+    let unready = in_namespace.filter(|one| one.text(path) == Some(name) && !is_ready(one));
+    let mut evidence: Vec<_> = unready
         .map(|one| field(&one.reference(), path, &**name))
         .collect();
-    if !proof.is_empty() {
-        let tells = |line: &str| csi_drivers::bears(line, name) && line.contains("snapshot");
-        proof.extend(log_evidence::written_by(cx, "snapshot-controller", tells));
+    if !evidence.is_empty() {
+        let relevant = |line: &str| csi_drivers::bears(line, name) && line.contains("snapshot");
+        evidence.extend(log_evidence::written_by(
+            cx,
+            "snapshot-controller",
+            relevant,
+        ));
     }
-    proof
+    evidence
 }
 
 fn is_ready(snapshot: &Custom) -> bool {
@@ -78,19 +86,25 @@ fn is_ready(snapshot: &Custom) -> bool {
     ready.and_then(serde_json::Value::as_bool).unwrap_or(false)
 }
 
-fn snapshot(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: &str, proof: Evidence) {
+fn snapshot(
+    cx: &mut Context<'_>,
+    claim: &Claim,
+    object: &ObjectRef,
+    name: &str,
+    source_field: Evidence,
+) {
     let table = cx.inventory().custom("VolumeSnapshot");
     let found = table.and_then(|table| table.find(&claim.meta.key.namespace, name).cloned());
     let Some(found) = found else {
-        let said = failures(cx, claim);
-        let told = said.iter().any(|one| one.quote.contains("not found"));
-        if told || table.is_some() {
-            let mut evidence = vec![proof];
-            evidence.extend(said);
+        let warnings = failures(cx, claim);
+        let not_found = warnings.iter().any(|one| one.quote.contains("not found"));
+        if not_found || table.is_some() {
+            let mut evidence = vec![source_field];
+            evidence.extend(warnings);
             cx.report(
                 "snapshot-source-missing",
                 object,
-                if told { 0.95 } else { 0.8 },
+                if not_found { 0.95 } else { 0.8 },
                 evidence,
                 &[("source", name)],
             );
@@ -98,7 +112,12 @@ fn snapshot(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: &str,
         return;
     };
     let ready = is_ready(&found);
-    cx.check(format!("snapshot {name} is ready"), ready, "");
+    cx.expect(
+        ready,
+        format!("VolumeSnapshot {name} is ready"),
+        format!("VolumeSnapshot {name} is not ready"),
+        "",
+    );
     if ready {
         return;
     }

@@ -1,4 +1,4 @@
-//! Claims that wait for their first consumer: is there one, and why does no node take it?
+//! Rules for `WaitForFirstConsumer` PVCs: whether a pod uses the PVC, and why it is not scheduled.
 
 use crate::{
     domain::{Claim, Conditions, ObjectRef, Pod, Workload, counted},
@@ -12,14 +12,14 @@ use crate::{
     },
 };
 
-/// Whether a pod that has not ended uses the claim.
+/// Whether an unfinished pod uses the PVC.
 pub(crate) fn any(cx: &Context<'_>, claim: &Claim) -> bool {
     cx.inventory()
         .pods_of_claim(&claim.meta.key)
         .any(|one| !one.is_finished())
 }
 
-/// Who would use a claim that waits for its first consumer. Says whether it is a fault.
+/// Examines the consumers of a PVC that waits for its first one. Returns whether that is a fault.
 pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) -> bool {
     let pods: Vec<_> = cx
         .inventory()
@@ -27,12 +27,13 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
         .filter(|one| !one.is_finished())
         .cloned()
         .collect();
-    cx.check(
-        "a pod uses the claim",
+    cx.expect(
         !pods.is_empty(),
+        "a pod uses the PVC",
+        "no pod uses the PVC yet",
         counted(pods.len(), "pod"),
     );
-    if pods.is_empty() && never_made(cx, claim) {
+    if pods.is_empty() && pod_creation_fails(cx, claim) {
         return true;
     }
     if pods.is_empty() {
@@ -47,7 +48,7 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
         return false;
     }
     if let Some(bypass) = pods.iter().find(|one| one.node.is_some()) {
-        bypassed(cx, claim, bypass);
+        scheduler_bypassed(cx, claim, bypass);
         return true;
     }
     let waiting = pods
@@ -58,26 +59,26 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
     true
 }
 
-/// Whether a StatefulSet would use the claim and is kept from making its pod.
-fn never_made(cx: &mut Context<'_>, claim: &Claim) -> bool {
+/// Whether a StatefulSet would use the PVC but cannot create its pod.
+fn pod_creation_fails(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let (namespace, name) = (&claim.meta.key.namespace, &claim.meta.key.name);
     let wants = |one: &Workload| {
         let mut templates = one.claim_templates.iter();
         let own = format!("-{}-", one.meta.key.name);
         one.ready < one.desired
-            && templates.any(|(made, _)| name.starts_with(&format!("{made}{own}")))
+            && templates.any(|(template, _)| name.starts_with(&format!("{template}{own}")))
     };
     let mut sets = cx.inventory().stateful_sets.in_namespace(namespace);
-    let Some(maker) = sets.find(|one| wants(one)).cloned() else {
+    let Some(stateful_set) = sets.find(|one| wants(one)).cloned() else {
         return false;
     };
-    cx.descend(&maker.reference(), |cx| {
-        workload::creation(cx, &maker);
+    cx.descend(&stateful_set.reference(), |cx| {
+        workload::creation(cx, &stateful_set);
     }) && cx.knows(0.5)
 }
 
-/// The pod already has a node though the claim was never bound: no scheduler chose it.
-fn bypassed(cx: &mut Context<'_>, claim: &Claim, one: &Pod) {
+/// The pod has a node although the PVC was never bound: `nodeName` bypassed the scheduler.
+fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, one: &Pod) {
     let node = one.node.as_deref().unwrap_or_default();
     let consumer = one.reference();
     let mut evidence = vec![field(&consumer, "spec.nodeName", node)];
@@ -110,7 +111,7 @@ fn bypassed(cx: &mut Context<'_>, claim: &Claim, one: &Pod) {
 fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &Pod) {
     let consumer = one.reference();
     if cx.has_seen(&consumer) {
-        // the inquiry came from the pod: the claim only waits for it
+        // The diagnosis started at the pod; the PVC only waits for it.
         return;
     }
     let already = cx.findings.len();
@@ -147,15 +148,15 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &
             .take(1)
             .map(|event| Signal::event(event).evidence()),
     );
-    // a back end that refused the volume shows up as a pod that cannot be scheduled
-    let back_end = cx.findings[..already]
+    // A backend that rejected the volume shows up as an unschedulable pod.
+    let backend = cx.findings[..already]
         .iter()
         .any(|found| !found.symptom && found.confidence > 0.5);
-    // no node takes the pod because its own volume cannot be made there: storage is at fault after all
+    // The pod is unschedulable because its volume cannot be provisioned: a storage fault.
     let storage = cx.findings[already..]
         .iter()
         .any(|found| found.confidence > 0.5 && is_storage(&found.cause));
-    // what keeps the pod from a node is named too, below its consequence for the claim
+    // Keep the scheduling causes, ranked below their effect on the PVC.
     for found in cx.findings.iter_mut().skip(already) {
         if let Some(first) = found.evidence.first()
             && evidence.len() < 5
@@ -167,7 +168,7 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &
             found.confidence = found.confidence.min(0.9);
         }
     }
-    let confidence = if back_end || storage { 0.5 } else { 0.93 };
+    let confidence = if backend || storage { 0.5 } else { 0.93 };
     cx.report(
         "wait-for-first-consumer-consumer-unschedulable",
         &consumer,
@@ -177,7 +178,7 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &
     );
 }
 
-/// Whether a cause lies with the storage that the claim itself waits for.
+/// Whether a cause is in the storage that the PVC waits for.
 fn is_storage(cause: &str) -> bool {
     cause.starts_with("lvm-")
         || cause.starts_with("provisioner-")

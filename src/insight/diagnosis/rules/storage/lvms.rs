@@ -1,4 +1,4 @@
-//! LVMS, which says in its own objects what blocks a volume group.
+//! LVMS rules: volume group errors from its custom resources and its logs.
 
 use serde_json::Value;
 
@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// LVMS says in its own objects what blocks its volume group.
+/// For a `TopoLVM` driver, matches the LVMS resources and the vg-manager and operator logs.
 pub(crate) fn examine(cx: &mut Context<'_>, driver: &str) {
     if !driver.contains("topolvm") {
         return;
@@ -42,7 +42,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, driver: &str) {
     }
 }
 
-/// Reads what LVMCluster, LVMVolumeGroup and the state of each node say.
+/// Matches the status and events of LVMCluster, LVMVolumeGroup and LVMVolumeGroupNodeStatus.
 pub(crate) fn objects(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
     for kind in ["LVMCluster", "LVMVolumeGroup", "LVMVolumeGroupNodeStatus"] {
@@ -59,7 +59,7 @@ pub(crate) fn objects(cx: &mut Context<'_>) {
     }
 }
 
-/// Whether all volume groups of a node are ready: why other disks are left out is no complaint then.
+/// Whether all volume groups of a node are ready. Excluded disks are then not an error.
 fn is_ready(object: &Custom) -> bool {
     let groups = object.at("spec.nodeStatus").and_then(Value::as_array);
     groups.is_some_and(|all| all.iter().all(|one| one["status"] == "Ready"))

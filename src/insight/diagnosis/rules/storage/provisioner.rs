@@ -1,5 +1,4 @@
-//! Who should make the volume: the provisioner behind a class, found by what it runs, its health
-//! and its log.
+//! Provisioner rules: finds the provisioner of a StorageClass and checks its health and logs.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -28,15 +27,15 @@ use crate::{
     },
 };
 
-/// A cause that is surer than this was told, not guessed from an error without a reason.
-const TOLD: f64 = 0.6;
+/// Above this confidence a cause was stated explicitly, not guessed from a generic error.
+const EXPLICIT: f64 = 0.6;
 
-/// Looks for the one who should make the claim's volume.
+/// Examines the provisioner that should create the PVC's volume.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass) {
     let object = claim.reference();
     let driver = class.provisioner.to_string();
     let events = cx.events("PersistentVolumeClaim", claim);
-    let waits = events
+    let waiting = events
         .iter()
         .rev()
         .find(|event| &*event.reason == "ExternalProvisioning")
@@ -46,62 +45,70 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
         .any(|event| &*event.reason == "ProvisioningFailed");
     let found = makers(cx, &driver);
     let registered = cx.inventory().csi_drivers.find("", &driver).is_some();
-    let mut evidence: Vec<_> = waits
+    let mut evidence: Vec<_> = waiting
         .map(|event| Signal::event(event).evidence())
         .into_iter()
         .collect();
     evidence.push(field(&class.reference(), "provisioner", driver.clone()));
     if !cx.inventory().csi_drivers.is_empty() {
-        cx.check(format!("driver {driver} is registered"), registered, "");
+        cx.expect(
+            registered,
+            format!("CSI driver {driver} is registered"),
+            format!("CSI driver {driver} is not registered"),
+            "",
+        );
     }
     if found.is_empty() {
-        nobody(cx, claim, class, registered, failed, evidence.clone());
+        no_provisioner(cx, claim, class, registered, failed, evidence.clone());
     }
-    for maker in &found {
-        health(cx, maker, &driver, failed, &evidence);
+    for controller in &found {
+        health(cx, controller, &driver, failed, &evidence);
     }
     let serves = |one: &Arc<Workload>| mentions(&one.template, &driver);
     if !registered && !found.is_empty() && !found.iter().any(serves) && !cx.knows(0.5) {
-        // one of a similar name runs and says nothing of this driver
-        nobody(cx, claim, class, registered, failed, evidence.clone());
+        // A provisioner with a similar name runs, but does not mention this driver.
+        no_provisioner(cx, claim, class, registered, failed, evidence.clone());
     }
     let wanted = cx.wanted.len();
-    for maker in &found {
-        for one in pods_of(cx, maker) {
-            log(cx, &one, claim);
+    for controller in &found {
+        for one in pods_of(cx, controller) {
+            read_log(cx, &one, claim);
         }
     }
-    if cx.wanted.len() > wanted && !cx.knows(TOLD) {
-        cx.unknown("logs of the provisioner", "not all are at hand");
+    if cx.wanted.len() > wanted && !cx.knows(EXPLICIT) {
+        cx.unknown(
+            "the provisioner's logs were not checked",
+            "not all of them were fetched",
+        );
     }
-    if let Some(refusal) = events
+    if let Some(failure) = events
         .iter()
         .rfind(|event| &*event.reason == "ProvisioningFailed")
         .filter(|_| !cx.knows(0.5))
     {
-        // where the controller only passes on what happened on a node, that node's plugin knows more
-        for one in plugin_on(cx, &driver, &refusal.message) {
-            log(cx, &one, claim);
+        // If the controller only relays an error from a node, that node's plugin has the details.
+        for one in plugin_on(cx, &driver, &failure.message) {
+            read_log(cx, &one, claim);
         }
     }
-    if !cx.knows(TOLD) {
-        // the driver only passes on that it did not work: those who work for it may say why
-        helpers(cx, claim, &driver, &found, failed);
+    if !cx.knows(EXPLICIT) {
+        // The driver's error is generic: its helper pods may have the reason.
+        helper_pods(cx, claim, &driver, &found, failed);
     }
     lvms::examine(cx, &driver);
     backend::probes(cx, class);
     if !cx.knows(0.5) && !failed {
-        silence(
+        no_response(
             cx,
             claim,
             &object,
             &driver,
-            waits.map(|event| Signal::event(event).evidence()),
+            waiting.map(|event| Signal::event(event).evidence()),
         );
     }
 }
 
-fn nobody(
+fn no_provisioner(
     cx: &mut Context<'_>,
     claim: &Claim,
     class: &StorageClass,
@@ -118,7 +125,7 @@ fn nobody(
         .csi_nodes
         .iter()
         .any(|node| node.drivers.iter().any(|(name, _)| **name == *driver));
-    let others = told_names(cx);
+    let others = provisioner_names(cx);
     let known: Vec<String> = cx
         .inventory()
         .csi_drivers
@@ -133,19 +140,23 @@ fn nobody(
         ("claim", &*claim.meta.key.name),
         ("provisioner", driver.as_str()),
     ];
-    // the class alone, without a word of who waits for it, may be a driver that is not in sight
+    // Without an `ExternalProvisioning` event, the driver may just not be visible to us.
     let confidence = if evidence.len() > 1 { 0.9 } else { 0.75 };
-    let sick = kin(cx, &driver, &[])
+    let unhealthy = kin(cx, &driver, &[])
         .into_iter()
         .find(|one| pod_stage::stage(cx, one) == Stage::Running);
-    if let Some(sick) = &sick {
-        let state = field(&sick.reference(), "status.phase", sick.status_word());
+    if let Some(unhealthy) = &unhealthy {
+        let state = field(
+            &unhealthy.reference(),
+            "status.phase",
+            unhealthy.status_word(),
+        );
         evidence.push(state);
-        let words = sick.all_statuses().filter(|one| !one.ready);
-        let words = words.flat_map(|one| log_tail::last_lines(cx, sick, one));
-        evidence.extend(words.take(2).map(|one| one.evidence()));
+        let lines = unhealthy.all_statuses().filter(|one| !one.ready);
+        let lines = lines.flat_map(|one| log_tail::last_lines(cx, unhealthy, one));
+        evidence.extend(lines.take(2).map(|one| one.evidence()));
     }
-    if registered || nodes || sick.is_some() {
+    if registered || nodes || unhealthy.is_some() {
         cx.report(
             "provisioner-not-running",
             &class.reference(),
@@ -155,7 +166,7 @@ fn nobody(
         );
     } else if !cx.inventory().deployments.is_empty() || !cx.inventory().csi_drivers.is_empty() {
         evidence.extend(others);
-        evidence.extend(alike(cx, &driver));
+        evidence.extend(similar_drivers(cx, &driver));
         cx.report(
             "provisioner-name-mismatch",
             &class.reference(),
@@ -166,9 +177,9 @@ fn nobody(
     }
 }
 
-/// Looks at those who work for a driver: into the pods that are not well or were made for this very
-/// claim, and into the logs of the others where the driver complains.
-fn helpers(
+/// Examines a driver's helper pods that are unhealthy or were created for this PVC. If provisioning
+/// failed, also reads the logs of the healthy ones.
+fn helper_pods(
     cx: &mut Context<'_>,
     claim: &Claim,
     driver: &str,
@@ -178,29 +189,29 @@ fn helpers(
     let own = |one: &&Arc<Pod>| {
         !claim.meta.uid.is_empty() && one.meta.key.name.contains(&*claim.meta.uid)
     };
-    let homes: BTreeSet<_> = makers
+    let namespaces: BTreeSet<_> = makers
         .iter()
         .map(|one| one.meta.key.namespace.clone())
         .collect();
     let pods = &cx.inventory().pods;
-    let made = homes
+    let created = namespaces
         .iter()
-        .flat_map(|home| pods.in_namespace(home).filter(own));
-    let made: Vec<_> = made.cloned().collect();
-    for one in made.into_iter().chain(kin(cx, driver, makers)) {
+        .flat_map(|namespace| pods.in_namespace(namespace).filter(own));
+    let created: Vec<_> = created.cloned().collect();
+    for one in created.into_iter().chain(kin(cx, driver, makers)) {
         if own(&&one) || !matches!(pod_stage::stage(cx, &one), Stage::Well | Stage::Young) {
             cx.descend(&one.reference(), |cx| {
                 pod::examine(cx, &one);
             });
         } else if failed {
-            log(cx, &one, claim);
+            read_log(cx, &one, claim);
         }
     }
-    backend::ceph(cx, &homes);
+    backend::ceph(cx, &namespaces);
 }
 
-/// Registered drivers whose names share the most with one that nobody registered: one of them is meant.
-fn alike(cx: &Context<'_>, driver: &str) -> Vec<Evidence> {
+/// The registered drivers whose names are closest to an unregistered one.
+fn similar_drivers(cx: &Context<'_>, driver: &str) -> Vec<Evidence> {
     let shared = |name: &str| {
         let end = driver.bytes().rev().zip(name.bytes().rev());
         end.take_while(|(a, b)| a == b).count()
@@ -208,20 +219,20 @@ fn alike(cx: &Context<'_>, driver: &str) -> Vec<Evidence> {
     let drivers = &cx.inventory().csi_drivers;
     let mut names: Vec<_> = drivers.iter().map(|one| &one.meta.key).collect();
     names.sort_by_key(|key| std::cmp::Reverse(shared(&key.name)));
-    let told = names.into_iter().take(2).map(|key| {
+    let closest = names.into_iter().take(2).map(|key| {
         let object = Kind::CsiDriver.at(key);
         field(&object, "metadata.name", &*key.name)
     });
-    told.collect()
+    closest.collect()
 }
 
-/// Names that provisioners without a CSI driver are told to answer to.
-fn told_names(cx: &Context<'_>) -> Vec<Evidence> {
+/// The `PROVISIONER_NAME` values of non-CSI provisioners.
+fn provisioner_names(cx: &Context<'_>) -> Vec<Evidence> {
     let deployments = cx.inventory().deployments.iter();
     let named = deployments.filter_map(|one| {
         let mut variables = one.template.containers.iter().flat_map(|one| &one.env);
-        let told = variables.find(|variable| &*variable.name == PROVISIONER_NAME)?;
-        let EnvValue::Literal(name) = &told.value else {
+        let variable = variables.find(|variable| &*variable.name == PROVISIONER_NAME)?;
+        let EnvValue::Literal(name) = &variable.value else {
             return None;
         };
         let path = "spec.template.spec.containers[].env[PROVISIONER_NAME]";
@@ -231,35 +242,36 @@ fn told_names(cx: &Context<'_>) -> Vec<Evidence> {
     named.collect()
 }
 
-/// Whether a maker runs; its pods are looked into where not.
+/// Checks that a provisioner workload runs, and examines its pods if it does not.
 pub(crate) fn health(
     cx: &mut Context<'_>,
-    maker: &Arc<Workload>,
+    controller: &Arc<Workload>,
     driver: &str,
     failed: bool,
-    proof: &[Evidence],
+    known: &[Evidence],
 ) {
-    let object = maker.reference();
-    let name = maker.meta.key.name.to_string();
-    let well = maker.ready > 0;
-    cx.check(
-        format!("provisioner {} is running", maker.meta.key),
-        well,
-        maker.ready_words(),
+    let object = controller.reference();
+    let name = controller.meta.key.name.to_string();
+    let running = controller.ready > 0;
+    cx.expect(
+        running,
+        format!("provisioner {} is running", controller.meta.key),
+        format!("provisioner {} has no ready pod", controller.meta.key),
+        controller.ready_words(),
     );
-    if well {
+    if running {
         return;
     }
-    let mut evidence = proof.to_vec();
-    evidence.push(counts(maker));
+    let mut evidence = known.to_vec();
+    evidence.push(counts(controller));
     let before = cx.findings.len();
-    for one in pods_of(cx, maker) {
+    for one in pods_of(cx, controller) {
         cx.descend(&one.reference(), |cx| {
             pod::examine(cx, &one);
         });
     }
     if cx.findings.len() == before {
-        workload::creation(cx, maker);
+        workload::creation(cx, controller);
     }
     let deeper = cx.findings[before..].iter().any(|found| {
         !found.symptom && found.confidence >= 0.5 && &*found.cause != "app-error-unknown"
@@ -282,40 +294,41 @@ pub(crate) fn health(
     );
 }
 
-/// The log of a pod of the driver that runs may say what the event only hints at.
-fn log(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
+/// Matches the log of a ready driver pod, which often has more detail than the event.
+fn read_log(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
     if !one.conditions.as_slice().holds("Ready") {
         return;
     }
-    let book = cx.case.logs;
+    let logs = cx.case.logs;
     let object = one.reference();
     for container in &one.spec.containers {
         let key = LogKey::of(&one.meta.key, &container.name, false);
-        match book.at(&key) {
+        match logs.at(&key) {
             Some(Ok(text)) => {
-                let mut complaints = 0;
-                for line in log_tail::tail(text).filter(|line| speaks_of(line, claim)) {
+                let mut errors = 0;
+                for line in log_tail::tail(text).filter(|line| concerns(line, claim)) {
                     let signal = Signal::line(&object, "log:driver", &key, line, None);
-                    complaints += usize::from(
+                    errors += usize::from(
                         cx.match_runbooks(&signal.with("claim", &*claim.meta.key.name)) > 0,
                     );
                 }
-                if complaints > 0 {
-                    let title = format!("{} logs no failure", container.name);
-                    cx.check(
-                        title,
-                        false,
-                        format!("it does, in {}", counted(complaints, "line")),
+                if errors > 0 {
+                    cx.fail(
+                        format!("{} in the CSI driver's log", counted(errors, "error")),
+                        format!("container {}", container.name),
                     );
                 }
             }
-            Some(Err(why)) => cx.unknown(format!("log of {}", container.name), why.to_owned()),
+            Some(Err(why)) => cx.unknown(
+                format!("the log of {} was not checked", container.name),
+                why.to_owned(),
+            ),
             None => cx.wanted.push(key),
         }
     }
 }
 
-/// The last complaints about a claim's volume in the logs at hand of those who work for its driver.
+/// The last errors about a PVC's volume in the fetched logs of its driver's pods.
 pub(crate) fn last_words(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     let classes = &cx.inventory().classes;
     let class = claim.class_name().and_then(|name| classes.find("", name));
@@ -324,28 +337,28 @@ pub(crate) fn last_words(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     };
     let makers = makers(cx, &class.provisioner);
     let pods = makers.iter().flat_map(|one| pods_of(cx, one));
-    let mut words = Vec::new();
+    let mut lines = Vec::new();
     for one in pods.chain(kin(cx, &class.provisioner, &makers)) {
         let object = one.reference();
         let key = &one.meta.key;
         for (key, text) in cx.case.logs.of_pod(&key.namespace, &key.name) {
-            let told = |line: &&str| {
+            let is_error = |line: &&str| {
                 let line = line.to_lowercase();
-                speaks_of(&line, claim) && (line.contains("error") || line.contains("fail"))
+                concerns(&line, claim) && (line.contains("error") || line.contains("fail"))
             };
-            let all: Vec<&str> = log_tail::tail(text).filter(told).collect();
+            let all: Vec<&str> = log_tail::tail(text).filter(is_error).collect();
             let last = all.iter().rev().take(2);
-            words.extend(
+            lines.extend(
                 last.map(|line| Signal::line(&object, "log:driver", key, line, None).evidence()),
             );
         }
     }
-    words.truncate(3);
-    words
+    lines.truncate(3);
+    lines
 }
 
-/// Lines of a driver's log about other volumes prove nothing for this one; lines about none do.
-fn speaks_of(line: &str, claim: &Claim) -> bool {
+/// Whether a driver's log line can be evidence for this PVC: it names this volume or none.
+fn concerns(line: &str, claim: &Claim) -> bool {
     let other =
         line.contains("pvc-") && !claim.meta.uid.is_empty() && !line.contains(&*claim.meta.uid);
     let named = line.contains(&*claim.meta.key.name)
@@ -353,15 +366,15 @@ fn speaks_of(line: &str, claim: &Claim) -> bool {
     named || !other
 }
 
-/// Asked, and nobody answers, and nothing says why.
-fn silence(
+/// Provisioning was requested long ago, with no response and no error.
+fn no_response(
     cx: &mut Context<'_>,
     claim: &Claim,
     object: &ObjectRef,
     driver: &str,
-    waits: Option<Evidence>,
+    waiting: Option<Evidence>,
 ) {
-    let Some(evidence) = waits else { return };
+    let Some(evidence) = waiting else { return };
     let old = claim
         .meta
         .created

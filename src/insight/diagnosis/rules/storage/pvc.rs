@@ -1,4 +1,4 @@
-//! Claims: the whole tree from a class that is not there to a volume that cannot be made.
+//! PVC rules, from a missing StorageClass to a volume that cannot be provisioned.
 
 use crate::{
     domain::{Claim, Kind, ObjectRef, StorageClass, counted},
@@ -17,17 +17,22 @@ use crate::{
     },
 };
 
-/// Pods that use a claim may need so long to end before it can go, seconds.
+/// Seconds that a deleted PVC may wait for its pods to terminate.
 const DELETION_GRACE: i64 = 90;
 
-/// The check that is left out where no provisioner is asked.
-const PROVISIONER: &str = "provisioner and its log";
+/// Title of the check that is skipped when no provisioner is involved.
+const PROVISIONER: &str = "the provisioner was not checked";
 
-/// Looks into a claim. Says whether it is in trouble.
+/// Examines a PVC. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim) -> bool {
     if let Some(since) = claim.meta.deleting.time() {
         let fresh = cx.age(since) < DELETION_GRACE;
-        cx.check("it goes away in time", fresh, "");
+        cx.expect(
+            fresh,
+            "the PVC's deletion has just started",
+            "the PVC is stuck terminating",
+            "",
+        );
         if !fresh {
             terminating(cx, claim);
         }
@@ -47,7 +52,7 @@ fn is_new(cx: &Context<'_>, claim: &Claim) -> bool {
         .is_some_and(|created| cx.age(created) < 30)
 }
 
-/// A claim that is not bound. Says whether that is a fault.
+/// Examines an unbound PVC. Returns whether that is a fault.
 pub(crate) fn pending(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let object = claim.reference();
     if &*claim.phase == "Lost" {
@@ -60,12 +65,12 @@ pub(crate) fn pending(cx: &mut Context<'_>, claim: &Claim) -> bool {
         return true;
     }
     prime(cx, claim);
-    // the newest word counts: what was complained about before a success is over
+    // Warnings that precede a success are ignored.
     cx.read_events("PersistentVolumeClaim", &claim.meta, |event| {
         event.warning && &*event.reason != "FailedBinding"
     });
     let Some(class) = class_of(cx, claim, &object) else {
-        cx.skip(PROVISIONER, "no class is known that names one");
+        cx.skip(PROVISIONER, "no StorageClass names one");
         return !is_new(cx, claim) || cx.findings.len() > before;
     };
     let wanted = class.waits_for_consumer() && claim.volume.is_empty();
@@ -73,18 +78,18 @@ pub(crate) fn pending(cx: &mut Context<'_>, claim: &Claim) -> bool {
         return first_consumer::consumers(cx, claim, &object);
     }
     if static_binding::is_static(&class) || !claim.volume.is_empty() {
-        cx.skip(PROVISIONER, "only a volume that exists will do");
+        cx.skip(PROVISIONER, "the PVC can only bind to an existing PV");
         static_binding::examine(cx, claim, Some(&class));
         return true;
     }
-    // what the provisioner complained of stands, whoever may wait for whom
+    // A provisioning error counts even while the PVC waits for a consumer.
     let refused = cx.findings[before..]
         .iter()
         .any(|found| !found.symptom && found.confidence >= 0.7);
     if class.waits_for_consumer() && claim.selected_node().is_none() {
         let fault = first_consumer::consumers(cx, claim, &object) || refused;
         if cx.findings.len() == before || !fault {
-            cx.skip(PROVISIONER, "it is asked once a node is chosen");
+            cx.skip(PROVISIONER, "provisioning starts once a node is selected");
             return fault;
         }
     }
@@ -95,7 +100,7 @@ pub(crate) fn pending(cx: &mut Context<'_>, claim: &Claim) -> bool {
     !is_new(cx, claim) || cx.findings.len() > before
 }
 
-/// The importer of KubeVirt fills another claim first, and hands its volume over.
+/// The CDI importer fills a "prime" PVC first and then hands over its volume.
 fn prime(cx: &mut Context<'_>, claim: &Claim) {
     let claims = &cx.inventory().claims;
     if let Some(prime) = claims.find(claim.meta.namespace(), &claim.prime()).cloned()
@@ -112,7 +117,12 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     evidence.push(field(object, "status.phase", "Lost"));
     evidence.push(field(object, "spec.volumeName", &*claim.volume));
     let gone = cx.inventory().volumes.find("", &claim.volume).is_none();
-    cx.check(format!("volume {} exists", claim.volume), !gone, "");
+    cx.expect(
+        !gone,
+        format!("PV {} exists", claim.volume),
+        format!("PV {} does not exist", claim.volume),
+        "",
+    );
     cx.report(
         "pv-lost",
         object,
@@ -122,7 +132,7 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     );
 }
 
-/// The class, after saying what is wrong with it. `None` ends the inquiry.
+/// Returns the PVC's StorageClass, or reports why it has none.
 fn class_of(
     cx: &mut Context<'_>,
     claim: &Claim,
@@ -136,7 +146,7 @@ fn class_of(
         Some(name) => {
             let class = cx.inventory().classes.find("", &name).cloned();
             if class.is_none() && cx.readable(Kind::StorageClass) {
-                // a class that exists nowhere may still name static volumes
+                // Static PVs may use a class name that has no StorageClass object.
                 let volumes = cx
                     .inventory()
                     .volumes
@@ -151,22 +161,25 @@ fn class_of(
                 }
             }
             if class.is_some() {
-                cx.check(format!("class {name} exists"), true, "");
+                cx.pass(format!("StorageClass {name} exists"), "");
             }
             class
         }
         None => {
             let class = cx.inventory().default_class().cloned();
             let events = cx.events("PersistentVolumeClaim", claim);
-            let refusals = events.iter().filter(|one| &*one.reason == "FailedBinding");
-            let mut evidence: Vec<_> = refusals.map(|one| Signal::event(one).evidence()).collect();
-            // one that was marked later is not given to every claim that waits
-            let told = evidence
+            let failures = events.iter().filter(|one| &*one.reason == "FailedBinding");
+            let mut evidence: Vec<_> = failures.map(|one| Signal::event(one).evidence()).collect();
+            // A default that was set later is not applied to every pending PVC.
+            let unset = evidence
                 .iter()
                 .any(|one| one.quote.contains("no storage class is set"));
-            if (class.is_none() || told) && cx.readable(Kind::StorageClass) {
+            if (class.is_none() || unset) && cx.readable(Kind::StorageClass) {
                 evidence.push(field(object, "spec.storageClassName", "(not set)"));
-                cx.check("a default class was set", false, "the claim got none");
+                cx.fail(
+                    "the PVC has no StorageClass",
+                    "there was no default when it was created",
+                );
                 let names: Vec<String> = cx
                     .inventory()
                     .classes
@@ -200,10 +213,13 @@ fn no_such_class(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: 
         .iter()
         .map(|class| class.meta.key.name.to_string())
         .collect();
-    cx.check(
-        format!("class {name} exists"),
-        false,
-        format!("there are {}", names.join(", ")),
+    cx.fail(
+        format!("StorageClass {name} does not exist"),
+        if names.is_empty() {
+            "there are no StorageClasses".to_owned()
+        } else {
+            format!("available: {}", names.join(", "))
+        },
     );
     cx.report(
         "storageclass-missing",
@@ -214,7 +230,7 @@ fn no_such_class(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: 
     );
 }
 
-/// What was complained about a claim.
+/// The PVC's Warning events, as evidence.
 pub(crate) fn failures(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     cx.events("PersistentVolumeClaim", claim)
         .iter()
@@ -225,7 +241,7 @@ pub(crate) fn failures(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
 
 fn terminating(cx: &mut Context<'_>, claim: &Claim) {
     let object = claim.reference();
-    // those that ended hold it all the same, until somebody deletes them
+    // Finished pods also block the deletion until they are deleted.
     let users: Vec<_> = cx
         .inventory()
         .pods_of_claim(&claim.meta.key)
@@ -241,9 +257,10 @@ fn terminating(cx: &mut Context<'_>, claim: &Claim) {
             since.to_string(),
         ));
     }
-    cx.check(
-        "no pod uses the claim",
+    cx.expect(
         users.is_empty(),
+        "no pod uses the PVC",
+        "the PVC is still in use",
         counted(users.len(), "pod"),
     );
     let names: Vec<String> = users
@@ -271,7 +288,7 @@ fn terminating(cx: &mut Context<'_>, claim: &Claim) {
     }
 }
 
-/// A bound claim: growing, or its volume gone, or its pods cannot mount it.
+/// Examines a bound PVC: expansion, a missing PV, free space and mounts.
 fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let object = claim.reference();
     let before = cx.findings.len();
@@ -280,7 +297,7 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
         && !cx.inventory().volumes.is_empty()
         && !claim.volume.is_empty()
     {
-        cx.check(format!("volume {} exists", claim.volume), false, "");
+        cx.fail(format!("PV {} does not exist", claim.volume), "");
         let evidence = vec![field(&object, "spec.volumeName", &*claim.volume)];
         cx.report(
             "pv-lost",
@@ -298,34 +315,39 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
     {
         data_volume::importers(cx, &claim.meta.key);
     }
-    // what its pods suffer from is theirs: the claim itself is in order
-    let (mounted, words) = mounts(cx, claim);
-    cx.check("its pods can mount it", mounted, words);
-    cx.check("the claim is bound", true, claim.volume.to_string());
+    // A pod's failure is not a fault of the PVC.
+    let (mounted, detail) = mounts(cx, claim);
+    cx.expect(
+        mounted,
+        "no pod is waiting to mount the PVC",
+        "a pod that uses the PVC has not started",
+        detail,
+    );
+    cx.pass("the PVC is bound", claim.volume.to_string());
     cx.findings.len() > before
 }
 
-/// Whether no pod waits for the claim on its node, and the pod that one should ask about.
+/// Whether no scheduled pod is waiting for the PVC, and which pod to diagnose next.
 fn mounts(cx: &Context<'_>, claim: &Claim) -> (bool, String) {
     let users = cx.inventory().pods_of_claim(&claim.meta.key);
     let unfinished = users.filter(|one| !one.is_finished());
     let users: Vec<_> = unfinished
         .map(|one| (pod_stage::stage(cx, one), one))
         .collect();
-    let in_stage = |stage| users.iter().find(|(held, _)| *held == stage);
+    let in_stage = |stage| users.iter().find(|(current, _)| *current == stage);
     if let Some((_, one)) = in_stage(Stage::Starting) {
         let name = one.meta.name();
-        return (false, format!("{name} does not start: ask about the pod"));
+        return (false, format!("diagnose pod {name}"));
     }
     let crashing = in_stage(Stage::Running);
-    let words = crashing.map_or_else(String::new, |(_, one)| {
+    let detail = crashing.map_or_else(String::new, |(_, one)| {
         format!(
-            "{} has it, and is in {}",
+            "mounted by {}, which is in {}",
             one.meta.name(),
             one.status_word()
         )
     });
-    (true, words)
+    (true, detail)
 }
 
 #[cfg(test)]
@@ -338,7 +360,7 @@ mod tests {
         insight::diagnosis::among,
     };
 
-    /// A pod that uses the claim and has a container that waits.
+    /// A pod that uses the PVC and has a waiting container.
     fn user(name: &str, node: Option<&str>, waits_for: &str) -> Object {
         let source = VolumeSource::Claim {
             name: "data".into(),
@@ -370,22 +392,22 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_crashes_hides_none_that_cannot_mount() {
+    fn a_crashing_pod_does_not_hide_one_that_cannot_mount() {
         let mut claim = Claim::default();
         claim.meta.key = Key::new("a", "data");
-        let homeless = user("a-0", None, "");
+        let unscheduled = user("a-0", None, "");
         let crashing = user("a-1", Some("n1"), "CrashLoopBackOff");
         let starting = user("a-2", Some("n2"), "ContainerCreating");
-        for (pods, mounted, words) in [
-            (vec![homeless.clone()], true, ""),
-            (vec![homeless, crashing.clone()], true, "a-1 has it"),
-            (vec![crashing, starting], false, "a-2 does not start"),
+        for (pods, mounted, detail) in [
+            (vec![unscheduled.clone()], true, ""),
+            (vec![unscheduled, crashing.clone()], true, "mounted by a-1"),
+            (vec![crashing, starting], false, "diagnose pod a-2"),
         ] {
-            let (good, told) = among(pods, |cx| mounts(cx, &claim));
-            assert_eq!(good, mounted, "{told}");
+            let (good, actual) = among(pods, |cx| mounts(cx, &claim));
+            assert_eq!(good, mounted, "{actual}");
             assert!(
-                told.starts_with(words) && told.is_empty() == words.is_empty(),
-                "{told}"
+                actual.starts_with(detail) && actual.is_empty() == detail.is_empty(),
+                "{actual}"
             );
         }
     }

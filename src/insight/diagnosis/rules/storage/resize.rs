@@ -1,4 +1,4 @@
-//! Claims that are full, or grow.
+//! Rules for full volumes and volume expansion.
 
 use std::sync::Arc;
 
@@ -14,22 +14,23 @@ use crate::{
     },
 };
 
-/// A volume and its file system may need so long to grow, seconds.
-const GROWTH_GRACE: i64 = 90;
+/// Seconds that a volume and its file system may take to expand.
+const RESIZE_GRACE: i64 = 90;
 
-/// A claim whose volume is full.
+/// Reports a PVC whose volume is full.
 pub(crate) fn full(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     let Some(usage) = cx.inventory().volume_usage.get(&claim.meta.key) else {
         return;
     };
     let share = usage.share().unwrap_or_default();
-    let bounds = &cx.case.profile.thresholds;
-    cx.check(
-        "the volume has room",
-        share < bounds.storage_critical,
+    let thresholds = &cx.case.profile.thresholds;
+    cx.expect(
+        share < thresholds.storage_critical,
+        "the volume has free space",
+        "the volume is full or nearly full",
         format!("{:.0} % used", share * 100.0),
     );
-    if share >= bounds.storage_critical {
+    if share >= thresholds.storage_critical {
         let text = format!("{} of {} used", bytes(usage.used), bytes(usage.capacity));
         let evidence = vec![field(object, "kubelet stats/summary", text)];
         cx.report(
@@ -45,9 +46,9 @@ pub(crate) fn full(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     }
 }
 
-/// A claim that asks for more room than it has.
+/// Reports a PVC whose expansion has not completed.
 pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
-    if has_just_begun(cx, claim) {
+    if has_just_started(cx, claim) {
         return;
     }
     let conditions = claim.conditions.as_slice();
@@ -61,27 +62,26 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     let size = field(
         object,
         "spec.resources.requests.storage",
-        format!("{wanted} wanted, {has} there"),
+        format!("{wanted} requested, capacity is {has}"),
     );
     if let Some(waiting) = conditions
         .condition("FileSystemResizePending")
         .filter(|one| one.status == Truth::True)
     {
-        file_system(cx, claim, object, waiting, size, &facts);
+        file_system_pending(cx, claim, object, waiting, size, &facts);
         return;
     }
     if !wants_more {
         return;
     }
-    cx.check(
-        "the claim has the size it asks for",
-        false,
-        format!("{wanted} wanted, {has} there"),
+    cx.fail(
+        "the PVC is smaller than requested",
+        format!("{wanted} requested, capacity is {has}"),
     );
-    if refused(cx, claim, object, &size, &facts) {
+    if expansion_failed(cx, claim, object, &size, &facts) {
         return;
     }
-    let outside = cx
+    let external = cx
         .events("PersistentVolumeClaim", claim)
         .into_iter()
         .rfind(|event| &*event.reason == "ExternalExpanding");
@@ -91,30 +91,30 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         cx.support("resize-failed", &[size]);
         return;
     }
-    let begun = conditions.condition("Resizing").is_some() || !claim.resize_status.is_empty();
-    if !begun {
+    let started = conditions.condition("Resizing").is_some() || !claim.resize_status.is_empty();
+    if !started {
         let mut evidence = vec![size];
-        evidence.extend(outside.map(|event| Signal::event(event).evidence()));
+        evidence.extend(external.map(|event| Signal::event(event).evidence()));
         evidence.extend(stopped_resizers(cx));
-        let confidence = if outside.is_some() { 0.9 } else { 0.5 };
+        let confidence = if external.is_some() { 0.9 } else { 0.5 };
         cx.report("resizer-not-running", object, confidence, evidence, &facts);
     }
 }
 
-/// Whether more room was asked for a moment ago, and nobody has refused it.
-fn has_just_begun(cx: &Context<'_>, claim: &Claim) -> bool {
+/// Whether the expansion was requested moments ago and has not failed.
+fn has_just_started(cx: &Context<'_>, claim: &Claim) -> bool {
     let events = cx.events("PersistentVolumeClaim", claim);
-    let asked = events
+    let requests = events
         .iter()
         .filter(|event| &*event.reason == "ExternalExpanding");
-    let since = asked.filter_map(|event| event.first).min();
-    since.is_some_and(|since| cx.age(since) < GROWTH_GRACE)
+    let since = requests.filter_map(|event| event.first).min();
+    since.is_some_and(|since| cx.age(since) < RESIZE_GRACE)
         && !events
             .iter()
             .any(|event| event.reason.contains("ResizeFailed"))
 }
 
-/// Resizers that are there and run no pod.
+/// Replica counts of the resizer Deployments that have no ready pod.
 fn stopped_resizers(cx: &Context<'_>) -> Vec<Evidence> {
     let deployments = cx.inventory().deployments.iter();
     let resizes =
@@ -125,8 +125,8 @@ fn stopped_resizers(cx: &Context<'_>) -> Vec<Evidence> {
     stopped.collect()
 }
 
-/// The volume has grown, and its file system waits for a pod to be started.
-fn file_system(
+/// The volume has expanded, and the file system resize waits for a pod to start.
+fn file_system_pending(
     cx: &mut Context<'_>,
     claim: &Claim,
     object: &ObjectRef,
@@ -143,16 +143,15 @@ fn file_system(
             .filter(|event| event.reason.contains("Resize"))
             .map(|event| Signal::event(event).evidence()),
     );
-    cx.check(
-        "the file system has grown",
-        false,
+    cx.fail(
+        "the file system resize is pending",
         waiting.message.to_string(),
     );
     cx.report("resize-pending", object, 0.93, evidence, facts);
 }
 
-/// Whether an event says that the volume was refused more room; its words tell the cause.
-fn refused(
+/// Reports a failed expansion from the PVC's events. Returns whether there is one.
+fn expansion_failed(
     cx: &mut Context<'_>,
     claim: &Claim,
     object: &ObjectRef,

@@ -1,4 +1,4 @@
-//! Claims that only an existing volume can satisfy: which volume nearly fits, and why not.
+//! Static binding: finds the PVs that come closest to matching a PVC, and why they do not.
 
 use crate::{
     domain::{Claim, Kind, ObjectRef, StorageClass, Volume},
@@ -11,27 +11,27 @@ use crate::{
     },
 };
 
-/// Whether a class makes no volumes of its own.
+/// Whether a StorageClass has no dynamic provisioner.
 pub(crate) fn is_static(class: &StorageClass) -> bool {
     &*class.provisioner == "kubernetes.io/no-provisioner"
 }
 
-/// A volume that the claim nearly could have.
-struct Near {
-    /// How near, from 0 to 1; as a cause, how sure.
+/// A PV that nearly matches the PVC.
+struct Candidate {
+    /// Closeness from 0 to 1, also used as the confidence of the cause.
     weight: f64,
-    proof: Evidence,
-    words: String,
+    evidence: Evidence,
+    detail: String,
     volume: ObjectRef,
-    /// It would fit, and an old claim still has it.
+    /// It would match, but another PVC still has it in `claimRef`.
     taken: bool,
 }
 
-/// Holds every volume against the claim.
+/// Compares every PV with the PVC.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&StorageClass>) {
     let object = claim.reference();
     if !cx.readable(Kind::Volume) && cx.inventory().volumes.is_empty() {
-        // without the right to see volumes only the event is left
+        // Without permission to list PVs, the event is the only evidence.
         no_match(cx, claim, &object, 0.6, Vec::new());
         return;
     }
@@ -39,58 +39,58 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&Storag
         || claim.class_name().map_or("", |name| name),
         |class| &class.meta.key.name,
     );
-    let mut near: Vec<Near> = cx
+    let mut near: Vec<Candidate> = cx
         .inventory()
         .volumes
         .iter()
-        .filter(|volume| !is_wanted_back(cx, claim, volume))
-        .filter_map(|volume| nearness(claim, volume, wanted))
+        .filter(|volume| !is_awaited_by_owner(cx, claim, volume))
+        .filter_map(|volume| candidate(claim, volume, wanted))
         .collect();
     near.sort_by(|a, b| b.weight.total_cmp(&a.weight));
     for one in near.iter().take(4) {
-        cx.check("a volume fits", false, one.words.clone());
+        cx.fail("no PV matches the PVC", one.detail.clone());
     }
     if let Some(taken) = near.iter().position(|one| one.taken) {
         already_claimed(cx, claim, near.swap_remove(taken));
         return;
     }
-    let proofs = near.into_iter().map(|one| one.proof).take(3).collect();
-    no_match(cx, claim, &object, 0.93, proofs);
+    let evidence = near.into_iter().map(|one| one.evidence).take(3).collect();
+    no_match(cx, claim, &object, 0.93, evidence);
 }
 
-/// Whether a released volume is waited for by a new claim of its old claim's name: its data are not to be offered
-/// to a stranger that merely fits.
-fn is_wanted_back(cx: &Context<'_>, stranger: &Claim, volume: &Volume) -> bool {
-    let heir = volume
+/// Whether a recreated PVC waits for this released PV. Its data must not be offered to another PVC
+/// that merely matches.
+fn is_awaited_by_owner(cx: &Context<'_>, pvc: &Claim, volume: &Volume) -> bool {
+    let owner = volume
         .claim
         .as_ref()
         .and_then(|(key, _)| cx.inventory().claims.get(key));
     &*volume.phase == "Released"
-        && stranger.volume != volume.meta.key.name
-        && heir.is_some_and(|heir| heir.meta.key != stranger.meta.key && &*heir.phase == "Pending")
+        && pvc.volume != volume.meta.key.name
+        && owner.is_some_and(|owner| owner.meta.key != pvc.meta.key && &*owner.phase == "Pending")
 }
 
-/// How near a volume comes to what a claim wants; `None` where it has nothing to do with it.
-fn nearness(claim: &Claim, volume: &Volume, wanted: &str) -> Option<Near> {
-    let why = misfits(claim, volume, wanted);
-    let place = volume.reference();
+/// How closely a PV matches a PVC; `None` if it is unrelated.
+fn candidate(claim: &Claim, volume: &Volume, wanted: &str) -> Option<Candidate> {
+    let mismatched = mismatches(claim, volume, wanted);
+    let reference = volume.reference();
     let named = *claim.volume == *volume.meta.key.name;
     let reserved = volume
         .claim
         .as_ref()
         .is_some_and(|(key, _)| *key == claim.meta.key);
     let bound = &*volume.phase == "Bound";
-    let left = matches!(&*volume.phase, "Released" | "Failed");
+    let released = matches!(&*volume.phase, "Released" | "Failed");
     let selected = !claim.selector.labels.is_empty() && claim.selector.matches(&volume.meta.labels);
-    let taken = |weight: f64, path: &str, text: String| Near {
+    let taken = |weight: f64, path: &str, text: String| Candidate {
         weight,
-        proof: field(&place, path, text),
-        words: volume.meta.key.name.to_string(),
-        volume: place.clone(),
+        evidence: field(&reference, path, text),
+        detail: volume.meta.key.name.to_string(),
+        volume: reference.clone(),
         taken: true,
     };
-    if left && (why.is_empty() || named || reserved || selected) {
-        let weight = if why.is_empty() { 0.95 } else { 0.6 };
+    if released && (mismatched.is_empty() || named || reserved || selected) {
+        let weight = if mismatched.is_empty() { 0.95 } else { 0.6 };
         return Some(taken(weight, "status.phase", volume.phase.to_string()));
     }
     if bound && named && !reserved {
@@ -100,27 +100,27 @@ fn nearness(claim: &Claim, volume: &Volume, wanted: &str) -> Option<Near> {
             .map_or(String::new(), |(key, _)| key.to_string());
         return Some(taken(0.93, "spec.claimRef", holder));
     }
-    let (path, first) = why.first().filter(|_| !bound && !left)?;
+    let (path, first) = mismatched.first().filter(|_| !bound && !released)?;
     let weight = if named || selected || reserved {
         0.4
     } else {
-        0.2 / why.len() as f64
+        0.2 / mismatched.len() as f64
     };
-    let reasons: Vec<&str> = why.iter().map(|(_, text)| text.as_str()).collect();
-    Some(Near {
+    let reasons: Vec<&str> = mismatched.iter().map(|(_, text)| text.as_str()).collect();
+    Some(Candidate {
         weight,
-        proof: field(&place, path, first.clone()),
-        words: format!("{}: {}", volume.meta.key.name, reasons.join(", ")),
-        volume: place,
+        evidence: field(&reference, path, first.clone()),
+        detail: format!("{}: {}", volume.meta.key.name, reasons.join(", ")),
+        volume: reference,
         taken: false,
     })
 }
 
-fn already_claimed(cx: &mut Context<'_>, claim: &Claim, near: Near) {
-    let mut evidence = vec![near.proof];
-    evidence.extend(said(cx, claim));
+fn already_claimed(cx: &mut Context<'_>, claim: &Claim, near: Candidate) {
+    let mut evidence = vec![near.evidence];
+    evidence.extend(binding_events(cx, claim));
     let name = Evidence {
-        quote: near.words.clone(),
+        quote: near.detail.clone(),
         reference: format!("{} metadata.name", near.volume),
         ..evidence[0].clone()
     };
@@ -130,11 +130,11 @@ fn already_claimed(cx: &mut Context<'_>, claim: &Claim, near: Near) {
         &near.volume,
         near.weight,
         evidence,
-        &[("volume", &near.words), ("claim", &claim.meta.key.name)],
+        &[("volume", &near.detail), ("claim", &claim.meta.key.name)],
     );
 }
 
-fn said(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
+fn binding_events(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     cx.events("PersistentVolumeClaim", claim)
         .iter()
         .filter(|event| {
@@ -152,7 +152,7 @@ fn no_match(
     confidence: f64,
     near: Vec<Evidence>,
 ) {
-    let mut evidence = said(cx, claim);
+    let mut evidence = binding_events(cx, claim);
     let class = claim.class_name().map_or(
         "(not set)",
         |name| if name.is_empty() { "\"\"" } else { name },
@@ -162,7 +162,7 @@ fn no_match(
     }
     evidence.push(field(object, "spec.storageClassName", class));
     evidence.extend(near);
-    cx.check("a volume fits", false, "none of the available ones");
+    cx.fail("no PV matches the PVC", "");
     cx.report(
         "no-matching-static-pv",
         object,
@@ -176,14 +176,14 @@ fn no_match(
     );
 }
 
-/// Why a volume does not fit: field and words.
-fn misfits(claim: &Claim, volume: &Volume, class: &str) -> Vec<(String, String)> {
-    let mut why = Vec::new();
-    let mut add = |field: &str, text: String| why.push((field.to_owned(), text));
+/// Why a PV does not match, as (field, reason) pairs.
+fn mismatches(claim: &Claim, volume: &Volume, class: &str) -> Vec<(String, String)> {
+    let mut mismatched = Vec::new();
+    let mut add = |field: &str, text: String| mismatched.push((field.to_owned(), text));
     if *volume.class != *class {
         add(
             "spec.storageClassName",
-            format!("class is \"{}\", \"{class}\" is wanted", volume.class),
+            format!("StorageClass is \"{}\", not \"{class}\"", volume.class),
         );
     }
     if volume.capacity < claim.requested {
@@ -216,7 +216,10 @@ fn misfits(claim: &Claim, volume: &Volume, class: &str) -> Vec<(String, String)>
         add("spec.claimRef", format!("reserved for {key}"));
     }
     if !claim.volume.is_empty() && *claim.volume != *volume.meta.key.name {
-        add("metadata.name", format!("the claim wants {}", claim.volume));
+        add(
+            "metadata.name",
+            format!("the PVC requests PV {}", claim.volume),
+        );
     }
-    why
+    mismatched
 }

@@ -1,4 +1,4 @@
-//! Storage classes: one is as well as the claims that wait for its volumes, and as those that make them.
+//! StorageClass rules: a class is healthy if its PVCs get volumes and its provisioner runs.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use crate::{
     },
 };
 
-/// Stuck claims of one class that are named.
-const MOST: usize = 4;
+/// Maximum number of stuck PVCs to name.
+const MAX_NAMED: usize = 4;
 
-/// Looks into a class. Says whether it is in trouble.
+/// Examines a StorageClass. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, class: &StorageClass) -> bool {
     let name = &class.meta.key.name;
     let is_default = cx
@@ -28,7 +28,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, class: &StorageClass) -> bool {
     let waiting: Vec<_> = cx.inventory().claims.iter().filter(own).cloned().collect();
     let mut stuck = Vec::new();
     for one in &waiting {
-        if stuck.len() == MOST {
+        if stuck.len() == MAX_NAMED {
             break;
         }
         let reference = one.reference();
@@ -38,32 +38,30 @@ pub(crate) fn examine(cx: &mut Context<'_>, class: &StorageClass) -> bool {
             stuck.push(one.meta.key.to_string());
         }
     }
-    let title = "its claims get their volumes";
     if waiting.is_empty() {
-        cx.check(title, true, "none waits");
+        cx.pass("no PVC of this StorageClass is pending", "");
     } else if stuck.is_empty() {
-        let many = counted(waiting.len(), "claim");
-        cx.check(
-            title,
-            true,
-            format!("{many}, waiting for a first pod by design"),
+        let count = counted(waiting.len(), "PVC");
+        cx.pass(
+            "no PVC of this StorageClass is stuck",
+            format!("{count} waiting for a first consumer, as designed"),
         );
     } else {
-        cx.check(title, false, format!("stuck: {}", stuck.join(", ")));
+        cx.fail("PVCs of this StorageClass are stuck", stuck.join(", "));
     }
-    // claims that are stuck have told of the makers already
-    !stuck.is_empty() || makers(cx, class)
+    // Examining a stuck PVC has already checked the provisioner.
+    !stuck.is_empty() || provisioner_is_down(cx, class)
 }
 
-/// Whether nobody who makes the volumes runs.
-fn makers(cx: &mut Context<'_>, class: &StorageClass) -> bool {
+/// Whether a check of the provisioner's workloads fails.
+fn provisioner_is_down(cx: &mut Context<'_>, class: &StorageClass) -> bool {
     let driver = class.provisioner.to_string();
     if driver.ends_with("/no-provisioner") {
         return false;
     }
     let before = cx.checks.len();
-    for maker in csi_drivers::makers(cx, &driver) {
-        provisioner::health(cx, &maker, &driver, false, &[]);
+    for controller in csi_drivers::makers(cx, &driver) {
+        provisioner::health(cx, &controller, &driver, false, &[]);
     }
     let failed = |one: &Check| one.result == CheckResult::Fail;
     cx.checks[before..].iter().any(failed)
@@ -78,21 +76,24 @@ mod tests {
     };
 
     #[test]
-    fn one_stuck_claim_is_found_behind_many_that_wait_by_design() {
+    fn finds_a_stuck_pvc_among_many_that_wait_for_a_consumer() {
         let mut class = StorageClass {
             binding: "WaitForFirstConsumer".into(),
             ..StorageClass::default()
         };
         class.meta.key = Key::new("", "local");
-        for (last, words) in [
-            ("Pending", "5 claims, waiting for a first pod by design"),
-            ("Lost", "stuck: a/data-4"),
+        for (last, detail) in [
+            (
+                "Pending",
+                "5 PVCs waiting for a first consumer, as designed",
+            ),
+            ("Lost", "a/data-4"),
         ] {
             let mut objects = vec![Object::StorageClass(class.clone().into())];
-            for nth in 0..=MOST {
+            for nth in 0..=MAX_NAMED {
                 let mut claim = Claim {
                     class: Some("local".into()),
-                    phase: if nth == MOST { last } else { "Pending" }.into(),
+                    phase: if nth == MAX_NAMED { last } else { "Pending" }.into(),
                     ..Claim::default()
                 };
                 claim.meta.key = Key::new("a", &format!("data-{nth}"));
@@ -101,7 +102,7 @@ mod tests {
             among(objects, |cx| {
                 assert_eq!(examine(cx, &class), last == "Lost");
                 let mut checks = cx.checks.iter();
-                assert!(checks.any(|one| one.detail == words), "{:?}", cx.checks);
+                assert!(checks.any(|one| one.detail == detail), "{:?}", cx.checks);
             });
         }
     }
