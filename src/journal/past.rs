@@ -1,4 +1,4 @@
-//! What was seen before: lines of PROGRESS.md and entries of the journal that speak of the same thing.
+//! "Seen before": entries of PROGRESS.md and of the journal that share keywords with a cause.
 
 use std::collections::BTreeSet;
 
@@ -18,6 +18,8 @@ pub struct Past {
 
 #[derive(Clone, Debug)]
 struct Line {
+    /// Index of the entry; a PROGRESS.md entry has one line per sub-bullet.
+    entry: usize,
     text: String,
     words: BTreeSet<String>,
     /// The last moment at which it may have been; `None` where that cannot be read.
@@ -29,28 +31,25 @@ impl Past {
     /// glass or began something tell nothing that their outcome does not.
     #[must_use]
     pub fn new(progress: &str, entries: &[Record]) -> Self {
-        let written = progress
-            .lines()
-            .filter_map(|line| line.trim().strip_prefix("- ["))
-            .map(|line| {
-                let day = line.split(']').next().unwrap_or_default();
-                let at = format!("{day}T23:59:59Z").parse().ok();
-                (format!("PROGRESS.md: [{line}"), at)
-            });
-        let told = entries
+        let outcomes = entries
             .iter()
             .filter(|one| one.kind == EntryKind::Outcome && !one.command.is_empty())
             .map(|one| {
                 let day = one.at.split('T').next().unwrap_or_default();
                 let text = format!("journal: [{day}] {} - {}", one.command, one.result);
-                (text, one.at.parse().ok())
+                (vec![text], one.at.parse().ok())
             });
-        let lines = written
-            .chain(told)
-            .map(|(text, at)| Line {
-                words: words(&text).collect(),
-                text,
-                at,
+        let lines = progress_entries(progress)
+            .into_iter()
+            .chain(outcomes)
+            .enumerate()
+            .flat_map(|(entry, (texts, at))| {
+                texts.into_iter().map(move |text| Line {
+                    entry,
+                    words: words(&text).collect(),
+                    text,
+                    at,
+                })
             })
             .collect();
         Self { lines }
@@ -66,22 +65,61 @@ impl Past {
         Self::new(&text, &journal.entries().unwrap_or_default())
     }
 
-    /// The lines from before a time that share telling words with a text, the newest first.
+    /// The entries from before a time that share keywords with a text, newest first. Each is
+    /// represented by its best-matching line.
     #[must_use]
     pub fn like(&self, text: &str, before: Time) -> Vec<String> {
         let wanted: BTreeSet<String> = words(text).collect();
+        let score = |line: &Line| {
+            let shared = || line.words.intersection(&wanted);
+            let total: usize = shared().map(|word| weight(word)).sum();
+            (shared().count() >= 2 && total >= ENOUGH).then_some(total)
+        };
         self.lines
-            .iter()
+            .chunk_by(|a, b| a.entry == b.entry)
             .rev()
-            .filter(|line| line.at.is_none_or(|at| at < before))
-            .filter(|line| {
-                let shared = || line.words.intersection(&wanted);
-                shared().count() >= 2 && shared().map(|word| weight(word)).sum::<usize>() >= ENOUGH
+            .filter_map(|entry| {
+                // Reversed, so that the earliest line wins a tie.
+                let lines = entry
+                    .iter()
+                    .rev()
+                    .filter(|line| line.at.is_none_or(|at| at < before));
+                let scored = lines.filter_map(|line| Some((score(line)?, line)));
+                scored.max_by_key(|(score, _)| *score)
             })
             .take(MOST)
-            .map(|line| line.text.clone())
+            .map(|(_, line)| line.text.clone())
             .collect()
     }
+}
+
+/// The entries of PROGRESS.md, each as its lines and the end of its day. The first line is the
+/// dated heading; every indented line below it follows, prefixed with that heading.
+fn progress_entries(progress: &str) -> Vec<(Vec<String>, Option<Time>)> {
+    let mut entries: Vec<(Vec<String>, Option<Time>)> = Vec::new();
+    let mut heading: Option<String> = None;
+    for line in progress.lines().filter(|line| !line.trim().is_empty()) {
+        let indented = line.starts_with([' ', '\t']);
+        let text = line.trim().replace("**", "");
+        let dated = text.strip_prefix("- [").map(|rest| {
+            let day = rest.split(']').next().unwrap_or_default();
+            (rest, format!("{day}T23:59:59Z").parse::<Time>().ok())
+        });
+        // An indented `- [x]` or `- [link](…)` is a sub-bullet.
+        if let Some((rest, at)) = dated.filter(|(_, at)| !indented || at.is_some()) {
+            let first = format!("PROGRESS.md: [{rest}");
+            entries.push((vec![first.clone()], at));
+            heading = Some(first);
+        } else if !indented {
+            heading = None;
+        } else if let (Some(heading), Some((lines, _))) = (&heading, entries.last_mut()) {
+            let item = ["- ", "* ", "+ "]
+                .iter()
+                .find_map(|mark| text.strip_prefix(mark));
+            lines.push(format!("{heading} - {}", item.unwrap_or(&text)));
+        }
+    }
+    entries
 }
 
 /// Names, addresses and codes tell more than common words do.
@@ -156,6 +194,27 @@ mod tests {
             past.like(trouble, begun).is_empty(),
             "what was written on the day it began may be about this very trouble"
         );
+    }
+
+    #[test]
+    fn sub_bullets_count_under_their_date_once_per_entry() {
+        let progress = [
+            "- [2025-11-02]: **MAIL OUTAGE**",
+            "    - **Symptom**: relay-0 timed out on 10.1.2.3",
+            "",
+            "    - Fix",
+            "        - [x] relay-0 could not reach 10.1.2.3 port 2525, opened the firewall",
+            "## Ideas",
+            "    - move cache-7 to 10.9.9.9",
+        ];
+        let past = Past::new(&progress.join("\n"), &[]);
+        let (cause, now) = ("relay-0: dial 10.1.2.3:2525", time("2026-02-01T00:00:00Z"));
+        let found = past.like(cause, now);
+        assert_eq!(found.len(), 1, "{found:?}");
+        assert!(found[0].starts_with("PROGRESS.md: [2025-11-02]: MAIL OUTAGE - "));
+        assert!(found[0].ends_with("opened the firewall"), "{found:?}");
+        assert!(past.like(cause, time("2025-11-01T00:00:00Z")).is_empty());
+        assert!(past.like("cache-7 at 10.9.9.9", now).is_empty());
     }
 
     #[test]
