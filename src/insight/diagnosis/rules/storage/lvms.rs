@@ -1,13 +1,19 @@
 //! LVMS rules: volume group errors from its custom resources and its logs.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use crate::{
-    domain::Custom,
+    domain::{Backend, Custom, Kind, NodeTerm, Volume},
     insight::diagnosis::{
-        engine::{context::Context, signal::Signal},
+        engine::{
+            context::Context,
+            signal::{Finding, Signal},
+        },
         lookup::{conditions, log_tail},
     },
+    inventory::Inventory,
 };
 
 /// For a `TopoLVM` driver, matches the LVMS resources and the vg-manager and operator logs.
@@ -40,6 +46,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, driver: &str) {
             }
         }
     }
+    add_volume_facts(cx);
 }
 
 /// Matches the status and events of LVMCluster, LVMVolumeGroup and LVMVolumeGroupNodeStatus.
@@ -57,10 +64,173 @@ pub(crate) fn objects(cx: &mut Context<'_>) {
             conditions::read_texts(cx, object);
         }
     }
+    add_volume_facts(cx);
 }
 
 /// Whether all volume groups of a node are ready. Excluded disks are then not an error.
 fn is_ready(object: &Custom) -> bool {
     let groups = object.at("spec.nodeStatus").and_then(Value::as_array);
     groups.is_some_and(|all| all.iter().all(|one| one["status"] == "Ready"))
+}
+
+/// Tells the `lvm-*` runbooks what removing the volume group would destroy: `volumes_at_risk` lists
+/// the bound PVCs, and `no_volumes` is set only if all PVs were read and none is on an affected node.
+/// With neither fact, the runbook withholds its destructive advice.
+fn add_volume_facts(cx: &mut Context<'_>) {
+    let inventory = cx.inventory();
+    let is_lvm = |found: &Finding| found.cause.starts_with("lvm-");
+    let lvm_findings = cx.findings.iter().filter(|found| is_lvm(found));
+    let affected: BTreeSet<String> = lvm_findings.filter_map(node_of).collect();
+    // Findings about several nodes are merged later, so this must hold for all of them.
+    let no_volumes = inventory.freshness(Kind::Volume).is_complete()
+        && volumes_on(inventory, &affected).next().is_none();
+    for found in cx.findings.iter_mut().filter(|found| is_lvm(found)) {
+        let nodes = node_of(found).map_or_else(|| affected.clone(), |node| [node].into());
+        let bound = volumes_on(inventory, &nodes).filter(|volume| &*volume.phase == "Bound");
+        let pvcs = bound.filter_map(|volume| volume.claim.as_ref());
+        let mut pvcs: Vec<String> = pvcs.map(|(key, _)| key.to_string()).collect();
+        pvcs.sort();
+        found.facts.remove("no_volumes");
+        if !pvcs.is_empty() {
+            found
+                .facts
+                .insert("volumes_at_risk".into(), pvcs.join(", "));
+        } else if no_volumes {
+            found.facts.insert("no_volumes".into(), String::new());
+        }
+    }
+}
+
+/// The node that a finding is about, if it names one.
+fn node_of(found: &Finding) -> Option<String> {
+    if *found.object.kind == *Kind::LvmNodeStatus.as_str() {
+        return Some(found.object.key.name.to_string());
+    }
+    found
+        .facts
+        .get("node")
+        .filter(|node| !node.is_empty())
+        .cloned()
+}
+
+/// The `TopoLVM` PVs that may be on these nodes; all of them if no node is given.
+fn volumes_on<'a>(
+    inventory: &'a Inventory,
+    nodes: &'a BTreeSet<String>,
+) -> impl Iterator<Item = &'a Volume> {
+    let selects = |term: &NodeTerm, name: &str| {
+        let mut values = term
+            .labels
+            .iter()
+            .chain(&term.fields)
+            .flat_map(|one| one.values.iter());
+        values.any(|value| **value == *name)
+            || inventory
+                .nodes
+                .find("", name)
+                .is_some_and(|node| term.accepts(node))
+    };
+    inventory
+        .volumes
+        .iter()
+        .map(|volume| &**volume)
+        .filter(move |volume| {
+            let terms = &volume.node_affinity;
+            matches!(&volume.backend, Backend::Csi { driver, .. } if driver.contains("topolvm"))
+                && (nodes.is_empty()
+                    || terms.is_empty()
+                    || terms
+                        .iter()
+                        .any(|term| nodes.iter().any(|node| selects(term, node))))
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        domain::{Freshness, Key, LogBook, Object, ObjectRef, Profile, Requirement, Time},
+        insight::diagnosis::{Case, Runbooks},
+        inventory::Update,
+    };
+
+    fn volume(name: &str, driver: &str, node: &str, phase: &str) -> Object {
+        let on_node = Requirement {
+            key: "topology.topolvm.io/node".into(),
+            operator: "In".into(),
+            values: vec![node.into()].into(),
+        };
+        let mut volume = Volume {
+            claim: Some((Key::new("db", name), "".into())),
+            phase: phase.into(),
+            node_affinity: vec![NodeTerm {
+                labels: vec![on_node].into(),
+                ..NodeTerm::default()
+            }],
+            backend: Backend::Csi {
+                driver: driver.into(),
+                handle: "".into(),
+                attributes: Default::default(),
+                fs: "".into(),
+            },
+            ..Volume::default()
+        };
+        volume.meta.key = Key::new("", name);
+        Object::Volume(volume.into())
+    }
+
+    /// `volumes_at_risk`, and whether `no_volumes` is set, for a finding about an object.
+    fn facts(kind: &str, name: &str, pvs_read: bool) -> (Option<String>, bool) {
+        let mut inventory = Inventory::new();
+        inventory.put(volume("a", "topolvm.io", "n1", "Bound"));
+        inventory.put(volume("b", "topolvm.io", "n2", "Bound"));
+        inventory.put(volume("c", "topolvm.io", "n3", "Released"));
+        inventory.put(volume("d", "nfs.csi.k8s.io", "n4", "Bound"));
+        if pvs_read {
+            let live = Freshness::Live(Time::UNIX_EPOCH);
+            inventory.apply(Update::Freshness(Kind::Volume, live));
+        }
+        let (logs, runbooks, profile) = (
+            LogBook::new(),
+            Runbooks::new(Vec::new()),
+            Profile::default(),
+        );
+        let mut cx = Context::new(Case {
+            inventory: &inventory,
+            logs: &logs,
+            runbooks: &runbooks,
+            profile: &profile,
+            now: Time::UNIX_EPOCH,
+        });
+        let object = ObjectRef::new(kind, "lvms", name);
+        cx.report("lvm-thin-pool-leftover", &object, 0.9, Vec::new(), &[]);
+        add_volume_facts(&mut cx);
+        let facts = &cx.findings[0].facts;
+        (
+            facts.get("volumes_at_risk").cloned(),
+            facts.contains_key("no_volumes"),
+        )
+    }
+
+    #[test]
+    fn lists_the_bound_pvcs_on_the_node_or_on_all_if_it_is_unknown() {
+        let on_node = facts("LVMVolumeGroupNodeStatus", "n1", true);
+        assert_eq!(on_node, (Some("db/a".into()), false));
+        assert_eq!(
+            facts("LVMCluster", "lvms", true),
+            (Some("db/a, db/b".into()), false)
+        );
+    }
+
+    #[test]
+    fn a_node_is_empty_only_if_pvs_were_read_and_none_is_on_it() {
+        let kind = "LVMVolumeGroupNodeStatus";
+        assert_eq!(facts(kind, "n4", true), (None, true));
+        assert_eq!(facts(kind, "n4", false), (None, false));
+        assert_eq!(
+            facts(kind, "n3", true),
+            (None, false),
+            "a released PV still has data"
+        );
+    }
 }
