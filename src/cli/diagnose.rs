@@ -1,13 +1,19 @@
-//! `redbutton diagnose`: the cause of one object's trouble, or of everything that is wrong.
+//! `redbutton diagnose`: the cause of one object's fault, or every incident.
 
 use clap::Args;
 use serde_json::json;
 
-use super::{Ctx, Exit, Scene, form::Form, gather, runbooks, subject};
+use super::{
+    Ctx, Exit, Scene,
+    form::Form,
+    gather, runbooks,
+    scope::{Scope, reference_json},
+    subject,
+};
 use crate::{
     domain::{Kind, LogKey, ObjectRef, Subject},
     insight::{
-        diagnosis::{Case, Check, CheckResult, Diagnosis, Runbooks, diagnose},
+        diagnosis::{Case, CheckResult, Diagnosis, Runbooks, diagnose},
         incidents::{self, Incident, Severity, Survey},
     },
 };
@@ -24,8 +30,8 @@ pub struct DiagnoseArgs {
 
 /// Logs are asked for in so many rounds: what one log says may lead to another.
 const ROUNDS: usize = 3;
-/// Pieces of proof of one cause that a ticket can take.
-const MOST_PROOF: usize = 8;
+/// Maximum pieces of evidence per cause in Markdown.
+const MAX_EVIDENCE: usize = 8;
 
 /// Runs the command.
 pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
@@ -82,7 +88,7 @@ async fn one(
     };
     super::journal::remember(&super::journal::past(ctx), &mut answer, None, ctx.now());
     match args.output {
-        Form::Json => print_json(&answer),
+        Form::Json => print_json(&diagnosis_json(&answer)),
         Form::Text => say!("{}", text(&answer).trim_end()),
         Form::Markdown => say!("{}", markdown(&answer).trim_end()),
     }
@@ -137,33 +143,57 @@ async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &R
     if let Some(why) = &unread {
         complain!("redbutton: {why}");
     }
+    let scope = Scope::of(&scene.inventory, &survey, |_| true);
     match args.output {
         Form::Json => print_json(&json!({
             "unread": unread,
             "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),
-            "diagnoses": survey.diagnoses.values().filter(|one| one.fault).collect::<Vec<_>>(),
+            "diagnoses": survey.diagnoses.values().filter(|one| one.fault).map(diagnosis_json).collect::<Vec<_>>(),
+            "checked": scope.checked,
+            "not_checked": scope.not_checked,
+            "notes": scope.notes,
         })),
         Form::Text => {
             for one in found {
                 say!("{}", incident_text(one).trim_end());
             }
-            if found.is_empty() && unread.is_none() {
-                say!("Nothing is wrong.");
+            let notes = scope.note_lines();
+            if !found.is_empty() {
+                say!("");
+            }
+            for line in &notes {
+                say!("Note: {line}");
+            }
+            if !notes.is_empty() {
+                say!("");
+            }
+            say!("{}", scope.summary(found.len()));
+            for line in scope.not_checked_lines(&[]) {
+                say!("{line}");
             }
         }
         Form::Markdown => {
             say!("# Incidents\n");
             for one in found {
                 say!(
-                    "- **{}** ({}, {:.0} %)\n  - `{}`",
+                    "- **{}** ({})\n  - `{}`",
                     crate::tui::clean(&one.title),
-                    one.cause,
-                    one.confidence * 100.0,
+                    one.cause_label(),
                     crate::tui::clean(&one.evidence)
                 );
                 if !one.holds_up.is_empty() {
-                    say!("  - holds up {}", one.holds_up_words());
+                    say!("  - blocks {}", one.holds_up_words());
                 }
+            }
+            if !found.is_empty() {
+                say!("");
+            }
+            if !scope.notes.is_empty() {
+                say!("## Notes\n\n- {}\n", scope.note_lines().join("\n- "));
+            }
+            say!("{}", scope.summary(found.len()));
+            for line in scope.not_checked_lines(&[]) {
+                say!("\n{line}");
             }
         }
     }
@@ -175,13 +205,26 @@ async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &R
     }
 }
 
+/// A diagnosis as JSON, with each cause's certainty beside its confidence.
+fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
+    let mut value = json!(diagnosis);
+    let causes = value
+        .get_mut("causes")
+        .and_then(serde_json::Value::as_array_mut);
+    for (fields, cause) in causes.into_iter().flatten().zip(&diagnosis.causes) {
+        if let Some(fields) = fields.as_object_mut() {
+            fields.insert("certainty".into(), cause.certainty().into());
+        }
+    }
+    value
+}
+
 /// An incident as JSON.
 pub fn incident_json(one: &Incident) -> serde_json::Value {
-    let reference = |object: &ObjectRef| json!({"kind": &*object.kind, "namespace": &*object.key.namespace, "name": &*object.key.name});
     let held: Vec<_> = one
         .holds_up
         .iter()
-        .map(|held| json!({"kind": &*held.kind, "objects": held.objects.iter().map(reference).collect::<Vec<_>>()}))
+        .map(|held| json!({"kind": &*held.kind, "objects": held.objects.iter().map(reference_json).collect::<Vec<_>>()}))
         .collect();
     json!({
         "id": &*one.id,
@@ -189,11 +232,12 @@ pub fn incident_json(one: &Incident) -> serde_json::Value {
         "title": one.title,
         "cause": &*one.cause,
         "confidence": one.confidence,
-        "root": reference(&one.root),
+        "certainty": one.certainty(),
+        "root": reference_json(&one.root),
         "since": one.since.map(|at| at.to_string()),
         "evidence": one.evidence,
         "holds_up": held,
-        "subject": reference(&one.subject),
+        "subject": reference_json(&one.subject),
     })
 }
 
@@ -203,17 +247,16 @@ fn incident_text(one: &Incident) -> String {
         Severity::Warning => "▲",
     };
     let mut out = format!(
-        "{mark} {}\n  {} · {:.0} % · {}\n",
+        "{mark} {}\n  {} · {}\n",
         crate::tui::clean(&one.title),
-        one.cause,
-        one.confidence * 100.0,
+        one.cause_label(),
         one.root.short()
     );
     if !one.evidence.is_empty() {
         out.push_str(&format!("  \"{}\"\n", crate::tui::clean(&one.evidence)));
     }
     if !one.holds_up.is_empty() {
-        out.push_str(&format!("  holds up {}\n", one.holds_up_words()));
+        out.push_str(&format!("  blocks {}\n", one.holds_up_words()));
     }
     out.push('\n');
     out
@@ -228,30 +271,28 @@ fn mark(result: CheckResult) -> &'static str {
     }
 }
 
-/// Nothing is blamed; a check may have failed all the same, as with a pod that was made just now.
-fn calm(answer: &Diagnosis) -> &'static str {
-    let fails = |check: &Check| check.result == CheckResult::Fail;
-    if answer.checks.iter().any(fails) {
-        "No fault found so far, though a check failed."
+/// The prefix of a cause: its rank, or `Note:` if there is no fault.
+fn prefix(answer: &Diagnosis, nth: usize) -> String {
+    if answer.fault {
+        format!("{}.", nth + 1)
     } else {
-        "No fault found."
+        "Note:".into()
     }
 }
 
-/// For people.
+/// A diagnosis as plain text.
 fn text(answer: &Diagnosis) -> String {
     let clean = crate::tui::clean;
     let mut out = format!("{}  {}\n", answer.subject.short(), clean(&answer.state));
-    if !answer.fault {
-        out.push_str(&format!("{}\n", calm(answer)));
+    if let Some(verdict) = answer.verdict() {
+        out.push_str(&format!("{verdict}\n"));
     }
     for (nth, cause) in answer.causes.iter().enumerate() {
         out.push_str(&format!(
-            "\n{}. {}  ({:.0} %, {})\n",
-            nth + 1,
+            "\n{} {}  ({})\n",
+            prefix(answer, nth),
             clean(&cause.title),
-            cause.confidence * 100.0,
-            cause.id
+            cause.label()
         ));
         out.push_str(&format!("   fix at {}\n", cause.object.short()));
         for one in cause.evidence.iter().take(if nth == 0 { 6 } else { 2 }) {
@@ -289,7 +330,7 @@ fn text(answer: &Diagnosis) -> String {
     out
 }
 
-/// For a ticket.
+/// A diagnosis as Markdown.
 fn markdown(answer: &Diagnosis) -> String {
     let clean = |text: &str| crate::tui::clean(text).replace('`', "'");
     let mut out = format!(
@@ -297,19 +338,18 @@ fn markdown(answer: &Diagnosis) -> String {
         answer.subject.short(),
         clean(&answer.state)
     );
-    if !answer.fault {
-        out.push_str(&format!("\n{}\n", calm(answer)));
+    if let Some(verdict) = answer.verdict() {
+        out.push_str(&format!("\n{verdict}\n"));
     }
     for (nth, cause) in answer.causes.iter().enumerate() {
         out.push_str(&format!(
-            "\n### {}. {} ({:.0} %)\n\n`{}`, to be fixed at `{}`\n\n",
-            nth + 1,
+            "\n### {} {} ({})\n\nFix at `{}`\n\n",
+            prefix(answer, nth),
             clean(&cause.title),
-            cause.confidence * 100.0,
-            cause.id,
+            cause.label(),
             cause.object.short()
         ));
-        for one in cause.evidence.iter().take(MOST_PROOF) {
+        for one in cause.evidence.iter().take(MAX_EVIDENCE) {
             out.push_str(&format!(
                 "- {}{}: `{}`\n",
                 one.side(),
@@ -333,7 +373,9 @@ fn markdown(answer: &Diagnosis) -> String {
             out.push_str(&format!("\nSeen before: {}\n", clean(line)));
         }
     }
-    out.push_str("\n| check | result | |\n|---|---|---|\n");
+    if !answer.checks.is_empty() {
+        out.push_str("\n| check | result | |\n|---|---|---|\n");
+    }
     for check in &answer.checks {
         out.push_str(&format!(
             "| {} | {} | {} |\n",

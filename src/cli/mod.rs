@@ -25,6 +25,7 @@ mod policy;
 mod report;
 mod run;
 mod runbooks;
+mod scope;
 mod subject;
 mod timeline;
 

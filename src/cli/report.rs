@@ -26,7 +26,7 @@ pub enum ReportForm {
     Json,
     /// For tickets
     Markdown,
-    /// One page to send: incidents with proof and fix, capacity, storage, apps, guests
+    /// One page to send: incidents with evidence and fix, capacity, storage, apps, guests
     Html,
 }
 

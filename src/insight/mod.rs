@@ -3,6 +3,7 @@
 pub mod advise;
 pub mod backup;
 pub mod capacity;
+pub(crate) mod certainty;
 pub mod diagnosis;
 pub mod incidents;
 mod level;

@@ -18,7 +18,7 @@ pub(super) struct Guide {
     pub unknown: bool,
     /// Which cause is shown.
     pub cause: usize,
-    /// What was looked at is read, not the proof.
+    /// What was looked at is read, not the evidence.
     pub aside: bool,
     /// Lines that are scrolled away on the side that is read.
     pub offset: usize,
@@ -97,7 +97,7 @@ impl Guide {
         }
     }
 
-    /// Reads the other side: what was looked at, or proof and fix.
+    /// Reads the other side: what was looked at, or evidence and fix.
     pub fn turn(&mut self) {
         self.aside = !self.aside;
         self.offset = 0;
@@ -116,7 +116,7 @@ impl Guide {
         commands.get(at).cloned()
     }
 
-    /// The strongest proof that stands in a log.
+    /// The strongest evidence that stands in a log.
     pub fn logged(&self) -> Option<&Evidence> {
         let evidence = &self.current()?.evidence;
         evidence.iter().find(|one| one.log.is_some())

@@ -1,4 +1,4 @@
-//! Of the guided view: what was looked at, and the way of a claim with where on it the claim stands.
+//! The guided view's checks, and the provisioning steps of a PVC.
 
 use ratatui::text::{Line, Span};
 
@@ -58,7 +58,7 @@ pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Lin
     lines
 }
 
-/// The way of a claim, and where on it the claim stands.
+/// The provisioning steps of a PVC, and the one it has reached.
 pub(super) fn way(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let claim = app
@@ -73,8 +73,8 @@ pub(super) fn way(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'stat
     for stage in storage_path(&app.inventory, claim, answer) {
         let (mark, style, words) = match stage.stand {
             Stand::Passed => ("●", theme.good(), clean(&stage.answer).into_owned()),
-            Stand::Stuck => ("✖", theme.broken(), "no ◀ here it stands".into()),
-            Stand::Waits => ("◌", theme.accent(), "◀ here it waits".into()),
+            Stand::Stuck => ("✖", theme.broken(), "no ◀ stuck here".into()),
+            Stand::Waits => ("◌", theme.accent(), "◀ waiting here".into()),
             Stand::Ahead => ("○", theme.dim(), String::new()),
         };
         let asked = if stage.stand == Stand::Ahead {

@@ -1,4 +1,4 @@
-//! Of the guided view: what the incident holds up.
+//! The guided view's list of objects that the incident blocks.
 
 use ratatui::text::{Line, Span};
 
@@ -14,7 +14,7 @@ use crate::{domain::ObjectRef, insight::incidents::Survey};
 /// Lines for it.
 const HELD: usize = 8;
 
-/// What the incident of the guided view holds up.
+/// The objects that the guided view's incident blocks.
 pub(super) fn held_up(app: &App) -> Vec<&ObjectRef> {
     let (Some(Screen::Guide(guide)), Some(survey)) = (app.stack.last(), &app.surveys.found) else {
         return Vec::new();
@@ -35,7 +35,7 @@ pub(super) fn held(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line<'st
     if held.is_empty() {
         return Vec::new();
     }
-    let title = format!("Holds up · {}", held.len());
+    let title = format!("Blocks · {}", held.len());
     let mut lines = vec![Line::raw(""), rule(theme, &title, width)];
     let shown = if held.len() > HELD { HELD - 1 } else { HELD };
     lines.extend(held.iter().take(shown).map(|object| {

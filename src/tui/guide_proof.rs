@@ -1,4 +1,4 @@
-//! Of the guided view: the proof with its telling phrase, what to do, and how to see that it is over.
+//! The guided view's evidence, fix and verification.
 
 use std::ops::Range;
 
@@ -14,6 +14,7 @@ use super::{
     widgets::rule,
 };
 use crate::insight::{
+    certainty::Certainty,
     diagnosis::{Cause, Evidence, Origin, Via},
     timeline::Suspect,
 };
@@ -39,7 +40,7 @@ pub(super) fn proof(
     count: usize,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let mut lines = vec![rule(theme, "Proof", width)];
+    let mut lines = vec![rule(theme, "Evidence", width)];
     for evidence in cause.evidence.iter().take(count) {
         lines.extend(quoted(theme, evidence, width.saturating_sub(3)));
     }
@@ -56,7 +57,7 @@ pub(super) fn more_proof(
     if cause.evidence.len() <= shown {
         return Vec::new();
     }
-    let mut lines = vec![rule(theme, "More proof", width)];
+    let mut lines = vec![rule(theme, "More evidence", width)];
     for evidence in cause.evidence.iter().skip(shown) {
         lines.extend(quoted(theme, evidence, width.saturating_sub(3)));
     }
@@ -175,9 +176,9 @@ pub(super) fn fix(
     let mut lines = Vec::new();
     lines.extend(suspect.map_or_else(Vec::new, |suspect| changed(theme, suspect, room)));
     let way = match cause.fix.via {
-        Via::Git => "Fix, by Git first",
-        Via::Ansible => "Fix, by playbook",
-        Via::BreakGlass => "Fix, by hand",
+        Via::Git => "Fix in Git",
+        Via::Ansible => "Fix with a playbook",
+        Via::BreakGlass => "Fix by hand",
     };
     let place = fit(&called(&cause.object), width.saturating_sub(way.len() + 8));
     lines.push(rule(theme, &format!("{way} · at {place}"), width));
@@ -205,7 +206,7 @@ pub(super) fn fix(
     }
     lines.push(rule(theme, "Verify", width));
     lines.extend(told(
-        "◌  looked at again as it changes; this turns green when it is over",
+        "◌  rechecked on every change; turns green when resolved",
         theme.dim(),
         width,
     ));
@@ -228,9 +229,13 @@ pub(super) fn fix(
 /// What changed just before the trouble.
 fn changed(theme: &Theme, suspect: &Suspect, room: usize) -> Vec<Line<'static>> {
     let words = format!(
-        "▲ changed {} before the first symptom ({:.0} %): {}",
+        "▲ changed {} before the first symptom ({}): {}",
         seconds(suspect.before.unsigned_abs()),
-        suspect.confidence * 100.0,
+        // Timing alone confirms nothing.
+        match Certainty::of(suspect.confidence) {
+            Certainty::Possible => "possibly related",
+            _ => "likely related",
+        },
         suspect.words(),
     );
     wrap_within(&clean(&words), room, 3)

@@ -1,4 +1,4 @@
-//! Draws the guided view: causes, checks, proof, what to do, and whether it is over.
+//! Draws the guided view: causes, checks, evidence, fix and verification.
 
 use ratatui::{
     Frame,
@@ -28,11 +28,11 @@ use crate::{
     insight::{capacity::Level, diagnosis::Diagnosis},
 };
 
-/// From this width on, causes and checks stand beside the proof.
+/// From this width on, causes and checks stand beside the evidence.
 const TWO: u16 = 110;
 /// Pieces of evidence that are shown before the fix, where there is room.
 const PROOFS: usize = 4;
-/// Lines that causes take above the proof.
+/// Lines that causes take above the evidence.
 const MOST_ABOVE: usize = 4;
 
 /// Draws it.
@@ -67,7 +67,7 @@ fn heading(answer: &Diagnosis) -> String {
     format!("Causes · {}", answer.causes.len())
 }
 
-/// Causes and what was looked at stand beside proof and fix. Gives back how many lines of the side that is
+/// Causes and what was looked at stand beside evidence and fix. Gives back how many lines of the side that is
 /// read have no room.
 fn wide(
     frame: &mut Frame<'_>,
@@ -89,11 +89,11 @@ fn wide(
         (None, Some(offset))
     };
     let of_known = side(frame, left, app, &heading(answer), known, of_left);
-    let of_told = side(frame, right, app, "Proof and fix", told, of_right);
+    let of_told = side(frame, right, app, "Evidence and fix", told, of_right);
     if guide.aside { of_known } else { of_told }
 }
 
-/// The causes stand above what is read: proof and fix, or what was looked at. Gives back how many lines of
+/// The causes stand above what is read: evidence and fix, or what was looked at. Gives back how many lines of
 /// that have no room.
 fn narrow(
     frame: &mut Frame<'_>,
@@ -123,9 +123,9 @@ fn narrow(
         told.extend(beside(app, answer, width));
         // the blank line parts them from the causes above, which have a border here
         told.drain(..told.len().min(1));
-        ("What was looked at", told)
+        ("What was checked", told)
     } else {
-        ("Proof and fix", story(app, guide, inside(below), false))
+        ("Evidence and fix", story(app, guide, inside(below), false))
     };
     side(frame, below, app, title, told, Some(offset))
 }
@@ -224,7 +224,9 @@ fn about(app: &App, subject: &ObjectRef) -> String {
     match app.inventory.object(subject) {
         Some(Object::Claim(claim)) => format!(
             "{} {} {}",
-            claim.class_name().map_or("default class", |class| class),
+            claim
+                .class_name()
+                .map_or("default StorageClass", |class| class),
             bytes(claim.requested.value().unsigned_abs()),
             claim.short_modes()
         ),
@@ -244,7 +246,7 @@ fn day(seen: &str) -> Option<&str> {
     is_day.then_some(day)
 }
 
-/// Proof and fix of the chosen cause: as much proof before the fix as leaves room for it. The title of
+/// Evidence and fix of the chosen cause: as much evidence before the fix as leaves room for it. The title of
 /// the cause stands in the list of causes already, where that is right above.
 fn story(
     app: &App,
@@ -253,9 +255,9 @@ fn story(
     title: bool,
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    // where something is broken there is a cause, be it the last complaint
     let Some(cause) = guide.current() else {
-        return Vec::new();
+        let verdict = guide.answer.as_ref().and_then(Diagnosis::verdict);
+        return told(verdict.unwrap_or_default(), theme.text(), width);
     };
     let below = fix(theme, cause, guide.suspect.as_ref(), guide.copied, width);
     let mut lines = Vec::new();
@@ -270,7 +272,7 @@ fn story(
         let mut counts = (1..=all).rev();
         counts.find(|count| why + proof(theme, cause, *count, width).len() <= room)
     };
-    // why it leads to what is seen can wait; the proof and the fix cannot
+    // why it leads to what is seen can wait; the evidence and the fix cannot
     let first = fits(why.len());
     let count = first.or_else(|| fits(0)).unwrap_or(1);
     let (before, after) = if first.is_some() {
@@ -289,12 +291,12 @@ fn story(
     lines
 }
 
-/// What was looked at, and where on its way a claim stands.
+/// The checks and, for a PVC, its provisioning steps.
 pub(super) fn beside(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     let parts = [
         ("Checks", checks(&app.theme, answer, width)),
-        ("The way of a claim", way(app, answer, width)),
+        ("Provisioning steps", way(app, answer, width)),
     ];
     for (title, part) in parts.into_iter().filter(|(_, part)| !part.is_empty()) {
         lines.extend([Line::raw(""), rule(&app.theme, title, width)]);
@@ -303,8 +305,8 @@ pub(super) fn beside(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'s
     lines
 }
 
-/// Cells before the title of a cause: mark and confidence.
-const CAUSE_HEAD: usize = 9;
+/// Cells before the title of a cause: mark and certainty.
+const CAUSE_HEAD: usize = 13;
 
 /// The causes, and on which lines the chosen one stands; where room is short only that one is told in
 /// full.
@@ -331,7 +333,7 @@ fn causes(
         let titles = wrap_within(&clean(&cause.title), room, most);
         for (nth, text) in titles.into_iter().enumerate() {
             let head = if nth == 0 {
-                format!(" {mark} {:>3.0} % ", cause.confidence * 100.0)
+                format!(" {mark} {:<9} ", cause.certainty())
             } else {
                 " ".repeat(CAUSE_HEAD)
             };

@@ -1,4 +1,4 @@
-//! Of the guided view: what it says where nothing is broken, or nothing is known.
+//! The guided view of an object that has no fault or is not known.
 
 use ratatui::{Frame, layout::Rect, text::Line, widgets::Paragraph};
 
@@ -12,15 +12,18 @@ use super::{
     views::incident_level,
     widgets::panel,
 };
-use crate::insight::{diagnosis::Diagnosis, incidents::Incident};
+use crate::insight::{
+    diagnosis::{CheckResult, Diagnosis},
+    incidents::Incident,
+};
 
 /// An object that is not known, or of which nothing is told yet.
 pub(super) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &Guide) {
     let inner = panel(frame, area, theme, &called(&guide.subject), "", true);
     let words = match (guide.unknown, &guide.answer) {
-        (false, _) => "◌ Looking into it.",
-        (true, Some(_)) => "● It is gone: nothing of this name is there any more.",
-        (true, None) => "? Nothing is known of it: it is gone, or nothing can be told of its kind.",
+        (false, _) => "◌ Diagnosing.",
+        (true, Some(_)) => "● This object no longer exists.",
+        (true, None) => "? Not checked: the object does not exist, or its kind is not read.",
     };
     let lines = wrap(words, usize::from(inner.width).saturating_sub(2));
     let lines = lines
@@ -29,8 +32,8 @@ pub(super) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &
     frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()), inner);
 }
 
-/// What an incident says of the object itself, where no cause is known for it.
-fn accusation<'a>(app: &'a App, guide: &Guide) -> Option<&'a Incident> {
+/// The incident whose subject or root is this object.
+fn own_incident<'a>(app: &'a App, guide: &Guide) -> Option<&'a Incident> {
     let incident = app.surveys.found.as_ref()?.incident_of(&guide.subject)?;
     (incident.subject == guide.subject || incident.root == guide.subject).then_some(incident)
 }
@@ -54,27 +57,30 @@ pub(super) fn well(
         }
     };
     if answer.on_its_way {
-        let words = "◌ Its pods are on their way: no fault so far, and not all are ready yet.";
+        let words = "◌ Its pods are starting: no fault so far, but not all are ready yet.";
         say(words, theme.text());
     } else if let Some(since) = guide.well_since {
         if stays_away(since, app.now) {
-            let words = "● It is over: what was wrong here is in order again.";
+            let words = "● Resolved: the fault is gone.";
             say(words, theme.good());
         } else {
-            let words = "◌ The fault is gone just now: wait and see whether it stays away.";
+            let words = "◌ The fault has just cleared; waiting to see whether it returns.";
             say(words, theme.text());
         }
-    } else if let Some(told) = accusation(app, guide) {
-        let (symbol, style) = theme.symbol(incident_level(told));
-        say(&format!("{symbol} {}", told.title), style);
-        say(&told.evidence, theme.text());
-        say("Nothing else is wrong with it.", theme.dim());
-    } else if answer.causes.is_empty() {
-        say("● No fault found.", theme.good());
-    } else {
-        say("● Nothing is broken; it waits as it should.", theme.good());
+    } else if let Some(incident) = own_incident(app, guide) {
+        let (symbol, style) = theme.symbol(incident_level(incident));
+        say(&format!("{symbol} {}", incident.title), style);
+        say(&incident.evidence, theme.text());
+        say(&incident.cause_label(), theme.dim());
+    } else if let Some(verdict) = answer.verdict() {
+        if answer.has_check(CheckResult::Pass) {
+            say(&format!("● {verdict}"), theme.good());
+        } else {
+            say(&format!("? {verdict}"), theme.warning());
+        }
     }
     for cause in &answer.causes {
+        say(&format!("Note: {}", cause.title), theme.text());
         say(&format!("  {}", cause.why), theme.text());
     }
     lines.extend(beside(app, answer, width));

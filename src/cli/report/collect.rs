@@ -1,11 +1,12 @@
-//! What a report says, from the inventory.
+//! Collects the data of a report from the inventory.
 
 use serde::Serialize;
 
 use crate::{
-    cli::{Ctx, Exit, Scene, gather::kube_gone},
+    cli::{Ctx, Exit, Scene, gather::kube_gone, scope::Scope},
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
+        counted,
     },
     insight::{
         capacity,
@@ -34,6 +35,9 @@ pub(super) struct Report {
     /// Pods are among that, which most of it is about.
     #[serde(skip)]
     pub is_blind: bool,
+    /// `checked`, `not_checked` and `notes`.
+    #[serde(flatten)]
+    pub scope: Scope,
 }
 
 /// A source and its state.
@@ -44,12 +48,12 @@ pub(super) struct Source {
     pub detail: String,
 }
 
-/// A blade in numbers: cores and bytes.
+/// A node's figures, in cores and bytes.
 #[derive(Debug, Serialize)]
 pub(super) struct BladeLine {
     pub name: String,
     pub ready: bool,
-    /// `ok`, `warning` or `critical`, by what is asked for.
+    /// `ok`, `warning` or `critical`, by requests.
     pub level: &'static str,
     pub cpu_requested: f64,
     pub cpu_used: Option<f64>,
@@ -61,7 +65,7 @@ pub(super) struct BladeLine {
     pub pods_max: i64,
 }
 
-/// Good ones and all, of each sort.
+/// (healthy, total) for each kind.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Counts {
     pub blades: (usize, usize),
@@ -72,17 +76,44 @@ pub(super) struct Counts {
     pub guests: (usize, usize),
 }
 
-/// Something that is not as it should be.
+/// An incident.
 #[derive(Debug, Serialize)]
 pub(super) struct Trouble {
     pub critical: bool,
     pub object: String,
     pub what: String,
-    /// What waits for it.
+    /// The objects that it blocks.
     pub holds_up: Vec<String>,
+    /// From 0 to 1.
+    pub confidence: f64,
+    /// `confirmed`, `likely`, `possible` or `unknown`.
+    pub certainty: &'static str,
+    /// The cause with its certainty, for text.
+    #[serde(skip)]
+    pub cause_label: String,
 }
 
 impl Report {
+    /// What was checked, then what was not and is not already in `unread`.
+    pub(super) fn coverage_lines(&self) -> Vec<String> {
+        let incidents = self.troubles.len();
+        let summary = match &self.namespace {
+            Some(_) if self.scope.checked > 0 => format!(
+                "{} in this namespace; {} checked in total.",
+                if incidents == 0 {
+                    "No incidents".into()
+                } else {
+                    counted(incidents, "incident")
+                },
+                counted(self.scope.checked, "object")
+            ),
+            _ => self.scope.summary(incidents),
+        };
+        let mut lines = vec![summary];
+        lines.extend(self.scope.not_checked_lines(&self.unread));
+        lines
+    }
+
     /// How the command ends.
     pub(super) fn exit(&self) -> Exit {
         let mut sources = self.sources.iter();
@@ -106,7 +137,7 @@ impl Report {
     }
 }
 
-/// The overview of everything, or of one namespace and the blades.
+/// The overview of the cluster, or of one namespace and the nodes.
 pub(super) fn report(scene: &Scene, ctx: &Ctx, survey: &Survey) -> Report {
     let (inventory, only) = (&scene.inventory, ctx.globals.namespace.as_deref());
     let identity = &inventory.identity;
@@ -131,6 +162,9 @@ pub(super) fn report(scene: &Scene, ctx: &Ctx, survey: &Survey) -> Report {
         troubles: troubles(inventory, survey, only),
         unread,
         is_blind: no_pods.is_some(),
+        scope: Scope::of(inventory, survey, |object| {
+            only.is_none_or(|only| is_of(inventory, object, only))
+        }),
     }
 }
 
@@ -250,6 +284,9 @@ fn troubles(inventory: &Inventory, survey: &Survey, only: Option<&str>) -> Vec<T
             object: one.root.short(),
             what: one.title.clone(),
             holds_up: one.held_up().map(ObjectRef::short).collect(),
+            confidence: one.confidence,
+            certainty: one.certainty(),
+            cause_label: one.cause_label(),
         })
         .collect()
 }

@@ -1,5 +1,4 @@
-//! The overview as one page that can be sent to somebody: what is wrong with proof and fix, then how
-//! full everything is and how it is doing.
+//! The report as one HTML page: incidents with evidence and fix, then capacity and health.
 
 mod causes;
 mod systems;
@@ -40,7 +39,7 @@ pub(super) fn html(of: &Overview<'_>) -> String {
     storage(&mut page, of);
     systems::systems(&mut page, of);
     if !of.report.unread.is_empty() {
-        page.put("h2", "", "Not read, and so not in here");
+        page.put("h2", "", "Not read");
         page.list("ul", &of.report.unread);
     }
     let version = env!("CARGO_PKG_VERSION");
@@ -70,9 +69,9 @@ fn tiles(page: &mut Page, of: &Overview<'_>) {
     }
     let counts = &of.report.counts;
     for (what, (good, all)) in [
-        ("blades ready", counts.blades),
+        ("nodes ready", counts.blades),
         ("pods ready", counts.pods),
-        ("claims bound", counts.claims),
+        ("PVCs bound", counts.claims),
         ("apps healthy", counts.apps),
         ("VMs running", counts.machines),
         ("guests running", counts.guests),
@@ -100,7 +99,7 @@ fn capacity(page: &mut Page, of: &Overview<'_>) {
     page.close("details");
 }
 
-/// A blade: what is asked for, and what of it is used.
+/// A node's card: requests and usage.
 fn card(page: &mut Page, blade: &Blade) {
     let level = if blade.ready {
         blade.level.min(Level::Warning)
@@ -125,14 +124,14 @@ fn card(page: &mut Page, blade: &Blade) {
     };
     meter(
         page,
-        "CPU asked for",
+        "CPU requested",
         &blade.cpu,
         cores(&blade.cpu),
         blade.level,
     );
     meter(
         page,
-        "memory asked for",
+        "memory requested",
         &blade.memory,
         sizes(&blade.memory),
         blade.level,
@@ -190,7 +189,7 @@ fn storage(page: &mut Page, of: &Overview<'_>) {
         page.put(
             "summary",
             "",
-            &format!("{} claims without a backup", open.len()),
+            &format!("{} PVCs without a backup", open.len()),
         );
         let names: Vec<String> = open.iter().map(ToString::to_string).collect();
         page.list("ul", &names);

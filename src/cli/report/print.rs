@@ -32,9 +32,9 @@ fn summary(report: &Report) -> String {
     let counts = &report.counts;
     let mut parts = Vec::new();
     for (name, (good, all)) in [
-        ("blades ready", counts.blades),
+        ("nodes ready", counts.blades),
         ("pods ready", counts.pods),
-        ("claims bound", counts.claims),
+        ("PVCs bound", counts.claims),
         ("apps healthy", counts.apps),
         ("VMs running", counts.machines),
         ("guests running", counts.guests),
@@ -77,7 +77,7 @@ pub(super) fn text(report: &Report) -> String {
     let width = report
         .blades
         .iter()
-        .map(|blade| blade.name.len())
+        .map(|node| node.name.len())
         .max()
         .unwrap_or_default();
     for blade in &report.blades {
@@ -90,12 +90,17 @@ pub(super) fn text(report: &Report) -> String {
         let symbol = if trouble.critical { '✖' } else { '▲' };
         let _ = writeln!(
             out,
-            "{symbol} {}\n    {}{}",
+            "{symbol} {}\n    {} ({}){}",
             clean(&trouble.what),
             clean(&trouble.object),
-            held(trouble)
+            trouble.cause_label,
+            blocked(trouble)
         );
     }
+    for line in report.scope.note_lines() {
+        let _ = writeln!(out, "Note: {line}");
+    }
+    let _ = writeln!(out, "\n{}", report.coverage_lines().join("\n"));
     for line in &report.unread {
         let _ = writeln!(out, "⊘ {}", clean(line));
     }
@@ -130,12 +135,12 @@ fn blade_text(blade: &BladeLine, width: usize) -> String {
     )
 }
 
-/// What an incident holds up, after its object.
-fn held(trouble: &Trouble) -> String {
+/// What an incident blocks, to follow its object.
+fn blocked(trouble: &Trouble) -> String {
     if trouble.holds_up.is_empty() {
         return String::new();
     }
-    clean(&format!(", holds up {}", trouble.holds_up.join(", ")))
+    clean(&format!(", blocks {}", trouble.holds_up.join(", ")))
 }
 
 /// Text that Markdown would not read as markup.
@@ -157,7 +162,7 @@ pub(super) fn markdown(report: &Report) -> String {
     );
     let _ = writeln!(
         out,
-        "| blade | cpu requested | memory requested | pods |\n|---|---:|---:|---:|"
+        "| node | cpu requested | memory requested | pods |\n|---|---:|---:|---:|"
     );
     for blade in &report.blades {
         let _ = writeln!(
@@ -173,7 +178,7 @@ pub(super) fn markdown(report: &Report) -> String {
         );
     }
     if !report.troubles.is_empty() {
-        out.push_str("\n## Not as it should be\n\n");
+        out.push_str("\n## Incidents\n\n");
     }
     for trouble in &report.troubles {
         let word = if trouble.critical {
@@ -183,11 +188,21 @@ pub(super) fn markdown(report: &Report) -> String {
         };
         let _ = writeln!(
             out,
-            "- {word} {} (`{}`){}",
+            "- {word} {} (`{}`, {}){}",
             escaped(&trouble.what),
             escaped(&trouble.object),
-            escaped(&held(trouble))
+            escaped(&trouble.cause_label),
+            escaped(&blocked(trouble))
         );
+    }
+    if !report.scope.notes.is_empty() {
+        out.push_str("\n## Notes\n\n");
+    }
+    for line in report.scope.note_lines() {
+        let _ = writeln!(out, "- {}", escaped(&line));
+    }
+    for line in report.coverage_lines() {
+        let _ = writeln!(out, "\n{}", escaped(&line));
     }
     if !report.unread.is_empty() {
         out.push_str("\n## Not read\n\n");

@@ -1,10 +1,10 @@
-//! What an incident is.
+//! The `Incident` type.
 
 use serde::Serialize;
 
 use crate::domain::{ObjectRef, Text, Time};
 
-/// How bad.
+/// Severity of an incident.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
@@ -14,50 +14,50 @@ pub enum Severity {
     Critical,
 }
 
-/// One root with everything that it holds up.
+/// One root cause with everything that it blocks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Incident {
     /// Stays the same as long as the root and its cause do.
     pub id: Text,
-    /// How bad.
+    /// Severity.
     pub severity: Severity,
     /// One line.
     pub title: String,
     /// What has to be fixed.
     pub root: ObjectRef,
-    /// Word in the vocabulary of causes, or of warnings (`node-memory-pressure`, `capacity`, …).
+    /// Id of the cause or warning (`node-memory-pressure`, `capacity`, …).
     pub cause: Text,
     /// From 0 to 1.
     pub confidence: f64,
-    /// Since when, as far as can be told.
+    /// When it started, if known.
     pub since: Option<Time>,
     /// The strongest piece of evidence in one line, verbatim: clean before drawing.
     pub evidence: String,
-    /// What it holds up, by kind.
+    /// The objects that it blocks, by kind.
     pub holds_up: Vec<Consequence>,
-    /// An object whose diagnosis shows the whole story.
+    /// The object whose diagnosis explains the incident.
     pub subject: ObjectRef,
 }
 
 impl Incident {
-    /// How many objects it holds up.
+    /// Number of objects that it blocks.
     #[must_use]
     pub fn blocked(&self) -> usize {
         self.holds_up.iter().map(|held| held.objects.len()).sum()
     }
 
-    /// Each object that it holds up.
+    /// The objects that it blocks.
     pub fn held_up(&self) -> impl Iterator<Item = &ObjectRef> {
         self.holds_up.iter().flat_map(|held| &held.objects)
     }
 
-    /// The word for its cause, where one was found.
+    /// The id of its cause, if one was found.
     #[must_use]
     pub fn known_cause(&self) -> Option<&str> {
-        Some(&*self.cause).filter(|cause| !matches!(*cause, "trouble" | "unknown"))
+        Some(&*self.cause).filter(|cause| is_known_cause(cause))
     }
 
-    /// What it holds up in words, as `3 claims · 4 pods · 2 apps`; may be empty.
+    /// What it blocks, as `3 PVCs · 4 pods · 2 apps`; may be empty.
     #[must_use]
     pub fn holds_up_words(&self) -> String {
         let words: Vec<String> = self.holds_up.iter().map(Consequence::words).collect();
@@ -65,7 +65,12 @@ impl Incident {
     }
 }
 
-/// Objects of one kind that an incident holds up.
+/// Whether an id names a cause, rather than standing in for an unknown one.
+pub(crate) fn is_known_cause(id: &str) -> bool {
+    !matches!(id, "trouble" | "unknown")
+}
+
+/// Objects of one kind that an incident blocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consequence {
     /// Kind.
@@ -75,20 +80,23 @@ pub struct Consequence {
 }
 
 impl Consequence {
-    /// As `3 claims`.
+    /// As `3 PVCs`.
     #[must_use]
     pub fn words(&self) -> String {
         let count = self.objects.len();
         let (one, many) = match &*self.kind {
-            "PersistentVolumeClaim" => ("claim", "claims"),
+            "PersistentVolumeClaim" => ("PVC", "PVCs"),
             "Pod" => ("pod", "pods"),
             "Application" => ("app", "apps"),
             "VirtualMachineInstance" | "VirtualMachine" => ("VM", "VMs"),
-            "DataVolume" => ("disk import", "disk imports"),
-            "Deployment" => ("deployment", "deployments"),
-            "StatefulSet" => ("stateful set", "stateful sets"),
-            "DaemonSet" => ("daemon set", "daemon sets"),
-            "Job" => ("job", "jobs"),
+            "DataVolume" => ("DataVolume", "DataVolumes"),
+            "Deployment" => ("Deployment", "Deployments"),
+            "StatefulSet" => ("StatefulSet", "StatefulSets"),
+            "DaemonSet" => ("DaemonSet", "DaemonSets"),
+            "Job" => ("Job", "Jobs"),
+            "Service" => ("Service", "Services"),
+            "Ingress" => ("Ingress", "Ingresses"),
+            "Route" => ("Route", "Routes"),
             "Node" => ("node", "nodes"),
             other => return format!("{count} {other}"),
         };

@@ -40,7 +40,7 @@ pub(super) fn pane(app: &App, width: u16, most: usize, roomy: bool) -> Pane {
     Pane {
         title,
         mark: if app.surveys.found.is_none() && !app.inventory.pods.is_empty() {
-            "◌ first look".into()
+            "◌ first scan".into()
         } else {
             fresh_mark(app.inventory.freshness(Kind::Pod), app.now)
         },
@@ -119,7 +119,7 @@ fn closed(app: &App, width: usize) -> Option<Line<'static>> {
     };
     let left = vec![
         Span::styled(" ● ", app.theme.good()),
-        Span::styled("over: ", app.theme.good()),
+        Span::styled("resolved: ", app.theme.good()),
         Span::styled(clean(&first.title).into_owned(), app.theme.dim()),
     ];
     let right = vec![Span::styled(
@@ -129,7 +129,7 @@ fn closed(app: &App, width: usize) -> Option<Line<'static>> {
     Some(spread(left, right, width))
 }
 
-/// Roots with what they hold up.
+/// The incidents, each with what it blocks.
 fn surveyed(
     app: &App,
     survey: &Survey,
@@ -146,7 +146,7 @@ fn surveyed(
             &one.subject,
             width,
         ));
-        lines.extend(second(app, survey, one, width).map(PaneLine::plain));
+        lines.push(PaneLine::plain(second(app, survey, one, width)));
         if roomy {
             lines.extend(remedy(app, survey, one, width).map(PaneLine::plain));
         }
@@ -200,44 +200,39 @@ fn title(
         .collect()
 }
 
-/// What an incident holds up, or its proof; and the cause with how sure it is.
-fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Option<Line<'static>> {
+/// The second line: what an incident blocks, or its evidence; and its cause with the certainty.
+fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Line<'static> {
     let held = one.holds_up_words();
     let whose = whose(survey, one);
     let left = match (held.as_str(), &one.evidence) {
         // a single word proves nothing to a reader
-        ("", proof) if !proof.contains(' ') => String::new(),
-        ("", proof) => format!("{whose}{}", clean(proof)),
-        (held, _) => format!("holds up {held}"),
+        ("", evidence) if !evidence.contains(' ') => String::new(),
+        ("", evidence) => format!("{whose}{}", clean(evidence)),
+        (held, _) => format!("blocks {held}"),
     };
-    let sure = one.known_cause().map_or_else(String::new, |cause| {
-        format!("{cause} {:.0} %", one.confidence * 100.0)
-    });
-    if left.is_empty() && sure.is_empty() {
-        return None;
-    }
-    let fits = INDENT + 2 + cells(&left) + 2 + cells(&sure) <= width;
-    let sure = if fits || sure.is_empty() || held.is_empty() && whose.is_empty() {
-        sure
+    let label = one.cause_label();
+    let fits = INDENT + 2 + cells(&left) + 2 + cells(&label) <= width;
+    let label = if fits || one.known_cause().is_none() || held.is_empty() && whose.is_empty() {
+        label
     } else {
-        format!("{:.0} %", one.confidence * 100.0)
+        one.certainty().to_owned()
     };
     let dim = app.theme.dim();
     let left = vec![Span::styled(
         format!("{}{left}", " ".repeat(INDENT + 2)),
         dim,
     )];
-    Some(spread(left, vec![Span::styled(sure, dim)], width))
+    spread(left, vec![Span::styled(label, dim)], width)
 }
 
-/// The object of the cluster that the proof of an incident is about, where that is not its own.
+/// The object of the cluster that the evidence of an incident is about, where that is not its own.
 fn whose(survey: &Survey, one: &Incident) -> String {
     let cause = survey
         .diagnoses
         .get(&one.subject)
         .and_then(|one| one.first());
-    let proof = cause.and_then(|cause| cause.evidence.first());
-    let object = proof.map(|proof| &proof.object);
+    let evidence = cause.and_then(|cause| cause.evidence.first());
+    let object = evidence.map(|evidence| &evidence.object);
     let is_other = |object: &&ObjectRef| {
         let is_own = **object == one.subject || **object == one.root;
         !is_own && Kind::parse(&object.kind).is_some()
@@ -271,12 +266,12 @@ fn unsurveyed(app: &App, (width, most): (usize, usize)) -> Vec<PaneLine> {
     lines
 }
 
-/// Nothing wrong is only said when the pods were all seen.
+/// The text of an empty pane. It claims "no incidents" only if the pods were read.
 fn empty(app: &App) -> String {
     match app.inventory.freshness(Kind::Pod) {
-        Freshness::Live(_) => "● Nothing is wrong.".into(),
+        Freshness::Live(_) => "● No incidents in the objects checked.".into(),
         Freshness::Partial(namespaces, _) => format!(
-            "● Nothing is wrong in {}. The rest may not be read.",
+            "● No incidents in {}. Other namespaces were not checked (forbidden).",
             namespaces.join(", ")
         ),
         other => fresh_message(other, "pods", app.now),

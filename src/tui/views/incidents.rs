@@ -26,7 +26,7 @@ pub(in crate::tui) fn place(object: &ObjectRef) -> &str {
     }
 }
 
-/// Whether an incident is about anything in a namespace, or holds anything up there.
+/// Whether an incident concerns or blocks anything in a namespace.
 pub(in crate::tui) fn concerns(incident: &Incident, namespace: Option<&str>) -> bool {
     let roots = [&incident.subject, &incident.root].into_iter();
     let mut all = roots.chain(incident.held_up());
@@ -39,23 +39,23 @@ pub(super) static INCIDENTS: Sheet<Incident> = Sheet {
             .end()
             .between(30, 110),
         Field::<Incident>::new("CAUSE", |_, one| {
-            Cell::text(one.known_cause().unwrap_or("-"))
+            Cell::text(one.known_cause().unwrap_or("cause unknown"))
         })
         .between(24, 40),
-        Field::<Incident>::number("SURE", |_, one| match one.known_cause() {
+        Field::<Incident>::number("CERTAINTY", |_, one| match one.known_cause() {
             None => Cell::no_number(),
-            Some(_) => Cell::number(format!("{:.0} %", one.confidence * 100.0), one.confidence),
+            Some(_) => Cell::number(one.certainty().to_owned(), one.confidence),
         })
         .rank(2),
         Field::<Incident>::since("SINCE", |source, one| since_cell(one.since, source.now)),
-        Field::<Incident>::new("HOLDS UP", |_, one| Cell::text(one.holds_up_words()))
+        Field::<Incident>::new("BLOCKS", |_, one| Cell::text(one.holds_up_words()))
             .between(16, 60)
             .rank(3),
         Field::<Incident>::new("OBJECT", |_, one| Cell::text(one.root.short()))
             .middle()
             .between(18, 60)
             .rank(4),
-        Field::<Incident>::new("SHOWN BY", |_, one| Cell::text(one.evidence.as_str()))
+        Field::<Incident>::new("EVIDENCE", |_, one| Cell::text(one.evidence.as_str()))
             .between(24, 200)
             .rank(6),
     ],

@@ -1,4 +1,4 @@
-//! What is wrong, with proof and fix.
+//! The incidents section of the HTML report.
 
 use super::Overview;
 use crate::{
@@ -17,12 +17,17 @@ const QUOTES: usize = 3;
 /// The incidents, worst first.
 pub(super) fn incidents(page: &mut Page, of: &Overview<'_>) {
     page.put("h2", "", "Incidents");
-    if of.survey.incidents.is_empty() {
-        page.put("p", "ok", "● nothing is wrong");
-    }
     for one in &of.survey.incidents {
         let diagnosis = of.survey.diagnoses.get(&one.subject);
         incident(page, one, diagnosis, of.now);
+    }
+    let notes = of.report.scope.note_lines();
+    if !notes.is_empty() {
+        page.put("h3", "", "Notes");
+        page.list("ul", &notes);
+    }
+    for line in of.report.coverage_lines() {
+        page.put("p", "dim", &line);
     }
 }
 
@@ -33,13 +38,13 @@ fn incident(page: &mut Page, one: &Incident, diagnosis: Option<&Diagnosis>, now:
     };
     page.open("article", class);
     page.put("h3", "", &format!("{mark} {}", one.title));
-    let mut words = vec![one.root.short()];
+    let mut words = vec![one.root.short(), one.cause_label()];
     if let Some(since) = one.since {
         let age = now.duration_since(since).as_secs().max(0).unsigned_abs();
         words.push(format!("for {}", seconds(age)));
     }
     if !one.holds_up.is_empty() {
-        words.push(format!("holds up {}", one.holds_up_words()));
+        words.push(format!("blocks {}", one.holds_up_words()));
     }
     page.put("p", "dim", &words.join(" · "));
     // the subject's likeliest cause is the incident's, where it was diagnosed at all
@@ -55,19 +60,14 @@ fn incident(page: &mut Page, one: &Incident, diagnosis: Option<&Diagnosis>, now:
 
 fn explained(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
     page.put("p", "", &cause.why);
-    let proof = cause.evidence.iter().filter(|one| one.supports);
-    for one in proof.take(QUOTES) {
+    let evidence = cause.evidence.iter().filter(|one| one.supports);
+    for one in evidence.take(QUOTES) {
         page.put("span", "dim", &one.reference);
         quote(page, one);
     }
     page.list("ol", &cause.fix.steps);
     page.open("details", "");
-    let sure = cause.confidence * 100.0;
-    let summary = format!(
-        "How to see that it is over, and what was checked ({}, {sure:.0} %)",
-        cause.id
-    );
-    page.put("summary", "", &summary);
+    page.put("summary", "", "How to verify the fix, and what was checked");
     for line in &cause.fix.verify {
         page.put("pre", "", line);
     }

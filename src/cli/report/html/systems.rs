@@ -80,7 +80,7 @@ fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
         "Blade",
         ">vCPU",
         ">Memory",
-        "Moves live",
+        "Live-migratable",
     ]);
     let rows = of.inventory.vms.iter().map(|vm| {
         let running = of.inventory.vmis.get(&vm.meta.key);

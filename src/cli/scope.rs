@@ -1,0 +1,169 @@
+//! The part of a survey's output that follows the incidents: notes, and what was and was not checked.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::{
+    domain::{ObjectRef, counted, told},
+    insight::incidents::{Survey, coverage},
+    inventory::Inventory,
+    tui::clean,
+};
+
+/// Maximum number of notes in text; JSON has all.
+const MAX_NOTES: usize = 10;
+/// Maximum number of reasons for what was not checked, one per line.
+const MAX_REASONS: usize = 3;
+/// Maximum number of names per reason.
+const MAX_NAMES: usize = 3;
+
+/// Notes and coverage, as `diagnose` and `report` print them.
+#[derive(Debug, Serialize)]
+pub(super) struct Scope {
+    pub checked: usize,
+    pub not_checked: Vec<Unchecked>,
+    pub notes: Vec<Note>,
+}
+
+/// Something that was not checked.
+#[derive(Debug, Serialize)]
+pub(super) struct Unchecked {
+    pub what: String,
+    pub why: String,
+}
+
+/// A finding that is not an incident.
+#[derive(Debug, Serialize)]
+pub(super) struct Note {
+    title: String,
+    cause: String,
+    confidence: f64,
+    certainty: &'static str,
+    object: Value,
+    subject: Value,
+    #[serde(skip)]
+    short_name: String,
+}
+
+/// An object as `{"kind", "namespace", "name"}`.
+pub(super) fn reference_json(object: &ObjectRef) -> Value {
+    json!({"kind": &*object.kind, "namespace": &*object.key.namespace, "name": &*object.key.name})
+}
+
+impl Scope {
+    /// The coverage of a survey, and its notes about the objects that `include` accepts.
+    pub(super) fn of(
+        inventory: &Inventory,
+        survey: &Survey,
+        include: impl Fn(&ObjectRef) -> bool,
+    ) -> Self {
+        let coverage = coverage(inventory);
+        let unchecked = coverage.unchecked.into_iter();
+        let notes = survey.notes().into_iter();
+        let notes = notes.filter(|(subject, cause)| include(subject) || include(&cause.object));
+        let notes = notes.map(|(subject, cause)| Note {
+            title: cause.title.clone(),
+            cause: cause.id.to_string(),
+            confidence: cause.confidence,
+            certainty: cause.certainty(),
+            object: reference_json(&cause.object),
+            subject: reference_json(subject),
+            short_name: cause.object.short(),
+        });
+        Self {
+            checked: coverage.checked,
+            not_checked: unchecked
+                .map(|(what, why)| Unchecked { what, why })
+                .collect(),
+            notes: notes.collect(),
+        }
+    }
+
+    /// `No incidents in 412 objects checked.`
+    pub(super) fn summary(&self, incidents: usize) -> String {
+        let objects = counted(self.checked, "object");
+        match (incidents, self.checked) {
+            (0, 0) => "No objects were checked.".into(),
+            (0, _) => format!("No incidents in {objects} checked."),
+            _ => format!("{} in {objects} checked.", counted(incidents, "incident")),
+        }
+    }
+
+    /// One line per note, safe to print.
+    pub(super) fn note_lines(&self) -> Vec<String> {
+        let notes = self.notes.iter().take(MAX_NOTES);
+        let lines = notes.map(|note| format!("{} ({})", note.title, note.short_name));
+        let mut lines: Vec<String> = lines.map(|line| clean(&line).into_owned()).collect();
+        if self.notes.len() > MAX_NOTES {
+            let more = self.notes.len() - MAX_NOTES;
+            lines.push(format!("and {more} more (-o json lists all)"));
+        }
+        lines
+    }
+
+    /// One `Not checked: …` line per reason, safe to print. Leaves out what the lines in
+    /// `already_printed` name.
+    pub(super) fn not_checked_lines(&self, already_printed: &[String]) -> Vec<String> {
+        let is_printed = |what: &str| {
+            let mut names = already_printed
+                .iter()
+                .filter_map(|line| line.rsplit(": ").next());
+            names.any(|names| names.split(", ").any(|name| name == what))
+        };
+        let mut reasons: Vec<(&str, Vec<&str>)> = Vec::new();
+        for item in self
+            .not_checked
+            .iter()
+            .filter(|item| !is_printed(&item.what))
+        {
+            match reasons.iter_mut().find(|(why, _)| *why == item.why) {
+                Some((_, names)) => names.push(&item.what),
+                None => reasons.push((&item.why, vec![&item.what])),
+            }
+        }
+        let line = |(why, names): &(&str, Vec<&str>)| {
+            clean(&format!("Not checked: {} ({why})", told(names, MAX_NAMES))).into_owned()
+        };
+        let mut lines: Vec<String> = reasons.iter().take(MAX_REASONS).map(line).collect();
+        let more: usize = reasons
+            .iter()
+            .skip(MAX_REASONS)
+            .map(|(_, names)| names.len())
+            .sum();
+        if more > 0 {
+            lines.push(format!("Not checked: {more} more (-o json lists all)"));
+        }
+        lines
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn groups_what_was_not_checked_by_reason() {
+        let items = [
+            ("pods", "a"),
+            ("jobs", "a"),
+            ("x", "b"),
+            ("y", "c"),
+            ("z", "d"),
+        ];
+        let items = items.map(|(what, why)| Unchecked {
+            what: what.into(),
+            why: why.into(),
+        });
+        let scope = Scope {
+            checked: 412,
+            not_checked: items.into(),
+            notes: Vec::new(),
+        };
+        assert_eq!(scope.summary(0), "No incidents in 412 objects checked.");
+        let lines = scope.not_checked_lines(&[]);
+        assert_eq!(lines[0], "Not checked: pods, jobs (a)");
+        assert_eq!(lines[3], "Not checked: 1 more (-o json lists all)");
+        let lines = scope.not_checked_lines(&["may not list: nodes, pods".into()]);
+        assert_eq!(lines[0], "Not checked: jobs (a)");
+    }
+}
