@@ -9,6 +9,8 @@ mod act;
 mod cluster;
 #[path = "common/lines.rs"]
 mod lines;
+#[path = "real/other_kinds.rs"]
+mod other_kinds;
 #[path = "real/panes.rs"]
 mod panes;
 

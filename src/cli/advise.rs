@@ -79,11 +79,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
             return Exit::Usage;
         }
     };
-    let subject = args
-        .subject
-        .as_deref()
-        .map(str::parse::<Subject>)
-        .transpose();
+    let subject = args.subject.as_deref().map(Subject::as_typed).transpose();
     let subject = match subject {
         Ok(subject) => subject,
         Err(why) => {
@@ -103,15 +99,15 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
         };
         return advise(args, ctx, &tree, &Inventory::new(), answers, &target);
     };
-    let scene = match gather(ctx).await {
+    let mut scene = match gather(ctx).await {
         Ok(scene) => scene,
         Err(exit) => return exit,
     };
-    let inventory = &scene.inventory;
-    let found = match subject::find(ctx, &scene, &subject) {
+    let found = match subject::find(ctx, &mut scene, &subject).await {
         Ok(found) => found,
         Err(exit) => return exit,
     };
+    let inventory = &scene.inventory;
     let Some(object) = judged(&tree, inventory, &found) else {
         let kinds = tree.about.join(" or ");
         complain!(

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::{Ctx, Exit, Scene, gather, others, runbooks};
 use crate::{
-    domain::{App, AppVia, Freshness, Kind, LogKey, Text},
+    domain::{App, AppVia, Freshness, Kind, LogKey, ReadState, Text},
     insight::{
         diagnosis::{Case, Runbooks},
         incidents,
@@ -66,6 +66,8 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     let dir = &args.dir;
     let counted = async {
         let (kinds, missing) = write_objects(dir, &scene, &reader).await?;
+        let (other_kinds, other_missing) = write_other_kinds(dir, &scene, &reader).await?;
+        let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
         let (argocd, unread) = applications(&scene, ctx).await;
         write_beside(dir, &scene, &reader, argocd).await?;
         Ok((kinds, missing + unread, write_logs(dir, &scene)?))
@@ -152,6 +154,51 @@ async fn write_objects(
             }
             Err(why) => {
                 complain!("redbutton: {} left out: {why}", kind.plural_group());
+                missing += 1;
+            }
+        }
+    }
+    Ok((kinds, missing))
+}
+
+/// The same for the other kinds that are followed. Those that are forbidden are not missed.
+async fn write_other_kinds(
+    dir: &Path,
+    scene: &Scene,
+    reader: &KubeReader,
+) -> Result<(usize, usize), Unwritten> {
+    let (mut kinds, mut missing) = (0, 0);
+    for (kind, state) in scene.inventory.discovered_kinds() {
+        let is_empty = scene
+            .inventory
+            .custom(&kind.name)
+            .is_none_or(|table| table.is_empty());
+        let items = match state {
+            ReadState::Listed if is_empty => Ok(Vec::new()),
+            ReadState::Listed => reader
+                .list_other(&kind)
+                .await
+                .map_err(|why| why.to_string()),
+            ReadState::Core | ReadState::Forbidden | ReadState::NotWatched(_) => continue,
+            unread => Err(unread.why_unread().unwrap_or_default()),
+        };
+        match items {
+            Ok(items) => {
+                let (version, list) = (
+                    json!(kind.api_version()),
+                    json!(format!("{}List", kind.kind)),
+                );
+                let text = format!(
+                    r#"{{"apiVersion":{version},"kind":{list},"items":[{}]}}"#,
+                    items.join(",")
+                );
+                // the name comes from the server
+                let file = format!("{}.json", kind.plural_group().replace(['/', '\\'], "_"));
+                private(dir.join("objects").join(file), &text)?;
+                kinds += 1;
+            }
+            Err(why) => {
+                complain!("redbutton: {} left out: {why}", kind.name);
                 missing += 1;
             }
         }

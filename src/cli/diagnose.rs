@@ -39,12 +39,7 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let subject = match args
-        .subject
-        .as_deref()
-        .map(str::parse::<Subject>)
-        .transpose()
-    {
+    let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
         Ok(subject) => subject,
         Err(why) => {
             complain!("redbutton: {why}");
@@ -78,7 +73,7 @@ async fn one(
     books: &Runbooks,
     subject: &Subject,
 ) -> Exit {
-    let object = match subject::find(ctx, scene, subject) {
+    let object = match subject::find(ctx, scene, subject).await {
         Ok(object) => object,
         Err(exit) => return exit,
     };

@@ -19,6 +19,8 @@ use crate::{
 const PATIENCE: Duration = Duration::from_secs(40);
 /// So long a kind that failed once is given to come in by its own retries.
 const RETRIES: Duration = Duration::from_secs(6);
+/// So much longer the lists of other kinds are waited for: an API behind the server may never answer.
+const OTHER_KINDS: Duration = Duration::from_secs(8);
 /// So much of a log is enough to see why a container died.
 const LOG_LINES: u32 = 400;
 /// Logs that a command fetches at the most.
@@ -93,6 +95,11 @@ async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
     let second_try = tokio::time::Instant::now() + RETRIES;
     hear(&mut rx, &mut inventory, second_try, |now| {
         kube_gone(now) || (settled(now) && !retries(now))
+    })
+    .await;
+    let last_lists = tokio::time::Instant::now() + OTHER_KINDS;
+    hear(&mut rx, &mut inventory, last_lists, |now| {
+        kube_gone(now) || !now.is_loading_other_kinds()
     })
     .await;
     // usage comes a moment after the lists

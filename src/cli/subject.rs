@@ -1,20 +1,43 @@
 //! The object that a user means, who may name it without its namespace.
 
-use super::{Ctx, Exit, Scene, runbooks};
+use super::{Ctx, Exit, Scene, gather::kube_gone, runbooks};
 use crate::{
-    domain::{ObjectRef, Subject},
+    domain::{ApiKind, ObjectRef, ReadState, Subject},
     insight::diagnosis::{Case, diagnose},
     inventory::Inventory,
+    sources::kube::FetchError,
 };
 
 /// Finds the object that a user means. Of several of one name it is the first that is in trouble.
 ///
 /// # Errors
-/// After the reason was printed: [`Exit::Unreadable`] where there is none, [`Exit::Config`] where the
-/// runbooks that tell which is in trouble cannot be read.
-pub fn find(ctx: &Ctx, scene: &Scene, subject: &Subject) -> Result<ObjectRef, Exit> {
+/// After the reason was printed: [`Exit::Usage`] where the kind is unknown, [`Exit::Unreadable`] where
+/// there is no such object, [`Exit::Config`] where the runbooks that tell which is in trouble cannot be
+/// read.
+pub async fn find(ctx: &Ctx, scene: &mut Scene, typed: &Subject) -> Result<ObjectRef, Exit> {
+    let namespace = ctx.globals.namespace.as_deref();
+    let kinds = scene.inventory.kinds_called(&typed.kind);
+    let Some(likeliest) = kinds.first().cloned() else {
+        return Err(unknown_kind(ctx, scene, &typed.kind));
+    };
+    let mut found = Vec::new();
+    for kind in kinds {
+        let subject = Subject {
+            kind,
+            ..typed.clone()
+        };
+        found = named(&scene.inventory, &subject, namespace);
+        if found.is_empty() {
+            if let Err(why) = fetch(scene, &subject, namespace).await {
+                complain!("redbutton: {} {}: {why}", subject.kind, subject.name);
+            }
+            found = named(&scene.inventory, &subject, namespace);
+        }
+        if !found.is_empty() {
+            break;
+        }
+    }
     let inventory = &scene.inventory;
-    let found = named(inventory, subject, ctx.globals.namespace.as_deref());
     let at = if found.len() > 1 {
         let case = Case {
             inventory,
@@ -30,11 +53,68 @@ pub fn find(ctx: &Ctx, scene: &Scene, subject: &Subject) -> Result<ObjectRef, Ex
     found.into_iter().nth(at).ok_or_else(|| {
         complain!(
             "redbutton: no {} named {} is known here",
-            subject.kind,
-            subject.name
+            likeliest,
+            typed.name
         );
         Exit::Unreadable
     })
+}
+
+/// Says that a word names no kind, unless the kinds could not be read.
+fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
+    let inventory = &scene.inventory;
+    let is_discovered = inventory
+        .discovered_kinds()
+        .any(|(_, state)| state == ReadState::Core);
+    if ctx.globals.dump.is_none() && (kube_gone(inventory) || !is_discovered) {
+        let why = scene
+            .unread(&[])
+            .unwrap_or_else(|| "discovery did not answer".into());
+        complain!("redbutton: cannot tell which kind `{word}` is: {why}");
+        return Exit::Unreadable;
+    }
+    let place = if ctx.globals.dump.is_some() {
+        "dump"
+    } else {
+        "cluster"
+    };
+    complain!(
+        "redbutton: this {place} has no kind `{word}`: expected a kind, its plural or its short name, as pvc, deploy, app, vm or deployments.apps, or lxc, qemu, storage or pve-node of Proxmox VE"
+    );
+    Exit::Usage
+}
+
+/// Reads the subject from the cluster, where not all objects of its kind are known.
+async fn fetch(
+    scene: &mut Scene,
+    subject: &Subject,
+    namespace: Option<&str>,
+) -> Result<(), FetchError> {
+    let inventory = &scene.inventory;
+    let is_unlisted =
+        |kind: &ApiKind| kind.name == subject.kind && !inventory.is_listed(&kind.name);
+    let kind = inventory
+        .discovered_kinds()
+        .map(|(kind, _)| kind)
+        .find(is_unlisted);
+    let Some((reader, kind)) = scene.reader().zip(kind) else {
+        return Ok(());
+    };
+    let namespaces = match subject.namespace.as_deref().or(namespace) {
+        _ if !kind.namespaced => vec![String::new()],
+        Some(namespace) => vec![namespace.to_owned()],
+        // who may not list it everywhere may still get it in the context's namespace
+        None => reader
+            .namespaces_with(&kind, &subject.name)
+            .await
+            .unwrap_or_else(|_| vec![inventory.identity.namespace.to_string()]),
+    };
+    for namespace in namespaces {
+        if let Some(object) = reader.fetch(&kind, &namespace, &subject.name).await? {
+            scene.inventory.put(object);
+        }
+    }
+    Ok(())
 }
 
 /// The objects that a user may mean: that of the namespace, else all of that name.
@@ -52,7 +132,13 @@ fn named(inventory: &Inventory, subject: &Subject, namespace: Option<&str>) -> V
     }
     // guests, storages and hosts of Proxmox VE live in its installations as others do in namespaces
     let places = inventory.proxmox.keys().cloned();
-    let places = places.chain(inventory.namespaces_in_use());
+    let mut namespaces = inventory.namespaces_in_use();
+    let others = inventory
+        .custom(&subject.kind)
+        .into_iter()
+        .flat_map(|table| table.keys());
+    namespaces.extend(others.map(|key| key.namespace.clone()));
+    let places = places.chain(namespaces);
     places.filter_map(|place| at(&place)).collect()
 }
 

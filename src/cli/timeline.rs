@@ -30,19 +30,14 @@ enum Form {
 
 /// Runs the command.
 pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
-    let subject = match args
-        .subject
-        .as_deref()
-        .map(str::parse::<Subject>)
-        .transpose()
-    {
+    let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
         Ok(subject) => subject,
         Err(why) => {
             complain!("redbutton: {why}");
             return Exit::Usage;
         }
     };
-    let scene = match gather(ctx).await {
+    let mut scene = match gather(ctx).await {
         Ok(scene) => scene,
         Err(exit) => return exit,
     };
@@ -52,7 +47,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
         complain!("redbutton: {why}");
     }
     let object = match &subject {
-        Some(subject) => match subject::find(ctx, &scene, subject) {
+        Some(subject) => match subject::find(ctx, &mut scene, subject).await {
             Ok(object) => Some(object),
             Err(exit) => return exit,
         },

@@ -3,7 +3,7 @@
 //! They are kept among an object's annotations, under keys that no annotation can have, and only where
 //! they differ from the default. The public methods of [`Labels`](super::Labels) do not show them.
 
-use super::{Meta, NetworkPolicy, Peer, Pod, Service, Volume};
+use super::{Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume, Workload};
 
 /// The first character of every reserved key. It sorts before all that an annotation may contain.
 pub(crate) const EXTRA_MARK: char = '\0';
@@ -28,6 +28,10 @@ pub(crate) enum Extra {
     /// A NetworkPolicy's rules, one a line: `in` or `out`, the number of its peers, and each port as
     /// `protocol/port/endPort`, separated by spaces.
     PolicyRules,
+    /// Who last wrote a workload's `spec.replicas`: the Unix time or nothing, a space, the field manager.
+    ReplicasWriter,
+    /// The same for `spec.template`.
+    TemplateWriter,
 }
 
 impl Extra {
@@ -42,6 +46,8 @@ impl Extra {
             Self::RequestedAddress => "\0loadBalancerIP",
             Self::MountSecret => "\0mountSecret",
             Self::PolicyRules => "\0policyRules",
+            Self::ReplicasWriter => "\0replicasWriter",
+            Self::TemplateWriter => "\0templateWriter",
         }
     }
 }
@@ -101,6 +107,35 @@ impl Volume {
     /// Whether it has `csi.nodeStageSecretRef` or `csi.nodePublishSecretRef`.
     pub(crate) fn has_mount_secret(&self) -> bool {
         self.meta.extra(Extra::MountSecret).is_some()
+    }
+}
+
+/// The field manager that last wrote a field, as `managedFields` has it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct FieldWriter<'a> {
+    /// `spec.replicas` or `spec.template`.
+    pub field: &'static str,
+    /// Name of the field manager.
+    pub manager: &'a str,
+    /// When; a write to the scale subresource has no time.
+    pub at: Option<Time>,
+}
+
+impl Workload {
+    /// Who last wrote `spec.replicas` and `spec.template`. Not known of ReplicaSets.
+    pub(crate) fn writers(&self) -> impl Iterator<Item = FieldWriter<'_>> {
+        let fields = [
+            (Extra::ReplicasWriter, "spec.replicas"),
+            (Extra::TemplateWriter, "spec.template"),
+        ];
+        fields.into_iter().filter_map(|(extra, field)| {
+            let (second, manager) = self.meta.extra(extra)?.split_once(' ')?;
+            let at = second
+                .parse()
+                .ok()
+                .and_then(|second| Time::from_second(second).ok());
+            Some(FieldWriter { field, manager, at })
+        })
     }
 }
 

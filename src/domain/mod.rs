@@ -1,8 +1,10 @@
 //! The nouns of the lab: plain data, no I/O, no clock.
 //!
 //! Objects are slim: only the fields that the console reads, repeated strings shared, equal pod
-//! templates stored once. `managedFields` and the contents of Secrets never get here.
+//! templates stored once. The contents of Secrets never get here, and of `managedFields` only who last
+//! wrote the replicas and the pod template of a workload.
 
+mod api_kind;
 mod app;
 mod app_detail;
 mod app_operation;
@@ -14,6 +16,7 @@ mod event;
 mod extra;
 mod guest;
 mod kind;
+mod kind_name;
 mod logbook;
 mod masked;
 mod meta;
@@ -35,6 +38,7 @@ mod vm;
 mod words;
 mod workload;
 
+pub(crate) use api_kind::*;
 pub use app::*;
 pub use app_detail::*;
 pub use app_operation::*;
@@ -46,6 +50,7 @@ pub use event::*;
 pub(crate) use extra::*;
 pub use guest::*;
 pub use kind::*;
+pub(crate) use kind_name::*;
 pub use logbook::*;
 pub use masked::*;
 pub use meta::*;

@@ -84,6 +84,16 @@ impl FromStr for Subject {
     type Err = SubjectError;
 
     fn from_str(text: &str) -> Result<Self, SubjectError> {
+        let subject = Self::as_typed(text)?;
+        let kind =
+            kind_word(&subject.kind).ok_or_else(|| SubjectError::Kind(subject.kind.to_string()))?;
+        Ok(Self { kind, ..subject })
+    }
+}
+
+impl Subject {
+    /// A subject whose kind is the word as it was typed: only a cluster can tell what that means.
+    pub(crate) fn as_typed(text: &str) -> Result<Self, SubjectError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (kind, namespace, name) = match parts[..] {
             [kind, name] => (kind, None, name),
@@ -98,7 +108,7 @@ impl FromStr for Subject {
             return Err(SubjectError::Form(text.into()));
         }
         Ok(Self {
-            kind: kind_word(kind).ok_or_else(|| SubjectError::Kind(kind.into()))?,
+            kind: kind.into(),
             namespace,
             name: name.into(),
         })
@@ -107,16 +117,18 @@ impl FromStr for Subject {
 
 /// The kind's own word for whatever a user types: short name, plural, any case.
 fn kind_word(word: &str) -> Option<Text> {
+    let own = || word.starts_with(char::is_uppercase).then(|| word.into());
+    known_kind(word).or_else(own)
+}
+
+/// The same, of the kinds that are known without asking a cluster.
+pub(crate) fn known_kind(word: &str) -> Option<Text> {
     let lower = word.to_lowercase();
     match &*lower {
-        "lxc" | "ct" => return Some("lxc".into()),
-        "qemu" | "storage" | "pve-node" => return Some(lower.as_str().into()),
-        _ => {}
+        "lxc" | "ct" => Some("lxc".into()),
+        "qemu" | "storage" | "pve-node" => Some(lower.as_str().into()),
+        _ => Kind::typed(word).map(|kind| kind.as_str().into()),
     }
-    let own = || word.starts_with(char::is_uppercase).then(|| word.into());
-    Kind::typed(word)
-        .map(|kind| kind.as_str().into())
-        .or_else(own)
 }
 
 #[cfg(test)]

@@ -1,28 +1,94 @@
-//! Which kinds the inventory holds completely, and which it could not read.
+//! Which kinds there are, which the inventory holds completely, and which it could not read.
 
 use std::sync::Arc;
 
 use super::{Inventory, SourceId};
-use crate::domain::{Custom, Freshness, Kind, Text};
+use crate::domain::{
+    ApiKind, Custom, Freshness, KIND_RECORD, Kind, ReadState, Text, group_of, known_kind,
+};
 
 impl Inventory {
     /// Whether all objects of a kind are known, so that an absent one does not exist.
     pub(crate) fn is_listed(&self, kind: &str) -> bool {
         match Kind::parse(kind) {
             Some(kind) => self.freshness(kind).is_complete(),
-            None => self.is_dump() && self.custom(kind).is_some_and(|table| !table.is_empty()),
+            None => match self.custom(KIND_RECORD).and_then(|all| all.find("", kind)) {
+                Some(record) => ReadState::from_record(record) == Some(ReadState::Listed),
+                None => self.is_dump() && self.custom(kind).is_some_and(|table| !table.is_empty()),
+            },
         }
     }
 
     /// The kinds that the server has and that were not read, or only in part, each with the reason.
     pub(crate) fn unread_kinds(&self) -> Vec<(Text, String)> {
         let unread = |kind: &Kind| Some((kind.as_str().into(), self.why_unread(*kind)?));
-        Kind::ALL.iter().filter_map(unread).collect()
+        let others = self.records().filter_map(|record| {
+            let why = ReadState::from_record(record)?.why_unread()?;
+            Some((record.meta.name().clone(), why))
+        });
+        Kind::ALL.iter().filter_map(unread).chain(others).collect()
     }
 
     /// The objects of all kinds that have no struct of their own.
     pub(crate) fn custom_objects(&self) -> impl Iterator<Item = &Arc<Custom>> {
-        self.customs.values().flat_map(|table| table.iter())
+        let tables = self
+            .customs
+            .iter()
+            .filter(|(kind, _)| **kind != KIND_RECORD);
+        tables.flat_map(|(_, table)| table.iter())
+    }
+
+    /// The kinds that discovery knows, and how far each is read.
+    pub(crate) fn discovered_kinds(&self) -> impl Iterator<Item = (ApiKind, ReadState)> {
+        self.records()
+            .filter_map(|record| ApiKind::from_record(record).zip(ReadState::from_record(record)))
+    }
+
+    /// Whether the first list of a kind outside [`Kind::ALL`], or discovery of them, is under way.
+    pub(crate) fn is_loading_other_kinds(&self) -> bool {
+        self.records()
+            .any(|record| ReadState::from_record(record) == Some(ReadState::Loading))
+    }
+
+    /// The names of the kinds that a user may mean by a word, the likeliest first.
+    pub(crate) fn kinds_called(&self, word: &str) -> Vec<Text> {
+        let core = Kind::ALL.iter().map(|kind| ApiKind::of(*kind));
+        let discovered = self.discovered_kinds().map(|(kind, _)| kind);
+        let held = self
+            .customs
+            .iter()
+            .filter(|(name, _)| **name != KIND_RECORD);
+        let held = held.filter_map(|(name, table)| {
+            Some(ApiKind::guessed(
+                name,
+                group_of(&table.iter().next()?.api_version),
+            ))
+        });
+        let mut others: Vec<Text> = core
+            .chain(discovered)
+            .chain(held)
+            .filter(|kind| kind.is_called(word))
+            .map(|kind| kind.name)
+            .collect();
+        others.sort_by_key(|name| name.contains('.'));
+        let mut names = Vec::new();
+        for name in known_kind(word).into_iter().chain(others) {
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        // `service/x` never means Knative's
+        let first = names.first().and_then(|name| Kind::parse(name));
+        if first.is_some_and(|kind| kind.resource().builtin) {
+            names.truncate(1);
+        }
+        names
+    }
+
+    fn records(&self) -> impl Iterator<Item = &Arc<Custom>> {
+        self.custom(KIND_RECORD)
+            .into_iter()
+            .flat_map(|table| table.iter())
     }
 
     fn is_dump(&self) -> bool {

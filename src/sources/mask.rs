@@ -1,6 +1,6 @@
 //! Objects as they may be shown or handed on: without the secrets that are known by their place or form.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::domain::{masked, takes_secret, without_passwords};
 
@@ -19,6 +19,64 @@ pub(super) fn tidy(object: &mut Value) {
         mask_values(object, &["data", "stringData"]);
     }
     anywhere(object);
+}
+
+/// As [`tidy`], but keeps of `managedFields` who owns `spec.replicas` and `spec.template`.
+pub(super) fn tidy_but_writers(object: &mut Value) {
+    let entries = object["metadata"]["managedFields"].as_array();
+    let writers = entries.into_iter().flatten().filter_map(|entry| {
+        let owned = ["f:replicas", "f:template"].into_iter();
+        let owned = owned.filter(|field| entry["fieldsV1"]["f:spec"].get(field).is_some());
+        let owned: Map<String, Value> = owned.map(|field| (field.into(), json!({}))).collect();
+        let mut entry = entry.as_object().filter(|_| !owned.is_empty())?.clone();
+        entry.insert("fieldsV1".into(), json!({"f:spec": owned}));
+        Some(Value::Object(entry))
+    });
+    let writers: Vec<Value> = writers.collect();
+    tidy(object);
+    if !writers.is_empty() {
+        object["metadata"]["managedFields"] = writers.into();
+    }
+}
+
+/// For objects whose schema is unknown: masks texts in and below fields whose names say secret, and
+/// embedded files, which may hold anything. References to Secrets stay.
+pub(super) fn mask_by_field_name(object: &mut Value) {
+    for (name, value) in object.as_object_mut().into_iter().flatten() {
+        if name != "metadata" {
+            by_field_name(name, value, false);
+        }
+    }
+}
+
+fn by_field_name(name: &str, value: &mut Value, is_below_secret: bool) {
+    const REFERENCE: [&str; 4] = ["name", "namespace", "key", "kind"];
+    const HOLDS_SECRETS: [&str; 2] = ["data", "stringData"];
+    let is_secret = is_below_secret || says_secret(name);
+    match value {
+        Value::Object(fields) => {
+            let is_secret = is_secret || HOLDS_SECRETS.contains(&name);
+            let is_reference = fields.contains_key("name") && !HOLDS_SECRETS.contains(&name);
+            for (name, value) in fields {
+                let is_pointer = (is_reference && REFERENCE.contains(&name.as_str()))
+                    || ["Name", "Namespace"].iter().any(|end| name.ends_with(end));
+                by_field_name(name, value, is_secret && !is_pointer);
+            }
+        }
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| by_field_name(name, item, is_below_secret)),
+        Value::String(text) => {
+            let lower = name.to_lowercase();
+            let is_message = ["message", "error", "reason"]
+                .iter()
+                .any(|word| lower.contains(word));
+            if !is_message && (is_secret || text.trim_end().contains('\n')) {
+                *text = MASK.into();
+            }
+        }
+        _ => {}
+    }
 }
 
 /// Keeps the keys of these fields and nothing else.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::sheet::Sheet;
 use crate::{
     cli::gather::kube_gone,
-    domain::{Freshness, Kind},
+    domain::{Freshness, Kind, ReadState},
     inventory::Inventory,
 };
 
@@ -50,6 +50,44 @@ pub(super) fn look(inventory: &Inventory, sheet: &mut Sheet) {
     for (why, kinds) in &groups.troubled {
         let what = format!("{} kinds are not read ({why}):", kinds.len());
         sheet.poor_of(&what, kinds, "");
+    }
+    other_kinds(inventory, sheet);
+}
+
+/// The kinds that only discovery knows. The console works without them, so a missing permission is a note.
+fn other_kinds(inventory: &Inventory, sheet: &mut Sheet) {
+    let (mut listed, mut forbidden, mut too_large) = (0, 0, Vec::new());
+    let mut failed = BTreeMap::<String, Vec<String>>::new();
+    for (kind, state) in inventory.discovered_kinds() {
+        match state {
+            ReadState::Listed => listed += 1,
+            ReadState::Forbidden => forbidden += 1,
+            ReadState::TooLarge => too_large.push(kind.plural_group()),
+            ReadState::Loading | ReadState::Failed(_) => {
+                let why = state.why_unread().unwrap_or_default();
+                failed.entry(why).or_default().push(kind.name.to_string());
+            }
+            ReadState::Core | ReadState::NotWatched(_) => {}
+        }
+    }
+    if listed > 0 {
+        sheet.good(&format!("{listed} other kinds are read"));
+    }
+    if forbidden > 0 {
+        sheet.note(&format!(
+            "{forbidden} other kinds are not checked: listing them in all namespaces is forbidden"
+        ));
+    }
+    if !too_large.is_empty() {
+        sheet.note("not checked, because their lists are too large:");
+        sheet.names(&too_large);
+    }
+    for (why, kinds) in &failed {
+        sheet.poor_of(
+            &format!("{} other kinds are not read ({why}):", kinds.len()),
+            kinds,
+            "",
+        );
     }
 }
 

@@ -4,10 +4,12 @@
 //! nothing is known, which is not the same as "there is none".
 
 mod beside;
+mod clock;
 mod files;
 mod logs;
 mod manifests;
 mod objects;
+mod other_kinds;
 mod printed;
 mod text;
 mod yaml;
@@ -71,6 +73,7 @@ struct Builder {
     inventory: Inventory,
     logs: LogBook,
     kinds: BTreeSet<Kind>,
+    others: other_kinds::OtherKinds,
     newest: Option<Time>,
     skipped: Vec<Skipped>,
     reader: objects::Reader,
@@ -132,6 +135,9 @@ impl Builder {
         self.found |=
             !(read.kinds.is_empty() && read.objects.is_empty() && read.updates.is_empty());
         self.kinds.extend(read.kinds);
+        for (kind, group) in read.other_kinds {
+            self.others.list(kind, group);
+        }
         for object in read.objects {
             self.object(object);
         }
@@ -142,18 +148,14 @@ impl Builder {
     }
 
     fn object(&mut self, object: Object) {
-        if let Some(kind) = Kind::parse(object.kind()) {
-            self.kinds.insert(kind);
+        self.newest = self.newest.max(clock::newest(&object));
+        match (Kind::parse(object.kind()), object) {
+            (None, Object::Custom(custom)) => self.others.object(custom),
+            (kind, object) => {
+                self.kinds.extend(kind);
+                self.inventory.put(object);
+            }
         }
-        let meta = object.meta();
-        let seen = match &object {
-            Object::Event(event) => event.last,
-            Object::Node(node) => node.heartbeat.or(meta.created.time()),
-            Object::App(app) => app.reconciled.max(meta.created.time()),
-            _ => meta.created.time().max(meta.deleting.time()),
-        };
-        self.newest = self.newest.max(seen);
-        self.inventory.put(object);
     }
 
     /// Why nothing is known of a kind: its file could not be read, or there is none.
@@ -173,6 +175,7 @@ impl Builder {
 
     fn finish(mut self, path: &Path) -> Dump {
         let now = self.newest.unwrap_or(Time::UNIX_EPOCH);
+        std::mem::take(&mut self.others).finish(&mut self.inventory);
         for kind in Kind::ALL.iter().copied() {
             let freshness = match self.kinds.contains(&kind) {
                 true => Freshness::Live(now),
@@ -264,6 +267,67 @@ mod tests {
         assert_eq!(dump.logs.get("app", "a-0", "a", false), Some(Ok("up\n")));
         let skipped: Vec<&str> = dump.skipped.iter().map(|one| &*one.file).collect();
         assert_eq!(skipped, ["release/cut.json"]);
+    }
+
+    fn dump_of(items: &serde_json::Value) -> Dump {
+        let root = tempfile::tempdir().unwrap();
+        let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
+        write(root.path(), &[("all.json", &list.to_string())]);
+        read(root.path()).unwrap()
+    }
+
+    #[test]
+    fn kinds_of_one_name_are_kept_apart_by_their_groups() {
+        let object =
+            |version, kind| json!({"apiVersion": version, "kind": kind, "metadata": {"name": "x"}});
+        let mut event = object("v1", "Event");
+        event["involvedObject"] =
+            json!({"apiVersion": "longhorn.io/v1", "kind": "Node", "name": "x"});
+        let inventory = dump_of(&json!([
+            object("longhorn.io/v1", "Backup"),
+            object("operator.openshift.io/v1", "Network"),
+            object("config.openshift.io/v1", "Network"),
+            {"apiVersion": "serving.knative.dev/v1", "kind": "ServiceList", "items": []},
+            event,
+        ]))
+        .inventory;
+        let kinds: Vec<&str> = inventory.custom_objects().map(|one| &*one.kind).collect();
+        assert_eq!(
+            kinds,
+            [
+                "Backup.longhorn.io",
+                "Network",
+                "Network.operator.openshift.io"
+            ]
+        );
+        assert!(!inventory.is_listed("Backup") && !inventory.is_listed("Service"));
+        assert!(
+            inventory.is_listed("Network") && inventory.is_listed("Service.serving.knative.dev")
+        );
+        assert_eq!(
+            inventory.events.find("", "x").unwrap().about_kind,
+            "Node.longhorn.io"
+        );
+        assert_eq!(
+            inventory.kinds_called("BACKUPS"),
+            ["Backup", "Backup.longhorn.io"]
+        );
+        assert_eq!(inventory.kinds_called("service"), ["Service"]);
+        assert_eq!(inventory.kinds_called("deployment.apps"), ["Deployment"]);
+        assert!(inventory.kinds_called("thing").is_empty());
+    }
+
+    #[test]
+    fn the_clock_goes_by_container_states_and_conditions_too() {
+        let (created, later) = ("2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z");
+        for status in [
+            json!({"conditions": [{"type": "Ready", "lastTransitionTime": later}]}),
+            json!({"containerStatuses": [{"state": {"running": {"startedAt": later}}}]}),
+            json!({"initContainerStatuses": [{"lastState": {"terminated": {"finishedAt": later}}}]}),
+        ] {
+            let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"creationTimestamp": created}, "status": status});
+            assert_eq!(dump_of(&json!([pod])).now.to_string(), later, "{status}");
+        }
     }
 
     /// A list as `oc get` prints it.

@@ -12,6 +12,8 @@ use crate::{
 pub(super) struct Read {
     pub objects: Vec<Object>,
     pub kinds: Vec<Kind>,
+    /// Kind and group of lists of other kinds.
+    pub other_kinds: Vec<(String, String)>,
     pub updates: Vec<Update>,
     /// When it was written, where it says so.
     pub at: Option<Time>,
@@ -56,6 +58,7 @@ impl Reader {
             }
             all.objects.extend(read.objects);
             all.kinds.extend(read.kinds);
+            all.other_kinds.extend(read.other_kinds);
             all.updates.extend(read.updates);
             all.at = all.at.max(read.at);
             all.skipped.extend(read.skipped);
@@ -91,6 +94,7 @@ impl From<Manifest> for Read {
         Self {
             objects: manifest.objects,
             kinds: manifest.kinds,
+            other_kinds: manifest.other_kinds,
             skipped: manifest.broken,
             unfinished: manifest.unfinished,
             ..Self::default()

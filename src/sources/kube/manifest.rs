@@ -15,7 +15,7 @@ use super::{
     wire,
 };
 use crate::{
-    domain::{Kind, Object},
+    domain::{Kind, Object, group_of, kind_name},
     sources::spread::spread,
 };
 
@@ -29,6 +29,8 @@ pub(crate) struct Manifest {
     pub objects: Vec<Object>,
     /// Kinds of lists, even of empty ones.
     pub kinds: Vec<Kind>,
+    /// Kind and group of lists of other kinds.
+    pub other_kinds: Vec<(String, String)>,
     /// Objects that could not be read, and why.
     pub broken: Vec<String>,
     /// The document is no Kubernetes object.
@@ -151,6 +153,7 @@ impl Manifest {
     fn append(&mut self, other: Self) {
         self.objects.extend(other.objects);
         self.kinds.extend(other.kinds);
+        self.other_kinds.extend(other.other_kinds);
         self.broken.extend(other.broken);
     }
 }
@@ -205,7 +208,13 @@ impl ManifestReader {
             unfinished: head.kind.is_empty() && !head.api_version.is_empty(),
             ..Manifest::default()
         };
-        list.kinds.extend(head.lists().and_then(Kind::parse));
+        if let Some(kind) = head.lists() {
+            let group = group_of(&head.api_version);
+            match Kind::parse(&kind_name(kind, group)) {
+                Some(known) => list.kinds.push(known),
+                None => list.other_kinds.push((kind.into(), group.into())),
+            }
+        }
         parts.into_iter().for_each(|part| list.append(part));
         list
     }
@@ -242,7 +251,7 @@ impl ManifestReader {
                 translator.new_event(serde_json::from_str(text)?),
             )));
         }
-        let group = version.rsplit_once('/').map_or("", |(group, _)| group);
+        let group = group_of(version);
         let known = Kind::parse(kind).filter(|kind| kind.resource().group == group);
         match known {
             Some(Kind::ConfigMap) => Ok(Object::ConfigMap(Arc::new(
@@ -254,13 +263,14 @@ impl ManifestReader {
             Some(Kind::Pod) => Ok(Object::Pod(Arc::new(self.replicas.pod(translator, text)?))),
             Some(known) => decode::object(translator, known, Form::Json, text.as_bytes()),
             None => {
-                // other groups have kinds of the same name: they are kept as they are
+                // other groups have kinds of the same name: their names tell them apart
                 let mut custom = translator.custom(serde_json::from_str(text)?);
                 if custom.kind.is_empty() {
                     // the items of a list do not say what they are
                     custom.kind = kind.into();
                     custom.api_version = version.into();
                 }
+                custom.kind = translator.kind(&custom.kind, &custom.api_version);
                 Ok(Object::Custom(Arc::new(custom)))
             }
         }

@@ -11,6 +11,7 @@ mod http;
 mod login;
 mod manifest;
 mod measured;
+mod other_kinds;
 mod plugin;
 mod reader;
 mod replicas;
@@ -28,6 +29,7 @@ pub use connect::{ConnectError, KubeSettings, Pointer, context_name, contexts, p
 pub(in crate::sources) use custom::Json;
 pub use decode::read_list;
 pub(crate) use manifest::{Manifest, ManifestReader, Pieces, each_manifest};
+pub(crate) use other_kinds::FetchError;
 pub use reader::{KubeReader, LogQuery};
 pub use run::{KubeSource, follow};
 pub(crate) use summary::summary_update;

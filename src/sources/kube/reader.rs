@@ -9,11 +9,12 @@ use serde_json::Value;
 use super::{
     discovery::Served,
     http::{Getter, JSON, ReadError, url_text, whole},
+    other_kinds::without_secrets,
     usage::PATH as METRICS,
 };
 use crate::{
-    domain::{Kind, ObjectRef, Text, namespace_there},
-    sources::mask::{mask_values, tidy},
+    domain::{ApiKind, Kind, ObjectRef, Text, namespace_there},
+    sources::mask::{mask_values, tidy, tidy_but_writers},
 };
 
 /// Lists without what the objects hold.
@@ -117,12 +118,15 @@ impl KubeReader {
     /// In the server's own words.
     pub async fn yaml(&self, reference: &ObjectRef) -> Result<String, String> {
         let mut object = self.object_json(reference).await?;
-        tidy(&mut object);
+        match self.other_kind(&reference.kind).await {
+            Some(kind) => without_secrets(&kind, &mut object),
+            None => tidy(&mut object),
+        }
         serde_yaml::to_string(&object).map_err(|why| why.to_string())
     }
 
-    /// All objects of a kind as JSON, page by page, without managed fields and without the
-    /// contents of Secrets and ConfigMaps.
+    /// All objects of a kind as JSON, page by page, without the contents of Secrets and ConfigMaps.
+    /// Of managed fields only the writers of a workload's replicas and pod template are left.
     ///
     /// # Errors
     /// In the server's own words.
@@ -151,7 +155,12 @@ impl KubeReader {
                     // the items of a list do not say what they are
                     item["apiVersion"] = version.clone();
                     item["kind"] = kind.as_str().into();
-                    tidy(&mut item);
+                    match kind {
+                        Kind::Deployment | Kind::StatefulSet | Kind::DaemonSet => {
+                            tidy_but_writers(&mut item)
+                        }
+                        _ => tidy(&mut item),
+                    }
                     if kind == Kind::ConfigMap {
                         mask_values(&mut item, &["data", "binaryData"]);
                     }
@@ -230,6 +239,13 @@ impl KubeReader {
         out
     }
 
+    /// The kind of a name, where discovery knows it and it is none of [`Kind::ALL`].
+    async fn other_kind(&self, name: &str) -> Option<ApiKind> {
+        let served = self.served.read().await;
+        let found = served.kinds.iter().find(|kind| *kind.name == *name);
+        found.filter(|_| Kind::parse(name).is_none()).cloned()
+    }
+
     async fn object_json(&self, reference: &ObjectRef) -> Result<Value, String> {
         self.found_json(reference)
             .await?
@@ -255,17 +271,20 @@ impl KubeReader {
     /// # Errors
     /// In the server's own words.
     pub(crate) async fn found_json(&self, reference: &ObjectRef) -> Result<Option<Value>, String> {
-        let kind = Kind::parse(&reference.kind)
-            .ok_or_else(|| format!("{} is not read from this cluster", reference.kind))?;
         // the key of an application may carry the instance that tells of it
         let namespace = namespace_there(&reference.key);
-        let namespace = (!namespace.is_empty()).then_some(namespace);
-        let path = self
-            .served
-            .read()
-            .await
-            .path(kind, namespace)
-            .ok_or_else(|| format!("the server has no {}", kind.plural_group()))?;
+        let path = match Kind::parse(&reference.kind) {
+            Some(kind) => {
+                let namespace = (!namespace.is_empty()).then_some(namespace);
+                let path = self.served.read().await.path(kind, namespace);
+                path.ok_or_else(|| format!("the server has no {}", kind.plural_group()))?
+            }
+            None => self
+                .other_kind(&reference.kind)
+                .await
+                .ok_or_else(|| format!("{} is not read from this cluster", reference.kind))?
+                .path(namespace),
+        };
         match self
             .getter
             .get(&format!("{path}/{}", reference.key.name), JSON)

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tokio::{
-    sync::{OnceCell, RwLock, mpsc, oneshot, watch},
+    sync::{Notify, OnceCell, RwLock, mpsc, oneshot, watch},
     task::JoinSet,
     time::Instant,
 };
@@ -14,6 +14,7 @@ use super::{
     health::{Doorbell, Health, gone, pause},
     http::{Getter, ReadError},
     login::{self, Standing},
+    other_kinds::OtherKinds,
     reader::KubeReader,
     rights, table,
     translate::SharedTranslator,
@@ -82,6 +83,7 @@ pub fn follow(
         served: reader.served.clone(),
         translator: SharedTranslator::default(),
         projects: OnceCell::new(),
+        discovered: Arc::default(),
     };
     tasks.spawn(Arc::new(run).all());
     Ok(KubeSource {
@@ -98,6 +100,8 @@ struct Run {
     tx: mpsc::Sender<Update>,
     health: watch::Receiver<Health>,
     served: Arc<RwLock<Served>>,
+    /// Notified whenever `served` was read again.
+    discovered: Arc<Notify>,
     translator: SharedTranslator,
     /// What OpenShift shows one, asked once.
     projects: OnceCell<Vec<Text>>,
@@ -116,6 +120,13 @@ impl Run {
             return;
         };
         *self.served.write().await = served;
+        let others = OtherKinds::new(
+            self.getter.clone(),
+            self.tx.clone(),
+            self.health.clone(),
+            self.translator.clone(),
+        );
+        others.announce().await;
         tasks.spawn(self.clone().usage());
         if self.settings.kubelets {
             tasks.spawn(usage::kubelets(
@@ -128,6 +139,7 @@ impl Run {
         for kind in Kind::ALL.iter().copied() {
             tasks.spawn(self.clone().kind(kind));
         }
+        tasks.spawn(others.run(self.served.clone(), self.discovered.clone()));
         while tasks.join_next().await.is_some() {}
     }
 
@@ -161,6 +173,12 @@ impl Run {
         }
     }
 
+    /// Waits until the server may have kinds that it did not have before.
+    async fn next_discovery(&self) {
+        // either end is a reason to look
+        drop(tokio::time::timeout(ASK_AGAIN, self.discovered.notified()).await);
+    }
+
     /// Reads usage, once there is any: metrics may be installed later, or be down at the start.
     async fn usage(self: Arc<Self>) {
         if !self.settings.metrics {
@@ -168,12 +186,9 @@ impl Run {
         }
         while !self.served.read().await.metrics {
             usage::none(&self.tx, "the server has no metrics.k8s.io").await;
-            tokio::time::sleep(ASK_AGAIN).await;
+            self.next_discovery().await;
             if self.tx.is_closed() {
                 return;
-            }
-            if let Ok(served) = discover(&self.getter).await {
-                *self.served.write().await = served;
             }
         }
         usage::metrics(self.getter.clone(), self.tx.clone(), self.health.clone()).await;
@@ -253,10 +268,7 @@ impl Run {
                         .send(Update::Freshness(kind, Freshness::NotInstalled))
                         .await
                         .ok();
-                    tokio::time::sleep(ASK_AGAIN).await;
-                    if let Ok(served) = discover(&self.getter).await {
-                        *self.served.write().await = served;
-                    }
+                    self.next_discovery().await;
                 }
             }
             if self.tx.is_closed() {

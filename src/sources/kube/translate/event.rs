@@ -71,7 +71,7 @@ impl Translator {
         let meta = self.meta(meta);
         let message = message.strip_prefix(COMBINED).unwrap_or(message);
         Event {
-            about_kind: self.text(&about.kind),
+            about_kind: self.kind(&about.kind, &about.api_version),
             about: Key {
                 namespace: self.text(&about.namespace),
                 name: self.text(&about.name),

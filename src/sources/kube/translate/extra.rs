@@ -8,7 +8,7 @@ pub(crate) type Extras = Vec<(Text, Text)>;
 
 impl Translator {
     /// Keeps the fields that have a value.
-    fn extras<const N: usize>(&mut self, fields: [(Extra, &str); N]) -> Extras {
+    pub(super) fn extras<const N: usize>(&mut self, fields: [(Extra, &str); N]) -> Extras {
         let present = fields.into_iter().filter(|(_, value)| !value.is_empty());
         present
             .map(|(field, value)| (self.text(field.key()), self.text(value)))
@@ -103,6 +103,69 @@ mod tests {
         let annotations = &pod.meta.annotations;
         assert!(annotations.is_empty() && annotations.iter().next().is_none());
         assert!(!annotations.has(Extra::DnsPolicy.key()));
+    }
+
+    /// The field numbers are held against the API's own.
+    #[test]
+    fn protobuf_gives_the_same_fields() {
+        use k8s_pb::api::{core::v1 as core, networking::v1 as net};
+        use prost::Message;
+
+        fn convert<T: Message + Default>(message: &impl Message) -> T {
+            T::decode(&*message.encode_to_vec()).unwrap()
+        }
+        fn values(extras: Extras) -> Vec<Text> {
+            extras.into_iter().map(|(_, value)| value).collect()
+        }
+        let mut translator = Translator::default();
+        let pod = core::PodSpec {
+            dns_policy: Some("None".into()),
+            dns_config: Some(core::PodDnsConfig {
+                nameservers: vec!["10.0.0.1".into()],
+                ..Default::default()
+            }),
+            host_aliases: vec![core::HostAlias {
+                hostnames: vec!["db".into()],
+                ..Default::default()
+            }],
+            enable_service_links: Some(false),
+            ..Default::default()
+        };
+        assert_eq!(
+            values(translator.pod_extras(&convert(&pod))),
+            ["None", "10.0.0.1", "db", "true"]
+        );
+        let service = core::ServiceSpec {
+            external_traffic_policy: Some("Local".into()),
+            load_balancer_ip: Some("10.0.0.9".into()),
+            ..Default::default()
+        };
+        assert_eq!(
+            values(translator.service_extras(&convert(&service))),
+            ["true", "10.0.0.9"]
+        );
+        let csi: wire::CSIPersistentVolumeSource = convert(&core::CsiPersistentVolumeSource {
+            node_stage_secret_ref: Some(Default::default()),
+            node_publish_secret_ref: Some(Default::default()),
+            ..Default::default()
+        });
+        assert!(csi.node_stage_secret_ref.is_some() && csi.node_publish_secret_ref.is_some());
+        let port = net::NetworkPolicyPort {
+            protocol: Some("UDP".into()),
+            end_port: Some(55),
+            port: None,
+        };
+        let policy = net::NetworkPolicySpec {
+            egress: vec![net::NetworkPolicyEgressRule {
+                ports: vec![port],
+                to: Vec::new(),
+            }],
+            ..Default::default()
+        };
+        assert_eq!(
+            values(translator.policy_extras(&convert(&policy))),
+            ["out 0 UDP//55"]
+        );
     }
 
     #[test]

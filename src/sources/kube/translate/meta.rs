@@ -69,7 +69,7 @@ impl Translator {
 
     fn owner(&mut self, wire: &wire::OwnerReference) -> Owner {
         Owner {
-            kind: self.text(&wire.kind),
+            kind: self.kind(&wire.kind, &wire.api_version),
             api_version: self.text(&wire.api_version),
             name: self.text(&wire.name),
             uid: self.text(&wire.uid),

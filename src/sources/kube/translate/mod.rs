@@ -4,6 +4,7 @@ mod claim;
 mod cluster;
 mod event;
 mod extra;
+mod managers;
 mod meta;
 mod network;
 mod node;
@@ -46,6 +47,11 @@ impl Translator {
     /// The shared form of a text.
     pub(crate) fn text(&mut self, text: &str) -> Text {
         self.strings.text(text)
+    }
+
+    /// The shared name of a kind, with its group where another group has a kind of that name.
+    pub(crate) fn kind(&mut self, kind: &str, api_version: &str) -> Text {
+        self.text(&domain::kind_name(kind, domain::group_of(api_version)))
     }
 
     pub(crate) fn texts<L: FromIterator<Text>>(&mut self, texts: &[String]) -> L {

@@ -29,7 +29,7 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
-        let meta = self.meta(wire.metadata);
+        let meta = self.managed_meta(wire.metadata);
         Workload {
             kind: WorkloadKind::Deployment,
             desired: spec.replicas.unwrap_or(1),
@@ -89,7 +89,7 @@ impl Translator {
             })
             .collect();
         Workload {
-            meta: self.meta(wire.metadata),
+            meta: self.managed_meta(wire.metadata),
             kind: WorkloadKind::StatefulSet,
             desired: spec.replicas.unwrap_or(1),
             current: status.replicas,
@@ -122,7 +122,7 @@ impl Translator {
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
         Workload {
-            meta: self.meta(wire.metadata),
+            meta: self.managed_meta(wire.metadata),
             kind: WorkloadKind::DaemonSet,
             desired: status.desired_number_scheduled,
             current: status.current_number_scheduled,

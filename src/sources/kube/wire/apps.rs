@@ -9,7 +9,7 @@ use super::*;
 #[serde(default)]
 pub(crate) struct Deployment {
     #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
+    pub metadata: Option<ManagedMeta>,
     #[prost(message, optional, tag = "2")]
     pub spec: Option<DeploymentSpec>,
     #[prost(message, optional, tag = "3")]
@@ -150,7 +150,7 @@ pub(crate) struct SetCondition {
 #[serde(default)]
 pub(crate) struct StatefulSet {
     #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
+    pub metadata: Option<ManagedMeta>,
     #[prost(message, optional, tag = "2")]
     pub spec: Option<StatefulSetSpec>,
     #[prost(message, optional, tag = "3")]
@@ -229,7 +229,7 @@ pub(crate) struct StatefulSetStatus {
 #[serde(default)]
 pub(crate) struct DaemonSet {
     #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
+    pub metadata: Option<ManagedMeta>,
     #[prost(message, optional, tag = "2")]
     pub spec: Option<DaemonSetSpec>,
     #[prost(message, optional, tag = "3")]

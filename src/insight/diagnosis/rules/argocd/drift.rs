@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{App, AppResource, Custom, ObjectRef, Operation, Phase, SyncStatus},
+    domain::{
+        App, AppResource, Custom, FieldWriter, Object, ObjectRef, Operation, Phase, SyncStatus,
+        Workload,
+    },
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -20,6 +23,11 @@ const FIGHT: i64 = 3;
 const MANY: i32 = 10;
 /// A controller that did the same so often does it against somebody.
 const AGAIN: i32 = 5;
+
+/// A write that is older than so many seconds is no part of a fight.
+const RECENT: i64 = 3600;
+/// The field managers of Argo CD itself.
+const ARGO_CD: [&str; 2] = ["argocd-controller", "argocd-application-controller"];
 
 /// What sets the replicas of a workload.
 const SCALERS: [&str; 2] = ["HorizontalPodAutoscaler", "ScaledObject"];
@@ -93,7 +101,7 @@ fn rounds(
     ))
 }
 
-/// The other writer: a scaler of what drifts, or whoever the events of the drifting objects show.
+/// The other writer: the field manager or a scaler of what drifts, or whoever its events show.
 fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
     let mut rival = Rival {
         writer: "another controller".to_owned(),
@@ -109,6 +117,10 @@ fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
         rival
             .evidence
             .push(field(object, "status.resources[]", words));
+        let written = match cx.inventory().object(&one.reference()) {
+            Some(Object::Workload(workload)) => last_writer(cx, &workload, None),
+            _ => None,
+        };
         let scaler = scaler_of(cx, app, one);
         if let Some(scaler) = &scaler {
             let path = "spec.scaleTargetRef";
@@ -117,6 +129,7 @@ fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
             rival.writer = scaler.short();
             rival.field = "spec.replicas".into();
         }
+        let has_scaler = scaler.is_some();
         let parts = [Some(one.reference()), scaler];
         let named = parts.iter().flatten();
         let told = named
@@ -134,8 +147,53 @@ fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
             }
             rival.evidence.push(Signal::event(event).evidence());
         }
+        if let Some(written) = written {
+            // the name of an autoscaler tells more than that of the controller behind it
+            if !(has_scaler && written.is_autoscaler()) {
+                rival.writer = written.manager;
+                rival.field = written.field.into();
+            }
+            rival.evidence.push(written.evidence);
+        }
     }
     rival
+}
+
+/// A write to a workload that `managedFields` records.
+pub(crate) struct Write {
+    pub manager: String,
+    pub field: &'static str,
+    pub evidence: Evidence,
+}
+
+impl Write {
+    /// Whether it was made on behalf of an autoscaler.
+    pub(crate) fn is_autoscaler(&self) -> bool {
+        self.field == "spec.replicas"
+            && ["kube-controller-manager", "keda", "k3s"].contains(&&*self.manager)
+    }
+}
+
+/// The newest recent write by anybody but Argo CD, to one field or to either.
+pub(crate) fn last_writer(
+    cx: &Context<'_>,
+    workload: &Workload,
+    only: Option<&str>,
+) -> Option<Write> {
+    let is_recent = |at| cx.case.now.duration_since(at).as_secs() <= RECENT;
+    // of two at one time the first counts: who scales may own parts of the template from before
+    let newest = |one: &FieldWriter<'_>| std::cmp::Reverse(one.at);
+    let writer = workload
+        .writers()
+        .filter(|one| only.is_none_or(|only| only == one.field))
+        .filter(|one| !ARGO_CD.contains(&one.manager) && one.at.is_none_or(is_recent))
+        .min_by_key(newest)?;
+    let path = "metadata.managedFields[].manager";
+    Some(Write {
+        manager: writer.manager.into(),
+        field: writer.field,
+        evidence: field(&workload.reference(), path, writer.manager),
+    })
 }
 
 /// The autoscalers that set the replicas of a workload.

@@ -77,7 +77,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     if turns.up + turns.down - by_scalers < TURNS {
         return false;
     }
+    let field = if sets.len() > 1 {
+        "spec.template"
+    } else {
+        "spec.replicas"
+    };
     let line = logged(cx, workload);
+    let written = drift::last_writer(cx, workload, Some(field));
     // one that cannot be seen may follow the load, but gives nobody another template
     let may_scale = sets.len() == 1 && !cx.readable(Kind::Autoscaler);
     if may_scale && line.is_none() {
@@ -91,17 +97,20 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         writers.push(name);
         evidence.push(line);
     }
+    if let Some(written) = written {
+        let is_named =
+            writers.contains(&written.manager) || (written.is_autoscaler() && !scalers.is_empty());
+        if !is_named {
+            writers.push(written.manager);
+        }
+        evidence.push(written.evidence);
+    }
     writers.extend(heals(cx, workload).then(|| "self-heal of Argo CD".to_owned()));
     match writers.len() {
         0 => writers.push("two controllers".to_owned()),
         1 => writers.push("another controller".to_owned()),
         _ => {}
     }
-    let field = if sets.len() > 1 {
-        "spec.template"
-    } else {
-        "spec.replicas"
-    };
     let count = turns.count().unwrap_or_default().to_string();
     let facts = [
         ("writers", &*writers.join(" and ")),

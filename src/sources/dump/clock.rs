@@ -1,0 +1,48 @@
+//! The newest moment that an object tells of. A dump was taken no earlier than that.
+
+use crate::domain::{Condition, ContainerState, ContainerStatus, Object, Time};
+
+/// The newest of its own timestamps, of its conditions and of its containers' states.
+pub(super) fn newest(object: &Object) -> Option<Time> {
+    let meta = object.meta();
+    let own = match object {
+        Object::Event(event) => return event.last,
+        Object::Node(node) => node.heartbeat,
+        Object::App(app) => app.reconciled,
+        Object::Pod(pod) => {
+            let containers = pod.statuses.iter().chain(&pod.init_statuses);
+            containers.filter_map(last_change).max()
+        }
+        _ => None,
+    };
+    let conditions = conditions(object).iter().filter_map(|one| one.since.time());
+    let lifetime = meta.created.time().max(meta.deleting.time());
+    conditions.chain(own).chain(lifetime).max()
+}
+
+fn last_change(container: &ContainerStatus) -> Option<Time> {
+    let present = match &container.state {
+        ContainerState::Running(since) => since.time(),
+        ContainerState::Terminated(end) => end.finished.max(end.started),
+        ContainerState::Waiting { .. } | ContainerState::Unknown => None,
+    };
+    present.max(container.last.as_ref().and_then(|end| end.finished))
+}
+
+fn conditions(object: &Object) -> &[Condition] {
+    match object {
+        Object::Pod(one) => &one.conditions,
+        Object::Node(one) => &one.conditions,
+        Object::Claim(one) => &one.conditions,
+        Object::Namespace(one) => &one.conditions,
+        Object::Workload(one) => &one.conditions,
+        Object::Job(one) => &one.conditions,
+        Object::App(one) => &one.conditions,
+        Object::Vm(one) => &one.conditions,
+        Object::Vmi(one) => &one.conditions,
+        Object::Migration(one) => &one.conditions,
+        Object::DataVolume(one) => &one.conditions,
+        Object::Custom(one) => &one.conditions,
+        _ => &[],
+    }
+}

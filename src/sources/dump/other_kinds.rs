@@ -1,0 +1,43 @@
+//! Names the kinds of a dump that have no struct of their own, once all of them are known.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use crate::{
+    domain::{ApiKind, Custom, Object, ReadState, group_of, kind_name_among},
+    inventory::Inventory,
+};
+
+/// Objects by kind and group.
+#[derive(Default)]
+pub(super) struct OtherKinds(BTreeMap<(String, String), Vec<Arc<Custom>>>);
+
+impl OtherKinds {
+    /// Notes a list of a kind, which may be empty.
+    pub(super) fn list(&mut self, kind: String, group: String) -> &mut Vec<Arc<Custom>> {
+        self.0.entry((kind, group)).or_default()
+    }
+
+    pub(super) fn object(&mut self, object: Arc<Custom>) {
+        let kind = object.kind.split('.').next().unwrap_or_default();
+        self.list(kind.into(), group_of(&object.api_version).into())
+            .push(object);
+    }
+
+    /// Puts each object in under the name of its kind.
+    pub(super) fn finish(self, inventory: &mut Inventory) {
+        let kinds: Vec<_> = self.0.keys().cloned().collect();
+        for ((kind, group), objects) in self.0 {
+            let all = kinds.iter().map(|(kind, group)| (&**kind, &**group));
+            let known = ApiKind::guessed(&kind_name_among(&kind, &group, all), &group);
+            if objects.is_empty() {
+                inventory.put(Object::Custom(known.record(&ReadState::Listed).into()));
+            }
+            for mut object in objects {
+                if object.kind != known.name {
+                    Arc::make_mut(&mut object).kind = known.name.clone();
+                }
+                inventory.put(Object::Custom(object));
+            }
+        }
+    }
+}

@@ -1,0 +1,286 @@
+//! Keeps the objects of one kind up to date.
+//!
+//! A kind without objects is listed again every minute. One with objects has a watch that stays open or,
+//! once those are all taken, a watch of one second every half minute, which brings only what changed.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    hash::{DefaultHasher, Hash, Hasher},
+    sync::Arc,
+    time::Duration,
+};
+
+use http_body_util::BodyExt;
+use serde::Deserialize;
+use serde_json::Value;
+use tokio::{sync::Mutex, time::Instant};
+
+use super::{
+    OtherKinds, record,
+    requests::{self, Limit, ListError, unreadable},
+    selection,
+    slim::slim,
+};
+use crate::{
+    domain::{ApiKind, Custom, Key, Object, ReadState},
+    inventory::Change,
+    sources::kube::{
+        connect::chain,
+        custom::Json,
+        health,
+        http::{ANSWER_TIMEOUT, ReadError},
+        translate::Translator,
+    },
+};
+
+/// Time between two lists of a kind that has no objects.
+const EMPTY_AGAIN: Duration = Duration::from_secs(60);
+/// Time between two looks at a kind that has no open watch.
+const POLL_AGAIN: Duration = Duration::from_secs(30);
+/// Time between two lists that are forbidden or too large.
+const REFUSED_AGAIN: Duration = Duration::from_secs(600);
+/// Seconds after which the server ends a watch that stays open.
+const WATCH_SECONDS: u64 = 290;
+/// A watch that ends sooner is not opened again at once.
+const STEADY: Duration = Duration::from_secs(5);
+/// Shared strings that nothing uses any more are forgotten after so many changes.
+const SWEEP_EVERY: usize = 2_000;
+
+pub(super) struct Follower {
+    shared: Arc<OtherKinds>,
+    kind: ApiKind,
+    sent: Mutex<Sent>,
+}
+
+/// What the inventory was told.
+struct Sent {
+    state: ReadState,
+    /// Hash and length of each object's JSON.
+    objects: BTreeMap<Key, (u64, usize)>,
+    since_sweep: usize,
+}
+
+#[derive(Deserialize)]
+struct WatchEvent {
+    #[serde(rename = "type")]
+    kind: String,
+    object: Value,
+}
+
+fn key_of(object: &Value) -> Key {
+    let object = Json(object);
+    Key::new(
+        object.text("metadata.namespace"),
+        object.text("metadata.name"),
+    )
+}
+
+impl Follower {
+    pub(super) fn new(shared: Arc<OtherKinds>, kind: ApiKind) -> Self {
+        let sent = Sent {
+            state: ReadState::Loading,
+            objects: BTreeMap::new(),
+            since_sweep: 0,
+        };
+        Self {
+            shared,
+            kind,
+            sent: Mutex::new(sent),
+        }
+    }
+
+    /// Follows until nobody listens.
+    pub(super) async fn run(self: Arc<Self>) {
+        let mut health = self.shared.health.clone();
+        while !self.shared.tx.is_closed() {
+            let wait = match self.list().await {
+                Ok(version) => self.keep_up(version).await,
+                Err(ListError::Read(ReadError::Busy(seconds))) => {
+                    Duration::from_secs(seconds.clamp(1, 60))
+                }
+                Err(why) => self.give_up(why).await,
+            };
+            // spread out, so that the kinds do not all ask in the same second
+            let wait = wait.mul_f64(1.0 - fastrand::f64() / 4.0);
+            if !wait.is_zero() {
+                health::pause(&mut health, wait).await;
+            }
+        }
+    }
+
+    /// The changes that take all its objects out of the inventory.
+    pub(super) async fn forget_all(&self) -> Vec<Change> {
+        let objects = std::mem::take(&mut self.sent.lock().await.objects);
+        objects.into_keys().map(|key| self.gone(key)).collect()
+    }
+
+    /// Says why there is no list, and gives the time until the next try.
+    async fn give_up(&self, why: ListError) -> Duration {
+        let (state, wait, mut changes) = match why {
+            ListError::TooLarge => (ReadState::TooLarge, REFUSED_AGAIN, self.forget_all().await),
+            ListError::Read(ReadError::Forbidden(..)) => {
+                (ReadState::Forbidden, REFUSED_AGAIN, self.forget_all().await)
+            }
+            // what was read before is kept
+            ListError::Read(why) => (ReadState::Failed(why.to_string()), POLL_AGAIN, Vec::new()),
+        };
+        changes.extend(self.set_state(&mut *self.sent.lock().await, state));
+        self.shared.send(changes).await;
+        wait
+    }
+
+    /// Sends how the list differs from what is known, and gives its version.
+    async fn list(&self) -> Result<String, ListError> {
+        let _turn = self.shared.requests.acquire().await;
+        let list = requests::list(&self.shared.getter, &self.kind, "").await?;
+        let mut sent = self.sent.lock().await;
+        let mut missing: BTreeSet<Key> = sent.objects.keys().cloned().collect();
+        let mut changes = Vec::new();
+        for text in list.objects {
+            let object = serde_json::from_str(&text).map_err(unreadable)?;
+            missing.remove(&key_of(&object));
+            changes.extend(self.put(&mut sent, object));
+        }
+        sent.objects.retain(|key, _| !missing.contains(key));
+        changes.extend(missing.into_iter().map(|key| self.gone(key)));
+        changes.extend(self.set_state(&mut sent, ReadState::Listed));
+        self.shared.send(changes).await;
+        Ok(list.version)
+    }
+
+    /// Watches for as long as that works, and gives the time until the next list.
+    async fn keep_up(&self, mut version: String) -> Duration {
+        let is_essential = selection::is_essential(&self.kind);
+        let mut health = self.shared.health.clone();
+        while !self.shared.tx.is_closed() {
+            if !is_essential && self.sent.lock().await.objects.is_empty() {
+                return EMPTY_AGAIN;
+            }
+            let begun = Instant::now();
+            let slot = (!is_essential).then(|| self.shared.watches.try_acquire());
+            let watched = if let Some(Err(_)) = slot {
+                health::pause(&mut health, POLL_AGAIN.mul_f64(1.0 - fastrand::f64() / 4.0)).await;
+                let _turn = self.shared.requests.acquire().await;
+                self.watch(&mut version, 1).await
+            } else {
+                let seconds = WATCH_SECONDS + fastrand::u64(0..60);
+                tokio::select! {
+                    watched = self.watch(&mut version, seconds) => watched,
+                    _ = health::gone(&mut health) => return Duration::ZERO,
+                }
+            };
+            if begun.elapsed() < STEADY {
+                return POLL_AGAIN;
+            }
+            if watched.is_err() {
+                break;
+            }
+        }
+        Duration::ZERO
+    }
+
+    async fn watch(&self, version: &mut String, seconds: u64) -> Result<(), ListError> {
+        let path = requests::watch_path(&self.kind, version, seconds);
+        let (_, response) = self
+            .shared
+            .getter
+            .open(&path, requests::accept(&self.kind))
+            .await?;
+        let mut body = response.into_body();
+        let deadline = Instant::now() + Duration::from_secs(seconds) + ANSWER_TIMEOUT;
+        let mut buffer = Vec::new();
+        loop {
+            let part = tokio::time::timeout_at(deadline, body.frame()).await;
+            let part = part.map_err(|_| ReadError::Transport("the watch did not end".into()))?;
+            let Some(part) = part else { return Ok(()) };
+            let part = part.map_err(|why| ReadError::Transport(chain(&why).into()))?;
+            buffer.extend_from_slice(&part.into_data().unwrap_or_default());
+            if let Some(end) = memchr::memrchr(b'\n', &buffer) {
+                let rest = buffer.split_off(end + 1);
+                self.apply(&std::mem::replace(&mut buffer, rest), version)
+                    .await?;
+            }
+        }
+    }
+
+    /// Sends what whole lines of a watch say. After an error a new list must follow.
+    async fn apply(&self, lines: &[u8], version: &mut String) -> Result<(), ListError> {
+        let mut sent = self.sent.lock().await;
+        let mut changes = Vec::new();
+        let mut events = serde_json::Deserializer::from_slice(lines).into_iter::<WatchEvent>();
+        let read = events.try_for_each(|event| {
+            let WatchEvent { kind, mut object } = event.map_err(unreadable)?;
+            Json(&object)
+                .text("metadata.resourceVersion")
+                .clone_into(version);
+            match kind.as_str() {
+                // whatever it is, a new list mends it or tells more
+                "ERROR" => return Err(ReadError::Gone),
+                "BOOKMARK" => {}
+                "DELETED" => {
+                    sent.objects.remove(&key_of(&object));
+                    changes.push(self.gone(key_of(&object)));
+                }
+                _ => {
+                    slim(&self.kind, &mut object);
+                    changes.extend(self.put(&mut sent, object));
+                }
+            }
+            Ok(())
+        });
+        if &*self.kind.name == "APIService" && !changes.is_empty() {
+            self.shared.apis_changed.notify_one();
+        }
+        self.shared.send(changes).await;
+        let bytes = sent.objects.values().map(|(_, length)| length).sum();
+        if Limit::of(&self.kind).is_exceeded(sent.objects.len(), bytes) {
+            return Err(ListError::TooLarge);
+        }
+        Ok(read?)
+    }
+
+    /// The change for a slimmed object, unless nothing that is kept of it has changed.
+    fn put(&self, sent: &mut Sent, mut object: Value) -> Option<Change> {
+        let version = object
+            .pointer_mut("/metadata/resourceVersion")
+            .map(Value::take);
+        let text = object.to_string();
+        let mut hasher = DefaultHasher::new();
+        text.hash(&mut hasher);
+        let mark = (hasher.finish(), text.len());
+        if sent.objects.get(&key_of(&object)) == Some(&mark) {
+            return None;
+        }
+        let translator = &self.shared.translator;
+        let mut custom = Custom {
+            kind: self.kind.name.clone(),
+            ..translator.with(|translator| translator.custom(object))
+        };
+        custom.meta.resource_version = version
+            .as_ref()
+            .and_then(Value::as_str)
+            .unwrap_or_default()
+            .into();
+        if selection::is_metadata_only(&self.kind) {
+            custom.body = Value::Null;
+        }
+        if sent.objects.insert(custom.meta.key.clone(), mark).is_some() {
+            sent.since_sweep += 1;
+        }
+        if sent.since_sweep > SWEEP_EVERY {
+            sent.since_sweep = 0;
+            translator.with(Translator::sweep);
+        }
+        Some(Change::Put(Object::Custom(Arc::new(custom))))
+    }
+
+    fn gone(&self, key: Key) -> Change {
+        Change::GoneCustom(self.kind.name.clone(), key)
+    }
+
+    fn set_state(&self, sent: &mut Sent, state: ReadState) -> Option<Change> {
+        let change = (sent.state != state).then(|| record(&self.kind, &state));
+        sent.state = state;
+        change
+    }
+}

@@ -1,0 +1,133 @@
+//! Lists and watches of a kind whose schema is unknown, as JSON.
+
+use serde::Deserialize;
+use serde_json::{Value, value::RawValue};
+
+use super::{selection, slim::slim};
+use crate::{
+    domain::ApiKind,
+    sources::kube::{
+        http::{Getter, JSON, ReadError, url_text},
+        wire::{self, WireError},
+    },
+};
+
+/// Objects on a page.
+const PAGE: usize = 250;
+const METADATA: &str =
+    "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
+const METADATA_LIST: &str =
+    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+
+/// How much is kept of one kind.
+#[derive(Clone, Copy)]
+pub(super) struct Limit {
+    objects: usize,
+    /// Of JSON, after slimming.
+    bytes: usize,
+}
+
+impl Limit {
+    pub(super) fn of(kind: &ApiKind) -> Self {
+        match selection::is_metadata_only(kind) {
+            true => Self {
+                objects: 20_000,
+                bytes: 8 << 20,
+            },
+            false => Self {
+                objects: 2_000,
+                bytes: 1 << 20,
+            },
+        }
+    }
+
+    pub(super) const fn is_exceeded(self, objects: usize, bytes: usize) -> bool {
+        objects > self.objects || bytes > self.bytes
+    }
+}
+
+/// Why there is no list.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ListError {
+    #[error("its list is too large")]
+    TooLarge,
+    #[error(transparent)]
+    Read(#[from] ReadError),
+}
+
+#[derive(Deserialize)]
+struct Page<'a> {
+    #[serde(default)]
+    metadata: wire::ListMeta,
+    #[serde(default, borrow)]
+    items: Option<Vec<&'a RawValue>>,
+}
+
+/// All objects of a kind, slimmed.
+pub(super) struct List {
+    /// Each as JSON text, which takes a fraction of the room of its tree.
+    pub objects: Vec<String>,
+    pub version: String,
+}
+
+/// The `Accept` header for one object, or for a watch.
+pub(super) fn accept(kind: &ApiKind) -> &'static str {
+    if selection::is_metadata_only(kind) {
+        METADATA
+    } else {
+        JSON
+    }
+}
+
+pub(super) fn unreadable(why: serde_json::Error) -> ReadError {
+    WireError::from(why).into()
+}
+
+/// Lists a kind in all namespaces. `query` is empty or begins with `&`.
+pub(super) async fn list(getter: &Getter, kind: &ApiKind, query: &str) -> Result<List, ListError> {
+    let accept = if selection::is_metadata_only(kind) {
+        METADATA_LIST
+    } else {
+        JSON
+    };
+    let first = format!(
+        "{}?limit={PAGE}{}{query}",
+        kind.path(""),
+        selection::filter(kind)
+    );
+    let (mut objects, mut bytes) = (Vec::new(), 0);
+    let mut path = first.clone();
+    loop {
+        let (_, body) = getter.get(&path, accept).await?;
+        let page: Page<'_> = serde_json::from_slice(&body).map_err(unreadable)?;
+        for item in page.items.unwrap_or_default() {
+            let mut object: Value = serde_json::from_str(item.get()).map_err(unreadable)?;
+            slim(kind, &mut object);
+            let text = object.to_string();
+            bytes += text.len();
+            objects.push(text);
+        }
+        let remaining = page.metadata.remaining_item_count.unwrap_or_default();
+        let all = objects
+            .len()
+            .saturating_add(usize::try_from(remaining).unwrap_or_default());
+        if Limit::of(kind).is_exceeded(all, bytes) {
+            return Err(ListError::TooLarge);
+        }
+        if page.metadata.next.is_empty() {
+            let version = page.metadata.resource_version;
+            return Ok(List { objects, version });
+        }
+        path = format!("{first}&continue={}", url_text(&page.metadata.next));
+    }
+}
+
+/// The path of a watch that goes on from a version.
+pub(super) fn watch_path(kind: &ApiKind, version: &str, seconds: u64) -> String {
+    format!(
+        "{}?watch=1&allowWatchBookmarks=true&resourceVersion={}&timeoutSeconds={seconds}{}",
+        kind.path(""),
+        url_text(version),
+        selection::filter(kind),
+    )
+}

@@ -1,0 +1,152 @@
+//! Which of the kinds that discovery knows are followed.
+
+use crate::domain::{ApiKind, Kind, ReadState};
+
+/// Kinds that diagnosis needs on every cluster, by plural and group.
+const ESSENTIAL: [&str; 5] = [
+    "apiservices.apiregistration.k8s.io",
+    "ingressclasses.networking.k8s.io",
+    "mutatingwebhookconfigurations.admissionregistration.k8s.io",
+    "serviceaccounts",
+    "validatingwebhookconfigurations.admissionregistration.k8s.io",
+];
+
+/// Kubernetes' own groups, beside those without a dot.
+const BUILT_IN: [&str; 17] = [
+    "admissionregistration.k8s.io",
+    "apiextensions.k8s.io",
+    "apiregistration.k8s.io",
+    "authentication.k8s.io",
+    "authorization.k8s.io",
+    "certificates.k8s.io",
+    "coordination.k8s.io",
+    "discovery.k8s.io",
+    "flowcontrol.apiserver.k8s.io",
+    "internal.apiserver.k8s.io",
+    "networking.k8s.io",
+    "node.k8s.io",
+    "rbac.authorization.k8s.io",
+    "resource.k8s.io",
+    "scheduling.k8s.io",
+    "storage.k8s.io",
+    "storagemigration.k8s.io",
+];
+
+/// Groups, or kinds by plural and group, whose objects are large, many, or computed for each request.
+const BULKY: [&str; 22] = [
+    "apirequestcounts.apiserver.openshift.io",
+    "aquasecurity.github.io",
+    "ciliumendpoints.cilium.io",
+    "ciliumendpointslices.cilium.io",
+    "ciliumidentities.cilium.io",
+    "ciliumnodes.cilium.io",
+    "compliancecheckresults.compliance.openshift.io",
+    "controllerconfigs.machineconfiguration.openshift.io",
+    "controlplane.operator.openshift.io",
+    "custom.metrics.k8s.io",
+    "external.metrics.k8s.io",
+    "image.openshift.io",
+    "metrics.k8s.io",
+    "nodenetworkstates.nmstate.io",
+    "openreports.io",
+    "operators.operators.coreos.com",
+    "packages.operators.coreos.com",
+    "project.openshift.io",
+    "reports.kyverno.io",
+    "spdx.softwarecomposition.kubescape.io",
+    "template.openshift.io",
+    "wgpolicyk8s.io",
+];
+
+/// Groups, or kinds by plural and group, whose objects are credentials.
+const CREDENTIALS: [&str; 4] = [
+    "configmaps",
+    "dex.coreos.com",
+    "oauth.openshift.io",
+    "secrets",
+];
+
+fn is_among(kind: &ApiKind, names: &[&str]) -> bool {
+    names.contains(&kind.group.as_str()) || names.contains(&kind.plural_group().as_str())
+}
+
+/// Whether a kind is watched on every cluster, even while it has no objects.
+pub(super) fn is_essential(kind: &ApiKind) -> bool {
+    is_among(kind, &ESSENTIAL)
+}
+
+/// Whether nothing but the metadata of its objects is read.
+pub(super) fn is_metadata_only(kind: &ApiKind) -> bool {
+    &*kind.name == "ServiceAccount" || is_among(kind, &CREDENTIALS)
+}
+
+/// The query that leaves out objects which are only copies; empty, or it begins with `&`.
+pub(super) fn filter(kind: &ApiKind) -> &'static str {
+    match &*kind.name {
+        // OLM copies each into every namespace that its operator watches
+        "ClusterServiceVersion" => "&labelSelector=%21olm.copiedFrom",
+        _ => "",
+    }
+}
+
+/// [`ReadState::Loading`] for a kind that is to be followed here, else why not.
+pub(super) fn first_state(kind: &ApiKind) -> ReadState {
+    let why = if Kind::parse(&kind.name).is_some() {
+        return ReadState::Core;
+    } else if !kind.listable {
+        "it cannot be listed"
+    } else if is_essential(kind) {
+        return ReadState::Loading;
+    } else if is_among(kind, &CREDENTIALS) {
+        "it may hold secrets"
+    } else if is_among(kind, &BULKY) {
+        "its objects are large or many"
+    } else if !kind.group.contains('.') || is_among(kind, &BUILT_IN) {
+        "diagnosis does not use it"
+    } else if !kind.has_status {
+        "it has no status subresource"
+    } else {
+        return ReadState::Loading;
+    };
+    ReadState::NotWatched(why.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn kinds_with_a_status_are_followed_unless_they_are_bulky_or_secret() {
+        for (name, group, has_status, is_followed) in [
+            ("HTTPRoute", "gateway.networking.k8s.io", true, true),
+            ("ServiceAccount", "", false, true),
+            ("Backup.longhorn.io", "longhorn.io", true, true),
+            ("Backup", "velero.io", true, false),
+            ("ServiceMonitor", "monitoring.coreos.com", false, false),
+            (
+                "CustomResourceDefinition",
+                "apiextensions.k8s.io",
+                true,
+                false,
+            ),
+            (
+                "PackageManifest",
+                "packages.operators.coreos.com",
+                true,
+                false,
+            ),
+            ("OAuthAccessToken", "oauth.openshift.io", true, false),
+        ] {
+            let kind = ApiKind {
+                listable: true,
+                has_status,
+                ..ApiKind::guessed(name, group)
+            };
+            assert_eq!(
+                first_state(&kind) == ReadState::Loading,
+                is_followed,
+                "{name}"
+            );
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! What is kept of an object whose schema is unknown: no secrets, and nothing large.
+
+use serde_json::Value;
+
+use super::selection;
+use crate::{
+    domain::ApiKind,
+    sources::mask::{mask_by_field_name, tidy},
+};
+
+/// Bytes of JSON that are kept of `spec`, and of `status` beside its conditions.
+const LARGEST_PART: usize = 8 << 10;
+/// Fields that are of no use to diagnosis, at any depth: certificates, and Helm values as text.
+const UNUSED: [&str; 3] = ["caBundle", "valuesContent", "openAPIV3Schema"];
+
+/// Masks what may be a secret in an object of any kind.
+pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Value) {
+    // the items of a list, and partial objects, do not say what they are
+    if let Some(fields) = object.as_object_mut() {
+        if selection::is_metadata_only(kind) {
+            fields.retain(|name, _| name == "metadata");
+        }
+        fields.insert("apiVersion".into(), kind.api_version().into());
+        fields.insert("kind".into(), kind.kind.as_str().into());
+    }
+    tidy(object);
+    mask_by_field_name(object);
+}
+
+/// Makes an object fit to be kept.
+pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
+    drop_unused(object);
+    if let Some(spec) = object.get_mut("spec").and_then(Value::as_object_mut) {
+        // Helm values hold anything under any name
+        spec.shift_remove("values");
+    }
+    for part in ["spec", "status"] {
+        if let Some(part) = object.get_mut(part) {
+            shrink(part);
+        }
+    }
+    without_secrets(kind, object);
+}
+
+fn drop_unused(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|name, _| !UNUSED.contains(&name.as_str()));
+            fields.values_mut().for_each(drop_unused);
+        }
+        Value::Array(items) => items.iter_mut().for_each(drop_unused),
+        _ => {}
+    }
+}
+
+/// Drops the largest fields until the rest is small enough. What tells of health always stays.
+fn shrink(part: &mut Value) {
+    let Some(fields) = part.as_object_mut() else {
+        return;
+    };
+    let mut sizes: Vec<(usize, String)> = fields
+        .iter()
+        .filter(|(name, _)| !["conditions", "message"].contains(&name.as_str()))
+        .map(|(name, value)| (value.to_string().len(), name.clone()))
+        .collect();
+    sizes.sort_unstable();
+    let mut kept = 0;
+    for (size, name) in sizes {
+        kept += size;
+        if kept > LARGEST_PART {
+            fields.shift_remove(&name);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn slimmed(name: &str, group: &str, mut object: Value) -> Value {
+        slim(&ApiKind::guessed(name, group), &mut object);
+        object
+    }
+
+    #[test]
+    fn large_fields_go_and_conditions_stay() {
+        let long = "x".repeat(LARGEST_PART);
+        let object = json!({
+            "spec": {"install": long, "replaces": "a.v1", "hook": {"caBundle": "AAAA"}},
+            "status": {"phase": "Failed", "conditions": [{"message": long}]},
+        });
+        let kept = slimmed(
+            "ClusterServiceVersion",
+            "operators.coreos.com",
+            object.clone(),
+        );
+        assert_eq!(kept["spec"], json!({"replaces": "a.v1", "hook": {}}));
+        assert_eq!(kept["status"], object["status"]);
+    }
+
+    #[test]
+    fn secrets_go_and_references_to_them_stay() {
+        let reference = json!({"name": "vault-token", "key": "token"});
+        let object = json!({
+            "spec": {
+                "auth": {"tokenSecretRef": reference, "password": "hunter2"},
+                "credentials": {"admin": "hunter2"},
+                "values": {"anything": "hunter2"},
+                "config": "[db]\npass = hunter2\n",
+                "template": {"stringData": {"any": "hunter2"}},
+                "url": "https://me:hunter2@vault:8200",
+            },
+            "status": {"token": "hunter2"},
+        });
+        let kept = slimmed("SecretStore", "external-secrets.io", object);
+        assert!(!kept.to_string().contains("hunter2"), "{kept}");
+        assert_eq!(kept["spec"]["auth"]["tokenSecretRef"], reference);
+        let client = json!({"metadata": {"name": "console"}, "anything": "hunter2"});
+        let kept = slimmed("OAuthClient", "oauth.openshift.io", client);
+        assert_eq!(kept["metadata"]["name"], "console");
+        assert!(!kept.to_string().contains("hunter2"), "{kept}");
+    }
+}

@@ -1,0 +1,54 @@
+//! Who last wrote the replicas and the pod template of a workload, from `managedFields`.
+
+use serde::{Deserialize, de::IgnoredAny};
+
+use super::{Translator, moment, wire};
+use crate::domain::{Extra, Meta, Time};
+
+#[derive(Deserialize)]
+struct Fields {
+    #[serde(rename = "f:spec")]
+    spec: SpecFields,
+}
+
+#[derive(Deserialize)]
+struct SpecFields {
+    #[serde(rename = "f:replicas")]
+    replicas: Option<IgnoredAny>,
+    #[serde(rename = "f:template")]
+    template: Option<IgnoredAny>,
+}
+
+impl Translator {
+    pub(super) fn managed_meta(&mut self, wire: Option<wire::ManagedMeta>) -> Meta {
+        let wire = wire.unwrap_or_default();
+        let entries = wire.managed_fields.iter();
+        let owners: Vec<_> = entries
+            .filter(|entry| entry.subresource != "status")
+            .filter_map(|entry| {
+                let fields: Fields = serde_json::from_slice(&entry.fields.as_ref()?.raw).ok()?;
+                Some((entry, fields.spec))
+            })
+            .collect();
+        let last = |owns: fn(&SpecFields) -> bool| {
+            let owners = owners.iter().filter(|(_, fields)| owns(fields));
+            // a write to the scale subresource has no time; it takes the field from all who had it before
+            let last = owners.max_by_key(|(entry, _)| moment(entry.time).unwrap_or(Time::MAX));
+            last.map_or_else(String::new, |(entry, _)| {
+                let time = moment(entry.time).map(|time| time.as_second().to_string());
+                format!("{} {}", time.unwrap_or_default(), entry.manager)
+            })
+        };
+        let extras = self.extras([
+            (
+                Extra::ReplicasWriter,
+                &last(|fields| fields.replicas.is_some()),
+            ),
+            (
+                Extra::TemplateWriter,
+                &last(|fields| fields.template.is_some()),
+            ),
+        ]);
+        self.meta_with(Some(wire.meta), extras)
+    }
+}

@@ -1,0 +1,140 @@
+//! CRDs that come and go while the cluster is followed, and `managedFields` as the server writes them.
+
+use std::time::Duration;
+
+use redbutton::{
+    inventory::{Inventory, Update},
+    sources::kube::follow,
+};
+use serde_json::{Value, json};
+use tokio::sync::mpsc::{Receiver, channel};
+
+use super::{Cluster, assets, container, redbutton, text};
+
+const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+const MERGE: &str = "application/merge-patch+json";
+/// More than may have an open watch, so that some take turns.
+const KINDS: usize = 28;
+
+async fn until(
+    rx: &mut Receiver<Update>,
+    inventory: &mut Inventory,
+    what: &str,
+    is_so: impl Fn(&Inventory) -> bool,
+) {
+    let wait = async {
+        while !is_so(inventory) {
+            inventory.apply(rx.recv().await.unwrap());
+        }
+    };
+    let patience = Duration::from_secs(150);
+    tokio::time::timeout(patience, wait).await.expect(what);
+}
+
+/// How many of the kinds have an object of this size.
+fn sized(inventory: &Inventory, size: &str) -> usize {
+    let tables = (0..KINDS).filter_map(|nth| inventory.custom(&format!("Thing{nth}")));
+    let objects = tables.flat_map(|table| table.iter());
+    objects
+        .filter(|one| one.text("spec.size") == Some(size))
+        .count()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn crds_are_followed_from_their_installation_to_their_removal() {
+    let Some(assets) = assets() else {
+        eprintln!("SKIPPED: KUBEBUILDER_ASSETS names no folder with etcd and kube-apiserver");
+        return;
+    };
+    let cluster = Cluster::start(&assets).await;
+    let (tx, mut rx) = channel(4096);
+    let _source = follow(cluster.settings("admin"), tx).unwrap();
+    let mut inventory = Inventory::new();
+    until(&mut rx, &mut inventory, "APIServices", |now| {
+        now.custom("APIService").is_some()
+    })
+    .await;
+
+    let things = |nth| format!("/apis/example.com/v1/namespaces/default/thing{nth}s");
+    for nth in 0..KINDS {
+        cluster
+            .define("example.com", "v1", &format!("Thing{nth}"))
+            .await;
+        let thing = json!({"apiVersion": "example.com/v1", "kind": format!("Thing{nth}"), "metadata": {"name": "one"}, "spec": {"size": "small"}});
+        cluster.create(&things(nth), thing).await;
+        let status = json!([{"op": "add", "path": "/spec/versions/0/subresources", "value": {"status": {}}}]);
+        let crd = format!("{CRDS}/thing{nth}s.example.com");
+        cluster
+            .ask("PATCH", &crd, "application/json-patch+json", &status)
+            .await
+            .unwrap();
+    }
+    until(&mut rx, &mut inventory, "new kinds", |now| {
+        sized(now, "small") == KINDS
+    })
+    .await;
+
+    for nth in 0..KINDS {
+        let (path, patch) = (
+            format!("{}/one", things(nth)),
+            json!({"spec": {"size": "large"}}),
+        );
+        cluster.ask("PATCH", &path, MERGE, &patch).await.unwrap();
+    }
+    until(&mut rx, &mut inventory, "changes", |now| {
+        sized(now, "large") == KINDS
+    })
+    .await;
+
+    let crd = format!("{CRDS}/thing0s.example.com");
+    cluster
+        .ask("DELETE", &crd, "application/json", &Value::Null)
+        .await
+        .unwrap();
+    until(&mut rx, &mut inventory, "removal", |now| {
+        sized(now, "large") == KINDS - 1
+    })
+    .await;
+
+    a_fight_names_who_scaled(&cluster).await;
+}
+
+async fn a_fight_names_who_scaled(cluster: &Cluster) {
+    let deployments = "/apis/apps/v1/namespaces/default/deployments";
+    let labels = json!({"app": "web"});
+    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container()]}});
+    let web = json!({"metadata": {"name": "web"}, "spec": {"selector": {"matchLabels": labels}, "template": template}});
+    cluster
+        .create(
+            &format!("{deployments}?fieldManager=argocd-controller"),
+            web,
+        )
+        .await;
+    let scale = format!("{deployments}/web/scale?fieldManager=downscaler");
+    cluster
+        .ask("PATCH", &scale, MERGE, &json!({"spec": {"replicas": 3}}))
+        .await
+        .unwrap();
+    cluster
+        .define("argoproj.io", "v1alpha1", "Application")
+        .await;
+    let app = json!({
+        "apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": "shop"},
+        "status": {
+            "sync": {"status": "OutOfSync"}, "health": {"status": "Healthy"},
+            "operationState": {"phase": "Succeeded", "operation": {"sync": {"autoHealAttemptsCount": 9}}},
+            "resources": [{"group": "apps", "kind": "Deployment", "namespace": "default", "name": "web", "status": "OutOfSync"}],
+        },
+    });
+    cluster
+        .create(
+            "/apis/argoproj.io/v1alpha1/namespaces/default/applications",
+            app,
+        )
+        .await;
+    let found = text(&redbutton(cluster, "admin", &["diagnose", "app/shop"]).await);
+    assert!(
+        found.contains("downscaler") && found.contains("spec.replicas"),
+        "{found}"
+    );
+}
