@@ -144,7 +144,7 @@ mod tests {
             values(translator.service_extras(&convert(&service))),
             ["true", "10.0.0.9"]
         );
-        let csi: wire::CSIPersistentVolumeSource = convert(&core::CsiPersistentVolumeSource {
+        let csi: wire::CSIPersistentVolumeSource = convert(&core::CSIPersistentVolumeSource {
             node_stage_secret_ref: Some(Default::default()),
             node_publish_secret_ref: Some(Default::default()),
             ..Default::default()
