@@ -120,13 +120,14 @@ fn print_json(value: &impl serde::Serialize) {
 
 /// Everything that is wrong, with the logs read that help to tell why.
 pub async fn surveyed(ctx: &Ctx, scene: &mut Scene, books: &Runbooks) -> Survey {
-    let mut survey = incidents::survey(&case(ctx, scene, books));
+    let mut cache = incidents::Cache::default();
+    let mut survey = cache.survey(&case(ctx, scene, books), &[]);
     for _ in 1..ROUNDS {
         let wanted: Vec<LogKey> = survey.wanted();
         if !scene.fetch_logs(&wanted).await {
             break;
         }
-        survey = incidents::survey(&case(ctx, scene, books));
+        survey = cache.survey(&case(ctx, scene, books), &[]);
     }
     survey
 }
@@ -138,7 +139,7 @@ async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &R
     if let Some(why) = &unread {
         complain!("redbutton: {why}");
     }
-    let scope = Scope::of(&scene.inventory, &survey, |_| true);
+    let scope = Scope::of(&scene.inventory, &survey, scene.now, |_| true);
     match args.output {
         Form::Json => print_json(&json!({
             "unread": unread,

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use futures::StreamExt;
 use tokio::sync::mpsc;
 
 use super::{Ctx, Exit};
@@ -24,7 +25,9 @@ const OTHER_KINDS: Duration = Duration::from_secs(8);
 /// So much of a log is enough to see why a container died.
 const LOG_LINES: u32 = 400;
 /// Logs that a command fetches at the most.
-const MOST_LOGS: usize = 60;
+const MOST_LOGS: usize = 300;
+/// Logs that are fetched at the same time.
+const LOGS_AT_ONCE: usize = 8;
 
 /// What was gathered.
 pub struct Scene {
@@ -223,22 +226,16 @@ impl Scene {
         })
     }
 
-    /// Fetches logs that are not at hand; on a dump there is nothing to fetch. Says whether any came.
+    /// Fetches logs that are not at hand, in their order; a dump has nothing to fetch. Returns whether any came.
     pub async fn fetch_logs(&mut self, wanted: &[LogKey]) -> bool {
-        let Some(reader) = self.live.as_ref().map(|source| source.reader.clone()) else {
+        let Some(reader) = self.reader() else {
             return false;
         };
-        let mut any = false;
-        for key in wanted.iter().take(MOST_LOGS) {
-            if self
-                .logs
-                .get(&key.namespace, &key.pod, &key.container, key.previous)
-                .is_none()
-            {
-                let log = fetch_log(&reader, key).await;
-                self.logs.put(key.clone(), log);
-                any = true;
-            }
+        let missing = wanted.iter().filter(|key| self.logs.at(key).is_none());
+        let fetched = fetch_logs(&reader, missing.take(MOST_LOGS).cloned().collect()).await;
+        let any = !fetched.is_empty();
+        for (key, log) in fetched {
+            self.logs.put(key, log);
         }
         any
     }
@@ -258,4 +255,16 @@ pub async fn fetch_log(
         ..LogQuery::default()
     };
     reader.log(&query).await.map(Into::into).map_err(Into::into)
+}
+
+/// The ends of several logs, a few at a time.
+pub(in crate::cli) async fn fetch_logs(
+    reader: &KubeReader,
+    keys: Vec<LogKey>,
+) -> Vec<(LogKey, Result<std::sync::Arc<str>, crate::domain::Text>)> {
+    let fetches = futures::stream::iter(keys).map(|key| async move {
+        let log = fetch_log(reader, &key).await;
+        (key, log)
+    });
+    fetches.buffer_unordered(LOGS_AT_ONCE).collect().await
 }

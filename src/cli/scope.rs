@@ -55,9 +55,10 @@ impl Scope {
     pub(super) fn of(
         inventory: &Inventory,
         survey: &Survey,
+        now: crate::domain::Time,
         include: impl Fn(&ObjectRef) -> bool,
     ) -> Self {
-        let coverage = coverage(inventory);
+        let coverage = coverage(inventory, now);
         let unchecked = coverage.unchecked.into_iter();
         let notes = survey.notes().into_iter();
         let notes = notes.filter(|(subject, cause)| include(subject) || include(&cause.object));

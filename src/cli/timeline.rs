@@ -90,8 +90,8 @@ fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
     }
     if let Some(found) = found {
         say!(
-            "\nSuspect ({:.0} %): {}, {} before the first symptom",
-            found.confidence * 100.0,
+            "\nSuspect ({}): {}, {} before the first symptom",
+            crate::insight::certainty::Certainty::of(found.confidence).as_str(),
             clean(&found.words()),
             crate::tui::seconds(found.before.unsigned_abs())
         );

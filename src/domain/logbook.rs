@@ -1,6 +1,8 @@
 //! Container logs at hand, and why others are not.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, hash::BuildHasher, sync::Arc};
+
+use rustc_hash::FxBuildHasher;
 
 use super::{Key, Text};
 
@@ -33,7 +35,10 @@ impl LogKey {
 /// Logs by container. What was never asked for is not in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogBook {
-    logs: BTreeMap<LogKey, Result<Arc<str>, Text>>,
+    /// Each log, or why it cannot be had, with a hash of that.
+    logs: BTreeMap<LogKey, (Result<Arc<str>, Text>, u64)>,
+    /// The sum of all hashes.
+    fingerprint: u64,
 }
 
 impl LogBook {
@@ -45,12 +50,17 @@ impl LogBook {
 
     /// Puts in a log, or why it cannot be had.
     pub fn put(&mut self, key: LogKey, log: Result<Arc<str>, Text>) {
-        self.logs.insert(key, log);
+        self.forget(&key);
+        let hash = FxBuildHasher.hash_one((&key, &log));
+        self.fingerprint = self.fingerprint.wrapping_add(hash);
+        self.logs.insert(key, (log, hash));
     }
 
     /// Takes a log out.
     pub fn forget(&mut self, key: &LogKey) {
-        self.logs.remove(key);
+        if let Some((_, hash)) = self.logs.remove(key) {
+            self.fingerprint = self.fingerprint.wrapping_sub(hash);
+        }
     }
 
     /// The log, or why it cannot be had; `None` where nobody asked.
@@ -75,7 +85,7 @@ impl LogBook {
     pub fn at(&self, key: &LogKey) -> Option<Result<&str, &str>> {
         self.logs
             .get(key)
-            .map(|log| log.as_ref().map(|text| &**text).map_err(|why| &**why))
+            .map(|(log, _)| log.as_ref().map(|text| &**text).map_err(|why| &**why))
     }
 
     /// All logs of a pod that are at hand.
@@ -84,23 +94,59 @@ impl LogBook {
         namespace: &'a str,
         pod: &'a str,
     ) -> impl Iterator<Item = (&'a LogKey, &'a str)> {
-        self.logs
-            .iter()
-            .filter(move |(key, _)| *key.namespace == *namespace && *key.pod == *pod)
-            .filter_map(|(key, log)| Some((key, log.as_deref().ok()?)))
+        self.from(namespace, pod)
+            .take_while(move |(key, _)| *key.pod == *pod)
+            .filter_map(|(key, (log, _))| Some((key, log.as_deref().ok()?)))
     }
 
     /// All logs that are at hand.
     pub fn iter(&self) -> impl Iterator<Item = (&LogKey, &str)> {
         self.logs
             .iter()
-            .filter_map(|(key, log)| Some((key, log.as_deref().ok()?)))
+            .filter_map(|(key, (log, _))| Some((key, log.as_deref().ok()?)))
+    }
+
+    /// The logs of a namespace, from those of a pod on.
+    fn from<'a>(
+        &'a self,
+        namespace: &'a str,
+        pod: &str,
+    ) -> impl Iterator<Item = (&'a LogKey, &'a (Result<Arc<str>, Text>, u64))> + use<'a> {
+        let first = LogKey::of(&Key::new(namespace, pod), &Text::default(), false);
+        self.logs
+            .range(first..)
+            .take_while(move |(key, _)| *key.namespace == *namespace)
+    }
+
+    /// The logs of a namespace that were asked for.
+    pub(crate) fn in_namespace<'a>(
+        &'a self,
+        namespace: &'a str,
+    ) -> impl Iterator<Item = &'a LogKey> {
+        self.from(namespace, "").map(|(key, _)| key)
+    }
+
+    /// A log that is at hand, with a hash of its text.
+    pub(crate) fn hashed(&self, key: &LogKey) -> Option<(&str, u64)> {
+        let (log, hash) = self.logs.get(key)?;
+        Some((log.as_deref().ok()?, *hash))
+    }
+
+    /// Changes whenever a log does.
+    pub(crate) const fn fingerprint(&self) -> u64 {
+        self.fingerprint
+    }
+
+    /// Changes whenever a log of a namespace does.
+    pub(crate) fn fingerprint_of(&self, namespace: &str) -> u64 {
+        self.from(namespace, "")
+            .fold(0, |sum, (_, (_, hash))| sum.wrapping_add(*hash))
     }
 
     /// How many logs are at hand.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.logs.values().filter(|log| log.is_ok()).count()
+        self.logs.values().filter(|(log, _)| log.is_ok()).count()
     }
 
     /// Whether there is none.

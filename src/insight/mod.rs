@@ -9,7 +9,9 @@ pub mod incidents;
 mod level;
 pub mod policy;
 mod renewal;
+mod status;
 mod storage_path;
+mod superseded;
 pub mod timeline;
 pub mod troubles;
 

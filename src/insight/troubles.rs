@@ -8,7 +8,7 @@ use crate::{
         App, Claim, Conditions, ContainerState, Health, Kind, ObjectRef, Pod, Profile, SyncStatus,
         Time, Truth, Vm, counted,
     },
-    insight::{Level, capacity},
+    insight::{Level, capacity, superseded},
     inventory::Inventory,
 };
 
@@ -112,6 +112,16 @@ fn pod_trouble(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Trouble> {
         .time()
         .is_some_and(|created| now.duration_since(created).as_secs() < GRACE_SECONDS);
     let ready = pod.conditions.as_slice().holds("Ready");
+    if superseded::pod(inventory, pod) {
+        return None;
+    }
+    // the scheduler's refusal is definite, unless it only waits for a volume
+    let refused = pod
+        .conditions
+        .as_slice()
+        .condition("PodScheduled")
+        .filter(|one| one.reason == "Unschedulable");
+    let young = young && refused.is_none_or(|one| one.message.contains("unbound immediate"));
     let level = match word.as_str() {
         "Completed" | "Succeeded" => return None,
         "Running" if ready => return None,

@@ -38,6 +38,18 @@ impl Inventory {
         tables.flat_map(|(_, table)| table.iter())
     }
 
+    /// Those of one namespace.
+    pub(crate) fn custom_objects_in<'a>(
+        &'a self,
+        namespace: &'a str,
+    ) -> impl Iterator<Item = &'a Arc<Custom>> {
+        let tables = self
+            .customs
+            .iter()
+            .filter(|(kind, _)| **kind != KIND_RECORD);
+        tables.flat_map(|(_, table)| table.in_namespace(namespace))
+    }
+
     /// The kinds that discovery knows, and how far each is read.
     pub(crate) fn discovered_kinds(&self) -> impl Iterator<Item = (ApiKind, ReadState)> {
         self.records()
@@ -91,7 +103,8 @@ impl Inventory {
             .flat_map(|table| table.iter())
     }
 
-    fn is_dump(&self) -> bool {
+    /// Whether the objects come from files.
+    pub(crate) fn is_dump(&self) -> bool {
         self.sources.contains_key(&SourceId::Dump)
     }
 

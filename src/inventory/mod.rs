@@ -4,6 +4,7 @@
 //! copied only when it changes while a clone lives).
 
 mod apps;
+mod changes;
 mod index;
 mod kinds;
 mod lookup;

@@ -7,6 +7,7 @@ use std::{
 
 use super::{
     Change, Identity, Indexes, SourceId, SourceStatus, Table, Update,
+    changes::Changes,
     news::{News, news},
 };
 use crate::domain::*;
@@ -73,6 +74,7 @@ pub struct Inventory {
     pub sources: Arc<BTreeMap<SourceId, SourceStatus>>,
     freshness: Arc<BTreeMap<Kind, Freshness>>,
     version: u64,
+    pub(super) changes: Changes,
     facts: u64,
 }
 
@@ -180,6 +182,9 @@ impl Inventory {
         if kind == Kind::Pod && freshness.is_complete() {
             self.pod_rows = Arc::default();
         }
+        if std::mem::discriminant(self.freshness(kind)) != std::mem::discriminant(&freshness) {
+            self.changes.everywhere();
+        }
         Arc::make_mut(&mut self.freshness).insert(kind, freshness);
     }
 
@@ -191,6 +196,7 @@ impl Inventory {
             Change::GoneCustom(kind, key) => {
                 if let Some(table) = self.customs.get_mut(&kind) {
                     table.remove(&key);
+                    self.changes.within(&key.namespace);
                 }
             }
         }
@@ -198,6 +204,9 @@ impl Inventory {
 
     /// Puts one object in.
     pub fn put(&mut self, object: Object) {
+        if !matches!(&object, Object::Node(node) if self.is_heartbeat(node)) {
+            self.changes.of(&object);
+        }
         match object {
             Object::Pod(pod) => {
                 let old = self.pods.put(pod.clone());
@@ -227,7 +236,11 @@ impl Inventory {
     }
 
     pub(super) fn remove(&mut self, kind: Kind, key: &Key) {
-        match self.take(kind, key) {
+        let old = self.take(kind, key);
+        if let Some(old) = &old {
+            self.changes.of(old);
+        }
+        match old {
             Some(Object::Pod(old)) => self.indexes.remove_pod(&old),
             Some(Object::Event(old)) => self.indexes.event(&old, false),
             Some(Object::Claim(old)) => self.indexes.claim(&old, false),

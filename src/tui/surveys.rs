@@ -24,12 +24,12 @@ use crate::{
 /// a good part of a tenth of a second of a core.
 const AMOUNTS_AFTER: i64 = 60;
 /// Seconds after which time alone is: what is on its way too long becomes a trouble.
-const TIME_AFTER: i64 = 60;
+const TIME_AFTER: i64 = 20;
 /// After a survey there is a rest of so many times what it took: where something changes all the time,
 /// surveys take half a hundredth of a core.
 const REST: u32 = 200;
 /// No rest is longer.
-const LONGEST_REST: Duration = Duration::from_secs(10);
+const LONGEST_REST: Duration = Duration::from_secs(3);
 /// Seconds that the first survey waits at the most, after the first pods were seen.
 const FIRST_WITHIN: i64 = 30;
 /// Seconds for which an incident that is over is still said.
@@ -294,6 +294,8 @@ pub(super) fn diagnose(app: &mut App) -> Vec<Effect> {
         take(&mut guide, answer, &app.inventory, &app.deeds, app.now);
     }
     app.stack.push(Screen::Guide(Box::new(guide)));
+    // the next survey adds what was seen before to the diagnosis that is on the screen
+    app.surveys.last = None;
     let mut effects = survey(app);
     effects.push(Effect::ReadDeeds);
     effects

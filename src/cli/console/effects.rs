@@ -9,7 +9,7 @@ use super::{
     reading,
     save::save,
     session::Session,
-    survey::{Look, Memory, survey},
+    survey::{Memory, Request, survey},
 };
 use crate::{
     cli::{Ctx, child, policy, runbooks::Soon},
@@ -187,7 +187,7 @@ impl Worker {
                 let surveyor = self.session.surveyor.clone();
                 let past = self.memory.past(&self.ctx);
                 self.session.read(async move {
-                    let look = Look {
+                    let request = Request {
                         inventory,
                         also,
                         now,
@@ -195,7 +195,7 @@ impl Worker {
                         profile,
                         past,
                     };
-                    survey(surveyor, look, reader, tx).await;
+                    survey(surveyor, request, reader, tx).await;
                 });
             }
             Effect::Judge {

@@ -1,7 +1,7 @@
-//! Surveys of everything, off the screen's task, with the logs that they want.
+//! Surveys of everything, off the screen's task, with the logs that they need.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -9,11 +9,11 @@ use std::{
 use tokio::sync::mpsc;
 
 use crate::{
-    cli::Ctx,
-    domain::{LogBook, LogKey, ObjectRef, Profile, Time},
+    cli::{Ctx, gather::fetch_logs},
+    domain::{ContainerState, LogBook, LogKey, ObjectRef, Profile, Time},
     insight::{
         diagnosis::{Case, Runbooks},
-        incidents::{Survey, survey_with},
+        incidents::{Cache, Survey},
     },
     inventory::Inventory,
     journal::Past,
@@ -21,61 +21,118 @@ use crate::{
     tui::Msg,
 };
 
-/// Logs at hand, and when they were fetched.
+/// The history is read again after this time: it grows by what is done here.
+const PAST_LIFE: Duration = Duration::from_secs(20);
+/// The log of a running container, or one that could not be read, is fetched again after this time. With many
+/// logs at hand it is longer, so that on average one is fetched per [`LOG_PACE`].
+const LOG_LIFE: Duration = Duration::from_secs(30);
+const LOG_PACE: Duration = Duration::from_secs(2);
+/// Logs that one round of a survey fetches at the most.
+const MOST_LOGS: usize = 64;
+/// A log may name another pod whose log is needed then: so many rounds are made.
+const ROUNDS: usize = 3;
+/// Where logs take longer than this, the survey is shown without them first.
+const LOGS_AWAITED: Duration = Duration::from_secs(1);
+
+/// What one context's surveys keep: logs, and diagnoses whose inputs have not changed.
 pub(super) struct Surveyor {
     logs: LogBook,
-    fetched: BTreeMap<LogKey, Instant>,
+    fetched: BTreeMap<LogKey, Fetched>,
+    cache: Cache,
+}
+
+/// When a log was fetched, and how often its container had been restarted by then.
+struct Fetched {
+    at: Instant,
+    restarts: i32,
 }
 
 impl Surveyor {
-    pub(super) const fn new(logs: LogBook) -> Self {
+    pub(super) fn new(logs: LogBook) -> Self {
         Self {
             logs,
             fetched: BTreeMap::new(),
+            cache: Cache::default(),
         }
     }
 
-    /// Fetches a log. What was read before stays where it cannot be read now.
-    async fn fetch(&mut self, reader: &KubeReader, key: &LogKey) {
-        let log = crate::cli::gather::fetch_log(reader, key).await;
-        let had = matches!(
-            self.logs
-                .get(&key.namespace, &key.pod, &key.container, key.previous),
-            Some(Ok(_))
-        );
-        if log.is_ok() || !had {
-            self.logs.put(key.clone(), log);
+    /// Fetches logs. What was read before stays where it cannot be read now.
+    async fn fetch(&mut self, reader: &KubeReader, inventory: &Inventory, keys: Vec<LogKey>) {
+        for (key, log) in fetch_logs(reader, keys).await {
+            if log.is_ok() || !matches!(self.logs.at(&key), Some(Ok(_))) {
+                self.logs.put(key.clone(), log);
+            }
+            let pod = inventory.pods.find(&key.namespace, &key.pod);
+            let restarts = pod
+                .and_then(|pod| pod.status_of(&key.container))
+                .map_or(0, |one| one.restarts);
+            self.fetched.insert(
+                key,
+                Fetched {
+                    at: Instant::now(),
+                    restarts,
+                },
+            );
         }
-        self.fetched.insert(key.clone(), Instant::now());
     }
 
-    /// Fetches anew what has grown old, and forgets the logs of pods that are gone.
-    async fn refresh(&mut self, reader: &KubeReader, inventory: &Inventory) {
-        let gone: Vec<LogKey> = self
-            .fetched
-            .keys()
-            .filter(|key| inventory.pods.find(&key.namespace, &key.pod).is_none())
-            .cloned()
-            .collect();
-        for key in gone {
-            self.fetched.remove(&key);
-            self.logs.forget(&key);
-        }
-        let old: Vec<LogKey> = self
-            .fetched
-            .iter()
-            .filter(|(_, at)| at.elapsed() > LOG_LIFE)
-            .map(|(key, _)| key.clone())
-            .take(MOST_LOGS)
-            .collect();
-        for key in &old {
-            self.fetch(reader, key).await;
+    /// Forgets the logs of pods that are gone, and returns those that may have changed.
+    fn outdated(&mut self, inventory: &Inventory) -> Vec<LogKey> {
+        let life = LOG_LIFE.max(LOG_PACE * u32::try_from(self.fetched.len()).unwrap_or(u32::MAX));
+        let mut outdated = Vec::new();
+        self.fetched.retain(|key, fetched| {
+            let Some(pod) = inventory.pods.find(&key.namespace, &key.pod) else {
+                self.logs.forget(key);
+                return false;
+            };
+            let status = pod.status_of(&key.container);
+            let grows = !key.previous
+                && status.is_some_and(|one| matches!(one.state, ContainerState::Running(_)));
+            let restarted = status.is_some_and(|one| one.restarts != fetched.restarts);
+            let failed = !matches!(self.logs.at(key), Some(Ok(_)));
+            if (grows || restarted || failed) && fetched.at.elapsed() > life {
+                outdated.push(key.clone());
+            }
+            true
+        });
+        outdated
+    }
+
+    /// Makes a survey on a thread that may block. Returns it with the time it took.
+    async fn survey(&mut self, request: &Arc<Request>) -> (Survey, Duration) {
+        let request = request.clone();
+        let (logs, mut cache) = (self.logs.clone(), std::mem::take(&mut self.cache));
+        let done = tokio::task::spawn_blocking(move || {
+            let began = Instant::now();
+            let case = Case {
+                inventory: &request.inventory,
+                logs: &logs,
+                runbooks: &request.books,
+                profile: &request.profile,
+                now: request.now,
+            };
+            let mut found = cache.survey(&case, &request.also);
+            add_history(&mut found, &request);
+            (found, began.elapsed(), cache)
+        });
+        let (found, took, cache) = done.await.unwrap_or_default();
+        self.cache = cache;
+        (found, took)
+    }
+}
+
+/// Adds "seen before" to the diagnoses that are on the screen.
+fn add_history(found: &mut Survey, request: &Request) {
+    for subject in &request.also {
+        let began = found.incident_of(subject).and_then(|one| one.since);
+        if let Some(one) = found.diagnoses.get_mut(subject).filter(|one| one.fault) {
+            crate::cli::journal::remember(&request.past, one, began, request.now);
         }
     }
 }
 
-/// What a survey looks at.
-pub(super) struct Look {
+/// What a survey is made of.
+pub(super) struct Request {
     pub inventory: Box<Inventory>,
     pub also: Vec<ObjectRef>,
     pub now: Time,
@@ -84,7 +141,7 @@ pub(super) struct Look {
     pub past: Arc<Past>,
 }
 
-/// What was seen before, read anew now and then.
+/// The history for "seen before", read again now and then.
 #[derive(Default)]
 pub(super) struct Memory {
     read: Option<(Instant, Arc<Past>)>,
@@ -103,68 +160,49 @@ impl Memory {
     }
 }
 
-/// The past is read again after this time: it grows by what is done here.
-const PAST_LIFE: Duration = Duration::from_secs(20);
-
-/// A log is fetched again after this time.
-const LOG_LIFE: Duration = Duration::from_secs(30);
-/// Logs that one round of a survey fetches at the most.
-const MOST_LOGS: usize = 20;
-/// A log may name somebody whose own log is wanted then: so often they are fetched before anything is told.
-const ROUNDS: usize = 3;
-
-/// Surveys off the screen's task; logs that would help are fetched and the survey is made again.
+/// Surveys off the screen's task. Logs that would help are fetched, and what they bear on is diagnosed again.
 pub(super) async fn survey(
     surveyor: Arc<tokio::sync::Mutex<Surveyor>>,
-    look: Look,
+    request: Request,
     reader: Option<KubeReader>,
     tx: mpsc::Sender<Msg>,
 ) {
-    let mut held = surveyor.lock().await;
-    let look = Arc::new(look);
-    if let Some(reader) = &reader {
-        held.refresh(reader, &look.inventory).await;
-    }
-    let (mut found, mut took) = blocking(&look, held.logs.clone()).await;
+    let mut surveyor = surveyor.lock().await;
+    let request = Arc::new(request);
+    let mut outdated = surveyor.outdated(&request.inventory);
+    let (mut found, mut took) = surveyor.survey(&request).await;
     for _ in 0..ROUNDS {
         let Some(reader) = &reader else { break };
-        let new: Vec<LogKey> = found
-            .wanted()
-            .into_iter()
-            .filter(|key| !held.fetched.contains_key(key))
-            .take(MOST_LOGS)
-            .collect();
-        if new.is_empty() {
+        let on_screen = request
+            .also
+            .iter()
+            .filter_map(|one| found.diagnoses.get(one));
+        let mut keys: Vec<LogKey> = on_screen.flat_map(|one| one.wanted.clone()).collect();
+        keys.extend(found.wanted());
+        keys.append(&mut outdated);
+        let mut distinct = BTreeSet::new();
+        keys.retain(|key| distinct.insert(key.clone()));
+        keys.truncate(MOST_LOGS);
+        if keys.is_empty() {
             break;
         }
-        for key in &new {
-            held.fetch(reader, key).await;
+        let before = surveyor.logs.fingerprint();
+        {
+            let mut fetching = std::pin::pin!(surveyor.fetch(reader, &request.inventory, keys));
+            if tokio::time::timeout(LOGS_AWAITED, &mut fetching)
+                .await
+                .is_err()
+            {
+                tx.send(Msg::Surveyed(Box::new(found.clone()), took))
+                    .await
+                    .ok();
+                fetching.await;
+            }
         }
-        (found, took) = blocking(&look, held.logs.clone()).await;
+        if surveyor.logs.fingerprint() == before {
+            break;
+        }
+        (found, took) = surveyor.survey(&request).await;
     }
     tx.send(Msg::Surveyed(Box::new(found), took)).await.ok();
-}
-
-/// A survey, and how long it took.
-async fn blocking(look: &Arc<Look>, logs: LogBook) -> (Survey, Duration) {
-    let look = look.clone();
-    let done = tokio::task::spawn_blocking(move || {
-        let began = Instant::now();
-        let case = Case {
-            inventory: &look.inventory,
-            logs: &logs,
-            runbooks: &look.books,
-            profile: &look.profile,
-            now: look.now,
-        };
-        let mut found = survey_with(&case, &look.also);
-        let mut diagnoses = std::mem::take(&mut found.diagnoses);
-        for one in diagnoses.values_mut().filter(|one| one.fault) {
-            let began = found.incident_of(&one.subject).and_then(|one| one.since);
-            crate::cli::journal::remember(&look.past, one, began, look.now);
-        }
-        found.diagnoses = diagnoses;
-        (found, began.elapsed())
-    });
-    done.await.unwrap_or_default()
 }

@@ -162,7 +162,7 @@ pub(super) fn report(scene: &Scene, ctx: &Ctx, survey: &Survey) -> Report {
         troubles: troubles(inventory, survey, only),
         unread,
         is_blind: no_pods.is_some(),
-        scope: Scope::of(inventory, survey, |object| {
+        scope: Scope::of(inventory, survey, scene.now, |object| {
             only.is_none_or(|only| is_of(inventory, object, only))
         }),
     }

@@ -4,11 +4,14 @@
 //! need the graph of objects. Pure: the inventory, the logs and the time are arguments.
 
 mod engine;
+mod logs;
 mod lookup;
 mod passes;
 mod rules;
 mod runbook;
 mod types;
+
+use std::sync::Arc;
 
 use crate::{
     domain::{LogBook, Object, ObjectRef, Profile, Time},
@@ -16,9 +19,13 @@ use crate::{
 };
 use engine::{context::Context, rank};
 use lookup::{controller_logs, log_evidence, summary};
-use passes::{class_capacity, counter_evidence, evidence_chain, upstream, webhook};
-use rules::{fallback, pod, proxmox::guest, workload};
+use passes::{class_capacity, counter_evidence, evidence_chain, outdated, upstream, webhook};
+use rules::{fallback, pod, proxmox::guest, quota, workload};
 
+pub(crate) use engine::{
+    inputs::{Inputs, Stamp},
+    memo::Memo,
+};
 pub use rules::scheduling::message::unplaced;
 pub use runbook::lazy_regex::{Late, Topics};
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
@@ -43,61 +50,6 @@ pub struct Case<'a> {
     pub now: Time,
 }
 
-/// Diagnoses one object; `None` where nothing of that name is known.
-#[must_use]
-pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
-    let Some(object) = find(case.inventory, subject) else {
-        return guest::diagnose(case, subject);
-    };
-    let subject = object.reference();
-    let mut cx = Context::new(*case);
-    cx.visit(&subject);
-    let fault = rules::examine(&mut cx, &object);
-    if fault {
-        webhook::follow(&mut cx);
-        upstream::follow(&mut cx, &subject.key.namespace);
-        controller_logs::listen(&mut cx);
-        fallback::subject(&mut cx, &object);
-        class_capacity::examine(&mut cx);
-        log_evidence::logs(&mut cx);
-        counter_evidence::weigh(&mut cx);
-    }
-    if let Object::Pod(pod) = &object
-        && !fault
-    {
-        pod::waits_for(&mut cx, pod);
-    }
-    let on_purpose = cx
-        .findings
-        .iter()
-        .any(|found| ON_PURPOSE.contains(&&*found.cause));
-    let findings = std::mem::take(&mut cx.findings);
-    let mut causes = if fault || on_purpose {
-        rank::causes(case, &subject, findings)
-    } else {
-        Vec::new()
-    };
-    if fault && let Some(first) = causes.first_mut() {
-        evidence_chain::complete(&cx, &subject, first);
-    }
-    let on_its_way =
-        !fault && matches!(&object, Object::Workload(one) if workload::is_on_its_way(&cx, one));
-    let Context {
-        checks, mut wanted, ..
-    } = cx;
-    wanted.sort();
-    wanted.dedup();
-    Some(Diagnosis {
-        state: summary::words(case, &object),
-        subject,
-        fault,
-        on_its_way,
-        causes,
-        checks,
-        wanted,
-    })
-}
-
 /// The object of a reference; a machine's name finds its instance and the other way round.
 fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
     inventory.object(subject).or_else(|| {
@@ -117,11 +69,105 @@ fn among<T>(objects: Vec<Object>, cx: impl FnOnce(&mut Context<'_>) -> T) -> T {
     let mut inventory = Inventory::new();
     let changes = objects.into_iter().map(Change::Put).collect();
     inventory.apply(Update::Changes(changes));
-    cx(&mut Context::new(Case {
-        inventory: &inventory,
-        logs: &LogBook::new(),
-        runbooks: &Runbooks::new(Vec::new()),
-        profile: &Profile::default(),
-        now: Time::UNIX_EPOCH,
-    }))
+    cx(&mut Context::new(
+        Case {
+            inventory: &inventory,
+            logs: &LogBook::new(),
+            runbooks: &Runbooks::new(Vec::new()),
+            profile: &Profile::default(),
+            now: Time::UNIX_EPOCH,
+        },
+        &Arc::default(),
+    ))
+}
+
+/// Kinds whose rules read only their own namespace, or say so where they read more.
+const NAMESPACE_LOCAL: [&str; 10] = [
+    "Pod",
+    "Deployment",
+    "ReplicaSet",
+    "StatefulSet",
+    "DaemonSet",
+    "Job",
+    "CronJob",
+    "Service",
+    "Ingress",
+    "Route",
+];
+
+/// Diagnoses one object; `None` where nothing of that name is known.
+#[must_use]
+pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
+    diagnose_sharing(case, subject, &Arc::default()).0
+}
+
+/// The same, sharing work with other diagnoses of the same inventory. Also returns what it read.
+pub(crate) fn diagnose_sharing(
+    case: &Case<'_>,
+    subject: &ObjectRef,
+    memo: &Arc<Memo>,
+) -> (Option<Diagnosis>, Inputs) {
+    let mut cx = Context::new(*case, memo);
+    cx.depends_on(&subject.key.namespace);
+    let diagnosis = match find(case.inventory, subject) {
+        Some(object) => Some(of_object(&mut cx, &object)),
+        None if subject.is_guest() || case.inventory.has_of_proxmox(subject) => {
+            cx.depends_on_cluster();
+            guest::diagnose(case, subject)
+        }
+        None => None,
+    };
+    (diagnosis, cx.inputs.into_inner())
+}
+
+fn of_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
+    let subject = object.reference();
+    cx.visit(&subject);
+    let fault = rules::examine_subject(cx, object);
+    if fault {
+        outdated::examine(cx);
+        quota::behind_findings(cx);
+        webhook::follow(cx);
+        upstream::follow(cx, &subject.key.namespace);
+        upstream::storage_cluster(cx);
+        controller_logs::listen(cx);
+        fallback::subject(cx, object);
+        class_capacity::examine(cx);
+        log_evidence::logs(cx);
+        counter_evidence::weigh(cx);
+    } else if let Object::Pod(pod) = object {
+        pod::waits_for(cx, pod);
+    }
+    let is_typed = |one: &ObjectRef| !matches!(cx.inventory().object(one), Some(Object::Custom(_)));
+    if cx
+        .seen()
+        .any(|one| !NAMESPACE_LOCAL.contains(&&*one.kind) && is_typed(one))
+    {
+        cx.depends_on_cluster();
+    }
+    let mut findings = std::mem::take(&mut cx.findings);
+    if !fault
+        && !findings
+            .iter()
+            .any(|found| ON_PURPOSE.contains(&&*found.cause))
+    {
+        findings.retain(|found| found.is_note);
+    }
+    let mut causes = rank::causes(&cx.case, &subject, findings);
+    if fault && let Some(first) = causes.first_mut() {
+        evidence_chain::complete(cx, &subject, first);
+    }
+    let mut wanted = std::mem::take(&mut cx.wanted);
+    wanted.sort();
+    wanted.dedup();
+    Diagnosis {
+        state: summary::words(&cx.case, object),
+        on_its_way: !fault
+            && matches!(object, Object::Workload(one) if workload::is_on_its_way(cx, one)),
+        subject,
+        fault,
+        causes,
+        checks: std::mem::take(&mut cx.checks),
+        wanted,
+    }
 }

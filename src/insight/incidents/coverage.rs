@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use super::Survey;
 use crate::{
-    domain::{Freshness, Kind, ObjectRef},
+    domain::{Freshness, Kind, ObjectRef, Time},
     insight::diagnosis::{Cause, CheckResult, Diagnosis},
-    inventory::{Inventory, Table},
+    insight::status::{self, Status},
+    inventory::Inventory,
 };
 
 /// What a survey covers.
@@ -18,22 +19,7 @@ pub(crate) struct Coverage {
     pub unchecked: Vec<(String, String)>,
 }
 
-/// The coverage of a survey of this inventory.
-pub(crate) fn coverage(inventory: &Inventory) -> Coverage {
-    let mut kinds = Kind::ALL.to_vec();
-    // A failed read matters more than a kind that a dump leaves out.
-    kinds.sort_by_key(|kind| *inventory.freshness(*kind) == Freshness::NotConfigured);
-    let unchecked = kinds.into_iter().filter_map(|kind| {
-        let why = why_unchecked(kind, inventory.freshness(kind))?;
-        Some((kind.plural_group(), why))
-    });
-    Coverage {
-        checked: checked(inventory),
-        unchecked: unchecked.collect(),
-    }
-}
-
-fn checked(inventory: &Inventory) -> usize {
+fn checked_by_rules(inventory: &Inventory) -> usize {
     let tables = [
         inventory.nodes.len(),
         inventory.pods.len(),
@@ -48,26 +34,15 @@ fn checked(inventory: &Inventory) -> usize {
         inventory.vmis.len(),
         inventory.data_volumes.len(),
         inventory.apps.len(),
+        inventory.services.len(),
+        inventory.ingresses.len(),
+        inventory.volumes.len(),
     ];
-    let customs = inventory.customs.values().map(Table::len);
+
     let proxmox = inventory.proxmox.values();
     let proxmox =
         proxmox.map(|state| state.guests.len() + state.nodes.len() + state.storages.len());
-    tables.into_iter().chain(customs).chain(proxmox).sum()
-}
-
-fn why_unchecked(kind: Kind, freshness: &Freshness) -> Option<String> {
-    Some(match freshness {
-        Freshness::Live(_) | Freshness::NotInstalled => return None,
-        // An add-on that is absent from a dump is probably not installed.
-        Freshness::NotConfigured if !kind.resource().builtin => return None,
-        Freshness::NotConfigured => "not collected".into(),
-        Freshness::Waiting | Freshness::Loading(..) => "not loaded".into(),
-        Freshness::Stale { why, .. } => format!("stale: {why}"),
-        Freshness::Unreachable { why, .. } => why.to_string(),
-        Freshness::Forbidden(denial) => format!("forbidden: cannot {}", denial.verb),
-        Freshness::Partial(namespaces, _) => format!("forbidden outside {}", namespaces.join(", ")),
-    })
+    tables.into_iter().chain(proxmox).sum()
 }
 
 impl Survey {
@@ -106,6 +81,35 @@ impl Diagnosis {
     }
 }
 
+/// The coverage of a survey of this inventory.
+pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
+    let unread = inventory.unread_kinds().into_iter();
+    let plural = |kind: &str| Kind::parse(kind).map_or_else(|| kind.to_owned(), Kind::plural_group);
+    let mut unchecked: Vec<_> = unread.map(|(kind, why)| (plural(&kind), why)).collect();
+    // an add-on that is absent from a dump is probably not installed
+    let left_out = Kind::ALL.iter().filter(|kind| {
+        kind.resource().builtin
+            && inventory.is_dump()
+            && *inventory.freshness(**kind) == Freshness::NotConfigured
+    });
+    unchecked.extend(left_out.map(|kind| (kind.plural_group(), "not collected".to_owned())));
+    let mut checked = checked_by_rules(inventory);
+    let mut silent = BTreeSet::new();
+    for object in inventory.custom_objects() {
+        if status::of(inventory, object, now) != Status::Silent {
+            checked += 1;
+        } else if object.at("status").is_some() {
+            silent.insert(&object.kind);
+        }
+    }
+    let why = "no rule covers their status";
+    unchecked.extend(
+        silent
+            .into_iter()
+            .map(|kind| (plural(kind), why.to_owned())),
+    );
+    Coverage { checked, unchecked }
+}
 #[cfg(test)]
 mod tests {
     use super::*;

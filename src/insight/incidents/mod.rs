@@ -1,9 +1,13 @@
 //! Symptoms collapsed into their roots.
 
+mod cache;
 mod coverage;
+mod roots;
 mod survey;
+mod sweep;
 mod types;
 
+pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
 pub use survey::{Survey, incident_of, survey, survey_with};
 pub(crate) use types::is_known_cause;

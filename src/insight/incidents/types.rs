@@ -67,7 +67,15 @@ impl Incident {
 
 /// Whether an id names a cause, rather than standing in for an unknown one.
 pub(crate) fn is_known_cause(id: &str) -> bool {
-    !matches!(id, "trouble" | "unknown")
+    !matches!(
+        id,
+        "trouble"
+            | "unknown"
+            | "unexplained"
+            | "app-error-unknown"
+            | "recurring-error"
+            | "recurring-warning"
+    )
 }
 
 /// Objects of one kind that an incident blocks.

@@ -9,6 +9,7 @@ use crate::{
     insight::{
         Level,
         renewal::{Lapse, lapse},
+        status::{self, Status},
     },
     inventory::Inventory,
 };
@@ -52,7 +53,9 @@ pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Trouble>) {
     each("SealedSecret", &|one| {
         bad(one, "Synced", Truth::False, "not ready", Level::Warning)
     });
-    each("Backup", &backup);
+    each("Backup", &|one| {
+        backup(one).filter(|_| status::of(inventory, one, now) != Status::Superseded)
+    });
     each("BackupStorageLocation", &|one| {
         said(one, "status.phase", &["Unavailable"], Level::Critical)
     });

@@ -1,6 +1,6 @@
 //! Checks whose title states their result.
 
-use super::context::Context;
+use crate::insight::diagnosis::engine::context::Context;
 
 impl Context<'_> {
     /// Records a check that passed.

@@ -1,16 +1,19 @@
 //! One inquiry: what was looked at, what was found, what could not be read.
 
-use std::collections::BTreeSet;
+use std::{cell::RefCell, collections::BTreeSet, sync::Arc};
 
 use crate::{
     domain::{Claim, Event, Freshness, HasMeta, Kind, LogKey, Meta, ObjectRef, Text, Time},
     insight::diagnosis::{
         Case, Check, CheckResult, Evidence, Facts,
         engine::{
+            facts,
+            inputs::Inputs,
+            memo::Memo,
             placeholders,
             signal::{Finding, Signal},
         },
-        runbook::fill,
+        runbook::{confirm::Agreement, fill},
     },
     inventory::Inventory,
 };
@@ -20,6 +23,8 @@ const DEEPEST: usize = 6;
 /// An event this much older than a newer one of its reason is over, seconds: longer than the
 /// longest back-off between two tries.
 const OVER: i64 = 1200;
+/// The confidence of a note.
+const NOTE: f64 = 0.25;
 
 /// An inquiry into one subject.
 pub(crate) struct Context<'a> {
@@ -31,18 +36,23 @@ pub(crate) struct Context<'a> {
     pub checks: Vec<Check>,
     /// Logs that would help.
     pub wanted: Vec<LogKey>,
+    pub(super) memo: Arc<Memo>,
+    /// What was read.
+    pub inputs: RefCell<Inputs>,
     depth: usize,
     seen: BTreeSet<ObjectRef>,
 }
 
 impl<'a> Context<'a> {
-    /// A fresh inquiry.
-    pub const fn new(case: Case<'a>) -> Self {
+    /// A diagnosis that shares work with others.
+    pub fn new(case: Case<'a>, memo: &Arc<Memo>) -> Self {
         Self {
             case,
             findings: Vec::new(),
             checks: Vec::new(),
             wanted: Vec::new(),
+            memo: memo.clone(),
+            inputs: RefCell::default(),
             depth: 0,
             seen: BTreeSet::new(),
         }
@@ -53,16 +63,12 @@ impl<'a> Context<'a> {
         self.case.inventory
     }
 
-    /// Seconds since a time.
-    pub fn age(&self, since: Time) -> i64 {
-        self.case.now.duration_since(since).as_secs()
-    }
-
     /// Goes one object deeper, once for each object. Says whether anything new was found there.
     pub fn descend(&mut self, object: &ObjectRef, cx: impl FnOnce(&mut Self)) -> bool {
         if self.depth >= DEEPEST || !self.seen.insert(object.clone()) {
             return false;
         }
+        self.depends_on(&object.key.namespace);
         let before = self.findings.len();
         self.depth += 1;
         cx(self);
@@ -94,30 +100,42 @@ impl<'a> Context<'a> {
         self.seen.insert(object.clone());
     }
 
-    /// Holds the runbooks against a sign; says how many hit.
+    /// Matches a signal against the runbooks, and keeps what the objects do not contradict. Returns how many
+    /// findings that gave.
     pub fn match_runbooks(&mut self, signal: &Signal) -> usize {
         let runbooks = self.case.runbooks;
-        let hits = if signal.topic.starts_with("log:") {
-            runbooks.log_hits(&signal.topic, &signal.text, signal.exit)
-        } else {
-            runbooks.hits(&signal.topic, &signal.text, signal.exit)
-        };
+        let whole = format!("{}{}", signal.text, signal.rest);
+        let mut proposals: Vec<_> = runbooks
+            .proposals(&signal.topic, &signal.text, signal.exit)
+            .collect();
+        if proposals.is_empty() && !signal.rest.is_empty() {
+            proposals.extend(runbooks.proposals(&signal.topic, &whole, signal.exit));
+        }
         let mut count = 0;
-        for hit in hits {
+        for (hit, conditions) in proposals {
             let runbook = hit.runbook;
             if !runbook.applies.is_empty() && !runbook.applies.contains(&signal.object.kind) {
                 continue;
             }
+            let (confirmed, of_objects) =
+                match facts::agreement(self.inventory(), signal, conditions) {
+                    Agreement::Contradicted => continue,
+                    Agreement::Open(facts) => (false, facts),
+                    Agreement::Confirmed(facts) => (true, facts),
+                };
             let mut facts = self.names(&signal.object);
+            facts.extend(of_objects);
             facts.extend(signal.facts.clone());
             facts.extend(hit.facts.clone());
             if let Some(address) = placeholders::address(&signal.text) {
-                let address = || address.to_string();
-                facts.entry("address".into()).or_insert_with(address);
+                facts
+                    .entry("address".into())
+                    .or_insert_with(|| address.to_string());
             }
-            if let Some(variable) = placeholders::variable(&signal.text)
-                .or_else(|| placeholders::variable(&signal.rest))
-                .filter(|_| signal.log.is_some())
+            if let Some(variable) = signal
+                .log
+                .as_ref()
+                .and_then(|_| placeholders::variable(&whole))
             {
                 facts.entry("variable".into()).or_insert(variable);
             }
@@ -131,11 +149,37 @@ impl<'a> Context<'a> {
                 confidence: hit.confidence * signal.weight,
                 depth: self.depth,
                 symptom: runbook.symptom,
+                confirmed,
+                is_note: false,
                 evidence: vec![signal.evidence_of(&hit)],
                 facts,
             });
         }
         count
+    }
+
+    /// Reports a cause, or only notes it where the objects cannot tell whether it is a fault. Returns `fault`.
+    pub fn report_or_note(
+        &mut self,
+        fault: bool,
+        cause: &str,
+        object: &ObjectRef,
+        confidence: f64,
+        evidence: Vec<Evidence>,
+        facts: &[(&str, &str)],
+    ) -> bool {
+        let before = self.findings.len();
+        self.report(
+            cause,
+            object,
+            if fault { confidence } else { NOTE },
+            evidence,
+            facts,
+        );
+        for found in &mut self.findings[before..] {
+            found.is_note = !fault;
+        }
+        fault
     }
 
     /// A cause that the graph shows, worded by the runbook of the same name.
@@ -167,6 +211,8 @@ impl<'a> Context<'a> {
             confidence,
             depth: self.depth,
             symptom,
+            confirmed: true,
+            is_note: false,
             evidence,
             facts: names,
         });
@@ -191,14 +237,19 @@ impl<'a> Context<'a> {
                 held.evidence.push(evidence);
             }
         }
+        let is_surer = finding.confidence > held.confidence;
         for (name, value) in finding.facts {
-            held.facts.entry(name).or_insert(value);
+            if is_surer || !held.facts.contains_key(&name) {
+                held.facts.insert(name, value);
+            }
         }
-        if finding.confidence > held.confidence {
+        if is_surer {
             held.confidence = finding.confidence;
             held.runbook = finding.runbook;
         }
         held.symptom &= finding.symptom;
+        held.confirmed |= finding.confirmed;
+        held.is_note &= finding.is_note;
     }
 
     /// Adds proof to every finding of a cause.
@@ -263,7 +314,7 @@ impl<'a> Context<'a> {
     pub fn knows(&self, least: f64) -> bool {
         self.findings
             .iter()
-            .any(|found| !found.symptom && found.confidence >= least)
+            .any(|found| !found.symptom && !found.is_note && found.confidence >= least)
     }
 
     /// Whether a cause of this name, or of this beginning, was found with some confidence.
@@ -306,14 +357,14 @@ impl<'a> Context<'a> {
             Freshness::Live(_) | Freshness::Stale { .. } | Freshness::Partial(..) => true,
             Freshness::Forbidden(denial) => {
                 self.unknown(
-                    format!("{} are there", kind.plural_group()),
-                    format!("no right to {} {}", denial.verb, denial.resource),
+                    format!("{} were not checked", kind.plural_group()),
+                    format!("forbidden: cannot {} {}", denial.verb, denial.resource),
                 );
                 false
             }
             _ => {
                 self.unknown(
-                    format!("{} are there", kind.plural_group()),
+                    format!("{} were not checked", kind.plural_group()),
                     "they could not be read".to_owned(),
                 );
                 false

@@ -1,7 +1,12 @@
 //! The state of one diagnosis and how its findings are ranked. Knows no rule.
 
+pub(crate) mod access;
 mod checks;
 pub(crate) mod context;
+pub(crate) mod facts;
+pub(crate) mod inputs;
+pub(crate) mod memo;
+pub(crate) mod namespace_index;
 pub(crate) mod placeholders;
 pub(crate) mod rank;
 pub(crate) mod signal;

@@ -15,10 +15,19 @@ use crate::{
 const SYMPTOM_SHARE: f64 = 0.45;
 /// Causes that an answer names at the most.
 const MOST: usize = 6;
+/// A pattern that the objects do not confirm stays just above this, and so below "confirmed".
+const UNCONFIRMED: f64 = 0.85;
+/// More evidence of the same kind does not lift a cause to this.
+const CONFIRMED: f64 = 0.9;
+/// Characters of a title; what it quotes is whole in the evidence.
+const LONGEST_TITLE: usize = 240;
 
 /// Orders findings about a subject and words them.
 pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding>) -> Vec<Cause> {
     let mut findings = told_once(findings);
+    if findings.iter().any(|found| !found.is_note) {
+        findings.retain(|found| !found.is_note);
+    }
     let deeper_known = findings
         .iter()
         .any(|found| !found.symptom && found.confidence >= 0.5);
@@ -29,10 +38,12 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         // several independent signs of one cause make it likelier, never certain
         let signs = found.evidence.iter().filter(|one| one.supports).count();
         let more = signs.saturating_sub(1).min(3);
+        let is_below = found.confidence < CONFIRMED;
         for _ in 0..more {
             found.confidence += (0.99 - found.confidence).max(0.0) * 0.1;
         }
-        found.confidence = (found.confidence * 100.0).round() / 100.0;
+        let most = if is_below { CONFIRMED - 0.01 } else { 1.0 };
+        found.confidence = (found.confidence.min(most) * 100.0).round() / 100.0;
     }
     findings.sort_by(|a, b| {
         b.confidence
@@ -50,6 +61,16 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         ))
     });
     findings.truncate(MOST);
+    let mut ceiling = 1.0_f64;
+    for found in &mut findings {
+        if !found.confirmed && found.confidence > UNCONFIRMED {
+            // the order among unconfirmed causes stays as it is
+            found.confidence =
+                ((UNCONFIRMED + (found.confidence - UNCONFIRMED) * 0.25) * 100.0).round() / 100.0;
+        }
+        ceiling = ceiling.min(found.confidence);
+        found.confidence = ceiling;
+    }
     findings
         .into_iter()
         .map(|mut found| {
@@ -83,6 +104,8 @@ fn told_once(findings: Vec<Finding>) -> Vec<Finding> {
 fn absorb(held: &mut Finding, shallow: Finding) {
     held.confidence = held.confidence.max(shallow.confidence);
     held.symptom &= shallow.symptom;
+    held.confirmed |= shallow.confirmed;
+    held.is_note &= shallow.is_note;
     for one in shallow.evidence {
         if !held.evidence.iter().any(|known| known.quote == one.quote) {
             held.evidence.push(one);
@@ -102,11 +125,12 @@ fn cause(case: &Case<'_>, found: Finding) -> Cause {
     } else {
         fill_title(&runbook.title, &with_whose_container(spoken.clone()))
     };
+    let object = object_to_change(case, &found, runbook);
     Cause {
         id: found.cause,
-        title,
+        title: with_namespace(title, &object),
         confidence: found.confidence,
-        object: found.object,
+        object,
         evidence: distinct(found.evidence),
         fix: fix(runbook, &spoken, &found.facts),
         why: fill(&runbook.why, &found.facts),
@@ -202,26 +226,18 @@ fn contains(block: &str, address: Ipv4Addr) -> bool {
     parsed.is_some_and(|(network, address)| network == address)
 }
 
-/// Lines all of whose names are known; a command with a gap in it helps nobody. Where every line has
-/// one, they are given as they are.
-fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
-    let known: Vec<String> = templates
-        .iter()
-        .filter_map(|line| fill_known(line, facts).ok())
-        .collect();
-    if known.is_empty() {
-        return templates.iter().map(|line| fill(line, facts)).collect();
-    }
-    known
-}
-
 /// What to change is said of the workload, as in the title; commands name the object itself.
 fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
     let mut steps = known_lines(&runbook.fix, spoken);
+    let is_specific = !steps.is_empty();
+    if !is_specific {
+        steps.push("Start from the evidence: the objects do not show what to change".into());
+    }
     let summary = steps.first().cloned().unwrap_or_default();
     if let Some(path) = facts.get("path")
         && runbook.via == Via::Git
         && !runbook.elsewhere
+        && is_specific
     {
         let app = facts.get("app").map_or("", String::as_str);
         steps.push(format!(
@@ -243,6 +259,39 @@ fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
     }
 }
 
+/// A pod is only the victim: what has to change is the template of its workload.
+fn object_to_change(case: &Case<'_>, found: &Finding, runbook: &Runbook) -> ObjectRef {
+    let workload = case.inventory.workload_of(&found.object);
+    let is_about_the_pod = runbook.cause == "finalizer-stuck";
+    if is_about_the_pod || workload.kind == "ReplicaSet" {
+        found.object.clone()
+    } else {
+        workload
+    }
+}
+
+/// A title in one line of bounded length that says which namespace it is about.
+fn with_namespace(title: String, object: &ObjectRef) -> String {
+    let mut title = title.split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some((cut, _)) = title.char_indices().nth(LONGEST_TITLE) {
+        title.replace_range(cut.., "…");
+    }
+    let namespace = &object.key.namespace;
+    let of_proxmox = object.is_guest() || matches!(&*object.kind, "storage" | "pve-node");
+    if namespace.is_empty() || of_proxmox || title.contains(&format!("{namespace}/")) {
+        title
+    } else {
+        format!("{namespace}: {title}")
+    }
+}
+
+/// The lines whose placeholders are all known: a command with a gap helps nobody.
+fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
+    templates
+        .iter()
+        .filter_map(|line| fill_known(line, facts).ok())
+        .collect()
+}
 #[cfg(test)]
 mod tests {
     use super::*;

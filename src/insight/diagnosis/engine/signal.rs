@@ -2,11 +2,8 @@
 
 use crate::{
     domain::{Event, LogKey, ObjectRef, Pod, Text},
-    insight::diagnosis::{Evidence, Facts, Hit, Origin},
+    insight::diagnosis::{Evidence, Facts, Hit, Origin, logs::digest::Entry},
 };
-
-/// Lines that may belong to the one above them.
-const LINES_BELOW: usize = 5;
 
 /// A piece of text that may tell a cause.
 #[derive(Clone, Debug)]
@@ -92,19 +89,13 @@ impl Signal {
         }
     }
 
-    /// The same line with those indented below it: a list of what is wanted, a marked place. Frames of
-    /// a stack are left out.
-    pub fn followed_by(mut self, lines: &[&str]) -> Self {
-        let below = lines
-            .iter()
-            .take(LINES_BELOW)
-            .take_while(|line| line.starts_with([' ', '\t']))
-            .filter(|line| !line.trim_start().starts_with("at "));
-        for line in below {
-            self.rest.push('\n');
-            self.rest.push_str(line);
+    /// A line of a log's digest.
+    pub fn entry(topic: &str, key: &LogKey, entry: &Entry, exit: Option<i32>) -> Self {
+        let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
+        Self {
+            rest: entry.rest.clone(),
+            ..Self::line(&pod, topic, key, &entry.text, exit)
         }
-        self
     }
 
     /// The same sign with an exit code.
@@ -167,6 +158,10 @@ pub(crate) struct Finding {
     pub depth: usize,
     /// Gives way to deeper causes.
     pub symptom: bool,
+    /// The objects agree: it is more than a pattern that matched.
+    pub confirmed: bool,
+    /// Worth knowing, but no fault.
+    pub is_note: bool,
     /// Proof.
     pub evidence: Vec<Evidence>,
     /// Names for the runbook's placeholders.

@@ -1,154 +1,168 @@
-//! What others say of an object in their logs: its controller, or a program that wanted something of it.
+//! What others log about an object: its controller, or a program that needed something from it.
+
+use std::collections::BTreeMap;
 
 use crate::{
     domain::{Custom, LogKey, ObjectRef, Pod},
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::Signal},
+        logs::digest::Entry,
         lookup::{csi_drivers, log_evidence, log_tail},
     },
 };
 
-/// Controllers that write in their log what they do not say at the object, by its kind.
-const CONTROLLERS: [(&str, &str); 5] = [
+/// Controllers that log what they do not report in the object, by its kind.
+const CONTROLLERS: [(&str, &str); 7] = [
     ("DataVolume", "cdi-deployment"),
     ("VirtualMachineInstance", "virt-controller"),
     ("Certificate", "cert-manager"),
     ("ExternalSecret", "external-secrets"),
     ("VolumeSnapshot", "snapshot-controller"),
+    ("Backup", "velero"),
+    ("BackupStorageLocation", "velero"),
 ];
-/// Names as short as this stand in logs for other things too.
+/// Names shorter than this occur in logs for other things too.
 const SHORTEST: usize = 4;
-/// Containers of one controller that are asked.
+/// Containers of one controller whose logs are read.
 const MOST: usize = 6;
-/// How sure the surest cause must be for nobody else to be asked.
-const KNOWN: f64 = 0.6;
-/// What another says of an object counts a little less than the object's own words.
-const HEARSAY: f64 = 0.9;
+/// With a cause of this confidence no other log is requested.
+const KNOWN: f64 = 0.65;
+/// What another program says of an object counts a little less than the object's own status.
+const SECOND_HAND: f64 = 0.9;
 
-/// Reads complaints about what was looked at in the logs of others. Where a cause is known, they are only
-/// more proof of it.
+/// Reads the errors that other pods log about the objects that were examined. Where a cause is known, they
+/// are only more evidence for it.
 pub(crate) fn listen(cx: &mut Context<'_>) {
     let known = cx.knows(KNOWN);
     let seen: Vec<ObjectRef> = cx.seen().cloned().collect();
-    if !known {
-        for (kind, controller) in CONTROLLERS {
-            if seen.iter().any(|one| &*one.kind == kind) {
-                log_evidence::ask(cx, controller);
-            }
+    for (kind, controller) in CONTROLLERS {
+        if !known && seen.iter().any(|one| one.kind == kind) {
+            log_evidence::ask(cx, controller);
         }
     }
-    let named: Vec<(&ObjectRef, String)> = seen
-        .iter()
-        .flat_map(|one| names(cx, one).into_iter().map(move |name| (one, name)))
-        .collect();
-    let book = cx.case.logs;
-    for (key, text) in book.iter() {
-        let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
-        if cx.has_seen(&pod) {
-            continue;
-        }
-        for (one, name) in named.iter().filter(|(_, name)| text.contains(name)) {
-            let lines = log_tail::tail(text).filter(|line| log_tail::is_grave(line));
-            if let Some(line) = lines.filter(|line| speaks_of(key, line, one, name)).last() {
-                complaint(cx, &Signal::line(one, "event:Said", key, line, None), known);
+    let mentions = cx.mentions();
+    for one in &seen {
+        for name in names(cx, one) {
+            let lines = mentions.of(&name).filter(|(key, entry)| {
+                !cx.has_seen(&ObjectRef::new("Pod", &key.namespace, &key.pod))
+                    && is_in_reach(key, &entry.text, one)
+            });
+            let last: BTreeMap<&LogKey, &Entry> = lines.take(MOST * 8).collect();
+            for (key, entry) in last {
+                complaint(
+                    cx,
+                    &Signal::line(one, "event:Said", key, &entry.text, None),
+                    known,
+                );
             }
         }
     }
 }
 
-/// Reads what the containers of a controller, whose names hold this word, last complained of: of an object, else
-/// of anything. Logs that are not at hand are asked for.
+/// Reads the last error of the containers whose names have a word: one about an object, else any. Logs that are
+/// not at hand are requested.
 pub(crate) fn of_controller(cx: &mut Context<'_>, object: &ObjectRef, word: &str) {
-    let pods = cx.inventory().pods.iter();
-    let pods = pods.filter(|one| !one.is_finished());
-    let all = pods.flat_map(|one| one.spec.containers.iter().map(move |held| (one, held)));
+    let pods = cx.inventory().pods.iter().filter(|one| !one.is_finished());
+    let all = pods.flat_map(|one| {
+        one.spec
+            .containers
+            .iter()
+            .map(move |container| (one, container))
+    });
     let own = all.filter(|(_, container)| container.name.contains(word));
-    let keys = own.map(|(one, container)| LogKey::of(&one.meta.key, &container.name, false));
-    let book = cx.case.logs;
-    for key in keys.take(MOST).collect::<Vec<_>>() {
-        let Some(log) = book.at(&key) else {
-            cx.wanted.push(key);
+    for (one, container) in own.take(MOST) {
+        cx.request_log(one, &container.name);
+        let key = LogKey::of(&one.meta.key, &container.name, false);
+        let Some(digest) = cx.digest(&key) else {
             continue;
         };
-        let lines = log.map(log_tail::tail).into_iter().flatten();
-        let lines: Vec<&str> = lines.filter(|line| log_tail::is_grave(line)).collect();
-        let names_it = |line: &&&str| speaks_of(&key, line, object, &object.key.name);
-        // one that cannot do its work at all names nothing that it works for
-        let told = lines.iter().rfind(names_it).or(lines.last());
-        if let Some(line) = told {
-            cx.match_runbooks(&Signal::line(object, "event:Said", &key, line, None));
+        // a controller that cannot work at all names nothing that it works on
+        let named = digest
+            .errors()
+            .rfind(|entry| speaks_of(&key, &entry.text, object));
+        if let Some(entry) = named.or_else(|| digest.errors().next_back()) {
+            cx.match_runbooks(&Signal::line(object, "event:Said", &key, &entry.text, None));
         }
     }
 }
 
-/// The last line of a log at hand that tells.
-pub(crate) fn line(cx: &Context<'_>, tells: impl Fn(&str) -> bool) -> Option<Evidence> {
-    last_line(cx, |_, line| tells(line)).map(|signal| signal.evidence())
+/// The last line that fits, of the first log at hand that has one.
+pub(crate) fn line(cx: &Context<'_>, fits: impl Fn(&str) -> bool) -> Option<Evidence> {
+    last_line(cx, |_, line| fits(line))
 }
 
-/// The same of the logs of other pods in the namespace of one.
-pub(crate) fn line_beside(
+/// The same among the errors of the other pods in a pod's namespace.
+pub(crate) fn error_beside(
     cx: &Context<'_>,
     one: &Pod,
-    tells: impl Fn(&str) -> bool,
+    fits: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
-    let beside =
-        |key: &LogKey| key.namespace == *one.meta.namespace() && key.pod != *one.meta.name();
-    last_line(cx, |key, line| beside(key) && tells(line)).map(|signal| signal.evidence())
+    let beside = cx.case.logs.in_namespace(one.meta.namespace());
+    beside
+        .filter(|key| key.pod != *one.meta.name())
+        .find_map(|key| {
+            let digest = cx.digest(key)?;
+            let entry = digest.entries.iter().rfind(|entry| fits(&entry.text))?;
+            Some(Signal::entry("log:app", key, entry, None).evidence())
+        })
 }
 
-/// The same of those that name an object.
+/// The last line that fits and names an object.
 pub(crate) fn line_about(
     cx: &Context<'_>,
     object: &ObjectRef,
-    tells: impl Fn(&str) -> bool,
+    fits: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
-    let names_it = |key: &LogKey, line: &str| speaks_of(key, line, object, &object.key.name);
-    last_line(cx, |key, line| tells(line) && names_it(key, line)).map(|signal| signal.evidence())
+    last_line(cx, |key, line| speaks_of(key, line, object) && fits(line))
 }
 
-/// Who else than Argo CD speaks of an object.
+/// A line in which a program other than Argo CD names an object.
 pub(crate) fn writer(cx: &Context<'_>, object: &ObjectRef) -> Option<Evidence> {
     line_about(cx, object, |line| !line.contains("application="))
 }
 
-/// Somebody who may not make objects of a kind in a namespace.
+/// The error of a program that may not create objects of a kind in a namespace.
 pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option<Signal> {
-    let place = format!("in the namespace \"{namespace}\"");
-    let what = format!("create resource \"{kind}\"");
-    last_line(cx, |_, line| line.contains(&what) && line.contains(&place))
+    let mentions = cx.mentions();
+    let mut lines = mentions
+        .of(kind)
+        .map(|(key, entry)| (key, entry, entry.text.replace('\\', "")));
+    let (place, what) = (
+        format!("in the namespace \"{namespace}\""),
+        format!("create resource \"{kind}\""),
+    );
+    let (key, entry, _) = lines.find(|(.., text)| text.contains(&what) && text.contains(&place))?;
+    Some(Signal::entry("log:app", key, entry, None))
 }
 
-fn last_line(cx: &Context<'_>, tells: impl Fn(&LogKey, &str) -> bool) -> Option<Signal> {
+fn last_line(cx: &Context<'_>, fits: impl Fn(&LogKey, &str) -> bool) -> Option<Evidence> {
+    cx.depends_on_cluster();
     cx.case.logs.iter().find_map(|(key, text)| {
-        let told = log_tail::tail(text).filter(|line| tells(key, line));
+        let line = log_tail::tail(text).filter(|line| fits(key, line)).last()?;
         let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
-        Some(Signal::line(&pod, "log:app", key, told.last()?, None))
+        Some(Signal::line(&pod, "log:app", key, line, None).evidence())
     })
 }
 
-/// What the operator of an object complains of: its pod is called like the object's kind.
+/// Reads the last error of an object's operator, whose pod is named after the object's kind.
 pub(crate) fn operator_of(cx: &mut Context<'_>, object: &Custom) {
     let kind = object.kind.to_lowercase();
-    let book = cx.case.logs;
-    let own = book
-        .iter()
-        .filter(|(key, _)| key.pod.replace('-', "").contains(&kind));
-    for (key, text) in own {
-        let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
-        let lines = log_tail::tail(text).filter(|line| log_tail::is_grave(line));
-        if let Some(line) = lines.last() {
-            cx.match_runbooks(&Signal::line(&pod, "log:app", key, line, None));
+    let logs = cx.case.logs.iter();
+    for (key, _) in logs.filter(|(key, _)| key.pod.replace('-', "").contains(&kind)) {
+        let digest = cx.digest(key).unwrap_or_default();
+        if let Some(entry) = digest.errors().next_back() {
+            cx.match_runbooks(&Signal::entry("log:app", key, entry, None));
         }
     }
 }
 
 fn complaint(cx: &mut Context<'_>, signal: &Signal, known: bool) {
     if !known {
-        let mut signal = signal.clone();
-        signal.weight = HEARSAY;
-        cx.match_runbooks(&signal);
+        cx.match_runbooks(&Signal {
+            weight: SECOND_HAND,
+            ..signal.clone()
+        });
         return;
     }
     for hit in cx.case.runbooks.hits(&signal.topic, &signal.text, None) {
@@ -156,22 +170,36 @@ fn complaint(cx: &mut Context<'_>, signal: &Signal, known: bool) {
     }
 }
 
-/// The names by which logs speak of an object, of those that are met for it alone.
+/// The names by which logs mean an object and nothing else. A Service is named by all its failing clients.
 fn names(cx: &Context<'_>, object: &ObjectRef) -> Vec<String> {
-    let shared = ["Node", "Namespace", "StorageClass", "Secret", "ConfigMap"];
+    let shared = [
+        "Node",
+        "Namespace",
+        "StorageClass",
+        "Secret",
+        "ConfigMap",
+        "Service",
+    ];
     if object.key.name.len() < SHORTEST || shared.contains(&&*object.kind) {
         return Vec::new();
     }
     let mut names = vec![object.key.name.to_string()];
-    if &*object.kind == "PersistentVolumeClaim" {
-        let claim = cx.inventory().claims.get(&object.key);
-        names.extend(claim.map(|claim| claim.prime()));
+    if object.kind == "PersistentVolumeClaim" {
+        names.extend(
+            cx.inventory()
+                .claims
+                .get(&object.key)
+                .map(|claim| claim.prime()),
+        );
     }
     names
 }
 
-/// Whether a line names the object, in its own namespace or with it.
-fn speaks_of(key: &LogKey, line: &str, object: &ObjectRef, name: &str) -> bool {
-    let namespace = &object.key.namespace;
-    csi_drivers::bears(line, name) && (key.namespace == *namespace || line.contains(&**namespace))
+fn speaks_of(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
+    csi_drivers::bears(line, &object.key.name) && is_in_reach(key, line, object)
+}
+
+/// Whether a line is from an object's namespace, or names that too.
+fn is_in_reach(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
+    key.namespace == object.key.namespace || line.contains(&*object.key.namespace)
 }

@@ -94,14 +94,12 @@ pub(crate) fn says(text: &str, name: &str) -> bool {
 pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Option<Arc<Service>> {
     let services = &cx.inventory().services;
     let found: Vec<_> = HOSTS.as_ref()?.find_iter(text).collect();
+    // the address in a failed lookup is that of the name server
+    let is_lookup = is_unresolved(text);
     let mut addresses = found
         .iter()
-        .filter_map(|word| word.as_str().parse::<Ipv4Addr>().ok())
-        .map(|address| address.to_string().into());
-    let by_address = addresses.find_map(|address| {
-        let mut all = services.iter();
-        all.find(|one| one.cluster_ip == address || one.balancer.contains(&address))
-    });
+        .filter(|word| !is_lookup && word.as_str().parse::<Ipv4Addr>().is_ok());
+    let by_address = addresses.find_map(|address| cx.service_at(address.as_str()));
     let by_name = || {
         found.iter().find_map(|word| {
             // a word as short as a preposition is a host only in quotes, or where a port follows
@@ -126,10 +124,10 @@ pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Optio
         })
     };
     let by_host = || {
-        let mut hosts = found.iter().filter(|_| !is_unresolved(text));
+        let mut hosts = found.iter().filter(|_| !is_lookup);
         hosts.find_map(|word| published(cx, word.as_str()))
     };
-    by_address.or_else(by_name).or_else(by_host).cloned()
+    by_address.or_else(|| by_name().or_else(by_host).cloned())
 }
 
 /// The service behind a host of an Ingress or a Route.

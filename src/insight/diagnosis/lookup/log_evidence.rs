@@ -1,10 +1,13 @@
 //! More proof for what is known already: a log says the same as a field or an event.
 //! What controllers do not say in events is mostly in their logs.
 
-use std::sync::Arc;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use crate::{
-    domain::{Container, LogKey, ObjectRef, Pod, Text},
+    domain::{Container, LogKey, Object, ObjectRef, Pod, Text},
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::Signal},
@@ -16,51 +19,6 @@ use crate::{
 const MOST_PODS: usize = 3;
 /// Lines of one log that are quoted for one cause.
 const MOST_LINES: usize = 2;
-
-/// Holds the logs at hand of the pods that have to do with the findings against the runbooks, and
-/// quotes the lines that tell a cause which was found elsewhere. No new cause comes from here.
-pub(crate) fn logs(cx: &mut Context<'_>) {
-    let book = cx.case.logs;
-    for (key, text) in book.iter() {
-        if let Some(one) = concerned(cx, key) {
-            let topic = log_tail::log_topic(&one, &key.container);
-            quote(cx, &one, topic, key, text);
-        }
-    }
-}
-
-/// The pod of a log, where a finding is about it or about what owns it.
-fn concerned(cx: &Context<'_>, key: &LogKey) -> Option<Arc<Pod>> {
-    let one = cx.inventory().pods.find(&key.namespace, &key.pod)?;
-    let itself = one.reference();
-    let owner = one
-        .meta
-        .controller()
-        .map(|owner| ObjectRef::new(&owner.kind, &key.namespace, &owner.name));
-    cx.findings
-        .iter()
-        .any(|found| found.object == itself || owner.as_ref() == Some(&found.object))
-        .then(|| one.clone())
-}
-
-/// Quotes the lines of a pod's log that tell a cause which was found already.
-pub(crate) fn quote(cx: &mut Context<'_>, one: &Pod, topic: &str, key: &LogKey, text: &str) {
-    let object = one.reference();
-    let mut told: Vec<(Text, usize)> = Vec::new();
-    for line in log_tail::tail(text) {
-        for hit in cx.case.runbooks.log_hits(topic, line, None) {
-            let cause = &hit.runbook.cause;
-            let nth = told.iter_mut().find(|(known, _)| known == cause);
-            match nth {
-                Some((_, count)) if *count >= MOST_LINES => continue,
-                Some((_, count)) => *count += 1,
-                None => told.push((cause.clone(), 1)),
-            }
-            let evidence = Signal::line(&object, topic, key, line, None).evidence_of(&hit);
-            cx.support(cause, &[evidence]);
-        }
-    }
-}
 
 /// Asks for the logs of a controller, whose pods and container bear this name, where they are not at hand.
 pub(crate) fn ask(cx: &mut Context<'_>, controller: &str) {
@@ -74,6 +32,7 @@ pub(crate) fn written_by(
     controller: &str,
     tells: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
+    cx.depends_on_cluster();
     let pods = cx.inventory().pods.iter();
     let pods = pods.filter(|one| one.meta.name().contains(controller) && !one.is_finished());
     let is_own = |container: &Container| container.name.ends_with(controller);
@@ -106,6 +65,50 @@ pub(crate) fn written_by(
     last.map(|signal| signal.evidence())
 }
 
+/// Quotes the lines that show a known cause from the logs of the pods that the findings are about. No new
+/// cause comes from here.
+pub(crate) fn logs(cx: &mut Context<'_>) {
+    let inventory = cx.inventory();
+    let objects: BTreeSet<ObjectRef> = cx
+        .findings
+        .iter()
+        .map(|found| found.object.clone())
+        .collect();
+    for object in objects.iter().filter_map(|object| inventory.object(object)) {
+        let pods: Vec<Arc<Pod>> = match &object {
+            Object::Pod(pod) => vec![pod.clone()],
+            other => inventory
+                .pods_owned_by(&other.meta().uid)
+                .take(MOST_PODS)
+                .cloned()
+                .collect(),
+        };
+        for pod in &pods {
+            for (key, _) in cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name()) {
+                quote(cx, log_tail::log_topic(pod, &key.container), key);
+            }
+        }
+    }
+}
+
+/// Quotes the lines of a log that show a cause which was found already.
+pub(crate) fn quote(cx: &mut Context<'_>, topic: &str, key: &LogKey) {
+    let digest = cx.digest(key).unwrap_or_default();
+    let mut quoted: BTreeMap<&Text, usize> = BTreeMap::new();
+    let runbooks = cx.case.runbooks;
+    for entry in digest.entries.iter().rev().filter(|entry| entry.matches) {
+        for hit in runbooks.log_hits(topic, &entry.text, None) {
+            let count = quoted.entry(&hit.runbook.cause).or_default();
+            *count += 1;
+            if *count <= MOST_LINES {
+                cx.support(
+                    &hit.runbook.cause,
+                    &[Signal::entry(topic, key, entry, None).evidence_of(&hit)],
+                );
+            }
+        }
+    }
+}
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,13 +9,51 @@ pub(crate) fn nearest(wanted: &str, names: impl Iterator<Item = String>) -> Opti
         .map(|(_, name)| name)
 }
 
+/// Whether two names differ by no more than a typo: punctuation, letter case, or two letters in one place.
+/// Names that differ only in a number are siblings, not typos.
+pub(crate) fn is_typo(a: &str, b: &str) -> bool {
+    let (a, b) = (letters(a), letters(b));
+    let stem = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
+    let longest = a.len().max(b.len());
+    a == b || stem(&a) != stem(&b) && longest - common(&a, &b) <= (longest / 4).min(2)
+}
+
+/// Whether one name is the other with a word added, as `cache-old` and `cache`.
+pub(crate) fn extends(a: &str, b: &str) -> bool {
+    let longer = |long: &str, short: &str| {
+        long.strip_prefix(short)
+            .is_some_and(|rest| rest.starts_with('-'))
+            || long
+                .strip_suffix(short)
+                .is_some_and(|rest| rest.ends_with('-'))
+    };
+    longer(a, b) || longer(b, a)
+}
+
+/// The letters and digits of a name, in lower case.
+pub(crate) fn letters(name: &str) -> String {
+    let kept = name.chars().filter(char::is_ascii_alphanumeric);
+    kept.map(|c| c.to_ascii_lowercase()).collect()
+}
+
+/// How many bytes two names share at their start and their end.
 fn common(a: &str, b: &str) -> usize {
     let head = a.bytes().zip(b.bytes()).take_while(|(x, y)| x == y).count();
-    let tail = a
-        .bytes()
-        .rev()
-        .zip(b.bytes().rev())
-        .take_while(|(x, y)| x == y)
-        .count();
+    let ends = a.bytes().rev().zip(b.bytes().rev());
+    let tail = ends.take_while(|(x, y)| x == y).count();
     (head + tail).min(a.len().min(b.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_typo_is_a_small_difference_and_a_sibling_is_none() {
+        assert!(is_typo("order_service", "OrderService"));
+        assert!(is_typo("postgress", "postgres"));
+        assert!(!is_typo("shopping", "billing"));
+        assert!(!is_typo("worker-1", "worker-2"));
+        assert!(!is_typo("db", "mq"));
+    }
 }

@@ -2,7 +2,10 @@
 
 use crate::{
     domain::{Conditions, Object, Time, counted},
-    insight::diagnosis::{Case, engine::context::span},
+    insight::{
+        diagnosis::{Case, engine::context::span},
+        status,
+    },
 };
 
 /// As `Pending for 14m`.
@@ -65,13 +68,7 @@ pub(crate) fn words(case: &Case<'_>, object: &Object) -> String {
             "{} active, {} succeeded, {} failed",
             job.active, job.succeeded, job.failed
         ),
-        Object::Custom(custom) => custom
-            .conditions
-            .iter()
-            .find(|one| matches!(&*one.kind, "Ready" | "Available" | "Synced"))
-            .map_or_else(String::new, |one| {
-                format!("{} {}", one.kind, one.status.as_str())
-            }),
-        _ => since("there", meta.created.time()),
+        Object::Custom(custom) => status::summary(custom),
+        _ => since("exists", meta.created.time()),
     }
 }

@@ -3,34 +3,13 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Key, Labels, Pod, PodSpec, Service, Vmi, Workload, WorkloadKind},
+    domain::{Conditions, Key, Labels, Owner, Pod, PodSpec, Service, Vmi, Workload, WorkloadKind},
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::field},
         lookup::csi_drivers,
     },
 };
-
-/// The pods of a workload, also through its ReplicaSets.
-pub(crate) fn pods_of(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Pod>> {
-    let inventory = cx.inventory();
-    let sets = inventory
-        .replica_sets
-        .in_namespace(&workload.meta.key.namespace)
-        .filter(|set| {
-            set.meta
-                .owners
-                .iter()
-                .any(|owner| owner.uid == workload.meta.uid && owner.name == workload.meta.key.name)
-        });
-    let uids: Vec<_> = std::iter::once(workload.meta.uid.clone())
-        .chain(sets.map(|set| set.meta.uid.clone()))
-        .collect();
-    uids.iter()
-        .flat_map(|uid| inventory.pods_owned_by(uid))
-        .cloned()
-        .collect()
-}
 
 /// How many pods it wants and how many are ready, as proof.
 pub(crate) fn counts(one: &Workload) -> Evidence {
@@ -60,40 +39,6 @@ pub(crate) fn behind(cx: &Context<'_>, service: &Service) -> Vec<Arc<Workload>> 
         .collect()
 }
 
-/// Workloads whose pods a service selects.
-pub(crate) fn selected_by(
-    cx: &Context<'_>,
-    namespace: &str,
-    selector: &Labels,
-) -> Vec<Arc<Workload>> {
-    if selector.is_empty() {
-        return Vec::new();
-    }
-    [
-        WorkloadKind::Deployment,
-        WorkloadKind::StatefulSet,
-        WorkloadKind::DaemonSet,
-    ]
-    .into_iter()
-    .flat_map(|kind| cx.inventory().workloads(kind).in_namespace(namespace))
-    .filter(|one| one.template_labels.contains(selector))
-    .cloned()
-    .collect()
-}
-
-/// The pods behind a service, by name.
-pub(crate) fn pods_behind(cx: &Context<'_>, key: &Key) -> Vec<Arc<Pod>> {
-    let Some(service) = cx.inventory().services.get(key) else {
-        return Vec::new();
-    };
-    cx.inventory()
-        .pods
-        .in_namespace(&key.namespace)
-        .filter(|one| !service.selector.is_empty() && one.meta.labels.contains(&service.selector))
-        .cloned()
-        .collect()
-}
-
 /// The image of a container.
 pub(crate) fn image_of<'s>(spec: &'s PodSpec, container: &str) -> &'s str {
     spec.container(container).map_or("", |one| &one.image)
@@ -111,6 +56,63 @@ pub(crate) fn launcher_pods(cx: &Context<'_>, vmi: &Vmi) -> Vec<Arc<Pod>> {
                 .labels
                 .is("vm.kubevirt.io/name", &vmi.meta.key.name)
         })
+        .cloned()
+        .collect()
+}
+
+/// The kinds of workload that a user writes.
+pub(crate) const KINDS: [WorkloadKind; 3] = [
+    WorkloadKind::Deployment,
+    WorkloadKind::StatefulSet,
+    WorkloadKind::DaemonSet,
+];
+
+/// The workloads whose pods a selector selects.
+pub(crate) fn selected_by(
+    cx: &Context<'_>,
+    namespace: &str,
+    selector: &Labels,
+) -> Vec<Arc<Workload>> {
+    cx.index(namespace).workloads(selector).cloned().collect()
+}
+
+/// Whether a pod is ready.
+pub(crate) fn is_ready(pod: &Pod) -> bool {
+    pod.conditions.as_slice().holds("Ready")
+}
+
+/// The ReplicaSets of a Deployment.
+pub(crate) fn replica_sets(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Workload>> {
+    if workload.kind != WorkloadKind::Deployment {
+        return Vec::new();
+    }
+    let index = cx.index(workload.meta.namespace());
+    let named = index.replica_sets(workload.meta.name()).iter();
+    let is_own = |owner: &Owner| owner.uid == workload.meta.uid || owner.uid.is_empty();
+    named
+        .filter(|set| set.meta.owners.iter().any(is_own))
+        .cloned()
+        .collect()
+}
+
+/// The pods of a workload, also through its ReplicaSets.
+pub(crate) fn pods_of(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Pod>> {
+    let sets = replica_sets(cx, workload);
+    let owners = std::iter::once(workload).chain(sets.iter().map(|set| &**set));
+    let mut pods: Vec<Arc<Pod>> = owners
+        .flat_map(|one| cx.inventory().pods_owned_by(&one.meta.uid))
+        .cloned()
+        .collect();
+    pods.sort_by(|a, b| a.meta.key.cmp(&b.meta.key));
+    pods
+}
+
+/// The pods that a Service selects, by name.
+pub(crate) fn pods_behind(cx: &Context<'_>, key: &Key) -> Vec<Arc<Pod>> {
+    let index = cx.index(&key.namespace);
+    let service = cx.inventory().services.get(key).into_iter();
+    service
+        .flat_map(|service| index.pods(&service.selector))
         .cloned()
         .collect()
 }

@@ -30,7 +30,7 @@ const MOST: usize = 12;
 /// Pieces of one object.
 const MOST_OF_ONE: usize = 8;
 /// Lines of a log that are quoted of a container.
-const LAST_WORDS: usize = 4;
+const LAST_WORDS: usize = 3;
 /// The exit code of a process that was killed, mostly for its memory.
 const KILLED: i32 = 137;
 /// Events that only tell the usual course of things.

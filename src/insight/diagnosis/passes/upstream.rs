@@ -9,14 +9,14 @@ use crate::{
     domain::{App, Pod, SyncStatus, Text},
     insight::diagnosis::{
         Evidence,
-        engine::context::Context,
+        engine::{context::Context, signal::Finding},
         lookup::{
             log_tail,
             pod_stage::{self, Stage},
             workloads,
         },
         rules::{
-            argocd,
+            self, argocd,
             pod::{self, service_dependency},
             workload,
         },
@@ -79,6 +79,7 @@ pub(crate) fn follow(cx: &mut Context<'_>, namespace: &str) {
 fn network(cx: &mut Context<'_>, cause: &str, quote: &str, node: Option<&str>) {
     let named = PLUGIN.as_ref().and_then(|one| one.captures(quote));
     let name = named.as_ref().map_or("", |found| &found[1]);
+    cx.depends_on_cluster();
     let beside = cx.inventory().pods_on(node.unwrap_or_default());
     let is_plugin = |one: &Pod| {
         let daemon = one
@@ -168,5 +169,74 @@ fn definition(cx: &mut Context<'_>, quote: &str) {
         cx.descend(&app.reference(), |cx| {
             argocd::examine(cx, &app);
         });
+    }
+}
+
+/// Examines the failing pods of a component, known by a word in their name or namespace.
+pub(crate) fn failing_pods_of(cx: &mut Context<'_>, words: &[&str]) {
+    cx.depends_on_cluster();
+    let inventory = cx.inventory();
+    let unwell = inventory.indexes.unwell_pods.iter();
+    let named = unwell.filter(|key| {
+        words
+            .iter()
+            .any(|word| key.name.contains(word) || key.namespace.contains(word))
+    });
+    for one in named.filter_map(|key| inventory.pods.get(key)).take(2) {
+        cx.descend(&one.reference(), |cx| {
+            pod::examine(cx, one);
+        });
+    }
+}
+
+/// From a PVC that Ceph's driver cannot provision or mount to the CephCluster, where that reports a problem.
+pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
+    const AT_THE_DRIVER: [&str; 4] = [
+        "provision",
+        "mount-failed",
+        "orphaned-backend",
+        "unexplained",
+    ];
+    let inventory = cx.inventory();
+    let Some(clusters) = inventory.custom("CephCluster") else {
+        return;
+    };
+    let of_pods = cx
+        .seen()
+        .filter(|one| one.kind == "Pod")
+        .filter_map(|one| inventory.pods.get(&one.key))
+        .filter(|pod| pod.phase == "Pending");
+    let mut claims = of_pods
+        .flat_map(|pod| pod.claims())
+        .filter_map(|key| inventory.claims.get(&key))
+        .map(|claim| &**claim)
+        .chain(cx.pending_claims());
+    let on_ceph = claims.any(|claim| {
+        let class = claim
+            .class_name()
+            .and_then(|name| inventory.classes.find("", name));
+        class.is_some_and(|class| class.provisioner.contains("ceph"))
+    });
+    drop(claims);
+    let is_shallow = |found: &&Finding| {
+        AT_THE_DRIVER
+            .iter()
+            .any(|cause| found.cause.starts_with(cause))
+    };
+    let shallow: Vec<Text> = cx
+        .findings
+        .iter()
+        .filter(is_shallow)
+        .map(|found| found.cause.clone())
+        .collect();
+    if !on_ceph || shallow.is_empty() && cx.knows(0.5) {
+        return;
+    }
+    let before = cx.findings.len();
+    for cluster in clusters.iter() {
+        rules::resource(cx, &cluster.reference());
+    }
+    for cause in shallow {
+        cx.demote_if_deeper(&cause, before);
     }
 }

@@ -34,8 +34,13 @@ pub(crate) fn follow(cx: &mut Context<'_>) {
 /// Looks whether the workload of a webhook answers, and into it where not.
 fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
     let object = one.reference();
-    let title = format!("{} answers", one.meta.key);
-    cx.check(title, one.ready > 0, one.ready_words());
+    let name = object.short();
+    cx.expect(
+        one.ready > 0,
+        format!("{name} has a ready pod"),
+        format!("{name} has no ready pod"),
+        one.ready_words(),
+    );
     cx.support("webhook-unavailable", &[workloads::counts(one)]);
     if one.ready > 0 || one.desired == 0 {
         return;

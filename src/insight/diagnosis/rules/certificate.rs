@@ -11,9 +11,10 @@ use crate::{
                 signal::{Signal, field},
             },
             lookup::{conditions, controller_logs},
-            rules::{custom_resource, issuer_backend, workload},
+            rules::{issuer_backend, workload},
         },
         renewal::{Lapse, lapse},
+        status,
     },
 };
 
@@ -37,7 +38,7 @@ pub(crate) fn is_on_its_way(cx: &Context<'_>, object: &Custom) -> bool {
     let failed_before = attempts.and_then(serde_json::Value::as_i64).unwrap_or(0) > 0;
     let failed = children(cx, object)
         .iter()
-        .any(|one| custom_resource::has_ended(one) || has_error(one));
+        .any(|one| status::has_ended(one) || has_error(one));
     !failed_before && !failed && end(cx, object).is_none() && cx.age(since) >= 0
 }
 

@@ -66,7 +66,7 @@ pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
     cx.report(
         "cluster-operator-degraded",
         &reference,
-        if deeper { 0.5 } else { 0.8 },
+        if deeper { 0.5 } else { 0.7 },
         evidence,
         &[("message", &said)],
     );

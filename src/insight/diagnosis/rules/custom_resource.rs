@@ -1,184 +1,172 @@
-//! Kinds without a struct of their own: certificates, secrets from outside, operators. Their
-//! conditions and messages are signs like any other.
+//! Objects of any kind without a rule of its own, judged by their status and followed to what they depend on.
 
 use std::sync::Arc;
 
-use serde_json::Value;
-
 use crate::{
-    domain::{Condition, Custom, Said, Text, Truth},
-    insight::diagnosis::{
-        Evidence,
-        engine::{context::Context, signal::Signal},
-        lookup::conditions,
-        rules::{certificate, cluster_operator, issuer_backend, storage::lvms},
+    domain::Custom,
+    insight::{
+        diagnosis::{
+            Evidence,
+            engine::{
+                context::Context,
+                signal::{Signal, field},
+            },
+            lookup::conditions,
+            rules::{
+                certificate, cluster_operator, issuer_backend, network::routes, related,
+                storage::lvms, warnings,
+            },
+        },
+        status::{self, Problem, Status},
     },
 };
 
-/// Conditions that are good when they are true.
-const GOOD: [&str; 10] = [
-    "Ready",
-    "Available",
-    "Synced",
-    "Healthy",
-    "Succeeded",
-    "Valid",
-    "Approved",
-    "Admitted",
-    "Accepted",
-    "ResourcesAvailable",
-];
-
-/// An object may need so long for its first state, seconds.
-const YOUNG: i64 = 60;
-
-/// Looks into such an object and into those it made. Says whether it is in trouble.
+/// Examines such an object. Returns whether it fails.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     let reference = object.reference();
-    if &*object.kind == "Certificate" && certificate::is_on_its_way(cx, object) {
-        cx.check(
-            format!("{} is issued", reference.short()),
-            true,
-            "on its way",
-        );
+    let name = reference.short();
+    let is_certificate = object.kind == "Certificate";
+    if is_certificate && certificate::is_on_its_way(cx, object) {
+        cx.pass(format!("{name} is being issued"), "");
         return false;
     }
-    if &*object.kind == "Certificate" && certificate::is_unattended(cx, object) {
-        cx.check(
-            format!("{} is issued", reference.short()),
-            false,
-            "nobody has begun",
+    if is_certificate && certificate::is_unattended(cx, object) {
+        cx.fail(
+            format!("{name} is not issued"),
+            "cert-manager has not started on it",
         );
         return true;
     }
-    let before = cx.findings.len();
-    let mut bad = bad_conditions(object);
-    if &*object.kind == "Certificate" {
-        bad.extend(certificate::end(cx, object));
+    let forwarding = routes::KINDS.contains(&&*object.kind) && routes::custom(cx, object);
+    let status = status::of(cx.inventory(), object, cx.case.now);
+    let mut problems = match &status {
+        Status::Failing(problems) => problems.clone(),
+        _ => Vec::new(),
+    };
+    let lapse = is_certificate
+        .then(|| certificate::end(cx, object))
+        .into_iter()
+        .flatten();
+    problems.extend(lapse.map(|(name, text)| Problem {
+        path: format!("status.conditions[{name}]"),
+        name,
+        text,
+        since: None,
+        is_condition: true,
+    }));
+    if problems.is_empty() {
+        return not_failing(cx, object, &status) | forwarding;
     }
-    for (kind, text) in &bad {
-        cx.check(format!("{} {kind}", reference.short()), false, text.clone());
+    cx.depends_on_cluster();
+    for one in &problems {
+        cx.fail(
+            format!("{name} reports a problem in {}", one.name),
+            one.text.clone(),
+        );
     }
-    let young = object
-        .meta
-        .created
-        .time()
-        .is_some_and(|created| cx.age(created) < YOUNG);
-    if bad.is_empty() && !has_failed(object) || young && !has_ended(object) {
-        cx.check(format!("{} is well", reference.short()), true, "");
-        return false;
-    }
-    if bad.is_empty() {
-        let title = format!("{} is well", reference.short());
-        cx.check(title, false, states(object).next().unwrap_or_default());
-    }
-    conditions::read_texts(cx, object);
+    let own = cx.findings.len();
+    read_status(cx, object, &problems);
     cx.read_events(&object.kind, &object.meta, |event| event.warning);
+    let matched = cx.findings.len() > own;
     match &*object.kind {
         "Certificate" => certificate::examine(cx, object),
         "ClusterOperator" => cluster_operator::operands(cx, object),
         "LVMCluster" => lvms::objects(cx),
-        "ExternalSecret" => {
-            if let Some(store) = issuer_backend::store_of(cx, object) {
-                issuer_backend::examine(cx, &store);
-            }
-        }
         _ => {}
     }
-    if cx.findings.len() == before {
-        let mut evidence: Vec<Evidence> = bad
+    let explained = forwarding || !is_certificate && related::examine(cx, object, &problems);
+    if !matched
+        && cx.findings[own..]
             .iter()
-            .map(|(kind, text)| {
-                Signal::field(
-                    &reference,
-                    "condition",
-                    &format!("status.conditions[{kind}]"),
-                    text.clone(),
-                )
-                .evidence()
-            })
-            .collect();
-        evidence.extend(conditions::words(object));
-        let said = bad.first().map_or(String::new(), |(_, text)| text.clone());
-        cx.report(
-            "resource-health-degraded",
-            &reference,
-            0.6,
-            evidence,
-            &[("message", &said)],
-        );
+            .all(|found| found.object != reference)
+        && (cx.findings.len() == own || !is_certificate)
+    {
+        quote_status(cx, object, &problems);
+    }
+    if explained {
+        // what it says of itself only repeats that something behind it fails
+        let repeated = cx
+            .findings
+            .iter_mut()
+            .skip(own)
+            .filter(|found| found.object == reference);
+        repeated
+            .filter(|found| !found.confirmed || found.confidence < 0.9)
+            .for_each(|found| found.symptom = true);
+    } else if !is_certificate {
+        issuer_backend::examine(cx, object);
     }
     true
 }
 
-fn bad_conditions(object: &Custom) -> Vec<(String, String)> {
-    let within = of_parts(object);
-    object
-        .conditions
-        .iter()
-        .chain(&within)
-        .filter(|one| {
-            let good = GOOD.contains(&&*one.kind);
-            (good && one.status == Truth::False)
-                || ((one.kind.ends_with("Degraded")
-                    || matches!(&*one.kind, "Failing" | "Failed" | "NotReady"))
-                    && one.status == Truth::True)
-                || (&*one.kind == "Issuing"
-                    && one.status == Truth::False
-                    && &*one.reason == "Failed")
-        })
-        .map(|one| {
-            (
-                one.kind.to_string(),
-                format!("{}: {}", one.reason, one.message),
-            )
-        })
-        .collect()
-}
-
-/// Conditions that a router or a gateway keeps for itself within the status of what it serves.
-fn of_parts(object: &Custom) -> Vec<Condition> {
-    let lists = ["status.ingress", "status.parents"].into_iter();
-    let parts = lists.flat_map(|path| object.list(path));
-    let conditions = parts
-        .filter_map(|part| part["conditions"].as_array())
-        .flatten();
-    let text = |value: &Value| Text::from(value.as_str().unwrap_or_default());
-    let said = conditions.map(|one| Said {
-        kind: text(&one["type"]),
-        status: Truth::parse(one["status"].as_str().unwrap_or_default()),
-        reason: text(&one["reason"]),
-        message: text(&one["message"]),
-    });
-    let read = said.map(|said| Condition {
-        said: Arc::new(said),
-        ..Condition::default()
-    });
-    read.collect()
-}
-
-/// What it says of itself in one word, as `Ready`.
-fn states(object: &Custom) -> impl Iterator<Item = &str> {
-    let paths = ["status.state", "status.phase"].into_iter();
-    paths.filter_map(|path| object.text(path))
-}
-
-fn has_failed(object: &Custom) -> bool {
-    has_ended(object) || states(object).any(|word| word.eq_ignore_ascii_case("pending"))
-}
-
-/// Whether the object itself says that it will not go on.
-pub(crate) fn has_ended(object: &Custom) -> bool {
-    states(object).any(|word| {
-        matches!(
-            word.to_lowercase().as_str(),
-            "failed"
-                | "error"
-                | "errored"
-                | "degraded"
-                | "invalid"
-                | "partiallyfailed"
-                | "unavailable"
+/// Notes what is known of an object whose status reports no problem. Returns whether its events do.
+fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
+    let name = object.reference().short();
+    match status {
+        Status::Healthy => cx.pass(
+            format!("{name} reports that it is healthy"),
+            status::summary(object),
+        ),
+        Status::Superseded => cx.pass(
+            format!("{name} failed, but is no longer the latest run"),
+            "",
+        ),
+        Status::Progressing => cx.unknown(
+            format!("{name} is still being reconciled"),
+            status::summary(object),
+        ),
+        _ => cx.unknown(
+            format!("The status of {name} was not checked"),
+            "it has no known condition or phase",
+        ),
+    }
+    *status != Status::Superseded
+        && warnings::examine(
+            cx,
+            &object.reference(),
+            &object.meta,
+            *status == Status::Healthy,
         )
-    })
+}
+
+fn read_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
+    let reference = object.reference();
+    for one in problems {
+        let topic = if one.is_condition {
+            format!("condition:{}", one.name)
+        } else {
+            "status".into()
+        };
+        cx.match_runbooks(&Signal::field(&reference, topic, &one.path, &*one.text));
+    }
+    for (path, text) in conditions::messages(object) {
+        cx.match_runbooks(&Signal::field(&reference, "status", &path, text));
+    }
+}
+
+/// No runbook knows the cause: the object's own words are all there is.
+fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
+    let reference = object.reference();
+    let mut evidence: Vec<Evidence> = problems
+        .iter()
+        .map(|one| field(&reference, &one.path, &*one.text))
+        .collect();
+    evidence.extend(conditions::words(object));
+    let warning = cx
+        .events(&object.kind, object)
+        .into_iter()
+        .rfind(|event| event.warning);
+    evidence.extend(warning.map(|event| Signal::event(event).evidence()));
+    evidence.sort_by_key(|one| std::cmp::Reverse(one.quote.len()));
+    let message = evidence
+        .first()
+        .map(|one| one.quote.clone())
+        .unwrap_or_default();
+    cx.report(
+        "resource-health-degraded",
+        &reference,
+        0.6,
+        evidence,
+        &[("message", &message)],
+    );
 }

@@ -1,70 +1,66 @@
-//! The server that an issuer or a store of secrets asks, where it runs in this cluster.
+//! The server that an issuer, a secret store or a backup location talks to, where it runs in this cluster.
 
-use std::sync::Arc;
+use serde_json::Value;
 
 use crate::{
-    domain::{Custom, Pod},
+    domain::{Custom, Text},
     insight::diagnosis::{
-        engine::context::Context,
-        lookup::{
-            hostnames, log_tail,
-            pod_stage::{self, Stage},
-            workloads,
-        },
-        rules::pod,
+        Evidence,
+        engine::{context::Context, signal::Signal},
+        lookup::{hostnames, log_tail, workloads},
+        rules::network::service,
     },
 };
 
-/// The store that an ExternalSecret is fetched from.
-pub(crate) fn store_of(cx: &Context<'_>, secret: &Custom) -> Option<Arc<Custom>> {
-    let name = secret.text("spec.secretStoreRef.name")?;
-    let kind = secret.text("spec.secretStoreRef.kind");
-    let kind = kind.unwrap_or("SecretStore");
-    let namespace = match kind {
-        "ClusterSecretStore" => "",
-        _ => secret.meta.namespace(),
-    };
-    let stores = cx.inventory().custom(kind)?;
-    stores.find(namespace, name).cloned()
-}
-
-/// Looks into the pods behind the server that an object names, and quotes what they say where they are not
-/// ready: it is more proof for every cause that is known.
+/// Examines the pods behind the server that an object names, and quotes their errors as evidence for what is
+/// known of the object.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
-    let Some(address) = object.at("spec").and_then(address_in) else {
+    let address = object.at("spec").and_then(address_in);
+    let Some(service) =
+        address.and_then(|address| hostnames::service_in(cx, object.meta.namespace(), address))
+    else {
         return;
     };
-    let service = hostnames::service_in(cx, object.meta.namespace(), address);
-    let Some(service) = service else { return };
-    let behind = workloads::pods_behind(cx, &service.meta.key);
-    let sick: Vec<Arc<Pod>> = behind
-        .into_iter()
-        .filter(|one| pod_stage::stage(cx, one) != Stage::Well)
+    let known: Vec<Text> = cx
+        .findings
+        .iter()
+        .map(|found| found.cause.clone())
         .collect();
-    for one in sick {
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, &one);
-        });
-        let statuses = one.all_statuses().filter(|status| !status.ready);
-        let words = statuses.flat_map(|status| log_tail::last_lines(cx, &one, status));
-        let words: Vec<_> = words.take(3).map(|signal| signal.evidence()).collect();
-        let known: Vec<_> = cx
-            .findings
+    let before = cx.findings.len();
+    cx.descend(&service.reference(), |cx| {
+        service::examine(cx, &service);
+    });
+    for one in service::live_pods(cx, &service).iter().take(2) {
+        for container in &one.spec.containers {
+            cx.request_log(one, &container.name);
+        }
+        let errors = one
+            .statuses
             .iter()
-            .map(|found| found.cause.clone())
-            .collect();
-        for cause in known {
-            cx.support(&cause, &words);
+            .flat_map(|status| log_tail::last_errors(cx, one, status));
+        let errors: Vec<Signal> = errors.take(3).collect();
+        if workloads::is_ready(one) {
+            for error in &errors {
+                cx.match_runbooks(&Signal {
+                    weight: 0.9,
+                    ..error.clone()
+                });
+            }
+        }
+        let evidence: Vec<Evidence> = errors.iter().map(Signal::evidence).collect();
+        for cause in &known {
+            cx.support(cause, &evidence);
         }
     }
+    cx.demote_if_deeper("resource-health-degraded", before);
 }
 
-/// The first address of a server in a value, however deep.
-fn address_in(value: &serde_json::Value) -> Option<&str> {
+/// The first URL in a value, however deep.
+fn address_in(value: &Value) -> Option<&str> {
     match value {
-        serde_json::Value::String(text) => text.contains("://").then_some(text),
-        serde_json::Value::Array(all) => all.iter().find_map(address_in),
-        serde_json::Value::Object(fields) => fields.values().find_map(address_in),
+        Value::String(text) => text.contains("://").then_some(text),
+        Value::Array(all) => all.iter().find_map(address_in),
+        Value::Object(fields) => fields.values().find_map(address_in),
         _ => None,
     }
 }

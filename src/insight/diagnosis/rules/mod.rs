@@ -8,25 +8,31 @@ pub(crate) mod fallback;
 pub(crate) mod issuer_backend;
 pub(crate) mod kubevirt;
 pub(crate) mod namespace;
+pub(crate) mod network;
 pub(crate) mod node;
 pub(crate) mod pod;
 pub(crate) mod proxmox;
+pub(crate) mod quota;
+pub(crate) mod related;
+pub(crate) mod rollout;
 pub(crate) mod scheduling;
 pub(crate) mod storage;
+pub(crate) mod warnings;
 pub(crate) mod workload;
 
 use crate::{
-    domain::{Meta, Object, ObjectRef, Service},
+    domain::{Meta, Object, ObjectRef, Volume},
     insight::diagnosis::{
         Evidence,
         engine::{
             context::Context,
             signal::{Signal, field},
         },
-        lookup::{conditions, workloads},
+        lookup::conditions,
     },
 };
 use kubevirt::{data_volume, vm};
+use network::{routes, service};
 use storage::{pvc, storage_class};
 
 /// An object of any kind may need so long to go, seconds.
@@ -58,9 +64,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
         Object::Vm(vm) => vm::examine_vm(cx, vm),
         Object::Vmi(vmi) => vm::examine_vmi(cx, vmi),
         Object::DataVolume(volume) => data_volume::examine(cx, volume),
-        Object::Service(service) => endpoints(cx, service),
+        Object::Service(one) => {
+            service::examine(cx, one)
+                || warnings::examine(cx, &object.reference(), &one.meta, false)
+        }
+        Object::Ingress(one) => {
+            routes::ingress(cx, one) || warnings::examine(cx, &object.reference(), &one.meta, false)
+        }
+        Object::Volume(one) => volume(cx, one),
         Object::Custom(custom) => custom_resource::examine(cx, custom),
-        _ => false,
+        _ => warnings::examine(cx, &object.reference(), object.meta(), false),
     };
     trouble | deleted(cx, object)
 }
@@ -92,9 +105,8 @@ fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
             .take(2)
             .map(|event| Signal::event(event).evidence()),
     );
-    cx.check(
-        format!("{} goes away in time", reference.short()),
-        false,
+    cx.fail(
+        format!("{} is stuck terminating", reference.short()),
         list.clone(),
     );
     cx.report(
@@ -117,11 +129,37 @@ fn told_by_namespace(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
     Some(field(&namespace.reference(), &path, &*told.message))
 }
 
-/// A service is as well as the pods behind it.
-fn endpoints(cx: &mut Context<'_>, service: &Service) -> bool {
-    let mut trouble = false;
-    for one in workloads::pods_behind(cx, &service.meta.key) {
-        cx.descend(&one.reference(), |cx| trouble |= pod::examine(cx, &one));
+/// Examines the object that was asked about: where it seems well, also how it fits together with others.
+pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
+    examine(cx, object)
+        || match object {
+            Object::Pod(one) => pod::while_ready(cx, one),
+            Object::Workload(one) => workload::while_ready(cx, one),
+            Object::Node(_) | Object::Claim(_) => {
+                warnings::examine(cx, &object.reference(), object.meta(), true)
+            }
+            _ => false,
+        }
+}
+
+/// A PV whose volume could not be reclaimed.
+fn volume(cx: &mut Context<'_>, volume: &Volume) -> bool {
+    let object = volume.reference();
+    let failed = volume.phase == "Failed";
+    cx.check(
+        format!("PV {} is {}", volume.meta.name(), volume.phase),
+        !failed,
+        volume.message.to_string(),
+    );
+    if failed {
+        let evidence = vec![field(&object, "status.message", &*volume.message)];
+        cx.report(
+            "resource-health-degraded",
+            &object,
+            0.6,
+            evidence,
+            &[("message", &volume.message)],
+        );
     }
-    trouble
+    failed || warnings::examine(cx, &object, &volume.meta, false)
 }

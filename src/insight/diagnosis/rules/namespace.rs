@@ -3,10 +3,13 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Namespace, Truth},
-    insight::diagnosis::engine::{
-        context::Context,
-        signal::{Signal, field},
+    domain::{Conditions, Namespace, Truth},
+    insight::diagnosis::{
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        rules,
     },
 };
 
@@ -20,9 +23,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         .deleting
         .time()
         .is_some_and(|since| cx.age(since) >= DELETION_GRACE);
-    cx.check(
-        format!("namespace {} stays", namespace.meta.key.name),
+    let name = namespace.meta.name();
+    cx.expect(
         !terminating,
+        format!("Namespace {name} is {}", namespace.phase),
+        format!("Namespace {name} is stuck terminating"),
         "",
     );
     if !terminating {
@@ -45,5 +50,29 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         .collect();
     evidence.push(field(&object, "status.phase", "Terminating"));
     cx.report("namespace-terminating", &object, 0.93, evidence, &[]);
+    // the namespace controller deletes nothing while it cannot list every kind
+    if let Some(failure) = namespace
+        .conditions
+        .as_slice()
+        .condition("NamespaceDeletionDiscoveryFailure")
+        .filter(|one| one.status == Truth::True)
+    {
+        let before = cx.findings.len();
+        let apis = cx
+            .inventory()
+            .custom("APIService")
+            .into_iter()
+            .flat_map(|table| table.iter());
+        for api in apis.filter(|api| {
+            api.text("spec.group")
+                .is_some_and(|group| failure.message.contains(group))
+        }) {
+            rules::resource(cx, &api.reference());
+        }
+        for found in &mut cx.findings[before..] {
+            found.confidence = found.confidence.max(0.75);
+        }
+        cx.demote_if_deeper("namespace-terminating", before);
+    }
     true
 }

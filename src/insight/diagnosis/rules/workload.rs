@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{
-        Conditions, CronJob, Job, Meta, Object, ObjectRef, Pod, Truth, Workload, WorkloadKind,
-    },
-    insight::diagnosis::{
-        engine::{context::Context, signal::Signal},
-        lookup::{
-            pod_stage::{self, Stage},
-            workloads,
+    domain::{Conditions, CronJob, Job, Meta, Object, ObjectRef, Pod, Truth, Workload},
+    insight::{
+        diagnosis::{
+            engine::{context::Context, signal::Signal},
+            lookup::{
+                pod_stage::{self, Stage},
+                workloads,
+            },
+            rules::{argocd::write_conflict, fallback, network::service, pod, quota, rollout},
         },
-        rules::{argocd::write_conflict, fallback, pod},
+        superseded,
     },
 };
 
@@ -22,9 +23,11 @@ const MOST_PODS: usize = 4;
 /// Looks into a workload. Says whether it is in trouble.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let short = workload.ready < workload.desired;
-    cx.check(
-        format!("{} has its pods", workload.meta.key),
+    let name = workload.reference().short();
+    cx.expect(
         !short,
+        format!("{name} has all its pods"),
+        format!("{name} lacks ready pods"),
         workload.ready_words(),
     );
     let mut trouble = !short && write_conflict::examine(cx, workload);
@@ -51,7 +54,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     if short || workload.is_refused() {
         trouble |= creation(cx, workload);
     }
-    trouble
+    let before = cx.findings.len();
+    let stalled = rollout::examine(cx, workload);
+    if trouble {
+        for found in &mut cx.findings[before..] {
+            found.symptom = true;
+            found.confidence = found.confidence.min(0.1);
+        }
+    }
+    trouble | stalled
 }
 
 /// Whether a workload is short of ready pods while they are being started. A StatefulSet makes one
@@ -80,20 +91,8 @@ pub(crate) fn is_whole(cx: &Context<'_>, object: &ObjectRef) -> bool {
 /// What keeps a controller from making pods. Says whether anything does.
 pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let mut hits = refused(cx, workload);
-    if workload.kind == WorkloadKind::Deployment {
-        let is_own = |set: &Workload| {
-            set.meta
-                .owners
-                .iter()
-                .any(|owner| owner.name == workload.meta.key.name)
-        };
-        let sets = cx
-            .inventory()
-            .replica_sets
-            .in_namespace(workload.meta.namespace());
-        for set in sets.filter(|set| set.desired > 0 && is_own(set)) {
-            hits += refused(cx, set);
-        }
+    for set in workloads::replica_sets(cx, workload) {
+        hits += refused(cx, &set);
     }
     if hits > 0 {
         return true;
@@ -111,6 +110,16 @@ pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
 
 /// Holds the runbooks against what one controller says of the pods it may not make.
 fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
+    // a controller that has all its pods got past whatever refused them
+    let pods = cx
+        .inventory()
+        .pods_owned_by(&workload.meta.uid)
+        .filter(|pod| !pod.is_finished())
+        .count();
+    let has_all = workload.current.max(pods.try_into().unwrap_or(i32::MAX)) >= workload.desired;
+    if workload.desired == 0 || has_all && !workload.is_refused() {
+        return 0;
+    }
     let told = refusals(cx, workload.kind.kind().as_str(), &workload.meta);
     told + failure(workload).map_or(0, |signal| cx.match_runbooks(&signal))
 }
@@ -160,9 +169,17 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
         .condition("Failed")
         .filter(|one| one.status == Truth::True)
         .cloned();
-    cx.check(
-        format!("{} has not failed", job.meta.key),
+    if superseded::job(cx.inventory(), job) {
+        cx.pass(
+            format!("Job {} was followed by one that completed", job.meta.key),
+            "",
+        );
+        return false;
+    }
+    cx.expect(
         failed.is_none(),
+        format!("Job {} has not failed", job.meta.key),
+        format!("Job {} has failed", job.meta.key),
         failed
             .as_ref()
             .map_or(String::new(), |one| one.message.to_string()),
@@ -209,10 +226,14 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
 
 /// Looks into a CronJob: its newest run tells how it is. Says whether it is in trouble.
 pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
-    cx.check(
-        format!("{} is not suspended", cron.meta.key),
-        !cron.suspended,
-        "",
+    let state = if cron.suspended {
+        "is suspended"
+    } else {
+        "is scheduled"
+    };
+    cx.pass(
+        format!("CronJob {} {state}", cron.meta.key),
+        cron.schedule.to_string(),
     );
     if cron.suspended {
         return false;
@@ -234,6 +255,36 @@ pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
         let reference = newest.reference();
         cx.descend(&reference, |cx| trouble = job(cx, &newest));
     }
-    let hits = cx.read_events("CronJob", &cron.meta, |event| event.warning);
+    let hits = cx.read_events("CronJob", &cron.meta, |event| {
+        event.warning && event.last > cron.last_success
+    });
     trouble || hits > 0
+}
+
+/// Checks what can be wrong with a workload while its pods are ready. Returns whether it fails.
+pub(crate) fn while_ready(cx: &mut Context<'_>, workload: &Workload) -> bool {
+    let pods = workloads::pods_of(cx, workload);
+    let has_log = |pod: &Pod| {
+        cx.case
+            .logs
+            .of_pod(pod.meta.namespace(), pod.meta.name())
+            .next()
+            .is_some()
+    };
+    // the newest has the current template; of equals, one whose log is at hand
+    let newest = pods
+        .iter()
+        .rev()
+        .filter(|pod| workloads::is_ready(pod))
+        .max_by_key(|pod| {
+            let is_current = pod
+                .spec
+                .containers
+                .iter()
+                .zip(&workload.template.containers)
+                .all(|(own, wanted)| own.env == wanted.env);
+            (is_current, has_log(pod))
+        });
+    newest.is_some_and(|one| pod::while_ready(cx, one)) | service::in_front_of(cx, workload)
+        || quota::without_service(cx, workload)
 }

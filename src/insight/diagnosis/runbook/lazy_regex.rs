@@ -2,15 +2,24 @@
 
 use std::sync::OnceLock;
 
-use regex::Regex;
+use regex::{Regex, RegexBuilder};
 use regex_automata::{meta, util::syntax};
 
-/// Says of which signs a pattern speaks, by their topics.
+use crate::insight::diagnosis::runbook::confirm::Confirmation;
+
+/// Bytes that one expression may keep of its automaton. Only lines that passed the prefilter get this far.
+const DFA_CACHE: usize = 64 << 10;
+
+/// Where a pattern applies: the topics of its signals, and the conditions on their objects.
 ///
 /// Topics are a few ASCII words, so the automaton does without what makes long texts fast, and without
 /// Unicode: a hundredth of the memory.
 #[derive(Clone, Debug)]
-pub struct Topics(meta::Regex);
+pub struct Topics {
+    topics: meta::Regex,
+    /// What the objects have to show for a match to be confirmed.
+    pub(crate) confirm: Confirmation,
+}
 
 impl Topics {
     /// From an expression that a topic must meet as a whole.
@@ -24,14 +33,17 @@ impl Topics {
             .configure(meta::Config::new().onepass(false).dfa(false).hybrid(false))
             .syntax(syntax::Config::new().unicode(false).utf8(false))
             .build(&whole)
-            .map(Self)
+            .map(|topics| Self {
+                topics,
+                confirm: Confirmation::default(),
+            })
             .map_err(|why| why.to_string())
     }
 
     /// Whether a topic is among them.
     #[must_use]
     pub fn has(&self, topic: &str) -> bool {
-        self.0.is_match(topic)
+        self.topics.is_match(topic)
     }
 }
 
@@ -61,7 +73,12 @@ impl Late {
     /// The compiled expression; none where it is too large.
     pub fn get(&self) -> Option<&Regex> {
         self.compiled
-            .get_or_init(|| Regex::new(&self.text).ok())
+            .get_or_init(|| {
+                RegexBuilder::new(&self.text)
+                    .dfa_size_limit(DFA_CACHE)
+                    .build()
+                    .ok()
+            })
             .as_ref()
     }
 }

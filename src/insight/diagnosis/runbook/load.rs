@@ -7,7 +7,13 @@ use regex::Regex;
 use serde::Deserialize;
 use toml::Spanned;
 
-use crate::insight::diagnosis::{Late, Pattern, Runbook, Topics, Via, runbook::LOG_TOPICS};
+use crate::insight::diagnosis::{
+    Late, Pattern, Runbook, Topics, Via,
+    runbook::{
+        LOG_TOPICS,
+        confirm::{self, Confirmation},
+    },
+};
 
 /// The files that come with the program, one after the other as `build.rs` packed them.
 const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/runbooks.toml.gz"));
@@ -61,6 +67,8 @@ struct Entry {
     #[serde(default)]
     source: String,
     #[serde(default)]
+    confirm: ConfirmTable,
+    #[serde(default)]
     r#match: Vec<Match>,
 }
 
@@ -82,7 +90,11 @@ struct Match {
     #[serde(default)]
     exit: Vec<i32>,
     confidence: Option<Spanned<f64>>,
+    confirm: Option<ConfirmTable>,
 }
+
+/// For each fact, the expression that its value must match.
+type ConfirmTable = BTreeMap<String, Spanned<String>>;
 
 /// An expression, or several: one of these has to hold, in upper or lower case.
 #[derive(Deserialize)]
@@ -270,11 +282,38 @@ impl Reader<'_> {
         Ok(Late::new(words.get_ref().whole()))
     }
 
-    /// A pattern of a runbook of this confidence.
-    fn pattern(&mut self, one: Match, confidence: f64) -> Result<Pattern, RunbookError> {
+    fn confirmation(&self, conditions: &ConfirmTable) -> Result<Confirmation, RunbookError> {
+        for (fact, text) in conditions {
+            let at = text.span().start;
+            if !fact.contains('.') && !confirm::FACT_NAMES.contains(&fact.as_str()) {
+                let known = confirm::FACT_NAMES.join(", ");
+                let why = format!(
+                    "`confirm`: there is no fact `{fact}`: expected a dotted path or one of {known}"
+                );
+                return Err(self.fault(at, why));
+            }
+            if !self.is_own {
+                check(text.get_ref()).map_err(|why| self.no_expression(at, fact, &why))?;
+            }
+        }
+        let plain = conditions
+            .iter()
+            .map(|(fact, text)| (fact.clone(), text.get_ref().clone()));
+        Ok(Confirmation::new(plain))
+    }
+
+    /// A pattern of a runbook that has this confidence and these conditions.
+    fn pattern(
+        &mut self,
+        one: Match,
+        confidence: f64,
+        confirm: &ConfirmTable,
+    ) -> Result<Pattern, RunbookError> {
         let not = one.not.as_ref();
+        let mut on = self.topics(&one.on)?;
+        on.confirm = self.confirmation(one.confirm.as_ref().unwrap_or(confirm))?;
         Ok(Pattern {
-            on: self.topics(&one.on)?,
+            on,
             text: self.words(&one.text, "text")?,
             not: not.map(|not| self.words(not, "not")).transpose()?,
             exit: one.exit,
@@ -289,7 +328,7 @@ impl Reader<'_> {
         }
         let confidence = self.share(entry.confidence.as_ref(), 0.9)?;
         let patterns = entry.r#match.into_iter();
-        let patterns = patterns.map(|one| self.pattern(one, confidence));
+        let patterns = patterns.map(|one| self.pattern(one, confidence, &entry.confirm));
         let patterns = patterns.collect::<Result<_, _>>()?;
         let id = entry.id.into_inner();
         Ok(Runbook {
@@ -358,6 +397,13 @@ mod tests {
                 "condition",
             ),
             (format!("{good}confidence = 2.0\n"), 6, "0 to 1"),
+            (
+                format!(
+                    "{good}[[runbook.match]]\non = \"sync\"\ntext = \"x\"\nconfirm = {{ colour = \"red\" }}\n"
+                ),
+                9,
+                "volume_type",
+            ),
             (format!("{good}{good}"), 7, "already there"),
             (format!("{good}titel = \"x\"\n"), 6, "titel"),
         ] {

@@ -1,15 +1,19 @@
 //! Runbooks: rules as data. What to look for, what it means, what to do.
 
+pub(crate) mod confirm;
 pub(crate) mod lazy_regex;
 pub(crate) mod load;
 pub(crate) mod prefilter;
 
 use std::collections::BTreeMap;
 
+use regex::Regex;
+
 use crate::{
     domain::Text,
     insight::diagnosis::{Late, Topics, Via},
 };
+use confirm::Confirmation;
 use prefilter::Prefilter;
 
 /// Names found on the way (captures of patterns, objects of the graph), by placeholder.
@@ -134,14 +138,50 @@ impl Runbooks {
         self.by_id.get(id).map(|at| &self.all[*at])
     }
 
-    /// Patterns that hold for a sign: its topic, its text, and the exit code it came with.
+    /// Patterns that match a signal: its topic, its text, and the exit code it came with.
     #[must_use]
     pub fn hits(&self, topic: &str, text: &str, exit: Option<i32>) -> Vec<Hit<'_>> {
+        self.proposals(topic, text, exit)
+            .map(|(hit, _)| hit)
+            .collect()
+    }
+
+    /// The same, each with the conditions under which it is confirmed.
+    pub(crate) fn proposals(
+        &self,
+        topic: &str,
+        text: &str,
+        exit: Option<i32>,
+    ) -> impl Iterator<Item = (Hit<'_>, &Confirmation)> {
         self.prefilter
             .passing(text)
             .into_iter()
-            .filter_map(|nth| self.hit(nth, topic, text, exit))
-            .collect()
+            .filter_map(move |nth| {
+                Some((
+                    self.hit(nth, topic, text, exit)?,
+                    &self.pattern(nth).on.confirm,
+                ))
+            })
+    }
+
+    /// Whether the text of any pattern for logs matches a line.
+    pub(crate) fn matches_log(&self, line: &str) -> bool {
+        let mut passing = self
+            .prefilter
+            .passing(line)
+            .into_iter()
+            .filter(|nth| self.of_logs[*nth]);
+        passing.any(|nth| {
+            self.pattern(nth)
+                .text
+                .get()
+                .is_some_and(|regex| regex.is_match(line))
+        })
+    }
+
+    fn pattern(&self, nth: usize) -> &Pattern {
+        let (runbook, pattern) = self.places[nth];
+        &self.all[runbook].patterns[pattern]
     }
 
     /// The same for one line of a log.
@@ -165,22 +205,14 @@ impl Runbooks {
         if !pattern.exit.is_empty() && !exit.is_some_and(|code| pattern.exit.contains(&code)) {
             return None;
         }
+        let regex = pattern.text.get()?;
+        let captures = regex.captures(text)?;
         let not = pattern.not.as_ref().and_then(Late::get);
         if not.is_some_and(|not| not.is_match(text)) {
             return None;
         }
-        let regex = pattern.text.get()?;
-        let captures = regex.captures(text)?;
         let whole = captures.get(0)?;
-        let facts = regex
-            .capture_names()
-            .flatten()
-            // `name`, `name2`, … are the same name in different alternatives
-            .filter_map(|name| {
-                let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
-                Some((base.to_owned(), captures.name(name)?.as_str().to_owned()))
-            })
-            .collect();
+        let facts = named_groups(regex, &captures).collect();
         Some(Hit {
             runbook,
             confidence: pattern.confidence,
@@ -267,6 +299,16 @@ pub fn fill_title(template: &str, facts: &Facts) -> String {
     fill(&out, facts)
 }
 
+/// The named groups of a match. `name`, `name2`, … are the same name in different alternatives.
+pub(crate) fn named_groups<'a>(
+    regex: &'a Regex,
+    captures: &'a regex::Captures<'_>,
+) -> impl Iterator<Item = (String, String)> + 'a {
+    regex.capture_names().flatten().filter_map(|name| {
+        let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
+        Some((base.to_owned(), captures.name(name)?.as_str().to_owned()))
+    })
+}
 #[cfg(test)]
 mod tests {
     use super::*;

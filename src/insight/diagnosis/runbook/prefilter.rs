@@ -1,105 +1,247 @@
-//! One automaton over all patterns at once: which of them may hold for a text.
+//! Picks the few patterns that may match a text, with one search for the literals that they require.
+//!
+//! A pattern is compiled only once a text has all the words that it needs, so most never are.
 
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
-use regex_automata::{
-    Input, MatchKind, PatternSet,
-    hybrid::dfa::{Cache, DFA},
-    nfa::thompson::{self, WhichCaptures},
-    util::syntax,
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use regex_syntax::{
+    ParserBuilder,
+    hir::{Class, Hir, HirKind},
 };
+use rustc_hash::FxHashMap;
 
-/// The automaton as a whole may not grow beyond this; the user's patterns are in it too.
-const LARGEST: usize = 64 << 20;
+/// Shorter literals occur in nearly every line.
+const SHORTEST: usize = 3;
 
-/// Sorts out the few patterns that are worth a closer look.
-///
-/// What passes is looked at again by its own expression, so the automaton may do with ASCII and
-/// with one direction: a fraction of the memory of a set of full expressions. It is made at the
-/// first text, which is never on the way to the first frame.
+/// The patterns of all runbooks. The automaton is built at the first text, never before the first frame.
 #[derive(Debug, Default)]
 pub(crate) struct Prefilter {
-    texts: Vec<String>,
+    patterns: Vec<String>,
     built: OnceLock<Option<Built>>,
 }
 
 #[derive(Debug)]
 struct Built {
-    dfa: DFA,
-    cache: Mutex<Cache>,
+    literals: AhoCorasick,
+    requirements: Vec<Requirement>,
+    /// For each literal, the patterns that become worth checking when it occurs.
+    triggered: Vec<Vec<usize>>,
+    /// Patterns that require no literal.
+    unconditional: Vec<usize>,
+}
+
+/// The literals that a text must contain for an expression to match it.
+#[derive(Debug)]
+enum Requirement {
+    Nothing,
+    Literal { id: usize, length: usize },
+    All(Vec<Requirement>),
+    Any(Vec<Requirement>),
 }
 
 impl Prefilter {
-    pub(crate) fn new(texts: Vec<String>) -> Self {
+    pub(crate) const fn new(patterns: Vec<String>) -> Self {
         Self {
-            texts,
+            patterns,
             built: OnceLock::new(),
         }
     }
 
-    /// The patterns that may hold, in their order. All of them where no automaton can be made.
+    /// The patterns that may match, in their order.
     pub(crate) fn passing(&self, text: &str) -> Vec<usize> {
-        self.built
-            .get_or_init(|| build(&self.texts))
-            .as_ref()
-            .and_then(|built| built.passing(text))
-            .unwrap_or_else(|| (0..self.texts.len()).collect())
+        let Some(built) = self.built.get_or_init(|| Built::new(&self.patterns)) else {
+            return (0..self.patterns.len()).collect();
+        };
+        let matches = built.literals.find_overlapping_iter(text);
+        let mut found: Vec<usize> = matches.map(|one| one.pattern().as_usize()).collect();
+        found.sort_unstable();
+        found.dedup();
+        let triggered = found.iter().flat_map(|id| &built.triggered[*id]);
+        let mut passing: Vec<usize> = triggered.chain(&built.unconditional).copied().collect();
+        passing.sort_unstable();
+        passing.dedup();
+        passing.retain(|nth| built.requirements[*nth].is_met(&found));
+        passing
     }
 }
 
 impl Built {
-    fn passing(&self, text: &str) -> Option<Vec<usize>> {
-        let mut found = PatternSet::new(self.dfa.pattern_len());
-        // a cache that another task left in the middle of a search starts each search anew
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
-        self.dfa
-            .try_which_overlapping_matches(&mut cache, &Input::new(text), &mut found)
+    fn new(patterns: &[String]) -> Option<Self> {
+        let mut literals = Literals::default();
+        let requirements: Vec<Requirement> = patterns
+            .iter()
+            .map(|pattern| {
+                let mut parser = ParserBuilder::new().unicode(false).utf8(false).build();
+                let parsed = parser.parse(pattern);
+                parsed.map_or(Requirement::Nothing, |hir| literals.required_by(&hir))
+            })
+            .collect();
+        let mut triggered = vec![Vec::new(); literals.all.len()];
+        let mut unconditional = Vec::new();
+        for (nth, requirement) in requirements.iter().enumerate() {
+            match requirement.triggers() {
+                Some((_, ids)) => ids.into_iter().for_each(|id| triggered[id].push(nth)),
+                None => unconditional.push(nth),
+            }
+        }
+        let literals = AhoCorasick::builder()
+            .ascii_case_insensitive(true)
+            .kind(Some(AhoCorasickKind::ContiguousNFA))
+            .build(&literals.all)
             .ok()?;
-        Some(found.iter().map(|pattern| pattern.as_usize()).collect())
+        Some(Self {
+            literals,
+            requirements,
+            triggered,
+            unconditional,
+        })
     }
 }
 
-fn build(texts: &[String]) -> Option<Built> {
-    let dfa = DFA::builder()
-        .configure(
-            DFA::config()
-                .match_kind(MatchKind::All)
-                .skip_cache_capacity_check(true),
-        )
-        .syntax(syntax::Config::new().unicode(false).utf8(false))
-        .thompson(
-            thompson::Config::new()
-                .utf8(false)
-                .which_captures(WhichCaptures::None)
-                .nfa_size_limit(Some(LARGEST)),
-        )
-        .build_many(texts)
-        .ok()?;
-    let cache = Mutex::new(dfa.create_cache());
-    Some(Built { dfa, cache })
+impl Requirement {
+    /// Whether these literals, sorted by id, are enough.
+    fn is_met(&self, found: &[usize]) -> bool {
+        match self {
+            Self::Nothing => true,
+            Self::Literal { id, .. } => found.binary_search(id).is_ok(),
+            Self::All(parts) => parts.iter().all(|part| part.is_met(found)),
+            Self::Any(parts) => parts.iter().any(|part| part.is_met(found)),
+        }
+    }
+
+    /// Literals of which every match contains one, as long as they can be, and the length of the shortest.
+    fn triggers(&self) -> Option<(usize, Vec<usize>)> {
+        match self {
+            Self::Nothing => None,
+            Self::Literal { id, length } => Some((*length, vec![*id])),
+            Self::All(parts) => {
+                let choices = parts.iter().filter_map(Self::triggers);
+                choices.max_by_key(|(shortest, _)| *shortest)
+            }
+            Self::Any(parts) => {
+                parts
+                    .iter()
+                    .try_fold((usize::MAX, Vec::new()), |(shortest, mut ids), part| {
+                        let (length, more) = part.triggers()?;
+                        ids.extend(more);
+                        Some((shortest.min(length), ids))
+                    })
+            }
+        }
+    }
+}
+
+/// The distinct literals of all patterns, in lower case.
+#[derive(Default)]
+struct Literals {
+    all: Vec<Vec<u8>>,
+    ids: FxHashMap<Vec<u8>, usize>,
+}
+
+impl Literals {
+    fn required_by(&mut self, hir: &Hir) -> Requirement {
+        match hir.kind() {
+            HirKind::Literal(_) => self.sequence(std::slice::from_ref(hir)),
+            HirKind::Concat(parts) => self.sequence(parts),
+            HirKind::Alternation(parts) => {
+                Requirement::Any(parts.iter().map(|part| self.required_by(part)).collect())
+            }
+            HirKind::Capture(group) => self.required_by(&group.sub),
+            HirKind::Repetition(repeated) if repeated.min > 0 => self.required_by(&repeated.sub),
+            _ => Requirement::Nothing,
+        }
+    }
+
+    /// Joins adjacent letters into literals: `(?i)` makes each letter a class of its own.
+    fn sequence(&mut self, parts: &[Hir]) -> Requirement {
+        let (mut all, mut run) = (Vec::new(), Vec::new());
+        for part in parts {
+            if let HirKind::Literal(literal) = part.kind() {
+                for byte in &literal.0 {
+                    if byte.is_ascii() {
+                        run.push(byte.to_ascii_lowercase());
+                    } else {
+                        // the other case of such a letter has other bytes
+                        all.extend(self.literal(&mut run));
+                    }
+                }
+            } else if let Some(letter) = letter_in_either_case(part) {
+                run.push(letter);
+            } else {
+                all.extend(self.literal(&mut run));
+                match self.required_by(part) {
+                    Requirement::Nothing => {}
+                    inner => all.push(inner),
+                }
+            }
+        }
+        all.extend(self.literal(&mut run));
+        Requirement::All(all)
+    }
+
+    /// Ends a run of letters.
+    fn literal(&mut self, run: &mut Vec<u8>) -> Option<Requirement> {
+        let bytes = std::mem::take(run);
+        let length = bytes.len();
+        if length < SHORTEST {
+            return None;
+        }
+        let id = *self.ids.entry(bytes).or_insert_with_key(|bytes| {
+            self.all.push(bytes.clone());
+            self.all.len() - 1
+        });
+        Some(Requirement::Literal { id, length })
+    }
+}
+
+fn letter_in_either_case(hir: &Hir) -> Option<u8> {
+    let HirKind::Class(Class::Bytes(class)) = hir.kind() else {
+        return None;
+    };
+    let [upper, lower] = class.ranges() else {
+        return None;
+    };
+    let single = upper.len() == 1 && lower.len() == 1;
+    (single && upper.start().to_ascii_lowercase() == lower.start()).then(|| lower.start())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::insight::diagnosis::bundled_runbooks;
 
     fn passing(patterns: &[&str], text: &str) -> Vec<usize> {
         Prefilter::new(patterns.iter().map(|text| (*text).to_owned()).collect()).passing(text)
     }
 
     #[test]
-    fn all_patterns_that_hold_anywhere_pass() {
-        let patterns = ["no such host", "(?i)REFUSED", r"\d+ Gi", "absent"];
-        assert_eq!(
-            passing(&patterns, "dial: no such host, connection refused"),
-            [0, 1]
-        );
-        assert_eq!(passing(&patterns, "needs 12 Gi"), [2]);
-        assert!(passing(&patterns, "").is_empty());
+    fn a_pattern_passes_only_with_all_its_literals() {
+        let patterns = ["no such host", "(?i)REFUSED", "dial.*(timeout|reset)"];
+        assert_eq!(passing(&patterns, "dial: no such host, Refused"), [0, 1]);
+        assert_eq!(passing(&patterns, "dial tcp: reset"), [2]);
+        assert!(passing(&patterns, "timeout").is_empty());
     }
 
     #[test]
-    fn where_no_automaton_can_be_made_every_pattern_is_looked_at() {
-        assert_eq!(passing(&["plain", r"\p{Greek}+"], "nothing"), [0, 1]);
+    fn a_pattern_without_literals_always_passes() {
+        let patterns = ["plain", r"\p{Greek}+", ".+", "word|a"];
+        assert_eq!(passing(&patterns, "nothing"), [1, 2, 3]);
+    }
+
+    #[test]
+    fn no_bundled_pattern_that_matches_is_filtered_out() {
+        let runbooks = bundled_runbooks().unwrap();
+        let patterns: Vec<_> = runbooks.iter().flat_map(|one| &one.patterns).collect();
+        let texts = patterns.iter().map(|one| one.text.text().to_owned());
+        let prefilter = Prefilter::new(texts.collect());
+        let table = include_str!("../../../../tests/signs/signs.tsv");
+        for text in table.lines().filter_map(|line| line.splitn(4, '\t').nth(3)) {
+            let passing = prefilter.passing(text);
+            for (nth, pattern) in patterns.iter().enumerate() {
+                let matches = pattern.text.get().unwrap().is_match(text);
+                assert!(!matches || passing.contains(&nth), "{nth}: {text}");
+            }
+        }
     }
 }

@@ -55,8 +55,8 @@ pub(crate) fn server(cx: &mut Context<'_>) {
         for running in workloads::pods_of(cx, &one) {
             oom_killed(cx, &running);
             let (namespace, name) = (running.meta.namespace(), running.meta.name());
-            for (key, text) in cx.case.logs.of_pod(namespace, name) {
-                log_evidence::quote(cx, &running, "log:argocd", key, text);
+            for (key, _) in cx.case.logs.of_pod(namespace, name) {
+                log_evidence::quote(cx, "log:argocd", key);
             }
         }
     }

@@ -9,10 +9,10 @@ pub(crate) mod write_conflict;
 use std::sync::Arc;
 
 use crate::{
-    domain::{App, AppResource, Condition, Health, ObjectRef, Operation, Phase, SyncStatus},
+    domain::{App, AppResource, Condition, Health, ObjectRef, Operation, Phase, SyncStatus, Time},
     insight::diagnosis::{
         engine::{
-            context::Context,
+            context::{Context, span},
             signal::{Signal, field},
         },
         lookup::{applications, log_evidence},
@@ -23,6 +23,10 @@ use crate::{
 
 /// Resources of one application that are looked into.
 const MOST: usize = 6;
+/// Seconds that a rollout or an automatic sync may take.
+const LONGEST_ROLLOUT: i64 = 900;
+/// Seconds that a change may wait for a manual sync.
+const LONGEST_UNSYNCED: i64 = 86_400;
 /// Taking down all that an application made may take so long, seconds.
 const DELETION_GRACE: i64 = 300;
 
@@ -35,9 +39,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     for one in conditions.filter(|one| !is_false_alarm(inventory, app, one)) {
         let error = one.kind.ends_with("Error");
         trouble |= error || &*one.kind == "SharedResourceWarning";
-        cx.check(
-            format!("{} has no {}", app.meta.key.name, one.kind),
-            false,
+        cx.fail(
+            format!("{} reports {}", app.meta.key.name, one.kind),
             one.message.to_string(),
         );
         let signal = Signal::field(
@@ -74,7 +77,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
         cx.report("resource-health-degraded", &object, 0.4, evidence, &facts);
         trouble = true;
     }
-    trouble
+    trouble || unsettled(cx, app, &object)
 }
 
 /// Argo CD compares no clusters when it warns that two applications share a resource.
@@ -102,14 +105,19 @@ fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     let mut missing = app.resources.iter();
     let waits = missing.any(|one| one.health == Some(Health::Missing) && !was_made(app, one));
     let words = if outdated {
-        format!("all it runs is well; Argo CD still says {word} until it looks again")
+        format!("its workloads are healthy; Argo CD reports {word} until its next refresh")
     } else if waits {
         format!("{word}: what is new in Git waits for a sync")
     } else {
         word.to_owned()
     };
-    let title = format!("{} is healthy", app.meta.key.name);
-    cx.check(title, !sick || outdated || waits, words);
+    let name = app.meta.name();
+    cx.expect(
+        !sick || outdated || waits,
+        format!("{name} has no unhealthy resource"),
+        format!("{name} is not healthy"),
+        words,
+    );
     let ill = health == Health::Degraded || health == Health::Missing && !waits;
     ill && !outdated
 }
@@ -236,4 +244,85 @@ fn may_be_sick(cx: &Context<'_>, app: &App, one: &AppResource) -> bool {
             sick && found.is_some()
         }
     }
+}
+
+/// An application that has been Progressing or OutOfSync for longer than a rollout or a sync takes.
+fn unsettled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
+    if app
+        .operation
+        .as_ref()
+        .is_some_and(|one| one.finished.is_none())
+    {
+        return false;
+    }
+    let lasts =
+        |since: Option<Time>, seconds: i64| since.map(|at| cx.age(at)).filter(|age| *age > seconds);
+    if app.health == Health::Progressing
+        && let Some(age) = lasts(app.health_since, LONGEST_ROLLOUT)
+    {
+        let waiting = app
+            .resources
+            .iter()
+            .filter(|one| one.health == Some(Health::Progressing));
+        let waiting: Vec<String> = waiting
+            .map(|one| format!("{} {}", one.kind, one.name))
+            .collect();
+        let evidence = vec![field(object, "status.health.status", "Progressing")];
+        cx.report(
+            "app-stuck-progressing",
+            object,
+            0.55,
+            evidence,
+            &[("duration", &span(age)), ("resources", &waiting.join(", "))],
+        );
+        return true;
+    }
+    if app.sync != SyncStatus::OutOfSync {
+        return false;
+    }
+    // the status does not say since when. An event does for an hour; after that the last sync is the only bound
+    let events = cx.events("Application", app);
+    let turned = events
+        .iter()
+        .rfind(|event| event.message.ends_with("-> OutOfSync"))
+        .and_then(|event| event.last);
+    let last_sync = app
+        .operation
+        .as_ref()
+        .and_then(|one| one.finished)
+        .or(app.meta.created.time());
+    let allowed = if app.auto_sync.is_some() {
+        LONGEST_ROLLOUT
+    } else {
+        LONGEST_UNSYNCED
+    };
+    let Some(age) = lasts(turned.or(last_sync), allowed) else {
+        return false;
+    };
+    let differing = app
+        .resources
+        .iter()
+        .filter(|one| one.sync == SyncStatus::OutOfSync);
+    let differing: Vec<String> = differing
+        .take(MOST)
+        .map(|one| format!("{} {}", one.kind, one.name))
+        .collect();
+    let evidence = vec![field(object, "status.sync.status", "OutOfSync")];
+    let since = if turned.is_some() {
+        format!("for {}", span(age))
+    } else {
+        format!("and was last synced {} ago", span(age))
+    };
+    cx.fail(
+        format!("{} is OutOfSync {since}", app.meta.name()),
+        differing.join(", "),
+    );
+    cx.report(
+        "app-out-of-sync",
+        object,
+        0.55,
+        evidence,
+        &[("since", &since), ("resources", &differing.join(", "))],
+    );
+    true
 }

@@ -10,7 +10,7 @@ use crate::{
             signal::{Signal, field},
         },
         rules::{
-            pod::{self, containers},
+            pod::{self, container_logs},
             storage::pvc,
         },
     },
@@ -145,7 +145,7 @@ pub(crate) fn importers(cx: &mut Context<'_>, claim: &Key) {
             pod::examine(cx, &one);
             // An upload server keeps running after an error, so read its log too.
             for status in one.statuses.iter().filter(|status| status.ready) {
-                containers::logs(cx, &one, status, None);
+                container_logs::read(cx, &one, status, None);
             }
         });
     }

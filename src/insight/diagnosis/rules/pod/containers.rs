@@ -1,18 +1,17 @@
 //! Containers that crash, or run and are not ready: exit code, events and logs read together.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use crate::{
-    domain::{ContainerState, ContainerStatus, LogKey, Pod, Quantity, Terminated, counted},
+    domain::{ContainerState, ContainerStatus, Pod, Quantity, Terminated, counted},
     insight::diagnosis::{
         engine::{
             context::Context,
-            signal::{Signal, field},
+            signal::{Finding, Signal, field},
         },
         lookup::{log_tail, workloads::image_of},
-        rules::pod::{fs_permissions, probes, service_dependency, upstream_error},
+        rules::{
+            network::service_links,
+            pod::{container_logs, fs_permissions, probes, upstream_error},
+        },
     },
 };
 
@@ -43,24 +42,36 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
             && (event.field.is_empty() || event.field.contains(&format!("{{{}}}", status.name)))
     });
     let before = cx.findings.len();
-    logs(cx, pod, status, exit);
-    let log_told = cx.findings.len() > before;
-    log_tail::dying_words(cx, pod, status, before);
+    container_logs::read(cx, pod, status, exit);
+    let log_told = cx
+        .findings
+        .iter()
+        .skip(before)
+        .any(|found| found.confidence >= 0.65);
+    container_logs::add_fatal_error(cx, pod, status, before);
+    service_links::examine(cx, pod, status);
     configuration_gives_way(cx, before);
     fs_permissions::examine(cx, pod, status);
     upstream_error::full_disk(cx, pod);
     upstream_error::login(cx, pod);
+    upstream_error::database(cx, pod);
     full_claim(cx, pod);
-    probes::kill(cx, pod, status, end, log_told);
+    probes::examine(cx, pod, status, log_told);
     if !cx.blames("liveness-probe-kill") && !cx.blames("startup-probe-kill") {
         clean_exit(cx, pod, status, end);
     }
-    if !cx.knows(0.3) {
-        log_tail::last_words(cx, pod, status, exit);
+    let is_new = |found: &Finding| {
+        !found.symptom
+            && found.confidence >= 0.3
+            && (found.object == object || found.evidence.iter().any(|one| one.object == object))
+    };
+    if !cx.findings.iter().any(is_new) {
+        container_logs::unexplained(cx, pod, status, exit);
     }
 }
 
-fn named(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Signal {
+/// A signal with the names of its container.
+pub(crate) fn named(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Signal {
     let limit = pod
         .spec
         .container(&status.name)
@@ -119,9 +130,10 @@ fn how_it_ended(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: 
         pod,
         status,
     ));
-    cx.check(
-        format!("container {} ends well", status.name),
+    cx.expect(
         end.exit_code == 0,
+        format!("Container {} exited normally", status.name),
+        format!("Container {} failed", status.name),
         format!(
             "{} with exit code {}, {}",
             end.reason,
@@ -129,93 +141,6 @@ fn how_it_ended(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: 
             counted(status.restarts, "restart")
         ),
     );
-}
-
-/// Reads the logs of a container, the previous one first.
-pub(crate) fn logs(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, exit: Option<i32>) {
-    let object = pod.reference();
-    let book = cx.case.logs;
-    let mut had = false;
-    for previous in [true, false] {
-        let key = LogKey::of(&pod.meta.key, &status.name, previous);
-        match book.at(&key) {
-            Some(Ok(text)) => {
-                had = true;
-                read_log(cx, pod, status, &object, &key, text, exit);
-            }
-            Some(Err(why)) if !previous => {
-                cx.unknown(format!("log of {}", status.name), why.to_owned());
-            }
-            Some(Err(_)) => {}
-            None if has_log(status, previous) => cx.wanted.push(key),
-            None => {}
-        }
-    }
-    let present = LogKey::of(&pod.meta.key, &status.name, false);
-    if !had && book.at(&present).is_none() {
-        cx.unknown(format!("log of {}", status.name), "it is not at hand");
-    }
-}
-
-/// Whether the kubelet can have a log: of a container that never started there is none.
-const fn has_log(status: &ContainerStatus, previous: bool) -> bool {
-    let ended = status.last.is_some();
-    match &status.state {
-        ContainerState::Waiting { .. } => ended,
-        _ => !previous || (status.restarts > 0 && ended),
-    }
-}
-
-fn read_log(
-    cx: &mut Context<'_>,
-    pod: &Pod,
-    status: &ContainerStatus,
-    object: &crate::domain::ObjectRef,
-    key: &LogKey,
-    text: &str,
-    exit: Option<i32>,
-) {
-    let topic = log_tail::log_topic(pod, &status.name);
-    let before = cx.findings.len();
-    let lines: Vec<&str> = log_tail::tail(text).collect();
-    for (at, line) in lines.iter().copied().enumerate() {
-        let signal = Signal::line(object, topic, key, line, exit).followed_by(&lines[at + 1..]);
-        let mut signal = named(signal, pod, status);
-        // the last thing that a program said before its end counts in full, whatever it calls it
-        let last = at + 1 == lines.len() && exit.is_some_and(|code| code != 0);
-        signal.weight = if last { 1.0 } else { weight(line) };
-        cx.match_runbooks(&signal);
-        service_dependency::examine(cx, pod, &signal);
-    }
-    if cx.findings.len() == before {
-        for (head, rest) in lines.iter().zip(lines.iter().skip(1)) {
-            if rest.starts_with([' ', '\t']) {
-                let both = format!("{head}\n{rest}");
-                cx.match_runbooks(&named(
-                    Signal::line(object, topic, key, &both, exit),
-                    pod,
-                    status,
-                ));
-            }
-        }
-    }
-}
-
-/// What a program itself calls a warning or less, it has lived through.
-fn weight(line: &str) -> f64 {
-    static MILD: LazyLock<Option<Regex>> = LazyLock::new(|| {
-        Regex::new(r#"^.{0,60}?(\b(WARN|WARNING|INFO|DEBUG|NOTICE|TRACE)\b|\[(?i:warn|warning|info|debug|notice)\])|\blevel"?\s?[=:]\s?"?(warn|info|debug|trace)|^[WI]\d{4} "#).ok()
-    });
-    static GRAVE: LazyLock<Option<Regex>> = LazyLock::new(|| {
-        Regex::new(r"\b(ERROR|FATAL|CRITICAL|PANIC|EMERG|Error|Fatal|Exception)\b|panic:").ok()
-    });
-    let holds =
-        |one: &LazyLock<Option<Regex>>| one.as_ref().is_some_and(|regex| regex.is_match(line));
-    if holds(&MILD) && !holds(&GRAVE) {
-        0.7
-    } else {
-        1.0
-    }
 }
 
 /// A process that ends with 0 where one is expected to stay.

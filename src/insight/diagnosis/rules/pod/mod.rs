@@ -1,11 +1,13 @@
 //! Pods: which stage they are stuck in, and what the signs of that stage say.
 
 pub(crate) mod config_refs;
+pub(crate) mod container_logs;
 pub(crate) mod containers;
 pub(crate) mod fs_permissions;
 pub(crate) mod implicit_dependency;
 pub(crate) mod probes;
 pub(crate) mod recovered;
+pub(crate) mod recurring_errors;
 pub(crate) mod service_dependency;
 pub(crate) mod upstream_error;
 
@@ -21,7 +23,9 @@ use crate::{
             similar, workloads,
         },
         rules::{
-            fallback, node, scheduling,
+            fallback,
+            network::client,
+            node, scheduling,
             storage::{attach, pvc},
         },
     },
@@ -33,8 +37,20 @@ const SILENT: i64 = 600;
 /// Looks into a pod. Says whether it is in trouble.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let stage = stage(cx, pod);
+    let state = match stage {
+        Stage::Well if pod.is_finished() => "has ended",
+        Stage::Well if pod.meta.deleting.is_some() => "is being deleted",
+        Stage::Well => "is running and ready",
+        Stage::Young => "is still starting",
+        Stage::Unscheduled => "is not scheduled",
+        Stage::Starting => "does not start",
+        Stage::Running if workloads::is_ready(pod) => "keeps being restarted",
+        Stage::Running => "is not ready",
+        Stage::Failed => "has failed",
+        Stage::Stuck => "is stuck terminating",
+    };
     cx.check(
-        format!("{} is running and ready", pod.meta.key),
+        format!("Pod {} {state}", pod.meta.key),
         stage == Stage::Well,
         pod.status_word(),
     );
@@ -42,8 +58,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     match stage {
         Stage::Well | Stage::Young => return false,
         Stage::Unscheduled => {
+            cx.depends_on_cluster();
             scheduling::examine(cx, pod);
-            cx.skip("images, mounts and logs", "the pod has no node yet");
+            cx.skip("Images, mounts and logs", "the pod has no node yet");
         }
         Stage::Starting => starting(cx, pod),
         Stage::Running => running(cx, pod),
@@ -116,7 +133,7 @@ fn initializing(cx: &mut Context<'_>, pod: &Pod) {
             .container(&status.name)
             .is_some_and(crate::domain::Container::is_sidecar);
         if !sidecar && matches!(status.state, ContainerState::Running(_)) {
-            containers::logs(cx, pod, status, None);
+            container_logs::read(cx, pod, status, None);
             service_dependency::awaited(cx, pod, &status.name);
         }
     }
@@ -127,13 +144,17 @@ fn running(cx: &mut Context<'_>, pod: &Pod) {
     for status in pod.all_statuses() {
         let ended_well = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0)
             && !is_main(pod, &status.name);
-        let crashed =
-            status.last.as_ref().is_some_and(|last| last.exit_code != 0) || flaps(cx, pod, status);
+        let crashed = flaps(cx, pod, status);
         if !ended_well && (!status.ready || crashed) {
             containers::examine(cx, pod, status);
         }
     }
     config_refs::examine(cx, pod);
+    if !cx.findings.iter().any(|found| {
+        found.confirmed && found.confidence >= 0.9 && found.cause != "service-not-found"
+    }) {
+        client::examine(cx, pod);
+    }
     if !cx.knows(0.5) {
         implicit_dependency::examine(cx, pod);
     }
@@ -198,7 +219,7 @@ pub(crate) fn claims(cx: &mut Context<'_>, pod: &Pod) {
                 pvc::pending(cx, &claim);
             });
         } else if claim.meta.deleting.is_some() {
-            cx.check(format!("claim {key} stays"), false, "it is being deleted");
+            cx.fail(format!("PVC {key} is being deleted"), "");
             cx.descend(&reference, |cx| {
                 pvc::examine(cx, &claim);
             });
@@ -224,11 +245,10 @@ fn missing_claim(cx: &mut Context<'_>, pod: &Pod, key: &Key) {
             .in_namespace(&key.namespace)
             .map(|claim| claim.meta.key.name.to_string()),
     );
-    let hint = near.map_or_else(String::new, |near| format!("; {near} is there"));
-    cx.check(
-        format!("claim {key} exists"),
-        false,
-        format!("it does not exist{hint}"),
+    let hint = near.map_or_else(String::new, |near| format!("; did you mean {near}?"));
+    cx.fail(
+        format!("PVC {key} does not exist"),
+        hint.trim_start_matches("; "),
     );
     cx.report(
         "pvc-missing",
@@ -246,4 +266,11 @@ fn mounts(cx: &mut Context<'_>, pod: &Pod) {
             attach::examine(cx, pod, &claim);
         }
     }
+}
+
+/// Checks what a ready pod can still get wrong. Returns whether it fails.
+pub(crate) fn while_ready(cx: &mut Context<'_>, pod: &Pod) -> bool {
+    workloads::is_ready(pod)
+        && pod.meta.deleting.is_none()
+        && client::examine(cx, pod) | recurring_errors::examine(cx, pod)
 }

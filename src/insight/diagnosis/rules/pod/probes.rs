@@ -1,118 +1,374 @@
-//! Probes: a container that was working when one had it killed, or that runs and does not pass.
+//! Probes that have a container restarted or keep it from being ready, and what is wrong with them.
 
 use crate::{
-    domain::{Container, ContainerStatus, Pod, ProbeAction, Terminated},
-    insight::diagnosis::engine::{
-        context::Context,
-        signal::{Signal, field},
+    domain::{
+        Container, ContainerState, ContainerStatus, Event, HealthProbe, Pod, ProbeAction, masked,
+    },
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{log_tail, ports},
+        rules::network::target_port,
     },
 };
 
-/// A container that was working when a probe had it killed.
-pub(crate) fn kill(
+/// Words of a probe whose connection was not accepted.
+const NOT_LISTENING: [&str; 4] = [
+    "connection refused",
+    "failed to connect service",
+    "i/o timeout",
+    "no route to host",
+];
+/// Words of a probe that reached a server of another protocol.
+const WRONG_PROTOCOL: [&str; 9] = [
+    "malformed HTTP",
+    "HTTP response to HTTPS client",
+    "does not look like a TLS handshake",
+    "server preface",
+    "does not implement the grpc health protocol",
+    "unknown service grpc.health",
+    "HTTP request to an HTTPS server",
+    "frame too large",
+    "statuscode: 415",
+];
+/// The port to which Istio redirects the probes of an application.
+const ISTIO_PROBES: i32 = 15020;
+
+/// A probe of a container and the events of its failures.
+struct Failing<'a> {
+    /// `liveness`, `readiness` or `startup`.
+    name: &'static str,
+    container: &'a Container,
+    probe: Option<&'a HealthProbe>,
+    unhealthy: Option<&'a Event>,
+    killed: Option<&'a Event>,
+    /// How often it failed, over all its messages.
+    count: i32,
+}
+
+/// What is wrong with a probe, as the end of a runbook's id, with its evidence and facts.
+struct Mistake {
+    kind: &'static str,
+    confidence: f64,
+    evidence: Vec<Evidence>,
+    actual: String,
+}
+
+fn failing<'a>(
+    cx: &Context<'a>,
+    pod: &'a Pod,
+    status: &ContainerStatus,
+    name: &'static str,
+) -> Option<Failing<'a>> {
+    let container = pod.spec.container(&status.name)?;
+    let events = cx.inventory().events_about("Pod", &pod.meta);
+    let is_own = |event: &Event| {
+        event.field.is_empty() || event.field.contains(&format!("{{{}}}", status.name))
+    };
+    let of_probe = |event: &Event| {
+        event
+            .message
+            .get(..name.len())
+            .is_some_and(|start| start.eq_ignore_ascii_case(name))
+    };
+    let failures: Vec<&Event> = events
+        .iter()
+        .map(|event| &***event)
+        .filter(|event| event.reason == "Unhealthy" && of_probe(event) && is_own(event))
+        .collect();
+    let killed = events.iter().map(|event| &***event).rfind(|event| {
+        event.reason == "Killing"
+            && event.message.contains(&format!("failed {name} probe"))
+            && event.message.contains(&format!(" {} ", status.name))
+    });
+    // while a container starts or stops its probes fail for that reason: the commonest message is the real one
+    let unhealthy = failures
+        .iter()
+        .copied()
+        .max_by_key(|event| (has_any(event, &WRONG_PROTOCOL), event.count));
+    let probe = ports::probes(container)
+        .find(|(own, _)| *own == name)
+        .map(|(_, probe)| probe);
+    // an event without a field path may be about the probe of another container
+    let is_others = probe.is_none() && pod.spec.containers.len() > 1;
+    (unhealthy.or(killed).is_some() && !is_others).then(|| Failing {
+        name,
+        container,
+        probe,
+        unhealthy,
+        killed,
+        count: failures.iter().map(|event| event.count.max(1)).sum(),
+    })
+}
+
+fn has_any(event: &Event, words: &[&str]) -> bool {
+    words.iter().any(|word| event.message.contains(word))
+}
+
+/// Whether a probe has failed lately in a way that waiting will not cure, or has just had its container killed.
+pub(crate) fn fail_for_good(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
+    let names = ["liveness", "startup", "readiness"].into_iter();
+    let open = names.filter(|name| *name == "liveness" || !status.ready);
+    open.filter_map(|name| failing(cx, pod, status, name))
+        .any(|one| {
+            let within = |event: Option<&Event>, seconds: i64| {
+                event
+                    .and_then(|event| event.last)
+                    .is_some_and(|at| cx.age(at) < seconds)
+            };
+            let kills = one.name != "readiness"
+                && status.restarts > 0
+                && (one.killed.is_some()
+                    || one
+                        .probe
+                        .is_some_and(|probe| one.count >= probe.failures.max(2)));
+            let lately = within(one.unhealthy, 120) || within(one.killed, 120);
+            lately
+                && (kills
+                    || one.count >= 2
+                        && mistake(cx, pod, status, &one)
+                            .is_some_and(|found| found.confidence >= 0.9))
+        })
+}
+
+/// Examines the probes of a container that failed or is not ready. `log_explains` says that its log has a cause.
+pub(crate) fn examine(
     cx: &mut Context<'_>,
     pod: &Pod,
     status: &ContainerStatus,
-    end: Option<&Terminated>,
-    log_told: bool,
+    log_explains: bool,
 ) {
-    if end.is_none() && status.restarts == 0 {
-        readiness(cx, pod, status);
+    let end = log_tail::ended(status);
+    if end.is_some_and(|end| end.reason == "OOMKilled") {
         return;
     }
-    if end.is_some_and(|end| &*end.reason == "OOMKilled") {
-        return;
-    }
-    let object = pod.reference();
-    let events = cx.inventory().events_about("Pod", &pod.meta);
-    for (word, cause) in [
-        ("liveness", "liveness-probe-kill"),
-        ("startup", "startup-probe-kill"),
-    ] {
-        let killed = events.iter().rev().find(|event| {
-            &*event.reason == "Killing"
-                && event.message.contains(&format!("failed {word} probe"))
-                && event.message.contains(&*status.name)
-        });
-        let unhealthy = events.iter().rev().find(|event| {
-            &*event.reason == "Unhealthy"
-                && event
-                    .message
-                    .to_lowercase()
-                    .starts_with(&format!("{word} probe"))
-                && (event.field.is_empty() || event.field.contains(&*status.name))
-        });
-        let (Some(proof), confident) = (unhealthy.or(killed), killed.is_some()) else {
+    for name in ["liveness", "startup", "readiness"] {
+        let Some(one) = failing(cx, pod, status, name) else {
             continue;
         };
+        let running = matches!(status.state, ContainerState::Running(_));
+        let mistake = mistake(cx, pod, status, &one);
+        let is_definite = mistake
+            .as_ref()
+            .is_some_and(|found| found.confidence >= 0.9);
+        if name == "readiness"
+            && (status.ready || !is_definite && (!running || end.is_some() && cx.knows(0.5)))
+            || name != "readiness" && end.is_none() && !is_definite
+        {
+            continue;
+        }
         // told to stop, a program ends by the signal, or with 0 where it handles it
         let by_signal = end.is_some_and(|end| matches!(end.exit_code, 0 | 137 | 143));
-        // a container that died of itself also fails its probes on the way
-        let confidence = match (confident, by_signal, log_told) {
-            (true, true, _) => 0.9,
-            (true, false, false) | (false, true, false) => 0.8,
-            (true, false, true) => 0.6,
+        // a container that died by itself also fails its probes on the way
+        let by_events = match (name, one.killed.is_some(), by_signal, log_explains) {
+            ("readiness", ..) => 0.4,
+            (_, true, true, _) => 0.88,
+            (_, true, false, false) | (_, false, true, false) => 0.8,
+            (_, true, false, true) => 0.6,
             _ => 0.35,
         };
-        let mut evidence = vec![Signal::event(proof).evidence()];
-        evidence.extend(killed.map(|event| Signal::event(event).evidence()));
-        let probe = probe_words(pod, &status.name, word);
-        evidence.extend(probe.as_ref().map(|words| {
+        let object = pod.reference();
+        let written = one.probe.map(in_words).unwrap_or_default();
+        let mut evidence: Vec<Evidence> = one
+            .unhealthy
+            .iter()
+            .chain(&one.killed)
+            .map(|event| Signal::event(event).evidence())
+            .collect();
+        evidence.extend(one.probe.map(|_| {
             field(
                 &object,
-                &format!("spec.containers[{}].{word}Probe", status.name),
-                words.clone(),
+                &format!("spec.containers[{}].{name}Probe", status.name),
+                written.clone(),
             )
         }));
-        let probe = probe.unwrap_or_default();
-        cx.report(
-            cause,
-            &object,
-            confidence,
-            evidence,
-            &[("container", &status.name), ("probe", &probe)],
+        let message = one.unhealthy.map_or("", |event| &event.message);
+        cx.fail(
+            format!("The {name} probe of {} fails", status.name),
+            message,
         );
+        let port = one.probe.and_then(ports::written).unwrap_or_default();
+        let mistake = mistake.filter(|found| {
+            found.confidence >= 0.9 || !log_explains && (name == "readiness" || by_events >= 0.6)
+        });
+        let (id, confidence, actual) = match mistake {
+            Some(found) => {
+                evidence.extend(found.evidence);
+                (
+                    format!("{name}-probe-{}", found.kind),
+                    found.confidence.max(by_events),
+                    found.actual,
+                )
+            }
+            None if name == "readiness" => {
+                ("readiness-probe-failing".into(), by_events, String::new())
+            }
+            None => (format!("{name}-probe-kill"), by_events, String::new()),
+        };
+        let facts = [
+            ("container", &*status.name),
+            ("probe", &*written),
+            ("port", &*port),
+            ("actual", &*actual),
+        ];
+        cx.report(&id, &object, confidence, evidence, &facts);
     }
 }
 
-/// A container that runs and is not ready.
-fn readiness(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
-    let events = cx.inventory().events_about("Pod", &pod.meta);
-    let failing = events.iter().rev().find(|event| {
-        &*event.reason == "Unhealthy" && event.message.starts_with("Readiness probe")
-    });
-    let Some(event) = failing else { return };
-    cx.check(
-        format!("{} answers its readiness probe", status.name),
-        false,
-        event.message.to_string(),
-    );
-    let words = probe_words(pod, &status.name, "readiness").unwrap_or_default();
-    cx.report(
-        "readiness-probe-failing",
-        &pod.reference(),
-        0.4,
-        vec![Signal::event(event).evidence()],
-        &[("container", &status.name), ("probe", &words)],
-    );
+fn mistake(
+    cx: &Context<'_>,
+    pod: &Pod,
+    status: &ContainerStatus,
+    one: &Failing<'_>,
+) -> Option<Mistake> {
+    let (probe, event) = one.probe.zip(one.unhealthy)?;
+    let plain = |kind, confidence, actual: &str| {
+        Some(Mistake {
+            kind,
+            confidence,
+            evidence: Vec::new(),
+            actual: actual.into(),
+        })
+    };
+    let port = ports::of_probe(one.container, probe);
+    if has_any(event, &WRONG_PROTOCOL) {
+        return plain("protocol", 0.95, "");
+    }
+    if let Some(code) = ["404", "401", "403", "405"]
+        .into_iter()
+        .find(|code| event.message.contains(&format!("statuscode: {code}")))
+    {
+        return plain(
+            "path",
+            if code == "404" && one.count >= probe.failures {
+                0.9
+            } else {
+                0.8
+            },
+            code,
+        );
+    }
+    let unreachable = has_any(event, &NOT_LISTENING) || port.is_none();
+    if unreachable
+        && port != Some(ISTIO_PROBES)
+        && ports::written(probe).is_some()
+        && let Some(found) = wrong_port(cx, pod, status, one, port)
+    {
+        return Some(found);
+    }
+    // the same port answers another kind of probe, so the server is up and this one cannot talk to it
+    let differs = |other: &HealthProbe| {
+        ports::of_probe(one.container, other) == port
+            && matches!(
+                (&probe.action, &other.action),
+                (ProbeAction::Http(..), ProbeAction::Grpc(_))
+                    | (ProbeAction::Grpc(_), ProbeAction::Http(..))
+            )
+    };
+    if passing_probes(cx, pod, status, one).any(differs) && one.count >= probe.failures.max(3) {
+        return plain("protocol", 0.9, "");
+    }
+    if one.name == "liveness" && unreachable {
+        return too_early(status, one, probe);
+    }
+    (one.name != "startup"
+        && has_any(event, &["Client.Timeout", "timed out after"])
+        && probe.timeout <= 1)
+        .then(|| plain("timeout", 0.6, ""))
+        .flatten()
 }
 
-fn probe_words(pod: &Pod, container: &str, word: &str) -> Option<String> {
-    let container: &Container = pod.spec.container(container)?;
-    let probe = match word {
-        "liveness" => container.liveness.as_ref(),
-        "startup" => container.startup.as_ref(),
-        _ => container.readiness.as_ref(),
-    }?;
+/// The other probes of a container that show that it is up.
+fn passing_probes<'a>(
+    cx: &'a Context<'_>,
+    pod: &'a Pod,
+    status: &'a ContainerStatus,
+    one: &'a Failing<'_>,
+) -> impl Iterator<Item = &'a HealthProbe> {
+    let others = ports::probes(one.container).filter(|(name, _)| *name != one.name);
+    let passes = move |name| {
+        let failures = failing(cx, pod, status, name).map_or(0, |other| other.count);
+        name == "readiness" && status.ready || failures * 2 < one.count
+    };
+    // until the startup probe passes no other one runs
+    others
+        .filter(move |(name, _)| one.name != "startup" && passes(name))
+        .map(|(_, probe)| probe)
+}
+
+/// A probe of a port that the container neither declares nor is configured with, or does not listen on.
+fn wrong_port(
+    cx: &Context<'_>,
+    pod: &Pod,
+    status: &ContainerStatus,
+    one: &Failing<'_>,
+    port: Option<i32>,
+) -> Option<Mistake> {
+    let listening = target_port::listening(cx, pod, &[one.container]);
+    let declared = |port: i32| {
+        pod.spec
+            .all_containers()
+            .flat_map(|one| &one.ports)
+            .any(|one| one.container == port)
+    };
+    if port.is_some_and(|port| listening.iter().any(|(heard, _)| *heard == port)) {
+        return None;
+    }
+    let is_known =
+        port.is_some_and(|port| declared(port) || ports::is_configured(one.container, port));
+    let mut passing = passing_probes(cx, pod, status, one)
+        .filter_map(|other| ports::of_probe(one.container, other));
+    let answered = passing.find(|other| Some(*other) != port);
+    let first = one.container.ports.first().map(|one| one.container);
+    let (actual, confidence) = match (listening.first(), answered, is_known) {
+        (Some((heard, _)), _, false) => (*heard, 0.96),
+        (None, Some(other), false) => (other, 0.93),
+        (Some((heard, _)), _, true) if !declared(*heard) => (*heard, 0.85),
+        (None, None, false) => (first?, if port.is_none() { 0.95 } else { 0.8 }),
+        _ => return None,
+    };
+    let path = format!("spec.containers[{}].ports[].containerPort", status.name);
+    let mut evidence: Vec<Evidence> = listening
+        .into_iter()
+        .take(1)
+        .map(|(_, line)| line)
+        .collect();
+    evidence.extend(declared(actual).then(|| field(&pod.reference(), &path, actual.to_string())));
+    Some(Mistake {
+        kind: "port",
+        confidence,
+        evidence,
+        actual: actual.to_string(),
+    })
+}
+
+/// A liveness probe without a startup probe that had the container killed as early as it can.
+fn too_early(status: &ContainerStatus, one: &Failing<'_>, probe: &HealthProbe) -> Option<Mistake> {
+    let end = log_tail::ended(status).filter(|_| one.container.startup.is_none())?;
+    let lived = end.finished?.duration_since(end.started?).as_secs();
+    let allowed = i64::from(probe.delay) + i64::from(probe.period) * i64::from(probe.failures);
+    // the kubelet waits up to 30 s after its signal
+    (lived <= allowed + i64::from(probe.period) + 30).then(|| Mistake {
+        kind: "timing",
+        confidence: 0.8,
+        evidence: Vec::new(),
+        actual: allowed.to_string(),
+    })
+}
+
+fn in_words(probe: &HealthProbe) -> String {
     let action = match &probe.action {
         ProbeAction::Http(path, port, _) => format!("GET :{port}{path}"),
         ProbeAction::Tcp(port) => format!("tcp :{port}"),
-        ProbeAction::Exec(command) => command.join(" "),
+        ProbeAction::Exec(command) => masked(&command.join(" ")),
         ProbeAction::Grpc(port) => format!("grpc :{port}"),
         ProbeAction::Unknown => "probe".into(),
     };
-    Some(format!(
-        "{action}, after {} s, every {} s, {} s time-out, {} failures",
+    format!(
+        "{action}, delay {} s, period {} s, timeout {} s, {} failures",
         probe.delay, probe.period, probe.timeout, probe.failures
-    ))
+    )
 }

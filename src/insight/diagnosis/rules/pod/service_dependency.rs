@@ -2,6 +2,7 @@
 //! endpoints and the pods behind it.
 
 use std::{
+    collections::BTreeSet,
     net::Ipv4Addr,
     sync::{Arc, LazyLock},
 };
@@ -9,7 +10,7 @@ use std::{
 use regex::Regex;
 
 use crate::{
-    domain::{Conditions, EnvValue, Key, ObjectRef, Pod, Service, Workload, counted},
+    domain::{Conditions, EnvValue, Key, ObjectRef, Pod, Service, Text, Workload, counted},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -18,6 +19,7 @@ use crate::{
         },
         lookup::{hostnames, log_tail, similar, workloads},
         rules::{
+            network::{dns, network_policy, service},
             pod::{self, recovered},
             workload,
         },
@@ -28,6 +30,8 @@ use crate::{
 const REFUSED_BY: &str = "dependency-refused";
 /// How sure it is that the only silent service is meant where nothing names one.
 const GUESSED: f64 = 0.75;
+/// Pods behind one Service that are examined.
+const MOST_PODS: usize = 6;
 
 /// Words of a connection that was not taken.
 static REFUSED: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -46,12 +50,18 @@ static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let (text, namespace) = (&*signal.text, &pod.meta.key.namespace);
     let (refused, no_name) = (hits(&REFUSED, text), hostnames::is_unresolved(text));
+    if no_name && lookup_failed(cx, pod, signal) {
+        return;
+    }
     if !refused && !no_name {
         if hits(&COMPLAINS, text)
             && let Some(service) = hostnames::addressed(cx, namespace, text)
-            && is_silent_to(cx, pod, &service)
         {
-            service_down(cx, pod, signal, &service);
+            if is_silent_to(cx, pod, &service) {
+                service_down(cx, pod, signal, &service);
+            } else {
+                network_policy::behind_error(cx, pod, &service, signal);
+            }
         }
     } else if let Some(service) = hostnames::service_in(cx, namespace, text) {
         service_down(cx, pod, signal, &service);
@@ -129,9 +139,13 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
 
 /// Whether a pod behind a service is ready.
 fn answers(cx: &Context<'_>, service: &Key) -> bool {
-    workloads::pods_behind(cx, service)
-        .iter()
-        .any(|one| one.conditions.as_slice().holds("Ready"))
+    let index = cx.index(&service.namespace);
+    let found = cx.inventory().services.get(service);
+    found.is_some_and(|one| {
+        index
+            .pods(&one.selector)
+            .any(|pod| workloads::is_ready(pod))
+    })
 }
 
 /// The one service of the namespace at the port that a line names by a bare address, where the pod's
@@ -145,19 +159,17 @@ fn service_at_port(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Servic
     let listens = |one: &Service| one.ports.iter().any(|at| at.port == port);
     let mut named = named_services(cx, pod, listens);
     let named = named.pop().filter(|_| named.is_empty());
-    named.or_else(|| {
-        only_service(cx, pod, |one| {
-            inside && listens(one) && is_silent_to(cx, pod, one)
-        })
-    })
+    named.or_else(|| only_silent(cx, pod, |one| inside && listens(one)))
 }
 
 /// A refusal that says neither name nor address: meant are the silent services that the pod's settings or
 /// log name. There may be several: they often need one another.
 fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
-    let silent = |one: &Service| is_silent_to(cx, pod, one);
-    let named = named_services(cx, pod, |one| one.meta.name().len() > 2 && silent(one));
-    let only = only_service(cx, pod, silent).filter(|_| named.is_empty());
+    let named: Vec<_> = silent_by_name(cx, pod)
+        .into_iter()
+        .filter(|one| one.meta.name().len() > 2)
+        .collect();
+    let only = only_silent(cx, pod, |_| true).filter(|_| named.is_empty());
     for service in &named {
         service_down(cx, pod, signal, service);
     }
@@ -171,51 +183,13 @@ fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     }
 }
 
-/// The only service of the pod's namespace that fits.
-fn only_service(
-    cx: &Context<'_>,
-    pod: &Pod,
-    fits: impl Fn(&Service) -> bool,
-) -> Option<Arc<Service>> {
-    let services = cx.inventory().services.in_namespace(pod.meta.namespace());
-    let mut fitting = services.filter(|one| fits(one));
-    let first = fitting.next().cloned();
-    first.filter(|_| fitting.next().is_none())
-}
-
 /// The services that the pod's settings or log name and that nobody answers for.
 pub(crate) fn silent_by_name(cx: &Context<'_>, pod: &Pod) -> Vec<Arc<Service>> {
+    if cx.index(pod.meta.namespace()).silent_services().is_empty() {
+        return Vec::new();
+    }
     let own = |one: &Service| pod.meta.labels.contains(&one.selector);
     named_services(cx, pod, |one| is_silent(cx, one) && !own(one))
-}
-
-/// The services of the pod's namespace that its settings or its log name, of those that fit.
-fn named_services(
-    cx: &Context<'_>,
-    pod: &Pod,
-    fits: impl Fn(&Service) -> bool,
-) -> Vec<Arc<Service>> {
-    let names = |word: &str| -> bool {
-        let settings = pod.spec.all_containers().flat_map(|one| {
-            let values = one.env.iter().filter_map(|variable| match &variable.value {
-                EnvValue::Literal(text) => Some(text),
-                _ => None,
-            });
-            values.chain(&one.args).chain(&one.command)
-        });
-        let mut logs = cx
-            .case
-            .logs
-            .of_pod(&pod.meta.key.namespace, &pod.meta.key.name);
-        settings.into_iter().any(|text| hostnames::says(text, word))
-            || logs.any(|(_, text)| log_tail::tail(text).any(|line| hostnames::says(line, word)))
-    };
-    let services = cx.inventory().services.in_namespace(pod.meta.namespace());
-    let fitting = services.filter(|one| fits(one));
-    fitting
-        .filter(|one| names(one.meta.name()))
-        .cloned()
-        .collect()
 }
 
 /// A service that exists and does not answer.
@@ -232,13 +206,17 @@ pub(crate) fn service_down(
         .iter()
         .any(|one| one.conditions.as_slice().holds("Ready"));
     let name = service.meta.key.name.to_string();
-    cx.check(
-        format!("service {} has endpoints that are ready", service.meta.key),
+    cx.expect(
         well,
+        format!("Service {} has a ready pod", service.meta.key),
+        format!("Service {} has no ready pod", service.meta.key),
         format!("{} behind it", counted(behind.len(), "pod")),
     );
     if recovered::is_back(pod, signal, &behind) {
         return recovered::tell(cx, pod, signal, &name);
+    }
+    if is_cut_off(cx, pod, signal, service) {
+        return cx.cap_confidence_at(&pod.reference(), REFUSED_BY, 0.6);
     }
     let mut evidence = vec![signal.evidence()];
     if behind.is_empty() {
@@ -250,7 +228,7 @@ pub(crate) fn service_down(
         evidence.push(field(&object, "spec.selector", labels.join(",")));
     }
     let before = cx.findings.len();
-    for one in &behind {
+    for one in behind.iter().take(MOST_PODS) {
         cx.descend(&one.reference(), |cx| {
             pod::examine(cx, one);
         });
@@ -313,10 +291,9 @@ fn scaled_down(
     mut evidence: Vec<Evidence>,
 ) {
     let object = workload.reference();
-    cx.check(
-        format!("{} is scaled up", workload.meta.key),
-        false,
-        "0 replicas wanted",
+    cx.fail(
+        format!("{} is scaled to zero", object.short()),
+        "a client needs it",
     );
     evidence.push(field(&object, "spec.replicas", "0"));
     cx.report(
@@ -351,13 +328,12 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
             .in_namespace(&namespace)
             .map(|one| one.meta.key.name.to_string())
             .find(|name| first.starts_with(name.as_str()) || name.starts_with(first));
-        let hint = near.or(other).map_or_else(String::new, |near| {
-            format!("; the service is called {near}")
-        });
-        cx.check(
-            format!("service {host} exists in {namespace}"),
-            false,
-            format!("it does not{hint}"),
+        let hint = near
+            .or(other)
+            .map_or_else(String::new, |near| format!("; did you mean {near}?"));
+        cx.fail(
+            format!("Service {host} does not exist in {namespace}"),
+            hint.trim_start_matches("; "),
         );
         cx.report(
             "service-not-found",
@@ -375,4 +351,81 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
             &[("host", host), ("hint", "")],
         );
     }
+}
+
+/// A name that does not resolve may be one that should: then the fault is on the way to cluster DNS.
+fn lookup_failed(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
+    let host = hostnames::lost_name(&signal.text);
+    let service = host
+        .and_then(|host| hostnames::service_in(cx, pod.meta.namespace(), &format!("\"{host}\"")));
+    dns::failed_lookup(cx, pod, signal, service.as_deref())
+}
+
+/// Whether the Service itself, or a NetworkPolicy, keeps a client from its pods. The client's line is evidence of that.
+fn is_cut_off(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, target: &Service) -> bool {
+    let object = target.reference();
+    let before = cx.findings.len();
+    cx.descend(&object, |cx| {
+        service::configuration(cx, target);
+    });
+    let of_service = cx.findings.iter().enumerate().filter(|(nth, found)| {
+        !found.is_note && found.cause != REFUSED_BY && (*nth >= before || found.object == object)
+    });
+    let causes: Vec<Text> = of_service.map(|(_, found)| found.cause.clone()).collect();
+    for cause in &causes {
+        cx.support(cause, &[signal.evidence()]);
+    }
+    !causes.is_empty() || network_policy::behind_error(cx, pod, target, signal)
+}
+
+/// The only Service of a pod's namespace that fits, has no ready pod and is not the pod's own.
+fn only_silent(
+    cx: &Context<'_>,
+    pod: &Pod,
+    fits: impl Fn(&Service) -> bool,
+) -> Option<Arc<Service>> {
+    let index = cx.index(pod.meta.namespace());
+    // a Service that never had a workload is a leftover, not a dependency that went down
+    let is_down = |one: &Service| {
+        index.pods(&one.selector).next().is_some()
+            || index.workloads(&one.selector).next().is_some()
+            || index.all_workloads().is_empty()
+    };
+    let mut fitting = index
+        .silent_services()
+        .iter()
+        .filter(|one| !pod.meta.labels.contains(&one.selector) && fits(one) && is_down(one));
+    let first = fitting.next().cloned();
+    first.filter(|_| fitting.next().is_none())
+}
+
+/// The Services of a pod's namespace that fit, and that its settings or the errors in its log name.
+fn named_services(
+    cx: &Context<'_>,
+    pod: &Pod,
+    fits: impl Fn(&Service) -> bool,
+) -> Vec<Arc<Service>> {
+    let settings = pod.spec.all_containers().flat_map(|one| {
+        let values = one.env.iter().filter_map(|variable| match &variable.value {
+            EnvValue::Literal(text) => Some(text),
+            _ => None,
+        });
+        values
+            .chain(&one.args)
+            .chain(&one.command)
+            .map(|text| &**text)
+    });
+    let logs = cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name());
+    // a program says where it connects to as it starts, and in its errors
+    let lines = logs.flat_map(|(_, text)| text.lines().take(30).chain(text.lines().rev().take(30)));
+    let words = settings.chain(lines).flat_map(|text| {
+        text.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.'))
+    });
+    let names: BTreeSet<&str> = words
+        .filter_map(|word| word.trim_matches(['-', '.']).split('.').next())
+        .collect();
+    let services = names
+        .into_iter()
+        .filter_map(|name| cx.inventory().services.find(pod.meta.namespace(), name));
+    services.filter(|one| fits(one)).cloned().collect()
 }

@@ -7,8 +7,12 @@ use regex::Regex;
 use crate::{
     domain::{ObjectRef, Pod},
     insight::diagnosis::{
-        engine::{context::Context, signal::Signal},
-        lookup::{controller_logs, log_tail},
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Finding, Signal},
+        },
+        lookup::{addresses, controller_logs, log_tail, workloads},
     },
 };
 
@@ -41,7 +45,7 @@ pub(crate) fn login(cx: &mut Context<'_>, client: &Pod) {
         "WRONGPASS",
     ];
     let tells = |line: &str| refused.iter().any(|words| line.contains(words));
-    let told = controller_logs::line_beside(cx, client, tells);
+    let told = controller_logs::error_beside(cx, client, tells);
     cx.support("db-auth-failed", told.as_slice());
 }
 
@@ -98,4 +102,106 @@ pub(crate) fn full_disk(cx: &mut Context<'_>, client: &Pod) {
     found.object = object;
     found.facts.extend(names);
     found.evidence.extend(words.iter().map(Signal::evidence));
+}
+
+/// Causes that a client's log shows and that are fixed at the database server.
+const AT_THE_SERVER: [&str; 2] = ["db-connections-exhausted", "db-read-only"];
+/// Words in the images of database servers.
+const ENGINES: [&str; 8] = [
+    "mysql", "mariadb", "percona", "postgres", "spilo", "redis", "valkey", "mongo",
+];
+
+fn engine_of(pod: &Pod) -> Option<&'static str> {
+    let main = pod.spec.containers.first()?;
+    let image = main.image.rsplit('/').next().unwrap_or_default();
+    ENGINES
+        .into_iter()
+        .find(|engine| image.contains(engine) || main.name == *engine)
+}
+
+/// Moves what a database told its client to the database: the one that reports the same, else the one that the
+/// client has the address of, else the only one of the namespace.
+pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
+    let itself = client.reference();
+    let of_client = |found: &Finding| {
+        found.object == itself
+            && AT_THE_SERVER
+                .iter()
+                .any(|cause| found.cause.starts_with(cause))
+    };
+    let Some(at) = cx
+        .findings
+        .iter()
+        .position(of_client)
+        .filter(|_| engine_of(client).is_none())
+    else {
+        return;
+    };
+    let cause = cx.findings[at].cause.clone();
+    let beside = cx.inventory().pods.in_namespace(client.meta.namespace());
+    let mut servers: Vec<Arc<Pod>> = beside
+        .filter(|pod| engine_of(pod).is_some() && !pod.is_finished())
+        .cloned()
+        .collect();
+    let addressed = addresses::of(&client.spec)
+        .into_iter()
+        .filter_map(|address| address.service(cx.inventory(), client.meta.namespace()));
+    let mut addressed: Vec<Arc<Pod>> = addressed
+        .flat_map(|service| workloads::pods_behind(cx, &service))
+        .collect();
+    addressed.retain(|pod| engine_of(pod).is_some());
+    // a cache beside a database is rarely the one that ran out of connections
+    let is_cache = |pod: &Arc<Pod>| matches!(engine_of(pod), Some("redis" | "valkey"));
+    addressed.sort_by_key(is_cache);
+    let only = servers.first().filter(|first| {
+        let workload = |pod: &Pod| cx.inventory().workload_of(&pod.reference());
+        servers
+            .iter()
+            .all(|other| workload(other) == workload(first))
+    });
+    let guessed = addressed.first().or(only).cloned();
+    servers.splice(0..0, addressed);
+    let agreeing = servers
+        .iter()
+        .take(8)
+        .find_map(|server| Some((server.clone(), reports(cx, server, &cause)?)));
+    let (server, evidence) = match agreeing {
+        Some((server, evidence)) => (Some(server), Some(evidence)),
+        None => (guessed, None),
+    };
+    let Some(server) = server else { return };
+    let mut found = cx.findings.remove(at);
+    found.object = server.reference();
+    found.facts.extend(cx.names(&found.object));
+    found.confirmed = evidence.is_some();
+    found.evidence.extend(evidence);
+    cx.add(found);
+}
+
+/// The event or log line in which a server shows a cause itself.
+fn reports(cx: &mut Context<'_>, server: &Pod, cause: &str) -> Option<Evidence> {
+    let container = &server.spec.containers.first()?.name;
+    cx.request_log(server, container);
+    let runbooks = cx.case.runbooks;
+    let shows = |text: &str| {
+        runbooks
+            .log_hits("log:app", text, None)
+            .iter()
+            .any(|hit| hit.runbook.cause == cause)
+    };
+    let event = cx
+        .events("Pod", server)
+        .into_iter()
+        .rfind(|event| event.warning && shows(&event.message));
+    event
+        .map(|event| Signal::event(event).evidence())
+        .or_else(|| {
+            log_tail::digests(cx, server, container).find_map(|(key, digest)| {
+                let entry = digest
+                    .entries
+                    .iter()
+                    .rfind(|entry| entry.matches && shows(&entry.text))?;
+                Some(Signal::entry("log:app", &key, entry, None).evidence())
+            })
+        })
 }

@@ -1,5 +1,7 @@
 //! Rules for Proxmox VE guests and tasks.
 
+use std::sync::Arc;
+
 use crate::{
     domain::{Guest, GuestKind, ObjectRef, PveNode, PveState, PveStorage, PveTask, task_words},
     insight::diagnosis::{
@@ -19,7 +21,7 @@ const STALE_LOCK: i64 = 3600;
 /// Diagnoses a guest, storage, host or task; `None` for any other subject.
 pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     let state = case.inventory.proxmox.get(&subject.key.namespace)?;
-    let mut cx = Context::new(*case);
+    let mut cx = Context::new(*case, &Arc::default());
     let (text, fault) = match &*subject.kind {
         "lxc" | "qemu" => guest(&mut cx, subject, state)?,
         "storage" => {

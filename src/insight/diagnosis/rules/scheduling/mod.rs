@@ -275,11 +275,24 @@ fn needs_missing_cpu(cx: &Context<'_>, one: &Pod) -> bool {
 
 /// The object to change for a clause: usually the pod, sometimes a node or PVC.
 fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
-    let node = cx.inventory().nodes.iter().find(|node| match cause {
+    let nodes = cx.inventory().nodes.iter().filter(|node| match cause {
         "node-cordoned" => node.unschedulable,
         "node-not-ready" | "cni-not-ready" => !node.conditions.as_slice().holds("Ready"),
         "node-disk-pressure" => node.conditions.as_slice().holds("DiskPressure"),
         _ => false,
+    });
+    // the node that the pod would go to: one that it selects, a worker, and the one that changed last
+    let node = nodes.rev().max_by_key(|node| {
+        let is_worker = node.roles().contains(&"worker");
+        let events = cx.events("Node", &***node);
+        let cordoned = events
+            .iter()
+            .rfind(|event| event.reason == "NodeNotSchedulable");
+        (
+            one.spec.selects(node),
+            is_worker,
+            cordoned.and_then(|event| event.last),
+        )
     });
     if let Some(node) = node {
         return node.reference();

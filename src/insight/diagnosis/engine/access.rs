@@ -1,0 +1,76 @@
+//! How rules read logs and indexes. Each access is noted among the inputs of the diagnosis.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{ContainerState, ContainerStatus, LogKey, Pod, Service, Text, Time},
+    insight::diagnosis::{
+        engine::{context::Context, namespace_index::NamespaceIndex},
+        logs::{digest::Digest, mentions::Mentions},
+    },
+};
+
+impl Context<'_> {
+    /// Notes that the result depends on the objects of a namespace.
+    pub fn depends_on(&self, namespace: &str) {
+        self.inputs.borrow_mut().add_namespace(namespace);
+    }
+
+    /// Notes that the result depends on objects anywhere in the cluster.
+    pub fn depends_on_cluster(&self) {
+        self.inputs.borrow_mut().add_cluster();
+    }
+
+    /// Seconds since a time.
+    pub fn age(&self, since: Time) -> i64 {
+        let age = self.case.now.duration_since(since).as_secs();
+        self.inputs.borrow_mut().add_age(age);
+        age
+    }
+
+    /// The index of a namespace.
+    pub fn index(&self, namespace: &str) -> Arc<NamespaceIndex> {
+        self.depends_on(namespace);
+        self.memo.namespace(self.inventory(), namespace)
+    }
+
+    /// The Service that has an IP address.
+    pub fn service_at(&self, address: &str) -> Option<Arc<Service>> {
+        self.memo.service_at(self.inventory(), address)
+    }
+
+    /// The digest of a log, if it is at hand.
+    pub fn digest(&self, key: &LogKey) -> Option<Arc<Digest>> {
+        self.depends_on(&key.namespace);
+        self.memo.digest(&self.case, key)
+    }
+
+    /// The error lines of all logs at hand, by the names in them.
+    pub fn mentions(&self) -> Arc<Mentions> {
+        self.memo.mentions(&self.case)
+    }
+
+    /// Requests the current log of a container that has started, unless it was fetched already.
+    pub fn request_log(&mut self, pod: &Pod, container: &Text) {
+        let key = LogKey::of(&pod.meta.key, container, false);
+        let has_run = |status: &ContainerStatus| {
+            status.last.is_some() || !matches!(status.state, ContainerState::Waiting { .. })
+        };
+        self.depends_on(&key.namespace);
+        if self.case.logs.at(&key).is_none() && pod.status_of(container).is_some_and(has_run) {
+            self.wanted.push(key);
+        }
+    }
+
+    /// Whether the objects come from files, which may hold only some namespaces.
+    pub fn is_dump(&self) -> bool {
+        self.inventory().is_dump()
+    }
+
+    /// Whether any Service or pod of a namespace is known.
+    pub fn knows_namespace(&self, namespace: &str) -> bool {
+        let inventory = self.inventory();
+        inventory.services.in_namespace(namespace).next().is_some()
+            || inventory.pods.in_namespace(namespace).next().is_some()
+    }
+}

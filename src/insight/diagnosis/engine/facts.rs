@@ -1,0 +1,239 @@
+//! The values of the facts that a runbook's `confirm` table names, at the object of a signal.
+
+use serde_json::Value;
+
+use crate::{
+    domain::{
+        Backend, Container, ContainerState, Key, Object, Pod, Quantity, Volume, VolumeSource,
+    },
+    insight::diagnosis::{
+        Facts,
+        engine::signal::Signal,
+        lookup::{log_tail, ports},
+        runbook::confirm::{Agreement, Confirmation},
+    },
+    inventory::Inventory,
+};
+
+/// What the objects say to a match. Of several volumes the one that agrees best counts, and its names are
+/// added to the facts.
+pub(crate) fn agreement(
+    inventory: &Inventory,
+    signal: &Signal,
+    wanted: &Confirmation,
+) -> Agreement {
+    let object = inventory.object(&signal.object);
+    let volumes = object
+        .as_ref()
+        .map_or_else(Vec::new, |object| volumes_of(inventory, object, signal));
+    let with = |volume: &Facts| {
+        let value = |fact: &str| {
+            let own = || value_at(object.as_ref()?, signal, fact);
+            volume.get(fact).cloned().or_else(own)
+        };
+        let agreement = wanted.check(value);
+        let of_volume = |facts: Facts| volume.clone().into_iter().chain(facts).collect();
+        match agreement {
+            Agreement::Confirmed(facts) => Agreement::Confirmed(of_volume(facts)),
+            Agreement::Open(facts) if volumes.len() == 1 => Agreement::Open(of_volume(facts)),
+            other => other,
+        }
+    };
+    volumes
+        .iter()
+        .map(with)
+        .max()
+        .unwrap_or_else(|| with(&Facts::new()))
+}
+
+fn value_at(object: &Object, signal: &Signal, fact: &str) -> Option<String> {
+    match (object, fact) {
+        (_, "kind") => Some(object.kind().to_owned()),
+        (Object::Pod(pod), _) => of_pod(pod, signal, fact),
+        (Object::Service(service), "spec.type") => Some(service.kind.to_string()),
+        (Object::Claim(claim), "phase") => Some(claim.phase.to_string()),
+        (Object::Custom(custom), "phase") => custom.text("status.phase").map(str::to_owned),
+        (Object::Custom(custom), path) => custom.at(path).map(|value| match value {
+            Value::String(text) => text.clone(),
+            other => other.to_string(),
+        }),
+        _ => None,
+    }
+}
+
+fn of_pod(pod: &Pod, signal: &Signal, fact: &str) -> Option<String> {
+    let container = container_of(pod, signal);
+    let status = container.and_then(|one| pod.status_of(&one.name));
+    Some(match fact {
+        "phase" => pod.phase.to_string(),
+        "node" => pod.node.as_ref()?.to_string(),
+        "host_network" => pod.spec.host_network.to_string(),
+        "container" => container?.name.to_string(),
+        "image" => container?.image.to_string(),
+        "ready" => status?.ready.to_string(),
+        "waiting" => match &status?.state {
+            ContainerState::Waiting { reason, .. } => reason.to_string(),
+            _ => String::new(),
+        },
+        "ended" => log_tail::ended(status?).map_or_else(String::new, |end| end.reason.to_string()),
+        "read_only_root" => (container?.security.read_only_root == Some(true)).to_string(),
+        "memory_limit" => container?
+            .limits
+            .get("memory")
+            .map_or_else(String::new, Quantity::in_manifest),
+        "non_root" => {
+            let (own, shared) = (&container?.security, &pod.spec.security);
+            let by_user = own.run_as_user.or(shared.run_as_user).map(|user| user != 0);
+            let demanded = own.run_as_non_root.or(shared.run_as_non_root);
+            by_user
+                .or(demanded.filter(|demanded| *demanded))?
+                .to_string()
+        }
+        "low_port" => match ports::declared_or_probed(container?).min()? {
+            port @ ..1024 => port.to_string(),
+            _ => String::new(),
+        },
+        _ => return None,
+    })
+}
+
+/// The container that a signal is about, else the first that is not ready.
+fn container_of<'p>(pod: &'p Pod, signal: &Signal) -> Option<&'p Container> {
+    let of_log = signal.log.as_ref().map(|key| &*key.container);
+    let named = signal.facts.get("container").map(String::as_str).or(of_log);
+    let unready = || {
+        pod.all_statuses()
+            .find(|one| !one.ready)
+            .map(|one| &*one.name)
+    };
+    match named.or_else(unready) {
+        Some(name) => pod.spec.container(name),
+        None => pod.spec.containers.first().map(|one| &**one),
+    }
+}
+
+/// The facts of the volume that a signal names, else of each persistent volume of its object.
+fn volumes_of(inventory: &Inventory, object: &Object, signal: &Signal) -> Vec<Facts> {
+    let pod = match object {
+        Object::Claim(claim) => return vec![of_claim(inventory, &claim.meta.key)],
+        Object::Pod(pod) => pod,
+        _ => return Vec::new(),
+    };
+    let typed = |word: &str| Facts::from([("volume_type".into(), word.into())]);
+    let mut all: Vec<(&str, Facts)> = Vec::new();
+    let mut claims = pod.claims();
+    for volume in &pod.spec.volumes {
+        let facts = match &volume.source {
+            VolumeSource::Claim { .. } | VolumeSource::Ephemeral { .. } => {
+                claims.next().map(|key| of_claim(inventory, &key))
+            }
+            VolumeSource::Nfs(..) => Some(typed("nfs")),
+            VolumeSource::HostPath(..) => Some(typed("local")),
+            VolumeSource::Csi(driver, _) => {
+                Some(type_by_words(driver).map_or_else(Facts::new, typed))
+            }
+            _ => None,
+        };
+        all.extend(facts.map(|facts| (volume.name.as_str(), facts)));
+    }
+    let is_named = |(name, facts): &(&str, Facts)| {
+        let mut names = facts
+            .get("pv")
+            .map(String::as_str)
+            .into_iter()
+            .chain([*name]);
+        names.any(|name| signal.text.contains(&format!("volume \"{name}\"")))
+    };
+    if all.iter().any(is_named) {
+        all.retain(is_named);
+    }
+    // a driver's log and the events of a volume that is not known speak of some other volume
+    let is_own = signal.topic != "log:driver" && !signal.text.contains("volume \"");
+    match (all.is_empty(), is_own) {
+        (true, true) => vec![typed("none")],
+        _ if signal.topic == "log:driver" => Vec::new(),
+        _ => all.into_iter().map(|(_, facts)| facts).collect(),
+    }
+}
+
+fn of_claim(inventory: &Inventory, key: &Key) -> Facts {
+    let mut facts = Facts::from([("claim".into(), key.name.to_string())]);
+    let Some(claim) = inventory.claims.get(key) else {
+        return facts;
+    };
+    let mut add = |name: &str, value: &str| {
+        if !value.is_empty() {
+            facts.insert(name.into(), value.into());
+        }
+    };
+    let users = inventory
+        .pods_of_claim(key)
+        .filter(|pod| !pod.is_finished());
+    add("volume_users", &users.count().to_string());
+    add("volume_mode", &claim.volume_mode);
+    add("pv", &claim.volume);
+    add("class", claim.class_name().map_or("", |name| name));
+    if let Some(class) = claim
+        .class_name()
+        .and_then(|name| inventory.classes.find("", name))
+    {
+        add("driver", &class.provisioner);
+        add(
+            "volume_type",
+            type_by_words(&class.provisioner).unwrap_or_default(),
+        );
+    }
+    if let Some(volume) = inventory.volumes.find("", &claim.volume) {
+        add("volume_type", volume_type(volume).unwrap_or_default());
+        if let Backend::Csi { driver, .. } = &volume.backend {
+            add("driver", driver);
+            add("mount_secret", &volume.has_mount_secret().to_string());
+        }
+    }
+    facts
+}
+
+fn volume_type(volume: &Volume) -> Option<&'static str> {
+    match &volume.backend {
+        Backend::Nfs(..) => Some("nfs"),
+        Backend::Local(_) | Backend::HostPath(_) => Some("local"),
+        Backend::Csi {
+            driver,
+            attributes,
+            fs,
+            ..
+        } => {
+            // Longhorn serves ReadWriteMany volumes over NFS, whatever their own file system
+            if driver.contains("longhorn")
+                && volume.modes.iter().any(|mode| mode == "ReadWriteMany")
+            {
+                return Some("nfs");
+            }
+            let attached_by = attributes.get("node_attach_driver");
+            let words = attached_by.into_iter().chain([driver, fs]);
+            words.into_iter().find_map(|text| type_by_words(text))
+        }
+        Backend::Other => None,
+    }
+}
+
+/// The type of volume that the name of a driver or a file system stands for.
+fn type_by_words(text: &str) -> Option<&'static str> {
+    const TYPES: [(&str, &[&str]); 5] = [
+        ("nfs", &["nfs", "efs."]),
+        ("smb", &["smb", "cifs"]),
+        ("cephfs", &["cephfs"]),
+        ("fuse", &["fuse", "rclone", "juicefs", "seaweedfs", "s3"]),
+        (
+            "block",
+            &[
+                "ext3", "ext4", "xfs", "btrfs", "iscsi", "nvme", "rbd", "topolvm", "linstor",
+                "ebs.",
+            ],
+        ),
+    ];
+    let found = TYPES
+        .iter()
+        .find(|(_, words)| words.iter().any(|word| text.contains(word)));
+    found.map(|(name, _)| *name)
+}

@@ -1,0 +1,104 @@
+//! What a diagnosis read, so that it can be kept until that changes.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    domain::{Text, Time},
+    insight::diagnosis::Case,
+};
+
+/// No result is kept longer, in seconds: a rule may have looked for something that was not there yet.
+const LONGEST: i64 = 300;
+/// Nor is any made again sooner for the passing of time alone.
+const SHORTEST: i64 = 10;
+
+/// The inputs of one or several diagnoses.
+#[derive(Clone, Debug)]
+pub(crate) struct Inputs {
+    namespaces: BTreeSet<Text>,
+    /// Objects anywhere, or usage, were read.
+    cluster: bool,
+    /// Seconds after which time alone may change the result.
+    lifetime: i64,
+}
+
+impl Default for Inputs {
+    fn default() -> Self {
+        Self {
+            namespaces: BTreeSet::new(),
+            cluster: false,
+            lifetime: LONGEST,
+        }
+    }
+}
+
+impl Inputs {
+    pub(crate) fn add_namespace(&mut self, namespace: &str) {
+        if !self.namespaces.contains(namespace) {
+            self.namespaces.insert(namespace.into());
+        }
+    }
+
+    pub(crate) const fn add_cluster(&mut self) {
+        self.cluster = true;
+    }
+
+    /// Notes that a rule compared an age with a threshold. The result is kept for a quarter of that age, so
+    /// that is how late a threshold can be noticed.
+    pub(crate) fn add_age(&mut self, seconds: i64) {
+        self.lifetime = self.lifetime.min((seconds / 4).max(SHORTEST));
+    }
+
+    pub(crate) fn add(&mut self, other: &Self) {
+        other
+            .namespaces
+            .iter()
+            .for_each(|namespace| self.add_namespace(namespace));
+        self.cluster |= other.cluster;
+        self.lifetime = self.lifetime.min(other.lifetime);
+    }
+
+    pub(crate) const fn is_cluster_wide(&self) -> bool {
+        self.cluster
+    }
+
+    /// Their present state.
+    pub(crate) fn stamp(self, case: &Case<'_>) -> Stamp {
+        Stamp {
+            version: self.version(case),
+            at: case.now,
+            inputs: self,
+        }
+    }
+
+    fn version(&self, case: &Case<'_>) -> u64 {
+        if self.cluster {
+            return case
+                .inventory
+                .version()
+                .wrapping_add(case.logs.fingerprint());
+        }
+        let of = |namespace: &Text| {
+            case.inventory
+                .changes_in(namespace)
+                .wrapping_add(case.logs.fingerprint_of(namespace))
+        };
+        self.namespaces.iter().map(of).fold(0, u64::wrapping_add)
+    }
+}
+
+/// The state that inputs had when a result was made from them.
+#[derive(Debug)]
+pub(crate) struct Stamp {
+    inputs: Inputs,
+    version: u64,
+    at: Time,
+}
+
+impl Stamp {
+    /// Whether the result still holds.
+    pub(crate) fn is_current(&self, case: &Case<'_>) -> bool {
+        let age = case.now.duration_since(self.at).as_secs();
+        (0..self.inputs.lifetime).contains(&age) && self.inputs.version(case) == self.version
+    }
+}

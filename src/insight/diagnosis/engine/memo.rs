@@ -1,0 +1,90 @@
+//! Work that the diagnoses of one survey share: log digests, and indexes that are built on first use.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use rustc_hash::FxHashMap;
+
+use crate::{
+    domain::{LogBook, LogKey, Service, Text},
+    insight::diagnosis::{
+        Case,
+        engine::namespace_index::NamespaceIndex,
+        logs::{digest::Digest, mentions::Mentions},
+    },
+    inventory::Inventory,
+};
+
+/// Shared work. Digests stay valid for as long as their log does; the indexes belong to one state of the
+/// inventory, and [`Memo::next_survey`] drops them.
+#[derive(Debug, Default)]
+pub(crate) struct Memo {
+    digests: Mutex<FxHashMap<LogKey, (u64, Arc<Digest>)>>,
+    namespaces: Mutex<FxHashMap<Text, Arc<NamespaceIndex>>>,
+    mentions: Mutex<Option<(u64, Arc<Mentions>)>>,
+    addresses: Mutex<Option<Arc<FxHashMap<Text, Arc<Service>>>>>,
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Memo {
+    /// The digest of a log that is at hand.
+    pub(crate) fn digest(&self, case: &Case<'_>, key: &LogKey) -> Option<Arc<Digest>> {
+        let (text, hash) = case.logs.hashed(key)?;
+        let mut digests = locked(&self.digests);
+        if let Some((_, digest)) = digests.get(key).filter(|(known, _)| *known == hash) {
+            return Some(digest.clone());
+        }
+        let digest = Arc::new(Digest::of(text, case.runbooks));
+        digests.insert(key.clone(), (hash, digest.clone()));
+        Some(digest)
+    }
+
+    /// The index of a namespace.
+    pub(crate) fn namespace(&self, inventory: &Inventory, namespace: &str) -> Arc<NamespaceIndex> {
+        let mut namespaces = locked(&self.namespaces);
+        if let Some(index) = namespaces.get(namespace) {
+            return index.clone();
+        }
+        let index = Arc::new(NamespaceIndex::new(inventory, namespace));
+        namespaces.insert(namespace.into(), index.clone());
+        index
+    }
+
+    /// The Service that has an address, as its cluster IP or from its load balancer.
+    pub(crate) fn service_at(&self, inventory: &Inventory, address: &str) -> Option<Arc<Service>> {
+        let mut addresses = locked(&self.addresses);
+        let index = addresses.get_or_insert_with(|| {
+            let pairs = inventory.services.iter().flat_map(|service| {
+                let own = service.balancer.iter().chain([&service.cluster_ip]);
+                own.map(move |address| (address.clone(), service.clone()))
+            });
+            Arc::new(pairs.collect())
+        });
+        index.get(address).cloned()
+    }
+
+    /// The names in the error lines of all logs at hand.
+    pub(crate) fn mentions(&self, case: &Case<'_>) -> Arc<Mentions> {
+        let version = case.logs.fingerprint();
+        let mut mentions = locked(&self.mentions);
+        if let Some((_, index)) = mentions.as_ref().filter(|(known, _)| *known == version) {
+            return index.clone();
+        }
+        let digests = case
+            .logs
+            .iter()
+            .filter_map(|(key, _)| Some((key.clone(), self.digest(case, key)?)));
+        let index = Arc::new(Mentions::new(digests.collect()));
+        *mentions = Some((version, index.clone()));
+        index
+    }
+
+    /// Drops the indexes of the inventory, and the digests of logs that are gone.
+    pub(crate) fn next_survey(&self, logs: &LogBook) {
+        locked(&self.namespaces).clear();
+        *locked(&self.addresses) = None;
+        locked(&self.digests).retain(|key, _| logs.at(key).is_some());
+    }
+}

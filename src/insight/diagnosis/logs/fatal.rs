@@ -1,0 +1,103 @@
+//! Finds the error that ended a program: the end of the last chain of causes in its log.
+
+use crate::insight::diagnosis::logs::line::{self, Role};
+
+/// Lines from the end, not counting stack frames, in which the error is searched.
+const WINDOW: usize = 60;
+/// Lines below an error that may belong to it.
+const CONTINUATION: usize = 7;
+
+/// Messages that only announce the end.
+const ANNOUNCEMENTS: [&str; 12] = [
+    "abort",
+    "exiting",
+    "exited",
+    "exit status",
+    "exit code",
+    "shutting down",
+    "shutdown",
+    "terminating",
+    "command failed",
+    "failed to boot",
+    "giving up",
+    "a complete log of this run",
+];
+/// A message longer than this says more than that the program ends.
+const LONGEST_ANNOUNCEMENT: usize = 64;
+
+/// The lines of the fatal error: the error itself and those that continue it.
+pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
+    let recent: Vec<usize> = (0..lines.len())
+        .rev()
+        .filter(|at| lines[*at].1 != Role::Frame)
+        .take(WINDOW)
+        .collect();
+    let last = |wanted: &dyn Fn(&str, Role) -> bool| {
+        let mut candidates = recent.iter().copied();
+        candidates.find(|at| wanted(lines[*at].0, lines[*at].1) && !announces_end(lines[*at].0))
+    };
+    // Spring Boot explains some failures instead of printing their trace
+    let described = last(&|text, _| text == "Description:").map(|at| at + 1);
+    let thrown = last(&|_, role| role >= Role::Exception);
+    let logged = last(&|text, role| {
+        role == Role::Error
+            || role == Role::Plain && !text.starts_with([' ', '\t']) && line::has_error_word(text)
+    });
+    let head = match (described.filter(|at| *at < lines.len()), thrown, logged) {
+        (Some(at), ..) => at,
+        // an exception that the program survived lies before the error that it did not
+        (None, Some(thrown), Some(logged)) if went_on(&lines[thrown..logged.max(thrown)]) => logged,
+        (None, Some(thrown), _) => root_cause(lines, thrown),
+        (None, None, logged) => logged?,
+    };
+    Some(head..head + 1 + continuation(lines, head))
+}
+
+/// Whether the program logged ordinary work after the exception that begins these lines.
+fn went_on(lines: &[(&str, Role)]) -> bool {
+    let caught = lines
+        .first()
+        .is_some_and(|(_, role)| *role == Role::Exception);
+    let is_work = |(text, role): &(&str, Role)| *role == Role::Info && !announces_end(text);
+    caught && lines.iter().any(is_work)
+}
+
+fn announces_end(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    ANNOUNCEMENTS.iter().any(|words| lower.contains(words))
+        && line::message(text).len() <= LONGEST_ANNOUNCEMENT
+}
+
+/// Java, .NET and Node print the root cause last. Python prints it first, and Rust's `anyhow` lists the
+/// causes below a bare `Caused by:`.
+fn root_cause(lines: &[(&str, Role)], mut at: usize) -> usize {
+    if lines[at].0.trim() == "Caused by:" {
+        let listed = lines[at + 1..]
+            .iter()
+            .take_while(|(text, _)| text.starts_with(' '));
+        return at + listed.count();
+    }
+    loop {
+        let mut above = (0..at).rev().skip_while(|at| {
+            let (text, role) = lines[*at];
+            role == Role::Frame && !text.starts_with("The above exception was the direct cause")
+        });
+        let linked = above.next().filter(|at| lines[*at].1 == Role::Frame);
+        match linked.and_then(|_| above.find(|at| lines[*at].1 == Role::Exception)) {
+            Some(cause) => at = cause,
+            None => return at,
+        }
+    }
+}
+
+/// How many lines below an error continue it.
+fn continuation(lines: &[(&str, Role)], head: usize) -> usize {
+    let introduces = lines[head].0.ends_with(':');
+    let below = lines[head + 1..].iter().take(CONTINUATION).enumerate();
+    below
+        .take_while(|(nth, (text, role))| {
+            let follows = text.starts_with([' ', '\t']) || introduces && *nth == 0;
+            follows && !matches!(role, Role::Frame | Role::Info)
+        })
+        .count()
+}

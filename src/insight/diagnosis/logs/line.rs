@@ -1,0 +1,392 @@
+//! The role of one log line: its level, whether it is a stack frame, and its message.
+
+use serde_json::Value;
+
+/// The level stands within so many bytes from the start of a plain line.
+const HEADER: usize = 72;
+
+/// Words that make a line without a level an error.
+const ERROR_WORDS: [&str; 27] = [
+    "error",
+    "fatal",
+    "panic",
+    "fail",
+    "exception",
+    "cannot",
+    "can't",
+    "couldn't",
+    "could not",
+    "denied",
+    "invalid",
+    "mismatch",
+    "missing",
+    "refused",
+    "unable",
+    "killed",
+    "not found",
+    "no such",
+    "not permitted",
+    "timed out",
+    "timeout",
+    "unknown",
+    "must ",
+    "required",
+    "forbidden",
+    "not set",
+    "unreachable",
+];
+
+/// What a line is, from the least to the most severe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Role {
+    /// A stack frame, or other scaffolding of a trace.
+    Frame,
+    /// Logged at INFO or below.
+    Info,
+    /// Has no level.
+    Plain,
+    /// Logged as a warning: the program went on.
+    Warning,
+    /// Logged as an error.
+    Error,
+    /// The head of an exception, or of its cause.
+    Exception,
+    /// A panic, or logged as fatal.
+    Fatal,
+}
+
+/// The role of a line, judged by itself.
+pub(crate) fn role(line: &str) -> Role {
+    let text = line.trim_start();
+    if is_frame(text, text.len() < line.len()) {
+        return Role::Frame;
+    }
+    if is_panic(text) {
+        return Role::Fatal;
+    }
+    if is_exception(text) {
+        return Role::Exception;
+    }
+    match level(text) {
+        // a program that logs a caught error at INFO did meet that error
+        Some(Role::Info) if carries_error(text) => Role::Warning,
+        Some(level) => level,
+        None => Role::Plain,
+    }
+}
+
+/// Whether a text has a word that speaks of an error.
+pub(crate) fn has_error_word(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    ERROR_WORDS.iter().any(|word| lower.contains(word))
+}
+
+fn is_frame(text: &str, indented: bool) -> bool {
+    const STARTS: [&str; 12] = [
+        "... ",
+        "File \"",
+        "--- End of ",
+        "goroutine ",
+        "created by ",
+        "Traceback (most",
+        "stack backtrace:",
+        "note: run with `RUST_",
+        "During handling of the above",
+        "The above exception was",
+        "Node.js v",
+        "[signal ",
+    ];
+    let after_at = text.strip_prefix("at ");
+    let call =
+        |rest: &str| rest.contains(['(', ':']) && !rest.starts_with(|c: char| c.is_ascii_digit());
+    if after_at.is_some_and(|rest| indented || call(rest)) {
+        return true;
+    }
+    if STARTS.iter().any(|start| text.starts_with(start)) {
+        return true;
+    }
+    // Go prints a function and, indented below it, its file
+    let first = text.split(' ').next().unwrap_or(text);
+    let go_file = indented && first.contains(".go:") && !first.ends_with(':');
+    let go_call = !indented
+        && text.ends_with(')')
+        && first.contains('(')
+        && first.contains('.')
+        && !text.contains(": ");
+    let marker = text
+        .bytes()
+        .all(|byte| matches!(byte, b'^' | b'~' | b'*' | b' '));
+    go_file || go_call || marker
+}
+
+fn is_panic(text: &str) -> bool {
+    text.starts_with("panic: ")
+        || text.starts_with("fatal error: ")
+        || (text.starts_with("thread '") && text.contains("panicked at"))
+}
+
+/// `java.io.IOException: …`, `KeyError: …`, `Caused by: …`, ` ---> System.Exception: …`.
+fn is_exception(text: &str) -> bool {
+    const STARTS: [&str; 6] = [
+        "Caused by:",
+        "---> ",
+        "[cause]:",
+        "[CAUSE]",
+        "Exception in thread",
+        "Unhandled exception",
+    ];
+    if STARTS.iter().any(|start| text.starts_with(start)) {
+        return true;
+    }
+    let is_name = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'$');
+    let (name, rest) = text.split_at(text.bytes().take_while(is_name).count());
+    let typed = ["Error", "Exception"].iter().any(|end| name.ends_with(end));
+    let qualified = name.contains(".errors.") || name.contains(".exceptions.");
+    (typed || qualified)
+        && (rest.is_empty() || [":", " (", " ["].iter().any(|s| rest.starts_with(s)))
+}
+
+fn carries_error(text: &str) -> bool {
+    [
+        "Exception: ",
+        "Error: ",
+        " error=\"",
+        " err=\"",
+        "\"error\":\"",
+        " error: ",
+        "ERROR",
+    ]
+    .iter()
+    .any(|mark| text.contains(mark))
+}
+
+fn level(text: &str) -> Option<Role> {
+    if text.starts_with('{') {
+        return json_level(text);
+    }
+    if let [letter, a, b, c, d, b' ', ..] = text.as_bytes()
+        && [a, b, c, d].iter().all(|digit| digit.is_ascii_digit())
+    {
+        // klog: `E0102 15:04:05`
+        return match letter {
+            b'I' => Some(Role::Info),
+            b'W' => Some(Role::Warning),
+            b'E' => Some(Role::Error),
+            b'F' => Some(Role::Fatal),
+            _ => None,
+        };
+    }
+    match text.find("level=") {
+        Some(at) => named_level(first_word(&text[at + "level=".len()..])),
+        None => header_level(text).map(|(role, _)| role),
+    }
+}
+
+fn json_level(text: &str) -> Option<Role> {
+    const KEYS: [&str; 7] = [
+        "\"level\":",
+        "\"severity\":",
+        "\"log.level\":",
+        "\"levelname\":",
+        "\"lvl\":",
+        "\"@level\":",
+        "\"s\":",
+    ];
+    let value = KEYS
+        .iter()
+        .find_map(|key| Some(&text[text.find(key)? + key.len()..]))?;
+    match first_word(value) {
+        // pino and bunyan count in tens, MongoDB has letters
+        "10" | "20" | "30" | "I" => Some(Role::Info),
+        "40" | "W" => Some(Role::Warning),
+        "50" | "E" => Some(Role::Error),
+        "60" | "F" => Some(Role::Fatal),
+        word => named_level(word),
+    }
+}
+
+fn first_word(text: &str) -> &str {
+    let mut words = text.split(|c: char| !c.is_ascii_alphanumeric());
+    words.find(|word| !word.is_empty()).unwrap_or_default()
+}
+
+/// The level in the header of a plain line, and where it ends. In lower case a word is a level only in
+/// brackets, between tabs, or at the very start with a colon.
+fn header_level(text: &str) -> Option<(Role, usize)> {
+    let bytes = text.as_bytes();
+    let mut at = 0;
+    while at < bytes.len().min(HEADER) {
+        let is_word = |byte: &&u8| byte.is_ascii_alphanumeric() || **byte == b'_';
+        let length = bytes[at..].iter().take_while(is_word).count();
+        if (3..=9).contains(&length) && bytes[at].is_ascii_alphabetic() {
+            let word = &text[at..at + length];
+            let before = at.checked_sub(1).map(|before| bytes[before]);
+            let marked = matches!(
+                (before, bytes.get(at + length)),
+                (Some(b'['), Some(b']' | b' ')) | (Some(b'\t'), Some(b'\t')) | (None, Some(b':'))
+            );
+            if (marked || word.bytes().all(|byte| byte.is_ascii_uppercase()))
+                && let Some(role) = named_level(word)
+            {
+                return Some((role, at + length));
+            }
+        }
+        at += length + 1;
+    }
+    None
+}
+
+fn named_level(word: &str) -> Option<Role> {
+    const LEVELS: [(Role, &[&str]); 4] = [
+        (
+            Role::Info,
+            &[
+                "info", "inf", "debug", "dbg", "dbug", "trace", "notice", "note",
+            ],
+        ),
+        (Role::Warning, &["warn", "warning", "wrn"]),
+        (Role::Error, &["error", "err", "erro", "severe", "fail"]),
+        (
+            Role::Fatal,
+            &["fatal", "fata", "ftl", "crit", "critical", "panic", "emerg"],
+        ),
+    ];
+    let has = |names: &[&str]| names.iter().any(|name| name.eq_ignore_ascii_case(word));
+    LEVELS
+        .iter()
+        .find(|(_, names)| has(names))
+        .map(|(role, _)| *role)
+}
+
+/// What a line says, without its time, level and other fields.
+pub(crate) fn message(line: &str) -> String {
+    let text = line.trim();
+    let fields = match serde_json::from_str::<Value>(text) {
+        Ok(Value::Object(object)) => joined(|key| {
+            let value = object.get(key)?;
+            let text = value.as_str().or_else(|| value["message"].as_str());
+            text.map(str::to_owned)
+        }),
+        _ if text.contains("level=") => joined(|key| logfmt_value(text, key)),
+        _ => None,
+    };
+    if let Some(fields) = fields {
+        return fields;
+    }
+    let klog = text
+        .split_once(".go:")
+        .and_then(|(_, rest)| rest.split_once("] "));
+    let rest = match (klog, header_level(text)) {
+        (Some((_, rest)), _) => rest,
+        _ if is_panic(text) => text,
+        (None, Some((_, end))) => text[end..].trim_start_matches([']', ':', '-', '|', ' ', '\t']),
+        (None, None) => text,
+    };
+    // Spring Boot: `1 --- [main] logger : message`
+    let spring = rest
+        .split_once(" --- ")
+        .and_then(|(_, rest)| rest.split_once(" : "));
+    let rest = spring.map_or(rest, |(_, message)| message);
+    let marks = ["Caused by:", "--->", "[cause]:", "[CAUSE]"];
+    let cause = marks.iter().find_map(|mark| rest.strip_prefix(mark));
+    cause.unwrap_or(rest).trim().to_owned()
+}
+
+/// The message and the error of a structured line.
+fn joined(value: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let said = ["msg", "message", "log_message", "@message", "event"];
+    let error = ["error", "err", "exception"];
+    let first = |keys: &[&str]| keys.iter().find_map(|key| value(key));
+    match (first(&said), first(&error)) {
+        (Some(said), Some(error)) => Some(format!("{said}: {error}")),
+        (said, error) => said.or(error),
+    }
+}
+
+fn logfmt_value(text: &str, key: &str) -> Option<String> {
+    let (_, rest) = text.split_once(&format!(" {key}="))?;
+    if !rest.starts_with('"') {
+        return rest.split(' ').next().map(str::to_owned);
+    }
+    let mut values = serde_json::Deserializer::from_str(rest).into_iter::<String>();
+    values.next()?.ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_have_the_role_that_their_program_gave_them() {
+        for (expected, line) in [
+            (
+                Role::Frame,
+                "\tat org.example.Pool.connectionRefused(Pool.java:42)",
+            ),
+            (Role::Frame, "  File \"/app/main.py\", line 3, in <module>"),
+            (Role::Frame, "main.run(0xc000012345, {0x1, 0x2})"),
+            (Role::Frame, "\t/src/main.go:42 +0x1d"),
+            (
+                Role::Info,
+                "2026-01-01 10:00:00.123  INFO 1 --- [main] a.B : cannot be slower",
+            ),
+            (
+                Role::Info,
+                r#"{"severity":"debug","message":"failed attempts: 0"}"#,
+            ),
+            (
+                Role::Info,
+                "I0102 15:04:05.000 1 main.go:3] permission denied is tolerated",
+            ),
+            (Role::Plain, "no information about error budgets"),
+            (Role::Warning, "time=x level=warn msg=slow"),
+            (
+                Role::Warning,
+                "time=x level=info msg=retry err=\"connection refused\"",
+            ),
+            (
+                Role::Error,
+                "2026/01/01 10:00:00 [error] 7#7: upstream timed out",
+            ),
+            (Role::Error, r#"{"level":50,"msg":"lost"}"#),
+            (
+                Role::Exception,
+                "Caused by: java.net.UnknownHostException: db",
+            ),
+            (Role::Exception, "KeyError: 'PORT'"),
+            (Role::Fatal, "thread 'main' panicked at src/main.rs:2:5:"),
+            (
+                Role::Fatal,
+                "2026-01-01 10:00:00 UTC [1] FATAL:  lock file exists",
+            ),
+        ] {
+            assert_eq!(role(line), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_message_has_no_time_level_or_other_field() {
+        for (line, expected) in [
+            (
+                r#"{"level":"fatal","msg":"start","error":"no port","ts":1}"#,
+                "start: no port",
+            ),
+            (
+                r#"ts=1 level=error msg="load \"a\"" err="not there" n=2"#,
+                "load \"a\": not there",
+            ),
+            ("E0102 15:04:05.000 1 main.go:3] no leader", "no leader"),
+            (
+                "2026-01-01 10:00:00 ERROR 1 --- [main] o.s.Boot : run failed",
+                "run failed",
+            ),
+            (
+                "Caused by: java.io.IOException: closed",
+                "java.io.IOException: closed",
+            ),
+            ("ошибка [error] нет", "нет"),
+        ] {
+            assert_eq!(message(line), expected);
+        }
+    }
+}

@@ -1,0 +1,6 @@
+//! Log reading: the level of each line, the error that ended the program, and an index of both.
+
+pub(crate) mod digest;
+pub(crate) mod fatal;
+pub(crate) mod line;
+pub(crate) mod mentions;

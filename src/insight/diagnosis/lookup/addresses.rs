@@ -1,0 +1,232 @@
+//! The network addresses in the environment and the arguments of a pod.
+
+use crate::{
+    domain::{Container, EnvValue, Key, PodSpec, Text},
+    inventory::Inventory,
+};
+
+/// Endings of the names of variables that hold a bare host.
+const HOST_SETTINGS: [&str; 6] = [
+    "_HOST",
+    "_HOSTNAME",
+    "_ADDR",
+    "_ADDRESS",
+    "_SERVER",
+    "_ENDPOINT",
+];
+/// Words in the names of settings whose value is no address to connect to.
+const NO_DESTINATION: [&str; 16] = [
+    "LISTEN",
+    "BIND",
+    "ADVERTISE",
+    "NO_PROXY",
+    "IMAGE",
+    "PUBLIC",
+    "EXTERNAL",
+    "ALLOWED",
+    "PASSWORD",
+    "SECRET",
+    "TOKEN",
+    "AUTH_BASIC",
+    "USER",
+    "VERSION",
+    "TAG",
+    "MODEL",
+];
+/// Words that mark an address which a program works without.
+const OPTIONAL: [&str; 14] = [
+    "OTEL",
+    "OTLP",
+    "JAEGER",
+    "ZIPKIN",
+    "TRAC",
+    "COLLECTOR",
+    "STATSD",
+    "METRIC",
+    "SENTRY",
+    "TELEMETRY",
+    "DATADOG",
+    "OPTIONAL",
+    "SMTP",
+    "FALLBACK",
+];
+/// Schemes whose first part is no host.
+const HOSTLESS: [&str; 8] = [
+    "file", "unix", "sqlite", "s3", "gs", "op", "vault", "secret",
+];
+
+/// An address that a container is configured with. Only the host and the port are kept: the rest of a URL
+/// may hold a password.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Address {
+    /// The container.
+    pub container: Text,
+    /// The variable or flag that holds it.
+    pub setting: String,
+    /// Host name.
+    pub host: String,
+    /// Port, where one is written.
+    pub port: Option<i32>,
+}
+
+impl Address {
+    /// Whether programs usually work without it, as without their tracing collector.
+    pub(crate) fn is_optional(&self) -> bool {
+        let words = format!("{} {}", self.setting, self.host).to_uppercase();
+        OPTIONAL.iter().any(|word| words.contains(word))
+    }
+
+    /// As `redis:6379`.
+    pub(crate) fn written(&self) -> String {
+        self.port
+            .map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))
+    }
+
+    /// Its field in a pod's spec.
+    pub(crate) fn path(&self) -> String {
+        let list = if self.setting.starts_with('-') {
+            "args"
+        } else {
+            "env"
+        };
+        format!(
+            "spec.containers[{}].{list}[{}]",
+            self.container, self.setting
+        )
+    }
+
+    /// The Service that cluster DNS would look for, for a pod in this namespace; `None` for a host outside.
+    pub(crate) fn service(&self, inventory: &Inventory, namespace: &str) -> Option<Key> {
+        let labels: Vec<&str> = self.host.trim_end_matches('.').split('.').collect();
+        match labels[..] {
+            [name] => Some(Key::new(namespace, name)),
+            [name, namespace, "svc", ..] | [_, name, namespace, "svc", ..] => {
+                Some(Key::new(namespace, name))
+            }
+            [name, namespace] => inventory
+                .namespaces
+                .find("", namespace)
+                .map(|_| Key::new(namespace, name)),
+            _ => None,
+        }
+    }
+}
+
+/// The addresses of all containers of a template.
+pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
+    let mut all = Vec::new();
+    for container in spec.all_containers() {
+        let mut add = |setting: &str, value: &str| {
+            let upper = setting.to_uppercase().replace('-', "_");
+            if NO_DESTINATION.iter().any(|word| has_word(&upper, word)) {
+                return;
+            }
+            let bare = HOST_SETTINGS.iter().any(|end| upper.ends_with(end));
+            for (host, port) in value.split([',', ' ']).filter_map(|word| parse(word, bare)) {
+                all.push(Address {
+                    container: container.name.clone(),
+                    setting: setting.to_owned(),
+                    host: host.to_owned(),
+                    port: port.or_else(|| port_beside(container, setting)),
+                });
+            }
+        };
+        for variable in &container.env {
+            if let EnvValue::Literal(value) = &variable.value {
+                add(&variable.name, value);
+            }
+        }
+        let words = container.command.iter().chain(&container.args);
+        for (flag, value) in words.filter_map(|word| word.split_once('=')) {
+            if flag.starts_with('-') && !flag.contains(' ') {
+                add(flag, value);
+            }
+        }
+    }
+    all
+}
+
+/// Whether a name has a word between its underscores; `USER_SERVICE_ADDR` is no user name.
+fn has_word(name: &str, word: &str) -> bool {
+    let serves = name.contains("SERVICE")
+        || name.ends_with("_ADDR") && !matches!(word, "LISTEN" | "BIND" | "ADVERTISE");
+    !serves && name.contains(word)
+}
+
+/// `DB_PORT` beside `DB_HOST`.
+fn port_beside(container: &Container, setting: &str) -> Option<i32> {
+    let stem = setting
+        .strip_suffix("_HOST")
+        .or_else(|| setting.strip_suffix("_HOSTNAME"))?;
+    let beside = container
+        .env
+        .iter()
+        .find(|one| one.name.strip_suffix("_PORT") == Some(stem))?;
+    match &beside.value {
+        EnvValue::Literal(port) => port.parse().ok(),
+        _ => None,
+    }
+}
+
+/// The host and port of a URL, of `host:port`, or of a bare host where one is expected.
+fn parse(word: &str, bare: bool) -> Option<(&str, Option<i32>)> {
+    let (is_url, rest) = match word.split_once("://") {
+        Some((scheme, _)) if HOSTLESS.contains(&scheme) => return None,
+        Some((_, rest)) => (true, rest.trim_start_matches('/')),
+        None => (false, word),
+    };
+    let rest = rest
+        .rsplit_once('@')
+        .filter(|_| is_url)
+        .map_or(rest, |(_, after)| after);
+    let authority = if is_url {
+        rest.split(['/', '?', ';']).next()?
+    } else {
+        rest
+    };
+    let (host, port) = match authority.split_once(':') {
+        Some((host, port)) => (
+            host,
+            Some(port.parse::<u16>().ok().filter(|port| *port > 20)?.into()),
+        ),
+        None if is_url || bare => (authority, None),
+        None => return None,
+    };
+    let is_name = host.starts_with(|c: char| c.is_ascii_lowercase())
+        && host
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_'));
+    (is_name && !matches!(host, "localhost" | "true" | "false" | "none" | "auto"))
+        .then_some((host, port))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_host_and_port_are_taken_from_a_value() {
+        for (word, bare, expected) in [
+            (
+                "postgres://app:p@ss@db:5432/app?ssl=off",
+                false,
+                Some(("db", Some(5432))),
+            ),
+            (
+                "jdbc:mysql://db.data.svc/shop",
+                false,
+                Some(("db.data.svc", None)),
+            ),
+            ("dns:///cart:7070", false, Some(("cart", Some(7070)))),
+            ("cache", true, Some(("cache", None))),
+            ("cache", false, None),
+            ("0.0.0.0:8080", true, None),
+            ("http://localhost:9000", false, None),
+            ("$(POD_NAME).db:5432", true, None),
+            ("s3://bucket/path", false, None),
+            ("redis:7", false, None),
+        ] {
+            assert_eq!(parse(word, bare), expected, "{word}");
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! Checks old complaints against the present: an object that an event calls missing may exist by now.
+
+use crate::{
+    domain::ObjectRef,
+    insight::diagnosis::{
+        engine::{context::Context, signal::Finding},
+        rules::quota,
+    },
+};
+
+/// Causes that name a missing object of a kind that has no struct of its own, or of the whole cluster.
+const OTHERS: [(&str, &str, &str); 3] = [
+    ("serviceaccount-missing", "ServiceAccount", "account"),
+    ("priorityclass-missing", "PriorityClass", "class"),
+    ("storageclass-missing", "StorageClass", "class"),
+];
+
+/// Replaces each finding about a missing object that exists by one that says so.
+pub(crate) fn examine(cx: &mut Context<'_>) {
+    let typed = quota::MISSING.map(|(cause, kind, fact)| (cause, kind.as_str(), fact));
+    for (cause, kind, fact) in typed.into_iter().chain(OTHERS) {
+        let inventory = cx.inventory();
+        let existing = |found: &Finding| {
+            let name = found.facts.get(fact).filter(|_| found.cause == cause)?;
+            let places = [&*found.object.key.namespace, ""].into_iter();
+            places
+                .map(|namespace| ObjectRef::new(kind, namespace, name))
+                .find(|one| inventory.object(one).is_some())
+        };
+        let outdated: Vec<Finding> = cx
+            .findings
+            .extract_if(.., |found| existing(found).is_some())
+            .collect();
+        for found in outdated {
+            let Some(object) = existing(&found) else {
+                continue;
+            };
+            cx.pass(
+                format!("{object} exists"),
+                "an earlier event says that it did not",
+            );
+            cx.report(
+                "missing-object-exists-now",
+                &found.object,
+                0.4,
+                found.evidence,
+                &[("existing", &object.to_string())],
+            );
+        }
+    }
+}

@@ -1,0 +1,222 @@
+//! A pod as a client: do the addresses in its environment and arguments lead to a Service and a port?
+
+use crate::{
+    domain::{Key, Kind, Pod, Service, Text},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{
+            addresses::{self, Address},
+            hostnames, log_tail, ports, similar, workloads,
+        },
+        rules::{
+            network::{dns, network_policy},
+            quota,
+        },
+    },
+};
+
+/// Checks the addresses of a pod. Returns whether one that it needs leads nowhere.
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
+    let addresses = addresses::of(&pod.spec);
+    if addresses.is_empty() || !cx.readable(Kind::Service) {
+        return false;
+    }
+    let mut failing = false;
+    for address in &addresses {
+        let key = address.service(cx.inventory(), pod.meta.namespace());
+        let Some(key) = key.filter(|_| !is_local(cx, pod, address)) else {
+            continue;
+        };
+        cx.depends_on(&key.namespace);
+        failing |= match cx.inventory().services.get(&key) {
+            Some(service) => {
+                wrong_port(cx, pod, address, service)
+                    || !address.is_optional()
+                        && (dns::by_settings(cx, pod, address)
+                            || network_policy::between(cx, pod, service, address))
+            }
+            None => missing(cx, pod, address, &key),
+        };
+    }
+    failing
+}
+
+/// Whether a host is resolved without cluster DNS: the pod itself, one of its aliases, or a node.
+fn is_local(cx: &Context<'_>, pod: &Pod, address: &Address) -> bool {
+    **pod.meta.name() == *address.host
+        || pod.host_aliases().contains(&&*address.host)
+        || cx.inventory().nodes.find("", &address.host).is_some()
+}
+
+/// The newest error line of a pod that has one of these words.
+pub(crate) fn complaint(
+    cx: &mut Context<'_>,
+    pod: &Pod,
+    container: &Text,
+    tells: impl Fn(&str) -> bool,
+) -> Option<Evidence> {
+    cx.request_log(pod, container);
+    log_tail::digests(cx, pod, container).find_map(|(key, digest)| {
+        let entry = digest.errors().rfind(|entry| tells(&entry.text))?;
+        Some(Signal::entry("log:app", &key, entry, None).evidence())
+    })
+}
+
+fn wrong_port(cx: &mut Context<'_>, pod: &Pod, address: &Address, service: &Service) -> bool {
+    // a headless Service resolves to its pods, which may be reached on any port
+    let is_proxied = service.cluster_ip != "None" && service.kind != "ExternalName";
+    let Some(port) = address
+        .port
+        .filter(|port| is_proxied && !service.ports.iter().any(|one| one.port == *port))
+    else {
+        return false;
+    };
+    let names_it = |line: &str| {
+        line.contains(&port.to_string())
+            && (line.contains(&address.host) || line.contains(&*service.cluster_ip))
+    };
+    let complaint = complaint(cx, pod, &address.container, names_it);
+    let (object, ports) = (pod.reference(), ports::of_service(service));
+    let confidence = if complaint.is_some() || !workloads::is_ready(pod) {
+        0.95
+    } else {
+        0.85
+    };
+    let mut evidence = vec![
+        field(&object, &address.path(), address.written()),
+        field(&service.reference(), "spec.ports[].port", ports.clone()),
+    ];
+    evidence.extend(complaint);
+    cx.fail(
+        format!("Service {} has no port {port}", service.meta.key),
+        address.setting.clone(),
+    );
+    let facts = [
+        ("setting", &*address.setting),
+        ("host", &*address.host),
+        ("port", &*port.to_string()),
+        ("ports", &*ports),
+    ];
+    cx.report_or_note(
+        !address.is_optional(),
+        "address-port-mismatch",
+        &object,
+        confidence,
+        evidence,
+        &facts,
+    )
+}
+
+fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> bool {
+    if address.is_optional() {
+        return false;
+    }
+    let unresolved = |line: &str| {
+        !workloads::is_ready(pod)
+            && hostnames::is_unresolved(line)
+            && hostnames::lost_name(line).is_none()
+    };
+    let complaint = complaint(cx, pod, &address.container, |line| {
+        hostnames::says(line, &address.host) || unresolved(line)
+    });
+    if complaint.is_none() && cx.is_dump() && !cx.knows_namespace(&key.namespace) {
+        return false;
+    }
+    let meant = meant_service(cx, pod, address, key);
+    let object = pod.reference();
+    let confidence = match (&complaint, &meant) {
+        (Some(_), _) => 0.95,
+        (None, Some(_)) => 0.8,
+        (None, None) => 0.0,
+    };
+    let mut evidence = vec![field(&object, &address.path(), address.written())];
+    evidence.extend(complaint);
+    let hint = meant.map_or_else(String::new, |meant| format!("; did you mean {meant}?"));
+    let facts = [
+        ("setting", &*address.setting),
+        ("host", &*address.host),
+        ("hint", &*hint),
+    ];
+    let fault = confidence > 0.0;
+    if fault {
+        cx.fail(
+            format!("Service {key} does not exist"),
+            address.setting.clone(),
+        );
+    }
+    cx.report_or_note(
+        fault,
+        "address-unknown-service",
+        &object,
+        confidence,
+        evidence.clone(),
+        &facts,
+    );
+    let has_backend = cx
+        .index(&key.namespace)
+        .all_workloads()
+        .iter()
+        .any(|one| one.meta.key == *key);
+    fault | ((fault || has_backend) && missing_for_workload(cx, key, has_backend, &evidence))
+}
+
+/// The address is right where a workload of that name runs: then it is the Service that is missing.
+fn missing_for_workload(
+    cx: &mut Context<'_>,
+    key: &Key,
+    has_backend: bool,
+    evidence: &[Evidence],
+) -> bool {
+    if quota::behind_missing(cx, Kind::Service, key, "address-unknown-service", evidence) {
+        return true;
+    }
+    let index = cx.index(&key.namespace);
+    let backend = index
+        .all_workloads()
+        .iter()
+        .find(|one| has_backend && one.meta.key == *key);
+    let Some(backend) = backend
+        .filter(|one| one.desired > 0 && index.services(&one.template_labels).next().is_none())
+    else {
+        return false;
+    };
+    cx.cap_confidence("address-unknown-service", 0.6);
+    cx.report(
+        "service-missing",
+        &backend.reference(),
+        0.92,
+        evidence.to_vec(),
+        &[],
+    );
+    true
+}
+
+/// The existing Service that an address most likely means: one with its port, and with nearly its name or with
+/// the name that the setting spells; or the same name in another namespace.
+fn meant_service(cx: &Context<'_>, pod: &Pod, address: &Address, key: &Key) -> Option<String> {
+    let has_port = |service: &Service| {
+        address
+            .port
+            .is_none_or(|port| service.ports.iter().any(|one| one.port == port))
+    };
+    let setting = similar::letters(&address.setting);
+    let others = addresses::of(&pod.spec);
+    let mut beside = cx.inventory().services.in_namespace(pod.meta.namespace());
+    let found = beside.find(|service| {
+        let name = service.meta.name();
+        let stem = similar::letters(name.split('-').next().unwrap_or(name));
+        let spelled = address.port.is_some() && stem.len() > 3 && setting.starts_with(&stem);
+        let alike = similar::is_typo(&key.name, name)
+            || address.port.is_some() && similar::extends(&key.name, name);
+        let own = !service.selector.is_empty() && pod.meta.labels.contains(&service.selector);
+        (alike || spelled)
+            && has_port(service)
+            && !own
+            && !others.iter().any(|other| *other.host == **name)
+    });
+    found.map(|service| service.meta.name().to_string())
+}

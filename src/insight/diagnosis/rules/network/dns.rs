@@ -1,0 +1,166 @@
+//! Why the name of a Service that exists does not resolve: the pod's DNS settings, a NetworkPolicy, or
+//! cluster DNS itself.
+
+use crate::{
+    domain::{Pod, Service},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{addresses::Address, hostnames, workloads},
+        rules::{
+            network::{client, network_policy},
+            workload,
+        },
+    },
+};
+
+/// The pod's setting that keeps it from cluster DNS, with the cause's confidence if a lookup did fail.
+fn setting(cx: &Context<'_>, pod: &Pod) -> Option<(Evidence, String)> {
+    let object = pod.reference();
+    let servers = pod.nameservers();
+    match pod.dns_policy() {
+        "None" if servers.iter().any(|server| is_cluster_dns(cx, server)) => None,
+        "None" => {
+            let servers = servers.join(", ");
+            let words = format!("dnsPolicy None and dnsConfig.nameservers {servers}");
+            Some((field(&object, "spec.dnsConfig.nameservers", servers), words))
+        }
+        "Default" => Some((
+            field(&object, "spec.dnsPolicy", "Default"),
+            "dnsPolicy Default".into(),
+        )),
+        "ClusterFirst" if pod.spec.host_network => {
+            let words = "hostNetwork without dnsPolicy ClusterFirstWithHostNet";
+            Some((field(&object, "spec.hostNetwork", "true"), words.into()))
+        }
+        _ => None,
+    }
+}
+
+/// Whether a name server is a Service, the node-local cache, or a sidecar: each may forward to cluster DNS.
+fn is_cluster_dns(cx: &Context<'_>, server: &str) -> bool {
+    server.starts_with("169.254.") || server.starts_with("127.") || cx.service_at(server).is_some()
+}
+
+/// A pod that has the name of a Service in its settings, and does not use cluster DNS. The server that it does
+/// use may forward there, so without a failed lookup this is only likely.
+pub(crate) fn by_settings(cx: &mut Context<'_>, pod: &Pod, address: &Address) -> bool {
+    let Some((setting, words)) = setting(cx, pod) else {
+        return false;
+    };
+    let complaint = client::complaint(cx, pod, &address.container, |line| {
+        hostnames::is_unresolved(line)
+            || line.contains("name resolver error")
+            || hostnames::says(line, &address.host)
+    });
+    let confidence = if complaint.is_some() { 0.95 } else { 0.7 };
+    let object = pod.reference();
+    let mut evidence = vec![setting, field(&object, &address.path(), address.written())];
+    evidence.extend(complaint);
+    cx.fail(
+        format!("Pod {} does not use cluster DNS", pod.meta.key),
+        words.clone(),
+    );
+    cx.report(
+        "pod-dns-settings",
+        &object,
+        confidence,
+        evidence,
+        &[("settings", &words), ("host", &address.host)],
+    );
+    true
+}
+
+/// Explains a failed lookup of a name that should resolve. Returns whether it found the cause.
+pub(crate) fn failed_lookup(
+    cx: &mut Context<'_>,
+    pod: &Pod,
+    signal: &Signal,
+    service: Option<&Service>,
+) -> bool {
+    let host = hostnames::lost_name(&signal.text).unwrap_or_default();
+    let is_outside = service.is_none() && host.contains('.') && !host.contains(".svc");
+    let own_servers = pod.dns_policy() == "None";
+    if let Some((setting, words)) = setting(cx, pod).filter(|_| own_servers || !is_outside) {
+        cx.fail(
+            format!("Pod {} does not use cluster DNS", pod.meta.key),
+            words.clone(),
+        );
+        let confidence = if service.is_some() { 0.96 } else { 0.85 };
+        let facts = [("settings", &*words), ("host", &*host)];
+        cx.report(
+            "pod-dns-settings",
+            &pod.reference(),
+            confidence,
+            vec![signal.evidence(), setting],
+            &facts,
+        );
+        return true;
+    }
+    // "no such host" is an answer: only a name that exists, or no answer at all, points at the way to DNS
+    let unanswered = [
+        "timeout",
+        "timed out",
+        "emporary",
+        "EAI_AGAIN",
+        "misbehaving",
+        "refused",
+    ];
+    if service.is_none() && !unanswered.iter().any(|word| signal.text.contains(word)) {
+        return false;
+    }
+    if network_policy::blocks_dns(cx, pod, signal) || cluster_dns_is_down(cx, signal) {
+        return true;
+    }
+    // a headless Service has records only for its ready pods
+    let Some(service) =
+        service.filter(|one| one.cluster_ip != "None" && one.kind != "ExternalName")
+    else {
+        return false;
+    };
+    let in_reach = host.contains('.') || service.meta.namespace() == pod.meta.namespace();
+    let mut pods = workloads::pods_behind(cx, &service.meta.key).into_iter();
+    if !in_reach || !pods.any(|one| workloads::is_ready(&one)) {
+        return false;
+    }
+    let evidence = vec![
+        signal.evidence(),
+        field(&service.reference(), "spec.clusterIP", &*service.cluster_ip),
+    ];
+    cx.report(
+        "dns-lookup-failed",
+        &pod.reference(),
+        0.7,
+        evidence,
+        &[("host", service.meta.name())],
+    );
+    true
+}
+
+fn cluster_dns_is_down(cx: &mut Context<'_>, signal: &Signal) -> bool {
+    let inventory = cx.inventory();
+    let servers = [
+        inventory.deployments.find("kube-system", "coredns"),
+        inventory.daemon_sets.find("openshift-dns", "dns-default"),
+    ];
+    let Some(server) = servers.into_iter().flatten().find(|one| one.ready == 0) else {
+        return false;
+    };
+    let before = cx.findings.len();
+    cx.descend(&server.reference(), |cx| {
+        workload::examine(cx, server);
+    });
+    cx.fail("Cluster DNS has no ready pod", server.ready_words());
+    cx.report(
+        "cluster-dns-down",
+        &server.reference(),
+        0.93,
+        vec![signal.evidence(), workloads::counts(server)],
+        &[],
+    );
+    cx.demote_if_deeper("cluster-dns-down", before);
+    true
+}

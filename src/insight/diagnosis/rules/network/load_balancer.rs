@@ -1,0 +1,122 @@
+//! Services of type LoadBalancer that get no address.
+
+use crate::{
+    domain::Service,
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        passes::upstream,
+    },
+};
+
+/// Seconds that a load balancer may take to assign an address.
+const GRACE: i64 = 180;
+
+/// Returns whether a Service waits in vain for an address.
+pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
+    if &*service.kind != "LoadBalancer" {
+        return false;
+    }
+    let name = &service.meta.key;
+    if let Some(address) = service.balancer.first() {
+        cx.pass(
+            format!("Service {name} has an external address"),
+            address.to_string(),
+        );
+        return false;
+    }
+    let warning = cx
+        .events("Service", service)
+        .into_iter()
+        .rfind(|event| event.warning);
+    if warning.is_none()
+        && service
+            .meta
+            .created
+            .time()
+            .is_none_or(|at| cx.age(at) < GRACE)
+    {
+        return false;
+    }
+    cx.depends_on_cluster();
+    cx.fail(format!("Service {name} has no external address"), "");
+    let object = service.reference();
+    let mut evidence: Vec<Evidence> = warning
+        .map(|event| Signal::event(event).evidence())
+        .into_iter()
+        .collect();
+    evidence.push(field(&object, "status.loadBalancer.ingress", "none"));
+    if shared_address(cx, service, &evidence)
+        || cx.read_events("Service", &service.meta, |event| event.warning) > 0
+    {
+        return true;
+    }
+    let before = cx.findings.len();
+    upstream::failing_pods_of(cx, &["metallb", "kube-vip", "svclb"]);
+    let message = warning.map_or("", |event| &event.message);
+    cx.report(
+        "load-balancer-no-address",
+        &object,
+        0.7,
+        evidence,
+        &[("message", message)],
+    );
+    cx.demote_if_deeper("load-balancer-no-address", before);
+    true
+}
+
+/// MetalLB gives two Services one address only if they have the same sharing key and different ports, and
+/// either both have the Cluster traffic policy or both select the same pods.
+fn shared_address(cx: &mut Context<'_>, service: &Service, known: &[Evidence]) -> bool {
+    let annotated = |one: &Service, name: &str| {
+        let mut annotations = one.meta.annotations.iter();
+        let found = annotations.find(|(key, _)| key.starts_with("metallb.") && key.ends_with(name));
+        found.map(|(_, value)| value.to_string())
+    };
+    let wanted = annotated(service, "/loadBalancerIPs")
+        .or_else(|| service.requested_address().map(str::to_owned));
+    let Some((address, holder)) =
+        wanted.and_then(|address| cx.service_at(&address).map(|one| (address, one)))
+    else {
+        return false;
+    };
+    let keys = [service, &*holder].map(|one| annotated(one, "/allow-shared-ip"));
+    let clash = service.ports.iter().find(|own| {
+        holder
+            .ports
+            .iter()
+            .any(|other| (other.port, &other.protocol) == (own.port, &own.protocol))
+    });
+    let local = service.has_local_traffic_policy() || holder.has_local_traffic_policy();
+    let obstacle = if keys[0].is_none() || keys[0] != keys[1] {
+        "they do not have the same allow-shared-ip annotation".to_owned()
+    } else if let Some(port) = clash {
+        format!("both use port {}", port.port)
+    } else if local && service.selector != holder.selector {
+        "externalTrafficPolicy is Local and their selectors differ".to_owned()
+    } else {
+        return false;
+    };
+    let mut evidence = known.to_vec();
+    evidence.push(field(
+        &holder.reference(),
+        "status.loadBalancer.ingress",
+        address.clone(),
+    ));
+    let facts = [
+        ("address", &*address),
+        ("holder", &*holder.meta.key.to_string()),
+        ("obstacle", &*obstacle),
+    ];
+    cx.report(
+        "load-balancer-address-taken",
+        &service.reference(),
+        0.94,
+        evidence,
+        &facts,
+    );
+    true
+}

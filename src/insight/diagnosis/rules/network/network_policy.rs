@@ -1,0 +1,272 @@
+//! NetworkPolicies that keep a pod from a Service that it needs.
+//!
+//! An `ipBlock` counts as allowing the traffic: whether it covers pod addresses depends on the network plugin.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{Kind, NetworkPolicy, Peer, Pod, PolicyRule, Service},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        lookup::{addresses::Address, hostnames, ports},
+        rules::network::{client, service},
+    },
+};
+
+/// A connection to a port of a pod.
+struct Connection<'p> {
+    from: &'p Pod,
+    to: &'p Pod,
+    port: i32,
+    protocol: &'p str,
+}
+
+/// A pod and an address in its settings. Returns whether a policy blocks the connection.
+pub(crate) fn between(
+    cx: &mut Context<'_>,
+    client: &Pod,
+    service: &Service,
+    address: &Address,
+) -> bool {
+    let Some((policy, inbound, port)) = blocking(cx, client, service, address.port) else {
+        return false;
+    };
+    let names_it =
+        |line: &str| hostnames::says(line, &address.host) || line.contains(&*service.cluster_ip);
+    let complaint = client::complaint(cx, client, &address.container, names_it);
+    let confidence = if complaint.is_some() { 0.95 } else { 0.75 };
+    let setting = field(&client.reference(), &address.path(), address.written());
+    let evidence = complaint.into_iter().chain([setting]).collect();
+    report(
+        cx,
+        &policy,
+        inbound,
+        client,
+        &format!("{}:{port}", service.meta.name()),
+        confidence,
+        evidence,
+    );
+    true
+}
+
+/// A pod whose log says that it does not reach a Service. Returns whether a policy blocks the connection.
+pub(crate) fn behind_error(
+    cx: &mut Context<'_>,
+    client: &Pod,
+    service: &Service,
+    signal: &Signal,
+) -> bool {
+    let named = service
+        .ports
+        .iter()
+        .map(|one| one.port)
+        .find(|port| signal.text.contains(&port.to_string()));
+    let Some((policy, inbound, port)) = blocking(cx, client, service, named) else {
+        return false;
+    };
+    report(
+        cx,
+        &policy,
+        inbound,
+        client,
+        &format!("{}:{port}", service.meta.name()),
+        0.94,
+        vec![signal.evidence()],
+    );
+    true
+}
+
+/// Whether a pod's egress is restricted, and no rule lets it reach a DNS port.
+pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
+    let policies = isolating(cx, pod, false);
+    let allows = |policy: &Arc<NetworkPolicy>| {
+        policy
+            .rules()
+            .iter()
+            .filter(|rule| !rule.inbound)
+            .any(|rule| {
+                let leaves = rule.peers.is_empty()
+                    || rule
+                        .peers
+                        .iter()
+                        .any(|peer| peer.namespaces.present || !peer.cidr.is_empty());
+                // OpenShift's DNS pods listen on 5353
+                leaves
+                    && [53, 5353]
+                        .into_iter()
+                        .any(|port| has_port(rule, port, "UDP", &["dns"]))
+            })
+    };
+    let Some(policy) = policies.first().filter(|_| !policies.iter().any(allows)) else {
+        return false;
+    };
+    report(
+        cx,
+        policy,
+        false,
+        pod,
+        "cluster DNS (port 53)",
+        0.95,
+        vec![signal.evidence()],
+    );
+    true
+}
+
+/// The policy that blocks a client from a Service, whether it does so inbound, and the Service's port.
+fn blocking(
+    cx: &Context<'_>,
+    client: &Pod,
+    service: &Service,
+    port: Option<i32>,
+) -> Option<(Arc<NetworkPolicy>, bool, i32)> {
+    let policies = &cx.inventory().network_policies;
+    let has_any = |namespace: &str| policies.in_namespace(namespace).next().is_some();
+    if client.spec.host_network
+        || !has_any(client.meta.namespace()) && !has_any(service.meta.namespace())
+    {
+        return None;
+    }
+    let backends = service::live_pods(cx, service);
+    let to = backends
+        .first()
+        .filter(|to| to.meta.key != client.meta.key)?;
+    let only = service
+        .ports
+        .first()
+        .filter(|_| service.ports.len() == 1 && port.is_none());
+    let port = service
+        .ports
+        .iter()
+        .find(|one| Some(one.port) == port)
+        .or(only)?;
+    let target = ports::target(port);
+    let connection = Connection {
+        from: client,
+        to,
+        port: to
+            .spec
+            .all_containers()
+            .find_map(|one| ports::number(one, &target))?,
+        protocol: ports::protocol(&port.protocol),
+    };
+    [true, false].into_iter().find_map(|inbound| {
+        let policies = isolating(cx, if inbound { to } else { client }, inbound);
+        let blocked = !policies
+            .iter()
+            .any(|policy| allows(cx, policy, &connection, inbound));
+        // the policy that was written for this pod is the one to change, not the default deny
+        let policy = policies
+            .into_iter()
+            .max_by_key(|policy| policy.peers.len())
+            .filter(|_| blocked)?;
+        Some((policy, inbound, port.port))
+    })
+}
+
+/// The policies that isolate a pod in one direction.
+fn isolating(cx: &Context<'_>, pod: &Pod, inbound: bool) -> Vec<Arc<NetworkPolicy>> {
+    let direction = if inbound { "Ingress" } else { "Egress" };
+    let own = cx
+        .inventory()
+        .network_policies
+        .in_namespace(pod.meta.namespace());
+    let selects = |one: &NetworkPolicy| {
+        !pod.spec.host_network && (!one.pods.present || one.pods.matches(&pod.meta.labels))
+    };
+    let directed = |one: &NetworkPolicy| {
+        one.types.iter().any(|kind| kind == direction) || inbound && one.types.is_empty()
+    };
+    own.filter(|one| selects(one) && directed(one))
+        .cloned()
+        .collect()
+}
+
+fn allows(
+    cx: &Context<'_>,
+    policy: &NetworkPolicy,
+    connection: &Connection<'_>,
+    inbound: bool,
+) -> bool {
+    let other = if inbound {
+        connection.from
+    } else {
+        connection.to
+    };
+    let declared = connection
+        .to
+        .spec
+        .all_containers()
+        .flat_map(|one| &one.ports);
+    let names: Vec<&str> = declared
+        .filter(|one| one.container == connection.port)
+        .map(|one| &*one.name)
+        .collect();
+    let is_peer = |peer: &Peer| {
+        let in_namespace = if peer.namespaces.present {
+            let namespace = cx.inventory().namespaces.find("", other.meta.namespace());
+            namespace.is_none_or(|one| peer.namespaces.matches(&one.meta.labels))
+        } else {
+            other.meta.namespace() == policy.meta.namespace()
+        };
+        !peer.cidr.is_empty()
+            || in_namespace && (!peer.pods.present || peer.pods.matches(&other.meta.labels))
+    };
+    policy
+        .rules()
+        .iter()
+        .filter(|rule| rule.inbound == inbound)
+        .any(|rule| {
+            (rule.peers.is_empty() || rule.peers.iter().any(is_peer))
+                && has_port(rule, connection.port, connection.protocol, &names)
+        })
+}
+
+fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) -> bool {
+    rule.ports.is_empty()
+        || rule.ports.iter().any(|one| {
+            let in_range = |first: i32| (first..=one.end.unwrap_or(first)).contains(&port);
+            ports::protocol(one.protocol) == protocol
+                && (one.port.is_empty()
+                    || names.contains(&one.port)
+                    || one.port.parse().is_ok_and(in_range))
+        })
+}
+
+fn report(
+    cx: &mut Context<'_>,
+    policy: &NetworkPolicy,
+    inbound: bool,
+    client: &Pod,
+    destination: &str,
+    confidence: f64,
+    mut evidence: Vec<Evidence>,
+) {
+    let object = Kind::NetworkPolicy.at(&policy.meta.key);
+    let direction = if inbound { "ingress" } else { "egress" };
+    let client = cx.inventory().workload_of(&client.reference()).short();
+    evidence.push(field(
+        &object,
+        &format!("spec.{direction}"),
+        format!("no rule allows {client} to {destination}"),
+    ));
+    cx.fail(
+        format!("NetworkPolicy {} blocks {destination}", policy.meta.key),
+        "",
+    );
+    let facts = [
+        ("client", &*client),
+        ("destination", destination),
+        ("direction", direction),
+    ];
+    cx.report(
+        "network-policy-blocks",
+        &object,
+        confidence,
+        evidence,
+        &facts,
+    );
+}

@@ -1,0 +1,391 @@
+//! Ingresses, Routes and Gateway API routes, followed to the Service and the port that they name.
+
+use serde_json::Value;
+
+use crate::{
+    domain::{Custom, Health, Ingress, Key, Kind, ObjectRef, Service},
+    insight::diagnosis::{
+        Evidence,
+        engine::{context::Context, signal::field},
+        lookup::{ports, similar, workloads},
+        passes::upstream,
+        rules::{self, network::service, quota},
+    },
+};
+
+/// Kinds without a struct of their own that forward to Services.
+pub(crate) const KINDS: [&str; 9] = [
+    "Route",
+    "HTTPRoute",
+    "GRPCRoute",
+    "TLSRoute",
+    "TCPRoute",
+    "VirtualService",
+    "APIService",
+    "ValidatingWebhookConfiguration",
+    "MutatingWebhookConfiguration",
+];
+/// Seconds that an ingress controller may take to publish an address.
+const ADDRESS_GRACE: i64 = 600;
+
+/// A reference to a port of a Service.
+struct Target {
+    service: Key,
+    /// Number or name; empty where none is given.
+    port: String,
+    path: String,
+}
+
+fn text_of(value: &Value) -> String {
+    value.as_str().map_or_else(
+        || {
+            value
+                .as_i64()
+                .map(|number| number.to_string())
+                .unwrap_or_default()
+        },
+        str::to_owned,
+    )
+}
+
+fn of_ingress(ingress: &Ingress) -> Vec<Target> {
+    // the AWS controller's actions are written as Services with this port
+    let rules = ingress
+        .rules
+        .iter()
+        .filter(|(_, _, service, port)| !service.is_empty() && port != "use-annotation");
+    let targets = rules.map(|(host, path, service, port)| Target {
+        service: Key::new(ingress.meta.namespace(), service),
+        port: port.to_string(),
+        path: format!("spec.rules[{host}{path}].backend.service"),
+    });
+    targets.collect()
+}
+
+fn of_custom(object: &Custom) -> Vec<Target> {
+    let own = &**object.meta.namespace();
+    let target = |reference: &Value, port: &Value, path: &str| {
+        let is_service = reference["kind"]
+            .as_str()
+            .is_none_or(|kind| kind == "Service");
+        let name = reference["name"]
+            .as_str()
+            .filter(|_| is_service && reference["weight"] != 0)?;
+        let service = Key::new(reference["namespace"].as_str().unwrap_or(own), name);
+        Some(Target {
+            service,
+            port: text_of(port),
+            path: path.to_owned(),
+        })
+    };
+    let items = |value: &'_ Value| value.as_array().cloned().unwrap_or_default();
+    match &*object.kind {
+        "Route" => {
+            let port = &object.body["spec"]["port"]["targetPort"];
+            target(&object.body["spec"]["to"], port, "spec.to")
+                .into_iter()
+                .collect()
+        }
+        "APIService" => {
+            let service = &object.body["spec"]["service"];
+            target(service, &service["port"], "spec.service")
+                .into_iter()
+                .collect()
+        }
+        "VirtualService" => {
+            let routes = object
+                .list("spec.http")
+                .iter()
+                .flat_map(|rule| items(&rule["route"]));
+            let targets = routes.filter_map(|route| {
+                let labels: Vec<&str> = route["destination"]["host"].as_str()?.split('.').collect();
+                let service = match labels[..] {
+                    [name] => Key::new(own, name),
+                    [name, namespace, "svc", ..] => Key::new(namespace, name),
+                    _ => return None,
+                };
+                let port = text_of(&route["destination"]["port"]["number"]);
+                Some(Target {
+                    service,
+                    port,
+                    path: "spec.http[].route[].destination".into(),
+                })
+            });
+            targets.collect()
+        }
+        kind if kind.ends_with("WebhookConfiguration") => {
+            let closed = object
+                .list("webhooks")
+                .iter()
+                .filter(|hook| hook["failurePolicy"] != "Ignore");
+            let services = closed.map(|hook| &hook["clientConfig"]["service"]);
+            services
+                .filter_map(|service| {
+                    target(service, &service["port"], "webhooks[].clientConfig.service")
+                })
+                .collect()
+        }
+        _ => {
+            let backends = object
+                .list("spec.rules")
+                .iter()
+                .flat_map(|rule| items(&rule["backendRefs"]));
+            backends
+                .filter_map(|one| target(&one, &one["port"], "spec.rules[].backendRefs"))
+                .collect()
+        }
+    }
+}
+
+/// The first object that forwards to a Service, as evidence.
+pub(crate) fn leading_to(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
+    let (inventory, namespace) = (cx.inventory(), service.meta.namespace());
+    let ingresses = inventory.ingresses.in_namespace(namespace);
+    let ingresses = ingresses.map(|one| (Kind::Ingress.at(&one.meta.key), of_ingress(one)));
+    let tables = KINDS.iter().filter_map(|kind| inventory.custom(kind));
+    let others =
+        tables.flat_map(|table| table.in_namespace(namespace).chain(table.in_namespace("")));
+    let mut all = ingresses.chain(others.map(|one| (one.reference(), of_custom(one))));
+    all.find_map(|(object, targets)| {
+        let target = targets.iter().find(|one| one.service == service.meta.key)?;
+        Some(field(&object, &target.path, &**service.meta.name()))
+    })
+}
+
+/// Examines an Ingress. Returns whether it fails.
+pub(crate) fn ingress(cx: &mut Context<'_>, ingress: &Ingress) -> bool {
+    let object = Kind::Ingress.at(&ingress.meta.key);
+    let backends = targets(cx, &object, &of_ingress(ingress));
+    backends | (missing_class(cx, ingress, &object) || missing_address(cx, ingress, &object))
+}
+
+/// Examines what a Route, an APIService or another of [`KINDS`] forwards to. Returns whether that fails.
+pub(crate) fn custom(cx: &mut Context<'_>, object: &Custom) -> bool {
+    // OpenShift writes a Route for each Ingress, which is the object to change
+    if object
+        .meta
+        .owners
+        .iter()
+        .any(|owner| owner.kind == "Ingress")
+    {
+        return false;
+    }
+    targets(cx, &object.reference(), &of_custom(object)) | gateways(cx, object)
+}
+
+fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[Target]) -> bool {
+    if targets.is_empty() || !cx.readable(Kind::Service) {
+        return false;
+    }
+    let mut failing = false;
+    for target in targets {
+        cx.depends_on(&target.service.namespace);
+        let Some(found) = cx.inventory().services.get(&target.service) else {
+            failing |= missing_service(cx, object, target);
+            continue;
+        };
+        if !has_port(cx, found, &target.port, object.kind == "Route") {
+            let evidence = vec![
+                field(
+                    object,
+                    &target.path,
+                    format!("{}:{}", target.service.name, target.port),
+                ),
+                field(&found.reference(), "spec.ports", described(found)),
+            ];
+            cx.fail(
+                format!("Service {} has no port {}", target.service, target.port),
+                "",
+            );
+            let facts = [
+                ("service", &*target.service.name),
+                ("port", &*target.port),
+                ("ports", &*described(found)),
+            ];
+            cx.report("backend-port-missing", object, 0.94, evidence, &facts);
+            failing = true;
+            continue;
+        }
+        cx.pass(
+            format!("Backend Service {} and its port exist", target.service),
+            "",
+        );
+        cx.descend(&found.reference(), |cx| {
+            failing |= service::examine(cx, found)
+        });
+    }
+    failing
+}
+
+fn described(service: &Service) -> String {
+    let ports = service.ports.iter().map(|one| {
+        let name = if one.name.is_empty() {
+            String::new()
+        } else {
+            format!("{} ", one.name)
+        };
+        format!("{name}{}→{}", one.port, ports::target(one))
+    });
+    ports.collect::<Vec<_>>().join(", ")
+}
+
+/// A Route names a port of the endpoints: by the Service's name for it, or by the pod's number. Everything else
+/// names a port of the Service.
+fn has_port(cx: &Context<'_>, service: &Service, port: &str, of_endpoints: bool) -> bool {
+    if port.is_empty() || service.kind == "ExternalName" {
+        return true;
+    }
+    service.ports.iter().any(|one| {
+        if *one.name == *port || !of_endpoints {
+            return *one.name == *port || one.port.to_string() == port;
+        }
+        let target = ports::target(one);
+        if target.parse::<i32>().is_ok() || port.parse::<i32>().is_err() {
+            return target == port;
+        }
+        let pods = workloads::pods_behind(cx, &service.meta.key);
+        let mut numbers = pods
+            .iter()
+            .flat_map(|pod| pod.spec.all_containers())
+            .filter_map(|container| ports::number(container, &target));
+        pods.is_empty() || numbers.any(|number| number.to_string() == port)
+    })
+}
+
+fn missing_service(cx: &mut Context<'_>, object: &ObjectRef, target: &Target) -> bool {
+    let Key { namespace, name } = &target.service;
+    if !cx.knows_namespace(namespace) && namespace != &object.key.namespace && cx.is_dump() {
+        cx.unknown(
+            format!("Service {} was not checked", target.service),
+            "its namespace is not in the dump",
+        );
+        return false;
+    }
+    let names = cx
+        .inventory()
+        .services
+        .in_namespace(namespace)
+        .map(|one| one.meta.name().to_string());
+    let near = similar::nearest(name, names).unwrap_or_default();
+    cx.fail(format!("Service {} does not exist", target.service), "");
+    let cause = match &*object.kind {
+        "APIService" => "apiservice-without-service",
+        kind if kind.ends_with("WebhookConfiguration") => "webhook-without-service",
+        _ => "backend-service-missing",
+    };
+    let evidence = vec![field(object, &target.path, target.service.to_string())];
+    let facts = [
+        ("service", &**name),
+        ("service_ns", &**namespace),
+        ("near", &*near),
+    ];
+    cx.report(cause, object, 0.94, evidence.clone(), &facts);
+    quota::behind_missing(cx, Kind::Service, &target.service, cause, &evidence);
+    true
+}
+
+/// The Gateways that a route attaches to.
+fn gateways(cx: &mut Context<'_>, route: &Custom) -> bool {
+    let mut failing = false;
+    for parent in route.list("spec.parentRefs") {
+        let is_gateway = parent["kind"].as_str().is_none_or(|kind| kind == "Gateway");
+        let Some(name) = parent["name"].as_str().filter(|_| is_gateway) else {
+            continue;
+        };
+        let namespace = parent["namespace"]
+            .as_str()
+            .unwrap_or(route.meta.namespace());
+        let gateway = ObjectRef::new("Gateway", namespace, name);
+        cx.depends_on(namespace);
+        if cx.inventory().object(&gateway).is_some() {
+            failing |= rules::resource(cx, &gateway);
+        } else if cx.inventory().is_listed("Gateway") {
+            cx.fail(format!("Gateway {} does not exist", gateway.key), "");
+            let evidence = vec![field(
+                &route.reference(),
+                "spec.parentRefs",
+                gateway.key.to_string(),
+            )];
+            cx.report(
+                "gateway-missing",
+                &route.reference(),
+                0.93,
+                evidence,
+                &[("gateway", &gateway.key.to_string())],
+            );
+            failing = true;
+        }
+    }
+    failing
+}
+
+fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) -> bool {
+    let Some(classes) = cx
+        .inventory()
+        .custom("IngressClass")
+        .filter(|_| ingress.addresses.is_empty())
+    else {
+        return false;
+    };
+    let names: Vec<&str> = classes.iter().map(|one| &**one.meta.name()).collect();
+    if ingress.class.is_empty() || names.contains(&&*ingress.class) {
+        return false;
+    }
+    cx.fail(format!("IngressClass {} does not exist", ingress.class), "");
+    let evidence = vec![field(object, "spec.ingressClassName", &*ingress.class)];
+    cx.report(
+        "ingress-class-missing",
+        object,
+        0.93,
+        evidence,
+        &[("class", &ingress.class), ("classes", &names.join(", "))],
+    );
+    true
+}
+
+/// Many controllers serve an Ingress without ever publishing an address. That is a fault where Argo CD waits
+/// for one, or where the controller publishes one for its other Ingresses.
+fn missing_address(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) -> bool {
+    if !ingress.addresses.is_empty()
+        || ingress
+            .meta
+            .created
+            .time()
+            .is_none_or(|at| cx.age(at) < ADDRESS_GRACE)
+    {
+        return false;
+    }
+    let inventory = cx.inventory();
+    let apps = inventory.apps_managing("Ingress", &ingress.meta);
+    let waiting = apps.iter().find(|app| app.health == Health::Progressing);
+    let served = inventory
+        .ingresses
+        .iter()
+        .find(|other| other.class == ingress.class && !other.addresses.is_empty());
+    let mut evidence = vec![field(object, "status.loadBalancer.ingress", "none")];
+    evidence
+        .extend(waiting.map(|app| field(&app.reference(), "status.health.status", "Progressing")));
+    evidence.extend(served.map(|other| {
+        field(
+            &Kind::Ingress.at(&other.meta.key),
+            "status.loadBalancer.ingress",
+            other.addresses.join(", "),
+        )
+    }));
+    let before = cx.findings.len();
+    if !ingress.class.is_empty() {
+        upstream::failing_pods_of(cx, &[&ingress.class]);
+    }
+    let fault = waiting.is_some() || served.is_some() || cx.findings.len() > before;
+    cx.fail(format!("Ingress {} has no address", ingress.meta.key), "");
+    cx.report_or_note(
+        fault,
+        "ingress-no-address",
+        object,
+        0.8,
+        evidence,
+        &[("class", &ingress.class)],
+    );
+    cx.demote_if_deeper("ingress-no-address", before);
+    fault
+}

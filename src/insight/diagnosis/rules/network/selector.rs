@@ -1,0 +1,279 @@
+//! A Service that selects no pod: its workload is scaled to zero, its selector is wrong, or nobody needs it.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{Service, SyncStatus, Text, Workload, WorkloadKind},
+    insight::diagnosis::{
+        engine::{context::Context, signal::field},
+        lookup::{ports, similar, workloads},
+        rules::{
+            network::{service, usage},
+            workload,
+        },
+    },
+};
+
+/// Words in the keys of labels that a controller sets on running pods, so that no template has them.
+const RUNTIME_LABELS: [&str; 7] = [
+    "role",
+    "active",
+    "leader",
+    "pod-name",
+    "pod-index",
+    "hash",
+    "status",
+];
+/// Values of such labels that one pod should always have.
+const PRIMARY: [&str; 4] = ["primary", "leader", "master", "true"];
+
+/// Finds out why a Service selects no pod. Returns whether that is a fault of its own.
+pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
+    let selected = workloads::selected_by(cx, service.meta.namespace(), &service.selector);
+    if selected
+        .iter()
+        .any(|one| one.desired > 0 || one.kind == WorkloadKind::DaemonSet)
+    {
+        return false;
+    }
+    if let Some(stopped) = selected.first() {
+        return scaled_to_zero(cx, service, stopped);
+    }
+    if is_for_vm_or_job(cx, service) {
+        cx.skip(
+            &format!("Pods of Service {}", service.meta.key),
+            "they exist only while a VM or a Job runs",
+        );
+        return false;
+    }
+    let selector = service::written(&service.selector);
+    cx.fail(
+        format!("Service {} selects no pod", service.meta.key),
+        selector.clone(),
+    );
+    let usage = usage::of(cx, service);
+    let (object, used) = (service.reference(), usage.is_used());
+    let mut evidence = vec![field(&object, "spec.selector", selector.clone())];
+    let Some(meant) = meant_workload(cx, service) else {
+        let needed = usage.complaint.is_some() || usage.route.is_some();
+        evidence.extend(usage.evidence());
+        return cx.report_or_note(
+            needed,
+            "service-without-pods",
+            &object,
+            0.75,
+            evidence,
+            &[("selector", &selector)],
+        );
+    };
+    let differing = service
+        .selector
+        .iter()
+        .filter(|(key, value)| !meant.template_labels.is(key, value));
+    let differing: Vec<_> = differing.collect();
+    let labels = service::written(&meant.template_labels);
+    evidence.push(field(
+        &meant.reference(),
+        "spec.template.metadata.labels",
+        labels,
+    ));
+    evidence.extend(usage.evidence());
+    let wanted: Vec<String> = differing
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    let actual: Vec<String> = differing
+        .iter()
+        .map(|(key, _)| {
+            meant.template_labels.get(key).map_or_else(
+                || format!("no {key} label"),
+                |value| format!("{key}={value}"),
+            )
+        })
+        .collect();
+    let (wanted, actual, backend) = (
+        wanted.join(","),
+        actual.join(","),
+        meant.reference().short(),
+    );
+    let facts = [
+        ("selector", &*selector),
+        ("wanted", &*wanted),
+        ("actual", &*actual),
+        ("backend", &*backend),
+    ];
+    let at_runtime = |(key, _): &(&Text, &Text)| {
+        !meant.template_labels.has(key)
+            && RUNTIME_LABELS
+                .iter()
+                .any(|word| key.to_lowercase().contains(word))
+    };
+    if differing.iter().all(at_runtime) {
+        let primary = differing
+            .iter()
+            .any(|(_, value)| PRIMARY.contains(&value.as_str()));
+        let before = cx.findings.len();
+        cx.descend(&meant.reference(), |cx| {
+            workload::examine(cx, &meant);
+        });
+        let fault = primary && meant.desired > 0 && !workload::is_on_its_way(cx, &meant);
+        cx.report_or_note(fault, "service-role-vacant", &object, 0.7, evidence, &facts);
+        cx.demote_if_deeper("service-role-vacant", before);
+        return fault;
+    }
+    let namesake = meant.meta.name() == service.meta.name();
+    let index = cx.index(service.meta.namespace());
+    let unserved = index.services(&meant.template_labels).next().is_none();
+    let confidence = if namesake || used && unserved {
+        0.94
+    } else {
+        0.8
+    };
+    let fault = meant.desired > 0 && (namesake || used || unserved);
+    cx.report_or_note(
+        fault,
+        "service-selector-mismatch",
+        &object,
+        confidence,
+        evidence,
+        &facts,
+    )
+}
+
+/// Whether a selector is for the pods of a stopped VM or of a Job.
+fn is_for_vm_or_job(cx: &Context<'_>, service: &Service) -> bool {
+    let mut vms = cx.inventory().vms.in_namespace(service.meta.namespace());
+    let names_vm = vms.any(|vm| {
+        service
+            .selector
+            .iter()
+            .any(|(_, value)| value == vm.meta.name())
+    });
+    let of_kind = |key: &str| key.contains("kubevirt.io") || key.ends_with("job-name");
+    names_vm || service.selector.iter().any(|(key, _)| of_kind(key))
+}
+
+/// The workload that a selector was most likely written for: the one of the Service's name, else the one whose
+/// labels differ least.
+fn meant_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload>> {
+    let index = cx.index(service.meta.namespace());
+    let name = service.meta.name();
+    let scored = index.all_workloads().iter().filter_map(|one| {
+        let labels = &one.template_labels;
+        let equal = service
+            .selector
+            .iter()
+            .filter(|(key, value)| labels.is(key, value))
+            .count();
+        let near = service.selector.iter().filter(|(key, value)| {
+            labels.get(key).map_or_else(
+                || labels.iter().any(|(_, other)| other == *value),
+                |other| {
+                    other != *value
+                        && (similar::is_typo(value, other) || similar::extends(value, other))
+                },
+            )
+        });
+        let (near, all) = (near.count(), service.selector.iter().count());
+        let namesake = one.meta.name() == name;
+        let related = similar::extends(name, one.meta.name());
+        let close = equal + near == all || equal > 0 && equal + 1 == all;
+        let fits = namesake
+            || close && (related || serves(one, service))
+            || related && equal > 0 && serves(one, service);
+        fits.then_some(((namesake, equal + near, related), one))
+    });
+    scored
+        .max_by_key(|(score, _)| *score)
+        .map(|(_, one)| one.clone())
+}
+
+/// Whether a workload declares a port that a Service forwards to.
+fn serves(workload: &Workload, service: &Service) -> bool {
+    let mut declared = workload
+        .template
+        .all_containers()
+        .flat_map(|one| &one.ports);
+    declared.any(|port| {
+        let mut targets = service.ports.iter().map(ports::target);
+        targets.any(|target| *port.name == *target || port.container.to_string() == target)
+    })
+}
+
+/// A workload with no replicas is a fault where a client needs it, unless an autoscaler will start it.
+fn scaled_to_zero(cx: &mut Context<'_>, service: &Service, stopped: &Workload) -> bool {
+    let object = stopped.reference();
+    if starts_on_demand(cx, stopped) {
+        cx.pass(
+            format!("{} is scaled to zero by an autoscaler", object.short()),
+            "",
+        );
+        return false;
+    }
+    let usage = usage::of(cx, service);
+    let managed = cx.inventory().apps_managing(&object.kind, &stopped.meta);
+    let as_in_git = managed.iter().any(|app| app.sync == SyncStatus::Synced);
+    let confidence = match (&usage.complaint, &usage.client) {
+        (Some(_), _) => 0.93,
+        (None, Some(_)) if !as_in_git => 0.75,
+        _ if usage.is_used() || was_just_scaled(cx, stopped) => 0.0,
+        _ => {
+            cx.pass(
+                format!(
+                    "{} is scaled to zero, and no client of it is known",
+                    object.short()
+                ),
+                "",
+            );
+            return false;
+        }
+    };
+    let mut evidence = vec![field(&object, "spec.replicas", "0")];
+    evidence.extend(usage.evidence());
+    let facts = [
+        ("service", &**service.meta.name()),
+        ("stopped", &**stopped.meta.name()),
+    ];
+    let fault = confidence > 0.0;
+    if fault {
+        cx.fail(
+            format!("{} is scaled to zero", object.short()),
+            "a client needs it",
+        );
+    }
+    let cause = if fault {
+        "dependency-scaled-down"
+    } else {
+        "scaled-to-zero"
+    };
+    cx.report_or_note(fault, cause, &object, confidence, evidence, &facts)
+}
+
+fn was_just_scaled(cx: &Context<'_>, stopped: &Workload) -> bool {
+    let events = cx.events(stopped.kind.kind().as_str(), stopped);
+    events
+        .iter()
+        .any(|event| event.last.is_some_and(|at| cx.age(at) < 3600))
+}
+
+fn starts_on_demand(cx: &Context<'_>, stopped: &Workload) -> bool {
+    let marks = [
+        "idling.alpha.openshift.io",
+        "serving.knative.dev",
+        "downscaler/",
+        "sablier.",
+    ];
+    let keys = stopped
+        .meta
+        .annotations
+        .iter()
+        .chain(stopped.meta.labels.iter());
+    let marked = keys
+        .into_iter()
+        .any(|(key, _)| marks.iter().any(|mark| key.starts_with(mark)));
+    let scalers = ["ScaledObject", "HTTPScaledObject"]
+        .into_iter()
+        .filter_map(|kind| cx.inventory().custom(kind));
+    let mut scalers = scalers.flat_map(|table| table.in_namespace(stopped.meta.namespace()));
+    marked || scalers.any(|one| one.text("spec.scaleTargetRef.name") == Some(stopped.meta.name()))
+}

@@ -1,0 +1,149 @@
+//! Services: does the selector find pods, and do these serve what the Service forwards to them?
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{Conditions, Kind, Labels, Pod, Service, Text, Time, Workload, counted},
+    insight::diagnosis::{
+        engine::{context::Context, signal::field},
+        lookup::workloads,
+        rules::{
+            network::{load_balancer, selector, target_port},
+            pod, workload,
+        },
+    },
+};
+
+/// Pods behind one Service that are examined.
+const MOST_PODS: usize = 4;
+/// Seconds that the EndpointSlice controller is given to list a ready pod.
+const SLICE_DELAY: i64 = 120;
+
+/// Examines a Service and what is behind it. Returns whether it fails.
+pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
+    let misconfigured = configuration(cx, service);
+    let pods = live_pods(cx, service);
+    let mut failing = false;
+    // one ready pod keeps a Service up: the others are their workload's concern
+    if !pods.iter().any(|pod| workloads::is_ready(pod)) {
+        for one in pods.iter().take(MOST_PODS) {
+            cx.descend(&one.reference(), |cx| failing |= pod::examine(cx, one));
+        }
+    }
+    if pods.is_empty() {
+        for one in workloads::selected_by(cx, service.meta.namespace(), &service.selector) {
+            cx.descend(&one.reference(), |cx| {
+                failing |= workload::examine(cx, &one)
+            });
+        }
+    }
+    misconfigured | failing | load_balancer::examine(cx, service)
+}
+
+/// Checks the Services in front of a workload: those that select it, and the one of its name.
+pub(crate) fn in_front_of(cx: &mut Context<'_>, workload: &Workload) -> bool {
+    let index = cx.index(workload.meta.namespace());
+    let named = cx.inventory().services.get(&workload.meta.key);
+    let named = named.filter(|one| index.pods(&one.selector).next().is_none());
+    let mut failing = false;
+    for one in index.services(&workload.template_labels).chain(named) {
+        cx.descend(&one.reference(), |cx| failing |= configuration(cx, one));
+    }
+    failing
+}
+
+/// Compares a Service with its pods and EndpointSlices. Returns whether they disagree so that traffic is lost.
+pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
+    let name = &service.meta.key;
+    if service.selector.is_empty() || &*service.kind == "ExternalName" {
+        cx.skip(&format!("Pods of Service {name}"), "it has no selector");
+        return false;
+    }
+    if !cx.readable(Kind::Pod) {
+        return false;
+    }
+    let pods = live_pods(cx, service);
+    if pods.is_empty() {
+        // a dump may hold the Service without its pods
+        return endpoints(cx, service).is_empty() && selector::without_pods(cx, service);
+    }
+    cx.pass(
+        format!("Service {name} selects {}", counted(pods.len(), "pod")),
+        "",
+    );
+    target_port::examine(cx, service, &pods) || stale_slices(cx, service, &pods)
+}
+
+/// The pods that a Service selects and that have not ended.
+pub(crate) fn live_pods(cx: &Context<'_>, service: &Service) -> Vec<Arc<Pod>> {
+    let mut pods = workloads::pods_behind(cx, &service.meta.key);
+    pods.retain(|pod| !pod.is_finished());
+    pods
+}
+
+/// The addresses of the ready endpoints whose pods are not known to be gone or relabelled.
+fn endpoints(cx: &Context<'_>, service: &Service) -> Vec<Text> {
+    let namespace = service.meta.namespace();
+    let index = cx.index(namespace);
+    let all = index
+        .slices(service.meta.name())
+        .iter()
+        .flat_map(|slice| &slice.endpoints);
+    let unseen = |pod: &str| cx.inventory().pods.find(namespace, pod).is_none();
+    all.filter(|(_, ready, pod)| *ready && unseen(pod))
+        .map(|(address, ..)| address.clone())
+        .collect()
+}
+
+/// Pods that have long been ready, and EndpointSlices that list no endpoint at all.
+fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> bool {
+    let index = cx.index(service.meta.namespace());
+    let slices = index.slices(service.meta.name());
+    let Some(slice) = slices
+        .first()
+        .filter(|_| slices.iter().all(|one| one.endpoints.is_empty()))
+    else {
+        return false;
+    };
+    let settled = |at: Option<Time>| at.is_some_and(|at| cx.age(at) > SLICE_DELAY);
+    let ready = pods.iter().find(|pod| {
+        let since = pod
+            .conditions
+            .as_slice()
+            .condition("Ready")
+            .and_then(|one| one.since.time());
+        workloads::is_ready(pod) && !pod.ip.is_empty() && settled(since)
+    });
+    let Some(ready) = ready.filter(|_| settled(service.meta.created.time())) else {
+        return false;
+    };
+    let evidence = vec![
+        field(
+            &Kind::EndpointSlice.at(&slice.meta.key),
+            "endpoints",
+            "none",
+        ),
+        field(&ready.reference(), "status.conditions[Ready]", "True"),
+    ];
+    cx.fail(
+        format!("Service {} has no endpoints", service.meta.key),
+        "its pods are ready",
+    );
+    cx.report(
+        "endpoints-not-updated",
+        &service.reference(),
+        0.6,
+        evidence,
+        &[],
+    );
+    true
+}
+
+/// A selector as `oc get -l` takes it.
+pub(crate) fn written(labels: &Labels) -> String {
+    let pairs: Vec<String> = labels
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    pairs.join(",")
+}

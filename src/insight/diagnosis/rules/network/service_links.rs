@@ -1,0 +1,91 @@
+//! Variables that Kubernetes injects for each Service of a namespace, and that a program takes for its own
+//! settings: a Service named `web` sets `WEB_PORT=tcp://10.0.0.7:80`.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{ContainerStatus, Pod, Service},
+    insight::diagnosis::{
+        engine::{
+            context::Context,
+            placeholders,
+            signal::{Signal, field},
+        },
+        lookup::log_tail,
+    },
+};
+
+/// Checks whether the fatal error of a container is about such a variable.
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
+    let Some(container) = pod
+        .spec
+        .container(&status.name)
+        .filter(|_| pod.has_service_links())
+    else {
+        return;
+    };
+    for (key, digest) in log_tail::digests(cx, pod, &status.name).collect::<Vec<_>>() {
+        let last_errors = digest.fatal.iter().chain(digest.errors().rev().take(3));
+        for entry in last_errors {
+            let text = format!("{}{}", entry.text, entry.rest);
+            let Some(service) = injected(cx, pod, &text) else {
+                continue;
+            };
+            let variable = variable_of(service.meta.name());
+            if container.env.iter().any(|one| *one.name == *variable) {
+                continue;
+            }
+            let port = service.ports.first().map_or(0, |one| one.port);
+            let value = format!("{variable}=tcp://{}:{port}", service.cluster_ip);
+            let evidence = vec![
+                Signal::entry("log:app", &key, entry, None).evidence(),
+                field(&service.reference(), "spec.clusterIP", value),
+            ];
+            let facts = [
+                ("variable", &*variable),
+                ("service", &**service.meta.name()),
+                ("container", &*status.name),
+            ];
+            cx.report(
+                "service-link-variable",
+                &pod.reference(),
+                0.97,
+                evidence,
+                &facts,
+            );
+            return;
+        }
+    }
+}
+
+fn variable_of(service: &str) -> String {
+    format!("{}_PORT", service.to_uppercase().replace('-', "_"))
+}
+
+/// The Service whose injected value or variable an error about a bad value names.
+fn injected(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Service>> {
+    const BAD_VALUE: [&str; 9] = [
+        "invalid", "parse", "parsing", "integer", "number", "convert", "nan", "valid ", "format",
+    ];
+    let lower = text.to_ascii_lowercase();
+    if !BAD_VALUE.iter().any(|word| lower.contains(word)) {
+        return None;
+    }
+    let by_value = text
+        .split("tcp://")
+        .nth(1)
+        .and_then(|rest| cx.service_at(rest.split(':').next()?));
+    let by_name = || {
+        let name = placeholders::variable(text)?
+            .strip_suffix("_PORT")?
+            .to_lowercase()
+            .replace('_', "-");
+        cx.inventory()
+            .services
+            .find(pod.meta.namespace(), &name)
+            .cloned()
+    };
+    let service = by_value.or_else(by_name)?;
+    (service.meta.namespace() == pod.meta.namespace() && service.cluster_ip != "None")
+        .then_some(service)
+}

@@ -1,0 +1,119 @@
+//! Who uses a Service. A Service without pods is a fault only if somebody needs it.
+
+use crate::{
+    domain::{LogKey, Service},
+    insight::diagnosis::{
+        Evidence,
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        logs::digest::Entry,
+        lookup::{
+            addresses::{self, Address},
+            workloads,
+        },
+        rules::network::routes,
+    },
+};
+
+/// Clients whose logs are requested.
+const MOST_CLIENTS: usize = 2;
+
+/// What shows that a Service is needed.
+#[derive(Debug, Default)]
+pub(crate) struct Usage {
+    /// An error line of another pod that names it.
+    pub complaint: Option<Evidence>,
+    /// The setting of a running client that has its address.
+    pub client: Option<Evidence>,
+    /// An Ingress, Route, webhook or APIService that forwards to it.
+    pub route: Option<Evidence>,
+}
+
+impl Usage {
+    /// Whether anything needs it.
+    pub(crate) const fn is_used(&self) -> bool {
+        self.complaint.is_some() || self.client.is_some() || self.route.is_some()
+    }
+
+    /// All of it as evidence, the strongest first.
+    pub(crate) fn evidence(self) -> impl Iterator<Item = Evidence> {
+        [self.complaint, self.client, self.route]
+            .into_iter()
+            .flatten()
+    }
+}
+
+/// Who needs a Service. Logs of its clients that are not at hand are requested.
+pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
+    let index = cx.index(service.meta.namespace());
+    let clients = index.clients(service.meta.name()).iter();
+    let running =
+        clients.filter(|one| one.desired > 0 && !one.template_labels.contains(&service.selector));
+    let mut client = None;
+    for one in running.take(MOST_CLIENTS) {
+        let mut all = addresses::of(&one.template).into_iter();
+        let leads_here = |address: &Address| {
+            address
+                .service(cx.inventory(), one.meta.namespace())
+                .as_ref()
+                == Some(&service.meta.key)
+        };
+        let Some(address) = all.find(leads_here) else {
+            continue;
+        };
+        if let Some(pod) = workloads::pods_of(cx, one).first() {
+            cx.request_log(pod, &address.container);
+        }
+        client = Some(field(&one.reference(), &address.path(), address.written()));
+    }
+    Usage {
+        complaint: complaint(cx, service),
+        client,
+        route: routes::leading_to(cx, service),
+    }
+}
+
+/// The newest error line in which a pod that is not behind a Service fails to reach it.
+fn complaint(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
+    let (namespace, name) = (service.meta.namespace(), service.meta.name());
+    let mentions = cx.mentions();
+    let by_name = mentions.of(name).filter(|(key, entry)| {
+        (key.namespace == *namespace || entry.text.contains(&**namespace)) && fails_to_reach(entry)
+    });
+    let by_address = mentions
+        .of(&service.cluster_ip)
+        .filter(|_| service.cluster_ip != "None");
+    let is_outsider = |key: &LogKey| {
+        let pod = cx.inventory().pods.find(&key.namespace, &key.pod);
+        !key.previous
+            && pod.is_none_or(|pod| {
+                key.namespace != *namespace || !pod.meta.labels.contains(&service.selector)
+            })
+    };
+    let lines = by_address
+        .chain(by_name)
+        .filter(|(key, _)| is_outsider(key));
+    let (key, entry) = lines.min_by_key(|(_, entry)| entry.distance)?;
+    Some(Signal::entry("log:app", key, entry, None).evidence())
+}
+
+fn fails_to_reach(entry: &Entry) -> bool {
+    const WORDS: [&str; 12] = [
+        "refused",
+        "available",
+        "endpoint",
+        "no healthy",
+        "unreachable",
+        "timeout",
+        "timed out",
+        "connect",
+        "503",
+        "502",
+        "no such host",
+        "instance",
+    ];
+    let lower = entry.text.to_ascii_lowercase();
+    WORDS.iter().any(|word| lower.contains(word))
+}

@@ -1,0 +1,179 @@
+//! The logs of a failing container, matched against the runbooks, and the fallback where none matches.
+
+use crate::{
+    domain::{ContainerState, ContainerStatus, LogKey, Pod},
+    insight::diagnosis::{
+        engine::{
+            context::Context,
+            signal::{Signal, field},
+        },
+        logs::{digest::Entry, line::Role},
+        lookup::log_tail,
+        rules::pod::{containers, service_dependency},
+    },
+};
+
+/// An error more lines than this before the fatal one is one that the program survived.
+const NEAR_THE_END: usize = 12;
+
+/// Reads the logs of a container, and requests those that are not at hand.
+pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, exit: Option<i32>) {
+    let keys = [true, false].map(|previous| LogKey::of(&pod.meta.key, &status.name, previous));
+    let logs = cx.case.logs;
+    let unfetched = keys
+        .iter()
+        .filter(|key| logs.at(key).is_none() && has_log(status, key.previous));
+    // one log at a time: the other is needed only if the first has no error
+    if log_tail::of_failure(cx, pod, status).is_none_or(|(_, digest)| digest.fatal.is_none()) {
+        let just_ended = matches!(status.state, ContainerState::Terminated(_));
+        cx.wanted.extend(
+            unfetched
+                .min_by_key(|key| key.previous == just_ended)
+                .cloned(),
+        );
+    }
+    let digests: Vec<_> = log_tail::digests(cx, pod, &status.name).collect();
+    if digests.is_empty() {
+        cx.unknown(
+            format!("The log of {} was not checked", status.name),
+            why_none(cx, pod, status),
+        );
+    }
+    let topic = log_tail::log_topic(pod, &status.name);
+    for (key, digest) in digests {
+        let crashed = exit.is_some_and(|code| code != 0);
+        let fatal = digest.fatal.as_ref().filter(|_| crashed);
+        let others = digest
+            .entries
+            .iter()
+            .filter(|entry| fatal.is_none_or(|fatal| fatal.text != entry.text));
+        for entry in fatal
+            .into_iter()
+            .chain(others)
+            .filter(|entry| entry.matches || entry.is_error)
+        {
+            let mut signal =
+                containers::named(Signal::entry(topic, &key, entry, exit), pod, status);
+            signal.weight = weight(entry, fatal);
+            if entry.matches {
+                cx.match_runbooks(&signal);
+            }
+            service_dependency::examine(cx, pod, &signal);
+        }
+    }
+}
+
+/// How much a line counts: the fatal error in full, and what the program survived less.
+fn weight(entry: &Entry, fatal: Option<&Entry>) -> f64 {
+    match fatal {
+        Some(fatal) if fatal.text == entry.text => 1.0,
+        _ if entry.role == Role::Warning => 0.7,
+        Some(fatal) if entry.distance > fatal.distance + NEAR_THE_END => 0.75,
+        Some(_) => 0.98,
+        None => 1.0,
+    }
+}
+
+/// Whether the kubelet can have a log: a container that never started has none.
+const fn has_log(status: &ContainerStatus, previous: bool) -> bool {
+    let ended = status.last.is_some();
+    match &status.state {
+        ContainerState::Waiting { .. } => ended,
+        _ => !previous || (status.restarts > 0 && ended),
+    }
+}
+
+/// Why no line of a container's log can be quoted.
+fn why_none(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> String {
+    let logs = [false, true].map(|previous| {
+        cx.case
+            .logs
+            .at(&LogKey::of(&pod.meta.key, &status.name, previous))
+    });
+    let mut known = logs.into_iter().flatten();
+    match known
+        .clone()
+        .find_map(Result::ok)
+        .ok_or_else(|| known.find_map(Result::err))
+    {
+        Ok(text) if text.trim().is_empty() => "its log is empty".into(),
+        Ok(_) => "its log shows no error".into(),
+        Err(Some(why)) => format!("its log could not be read: {why}"),
+        Err(None) if cx.is_dump() => "its log is not in the dump".into(),
+        Err(None) => "its log has not been fetched".into(),
+    }
+}
+
+/// Adds the fatal error to the likeliest cause that an earlier line showed.
+pub(crate) fn add_fatal_error(
+    cx: &mut Context<'_>,
+    pod: &Pod,
+    status: &ContainerStatus,
+    before: usize,
+) {
+    let found = cx
+        .findings
+        .iter()
+        .skip(before)
+        .filter(|found| found.object == pod.reference());
+    let likeliest = found
+        .max_by(|a, b| a.confidence.total_cmp(&b.confidence))
+        .map(|found| found.cause.clone());
+    let fatal = log_tail::last_errors(cx, pod, status).into_iter().next();
+    if let Some((fatal, cause)) = fatal.zip(likeliest) {
+        cx.support(&cause, &[fatal.evidence()]);
+    }
+}
+
+/// No rule knows why a container failed: its fatal error is quoted as it is.
+pub(crate) fn unexplained(
+    cx: &mut Context<'_>,
+    pod: &Pod,
+    status: &ContainerStatus,
+    exit: Option<i32>,
+) {
+    let Some(code) = exit.filter(|code| *code != 0) else {
+        return;
+    };
+    let object = pod.reference();
+    let line = log_tail::of_failure(cx, pod, status).and_then(|(key, digest)| {
+        let last = digest.entries.last().filter(|entry| entry.distance == 0);
+        let entry = digest.fatal.as_ref().or(last)?;
+        Some((
+            Signal::entry("log:app", &key, entry, None).evidence(),
+            entry.message(),
+            key.previous,
+        ))
+    });
+    let path = format!(
+        "status.containerStatuses[{}].lastState.terminated.exitCode",
+        status.name
+    );
+    let (quoted, error, previous) = match line {
+        Some((quoted, error, previous)) => (Some(quoted), error, previous),
+        None => (None, String::new(), status.restarts > 0),
+    };
+    let (cause, confidence) = match pod.init_statuses.iter().any(|one| one.name == status.name) {
+        true => ("init-container-failing", 0.6),
+        false if quoted.is_some() => ("app-error-unknown", 0.35),
+        false => ("app-error-unknown", 0.15),
+    };
+    let evidence = quoted
+        .into_iter()
+        .chain([field(&object, &path, format!("exit code {code}"))])
+        .collect();
+    let restarts = if status.restarts > 1 {
+        status.restarts.to_string()
+    } else {
+        String::new()
+    };
+    let facts = [
+        ("container", &*status.name),
+        ("exit", &*code.to_string()),
+        ("restarts", &*restarts),
+        ("error", &*error),
+        ("known", &*why_none(cx, pod, status)),
+        ("previous", if previous { " --previous" } else { "" }),
+    ];
+    cx.report(cause, &object, confidence, evidence, &facts);
+}

@@ -1,0 +1,170 @@
+//! ResourceQuotas as the reason why an object does not exist.
+//!
+//! The API server refuses such an object to whoever applies it and records no event, so only the quota shows it.
+
+use crate::{
+    domain::{Key, Kind, Quantity, Workload},
+    insight::diagnosis::{
+        Evidence,
+        engine::{context::Context, signal::field},
+        lookup::ports,
+    },
+};
+
+/// Checks whether a quota leaves no room for a missing object. If so, the quota is reported and outranks the
+/// cause that says only that the object is missing. Returns whether it does.
+pub(crate) fn behind_missing(
+    cx: &mut Context<'_>,
+    kind: Kind,
+    missing: &Key,
+    shallow: &str,
+    known: &[Evidence],
+) -> bool {
+    let quotas = cx.inventory().quotas.in_namespace(&missing.namespace);
+    let mut limits = quotas.flat_map(|quota| {
+        quota
+            .hard
+            .iter()
+            .map(move |(resource, hard)| (quota, resource, hard))
+    });
+    let full = limits.find_map(|(quota, resource, hard)| {
+        let used = quota.used.of(resource);
+        Some((
+            quota,
+            resource,
+            used,
+            hard,
+            leaves_no_room(cx, kind, resource, used, hard)?,
+        ))
+    });
+    let Some((quota, resource, used, hard, confidence)) = full else {
+        return false;
+    };
+    let object = Kind::Quota.at(&quota.meta.key);
+    let fill = format!(
+        "{} of {} used",
+        amount(resource, used),
+        amount(resource, hard)
+    );
+    let mut evidence = vec![field(
+        &object,
+        &format!("status.used[{resource}]"),
+        fill.clone(),
+    )];
+    evidence.extend(known.iter().cloned());
+    let what = format!("{} {}", kind.as_str(), missing.name);
+    cx.fail(
+        format!("ResourceQuota {} leaves no room for {what}", quota.meta.key),
+        fill.clone(),
+    );
+    cx.cap_confidence(shallow, 0.6);
+    cx.report(
+        "quota-blocks-object",
+        &object,
+        confidence,
+        evidence,
+        &[("missing", &what), ("resource", resource), ("fill", &fill)],
+    );
+    true
+}
+
+fn amount(resource: &str, quantity: Quantity) -> String {
+    if resource.ends_with("requests.storage") && !quantity.is_zero() {
+        quantity.in_manifest()
+    } else {
+        quantity.value().to_string()
+    }
+}
+
+/// How likely it is that a limit refused an object of a kind.
+fn leaves_no_room(
+    cx: &Context<'_>,
+    kind: Kind,
+    resource: &str,
+    used: Quantity,
+    hard: Quantity,
+) -> Option<f64> {
+    let limited = resource.rsplit('/').next().unwrap_or(resource);
+    if limited == kind.resource().plural
+        || kind == Kind::Claim && limited == "requests.storage" && used >= hard
+    {
+        return (used >= hard).then_some(0.85);
+    }
+    if kind != Kind::Claim || limited != "requests.storage" {
+        return None;
+    }
+    // the size of a PVC that does not exist is unknown, but a PV that waits for one hints at it
+    let left = hard.minus(used);
+    let mut waiting = cx
+        .inventory()
+        .volumes
+        .iter()
+        .filter(|one| one.claim.is_none());
+    (left <= Quantity::whole(1 << 30) || waiting.any(|one| one.capacity > left)).then_some(0.7)
+}
+
+/// The same for the Secrets, ConfigMaps and PVCs that findings say are missing.
+pub(crate) fn behind_findings(cx: &mut Context<'_>) {
+    for (cause, kind, fact) in MISSING {
+        let found = cx
+            .findings
+            .iter()
+            .find(|found| found.cause == cause && found.confidence >= 0.5);
+        let missing = found.and_then(|found| {
+            Some((
+                Key::new(&found.object.key.namespace, found.facts.get(fact)?),
+                found.evidence.clone(),
+            ))
+        });
+        if let Some((key, evidence)) = missing {
+            behind_missing(cx, kind, &key, cause, &evidence);
+        }
+    }
+}
+
+/// Causes that name a missing object: its kind, and the fact that has its name.
+pub(crate) const MISSING: [(&str, Kind, &str); 3] = [
+    ("pvc-missing", Kind::Claim, "claim"),
+    ("missing-secret", Kind::Secret, "secret"),
+    ("missing-configmap", Kind::ConfigMap, "configmap"),
+];
+
+/// A workload that serves a port, has no Service, and lives in a namespace that may have no more Services.
+pub(crate) fn without_service(cx: &mut Context<'_>, workload: &Workload) -> bool {
+    let namespace = workload.meta.namespace();
+    if cx
+        .inventory()
+        .quotas
+        .in_namespace(namespace)
+        .next()
+        .is_none()
+        || !cx.inventory().is_listed("Service")
+    {
+        return false;
+    }
+    let mut declared = workload
+        .template
+        .containers
+        .iter()
+        .flat_map(|one| &one.ports);
+    let Some(port) = declared.find(|port| !ports::is_auxiliary(&port.name)) else {
+        return false;
+    };
+    if workload.desired == 0
+        || cx
+            .index(namespace)
+            .services(&workload.template_labels)
+            .next()
+            .is_some()
+    {
+        return false;
+    }
+    let evidence = [field(
+        &workload.reference(),
+        "spec.template.spec.containers[].ports",
+        format!("{}, and no Service selects it", port.container),
+    )];
+    let found = behind_missing(cx, Kind::Service, &workload.meta.key, "", &evidence);
+    cx.cap_confidence("quota-blocks-object", 0.55);
+    found
+}

@@ -1,0 +1,163 @@
+//! From a failing custom resource to the failing objects behind it: those that it refers to, names in its
+//! status, or owns.
+
+use serde_json::Value;
+
+use crate::{
+    domain::{Custom, Meta, Object, ObjectRef, Owner},
+    insight::{
+        diagnosis::{
+            engine::context::Context,
+            lookup::{csi_drivers, workloads},
+            rules,
+        },
+        status::{self, Problem, Status},
+    },
+};
+
+/// Objects behind one resource that are examined.
+const MOST: usize = 4;
+
+/// Examines them. Returns whether one of them has a cause of its own.
+pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) -> bool {
+    let mut behind = Vec::new();
+    referenced(cx, object, &object.body["spec"], "", &mut behind);
+    behind.extend(by_convention(cx, object, problems));
+    let failing = cx.inventory().custom_objects().filter(|other| {
+        let named = |one: &Problem| names(&one.text, other);
+        (owns(object, &other.meta) || problems.iter().any(named)) && !owns(other, &object.meta)
+    });
+    behind.extend(failing.map(|other| other.reference()));
+    behind.retain(|other| *other != object.reference() && is_failing(cx, other));
+    let workloads = cx.index(object.meta.namespace());
+    let short = workloads
+        .all_workloads()
+        .iter()
+        .filter(|one| one.ready < one.desired && owns(object, &one.meta));
+    behind.extend(short.map(|one| one.reference()));
+    let jobs = cx.inventory().jobs.in_namespace(object.meta.namespace());
+    behind.extend(
+        jobs.filter(|job| job.succeeded == 0 && owns(object, &job.meta))
+            .map(|job| job.reference()),
+    );
+    let pods = cx.inventory().pods_owned_by(&object.meta.uid);
+    behind.extend(
+        pods.filter(|pod| !workloads::is_ready(pod))
+            .map(|pod| pod.reference()),
+    );
+    let before = cx.findings.len();
+    let mut known = false;
+    for other in behind.iter().take(MOST) {
+        rules::resource(cx, other);
+        known |= cx
+            .findings
+            .iter()
+            .any(|found| found.object == *other && !found.symptom);
+    }
+    known
+        || cx.findings[before..]
+            .iter()
+            .any(|found| !found.symptom && found.confidence >= 0.3)
+}
+
+fn is_failing(cx: &Context<'_>, object: &ObjectRef) -> bool {
+    let Some(Object::Custom(custom)) = cx.inventory().object(object) else {
+        return false;
+    };
+    matches!(
+        status::of(cx.inventory(), &custom, cx.case.now),
+        Status::Failing(_)
+    )
+}
+
+fn owns(owner: &Custom, meta: &Meta) -> bool {
+    let is_it = |one: &Owner| {
+        one.name == *owner.meta.name() && owner.kind.split('.').next() == Some(&one.kind)
+    };
+    meta.owners.iter().any(is_it)
+        && (owner.meta.namespace().is_empty() || owner.meta.namespace() == meta.namespace())
+}
+
+/// Whether a message names an object together with its kind.
+fn names(message: &str, object: &Custom) -> bool {
+    let kind = object.kind.split('.').next().unwrap_or_default();
+    csi_drivers::bears(message, object.meta.name())
+        && message.to_lowercase().contains(&kind.to_lowercase())
+}
+
+/// The objects of the fields that end in `Ref`, and of Flux's `dependsOn`.
+fn referenced(
+    cx: &Context<'_>,
+    object: &Custom,
+    value: &Value,
+    field: &str,
+    found: &mut Vec<ObjectRef>,
+) {
+    match value {
+        Value::Array(items) => items
+            .iter()
+            .for_each(|item| referenced(cx, object, item, field, found)),
+        Value::Object(fields) => {
+            let kind = match field {
+                "secretStoreRef" => Some("SecretStore"),
+                "dependsOn" => Some(&*object.kind),
+                _ => None,
+            };
+            let kind = value["kind"]
+                .as_str()
+                .filter(|_| field.ends_with("Ref"))
+                .or(kind);
+            if let Some((kind, name)) = kind.zip(value["name"].as_str()) {
+                let namespace = value["namespace"]
+                    .as_str()
+                    .unwrap_or(object.meta.namespace());
+                let mut places = [namespace, ""]
+                    .map(|namespace| ObjectRef::new(kind, namespace, name))
+                    .into_iter();
+                found.extend(places.find(|one| cx.inventory().object(one).is_some()));
+            }
+            for (field, inner) in fields {
+                referenced(cx, object, inner, field, found);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// References that are plain names, and dependencies that no field states.
+fn by_convention(cx: &Context<'_>, object: &Custom, problems: &[Problem]) -> Vec<ObjectRef> {
+    let named = |kind: &str, namespace: Option<&str>, path: &str| {
+        Some(ObjectRef::new(
+            kind,
+            namespace.unwrap_or(object.meta.namespace()),
+            object.text(path)?,
+        ))
+    };
+    let of_kind = |kind: &str| {
+        cx.inventory()
+            .custom(kind)
+            .into_iter()
+            .flat_map(|table| table.iter())
+    };
+    let mut all = vec![
+        named("BackupStorageLocation", None, "spec.storageLocation"),
+        named(
+            "CatalogSource",
+            object.text("spec.sourceNamespace"),
+            "spec.source",
+        ),
+        named("ClusterServiceVersion", None, "status.currentCSV"),
+        named("InstallPlan", None, "status.installPlanRef.name"),
+        named("GatewayClass", Some(""), "spec.gatewayClassName"),
+    ];
+    let says = |words: &str| problems.iter().any(|one| one.text.contains(words));
+    if says("metrics.k8s.io") || says("metrics API") {
+        let metrics =
+            of_kind("APIService").filter(|one| one.meta.name().ends_with("metrics.k8s.io"));
+        all.extend(metrics.map(|one| Some(one.reference())));
+    }
+    if object.kind.starts_with("Ceph") {
+        all.extend(of_kind("CephCluster").map(|one| Some(one.reference())));
+    }
+    all.into_iter().flatten().collect()
+}

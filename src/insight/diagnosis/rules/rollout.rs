@@ -1,0 +1,64 @@
+//! Rollouts that do not finish, and workloads that their controller does not act on.
+
+use crate::{
+    domain::{Conditions, Workload},
+    insight::diagnosis::{
+        engine::{context::Context, signal::field},
+        passes::upstream,
+    },
+};
+
+/// Seconds after which a workload that has no status at all is taken as unattended.
+const UNATTENDED: i64 = 60;
+
+/// Returns whether a rollout has stalled. A cause among its pods, where there is one, says more.
+pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
+    let object = workload.reference();
+    let progressing = workload.conditions.as_slice().condition("Progressing");
+    if let Some(stalled) =
+        progressing.filter(|one| one.reason == "ProgressDeadlineExceeded" && !workload.paused)
+    {
+        cx.fail(
+            format!("The rollout of {} passed its deadline", workload.meta.key),
+            stalled.message.to_string(),
+        );
+        let evidence = vec![field(
+            &object,
+            "status.conditions[Progressing]",
+            format!("{}: {}", stalled.reason, stalled.message),
+        )];
+        cx.report("rollout-stalled", &object, 0.55, evidence, &[]);
+        return true;
+    }
+    if workload.observed_generation >= workload.meta.generation || workload.meta.deleting.is_some()
+    {
+        return false;
+    }
+    // when a spec was changed is not recorded, so only a workload that was never observed has a known delay
+    let never = workload.observed_generation == 0
+        && workload.current == 0
+        && workload.conditions.is_empty();
+    let fault = never
+        && !workload.meta.uid.is_empty()
+        && workload
+            .meta
+            .created
+            .time()
+            .is_some_and(|at| cx.age(at) > UNATTENDED);
+    if workload.observed_generation == 0 && !fault {
+        return false;
+    }
+    let words = format!(
+        "{}, but metadata.generation is {}",
+        workload.observed_generation, workload.meta.generation
+    );
+    let evidence = vec![field(&object, "status.observedGeneration", words)];
+    if fault {
+        cx.fail(
+            format!("No controller has observed {}", workload.meta.key),
+            "",
+        );
+        upstream::failing_pods_of(cx, &["kube-controller-manager"]);
+    }
+    cx.report_or_note(fault, "spec-not-observed", &object, 0.55, evidence, &[])
+}

@@ -1,0 +1,169 @@
+//! Diagnoses that are kept from one survey to the next, for as long as their inputs stay the same.
+
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use super::sweep;
+use crate::{
+    domain::{ObjectRef, Text, Time},
+    insight::{
+        capacity::{Loss, losses},
+        diagnosis::{Case, Diagnosis, Inputs, Memo, Stamp, diagnose_sharing},
+    },
+};
+
+/// Seconds for which the simulated loss of each node is kept while only pods change: it places every pod again.
+const LOSSES_KEPT: i64 = 60;
+
+/// What a series of surveys of one inventory remembers.
+#[derive(Debug, Default)]
+pub(crate) struct Cache {
+    memo: Arc<Memo>,
+    subjects: FxHashMap<ObjectRef, Kept>,
+    sweeps: FxHashMap<Text, Sweep>,
+    losses: Option<KeptLosses>,
+    /// Diagnoses that were made, over all surveys.
+    pub(super) made: usize,
+}
+
+#[derive(Debug)]
+struct Kept {
+    diagnosis: Option<Arc<Diagnosis>>,
+    stamp: Stamp,
+    /// The current survey has asked for it.
+    used: bool,
+}
+
+/// The check of one namespace.
+#[derive(Debug)]
+struct Sweep {
+    /// Objects that are kept one by one: there is something to say of them, or they depend on the whole cluster.
+    notable: Vec<ObjectRef>,
+    /// The inputs of all the others.
+    stamp: Stamp,
+}
+
+#[derive(Debug)]
+struct KeptLosses {
+    losses: Vec<Loss>,
+    /// The inventory's count of all facts, and of those outside namespaces.
+    versions: (u64, u64),
+    at: Time,
+}
+
+/// Whether a diagnosis says more than that all is well.
+pub(super) fn is_notable(diagnosis: &Diagnosis) -> bool {
+    diagnosis.fault
+        || diagnosis.on_its_way
+        || !diagnosis.causes.is_empty()
+        || !diagnosis.wanted.is_empty()
+}
+
+impl Cache {
+    /// The diagnosis of an object; `None` where it is not known.
+    pub(super) fn diagnosis(
+        &mut self,
+        case: &Case<'_>,
+        subject: &ObjectRef,
+    ) -> Option<Arc<Diagnosis>> {
+        if let Some(kept) = self
+            .subjects
+            .get_mut(subject)
+            .filter(|kept| kept.used || kept.stamp.is_current(case))
+        {
+            kept.used = true;
+            return kept.diagnosis.clone();
+        }
+        let (diagnosis, inputs) = self.fresh(case, subject);
+        self.keep(case, subject, diagnosis, inputs)
+    }
+
+    /// A diagnosis that is made now, whatever is kept.
+    pub(super) fn fresh(
+        &mut self,
+        case: &Case<'_>,
+        subject: &ObjectRef,
+    ) -> (Option<Diagnosis>, Inputs) {
+        self.made += 1;
+        diagnose_sharing(case, subject, &self.memo)
+    }
+
+    fn keep(
+        &mut self,
+        case: &Case<'_>,
+        subject: &ObjectRef,
+        diagnosis: Option<Diagnosis>,
+        inputs: Inputs,
+    ) -> Option<Arc<Diagnosis>> {
+        let diagnosis = diagnosis.map(Arc::new);
+        let kept = Kept {
+            diagnosis: diagnosis.clone(),
+            stamp: inputs.stamp(case),
+            used: true,
+        };
+        self.subjects.insert(subject.clone(), kept);
+        diagnosis
+    }
+
+    /// Checks everything in the namespaces that changed. Returns the objects that are worth a diagnosis of their own.
+    pub(super) fn sweep(&mut self, case: &Case<'_>) -> Vec<ObjectRef> {
+        let mut notable = Vec::new();
+        for namespace in sweep::namespaces(case.inventory) {
+            let kept = self
+                .sweeps
+                .remove(&namespace)
+                .filter(|sweep| sweep.stamp.is_current(case));
+            let sweep = kept.unwrap_or_else(|| self.sweep_namespace(case, &namespace));
+            notable.extend(sweep.notable.iter().cloned());
+            self.sweeps.insert(namespace, sweep);
+        }
+        notable
+    }
+
+    fn sweep_namespace(&mut self, case: &Case<'_>, namespace: &str) -> Sweep {
+        let (mut notable, mut of_others) = (Vec::new(), Inputs::default());
+        of_others.add_namespace(namespace);
+        for subject in sweep::subjects(case.inventory, namespace) {
+            if self.subjects.get(&subject).is_some_and(|kept| kept.used) {
+                notable.push(subject);
+                continue;
+            }
+            let (diagnosis, inputs) = self.fresh(case, &subject);
+            if inputs.is_cluster_wide() || diagnosis.as_ref().is_some_and(is_notable) {
+                self.keep(case, &subject, diagnosis, inputs);
+                notable.push(subject);
+            } else {
+                of_others.add(&inputs);
+            }
+        }
+        Sweep {
+            notable,
+            stamp: of_others.stamp(case),
+        }
+    }
+
+    /// What the loss of each node would mean.
+    pub(super) fn losses(&mut self, case: &Case<'_>) -> Vec<Loss> {
+        let versions = (case.inventory.facts(), case.inventory.shared_changes());
+        let holds = |kept: &KeptLosses| {
+            let recent = (0..LOSSES_KEPT).contains(&case.now.duration_since(kept.at).as_secs());
+            let is_large = case.inventory.pods.len() > 1000;
+            kept.versions == versions || is_large && recent && kept.versions.1 == versions.1
+        };
+        let kept = self.losses.take().filter(holds);
+        let kept = kept.unwrap_or_else(|| KeptLosses {
+            losses: losses(case.inventory),
+            versions,
+            at: case.now,
+        });
+        self.losses.insert(kept).losses.clone()
+    }
+
+    /// Ends a survey: forgets what it did not ask for.
+    pub(super) fn finish(&mut self, case: &Case<'_>) {
+        self.subjects
+            .retain(|_, kept| std::mem::take(&mut kept.used));
+        self.memo.next_survey(case.logs);
+    }
+}

@@ -1,0 +1,123 @@
+//! The objects of a namespace that may be at fault although nothing about their state stands out.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    domain::{Kind, ObjectRef, Pod, Text, WorkloadKind},
+    inventory::Inventory,
+};
+
+/// Every namespace that has something to check, and the empty name for objects without one.
+pub(super) fn namespaces(inventory: &Inventory) -> BTreeSet<Text> {
+    let mut all = BTreeSet::from([Text::default()]);
+    all.extend(inventory.changed_namespaces().cloned());
+    all
+}
+
+/// The objects to diagnose.
+pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<ObjectRef> {
+    let mut all = BTreeSet::new();
+    for kind in [
+        WorkloadKind::Deployment,
+        WorkloadKind::StatefulSet,
+        WorkloadKind::DaemonSet,
+    ] {
+        all.extend(
+            inventory
+                .workloads(kind)
+                .in_namespace(namespace)
+                .map(|one| one.reference()),
+        );
+    }
+    all.extend(
+        inventory
+            .services
+            .in_namespace(namespace)
+            .map(|one| one.reference()),
+    );
+    all.extend(
+        inventory
+            .ingresses
+            .in_namespace(namespace)
+            .map(|one| Kind::Ingress.at(&one.meta.key)),
+    );
+    all.extend(
+        inventory
+            .cron_jobs
+            .in_namespace(namespace)
+            .map(|one| Kind::CronJob.at(&one.meta.key)),
+    );
+    all.extend(
+        inventory
+            .vmis
+            .in_namespace(namespace)
+            .map(|one| one.reference()),
+    );
+    let pods = inventory.pods.in_namespace(namespace);
+    all.extend(
+        pods.filter(|pod| needs_own_diagnosis(inventory, pod))
+            .map(|pod| pod.reference()),
+    );
+    let jobs = inventory.jobs.in_namespace(namespace);
+    all.extend(
+        jobs.filter(|one| !one.suspended && one.succeeded < one.completions.max(1))
+            .map(|one| one.reference()),
+    );
+    let claims = inventory.claims.in_namespace(namespace);
+    let unsettled = claims.filter(|one| {
+        one.phase == "Pending" || !one.capacity.is_zero() && one.requested > one.capacity
+    });
+    all.extend(unsettled.map(|one| one.reference()));
+    let volumes = inventory.volumes.in_namespace(namespace);
+    all.extend(
+        volumes
+            .filter(|one| one.phase == "Failed")
+            .map(|one| one.reference()),
+    );
+    let namespaces = inventory.namespaces.in_namespace(namespace);
+    all.extend(
+        namespaces
+            .filter(|one| one.meta.deleting.is_some())
+            .map(|one| one.reference()),
+    );
+    let customs = inventory.custom_objects_in(namespace);
+    all.extend(
+        customs
+            .filter(|one| one.kind != "ServiceAccount")
+            .map(|one| one.reference()),
+    );
+    // events about objects without a namespace are kept in `default`
+    let kept_in = if namespace.is_empty() {
+        "default"
+    } else {
+        namespace
+    };
+    let warnings = inventory
+        .events
+        .in_namespace(kept_in)
+        .filter(|event| event.warning && event.about.namespace == namespace);
+    let is_covered = |kind: &str| matches!(kind, "ReplicaSet" | "Namespace" | "Application");
+    all.extend(
+        warnings
+            .filter(|event| !is_covered(&event.about_kind))
+            .map(|event| event.subject()),
+    );
+    all
+}
+
+/// A ready pod that was never restarted is checked through its workload, where it has one.
+fn needs_own_diagnosis(inventory: &Inventory, pod: &Pod) -> bool {
+    let has_workload = pod
+        .meta
+        .controller()
+        .is_some_and(|owner| match &*owner.kind {
+            "ReplicaSet" => !inventory.deployments.is_empty(),
+            "StatefulSet" => !inventory.stateful_sets.is_empty(),
+            "DaemonSet" => !inventory.daemon_sets.is_empty(),
+            _ => false,
+        });
+    pod.phase != "Succeeded"
+        && (!has_workload
+            || pod.restarts() > 0
+            || inventory.indexes.unwell_pods.contains(&pod.meta.key))
+}
