@@ -141,10 +141,11 @@ impl OtherKinds {
         if known.is_empty() {
             changes.push(forget(&undiscovered()));
         }
-        let gone: Vec<_> = known
-            .extract_if(.., |_, old| !kinds.contains(&old.kind))
-            .collect();
-        for (_, old) in gone {
+        let gone: BTreeMap<_, _>;
+        (*known, gone) = std::mem::take(known)
+            .into_iter()
+            .partition(|(_, old)| kinds.contains(&old.kind));
+        for old in gone.into_values() {
             if let Some((follower, task)) = old.follower {
                 task.abort();
                 changes.extend(follower.forget_all().await);
