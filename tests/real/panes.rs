@@ -26,7 +26,7 @@ struct Seen {
 fn is_settled(inventory: &Inventory) -> bool {
     let waits =
         |freshness: &Freshness| matches!(freshness, Freshness::Waiting | Freshness::Loading(..));
-    !inventory.identity.context.is_empty()
+    !inventory.identity.server.is_empty()
         && !Kind::ALL
             .iter()
             .any(|kind| waits(inventory.freshness(*kind)))
