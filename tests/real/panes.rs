@@ -26,7 +26,12 @@ struct Seen {
 fn is_settled(inventory: &Inventory) -> bool {
     let waits =
         |freshness: &Freshness| matches!(freshness, Freshness::Waiting | Freshness::Loading(..));
-    !inventory.identity.server.is_empty()
+    // who is refused is never told who they are
+    let is_refused = matches!(
+        inventory.freshness(Kind::Pod),
+        Freshness::Unreachable { .. }
+    );
+    (is_refused || !inventory.identity.server.is_empty())
         && !Kind::ALL
             .iter()
             .any(|kind| waits(inventory.freshness(*kind)))
