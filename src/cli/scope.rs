@@ -59,7 +59,10 @@ impl Scope {
         include: impl Fn(&ObjectRef) -> bool,
     ) -> Self {
         let coverage = coverage(inventory, now);
-        let unchecked = coverage.unchecked.into_iter();
+        let unchecked = survey
+            .starting(inventory)
+            .into_iter()
+            .chain(coverage.unchecked);
         let notes = survey.notes().into_iter();
         let notes = notes.filter(|(subject, cause)| include(subject) || include(&cause.object));
         let notes = notes.map(|(subject, cause)| Note {

@@ -81,7 +81,12 @@ fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
     complain!(
         "redbutton: this {place} has no kind `{word}`: expected a kind, its plural or its short name, as pvc, deploy, app, vm or deployments.apps, or lxc, qemu, storage or pve-node of Proxmox VE"
     );
-    Exit::Usage
+    // a word in the form of a kind has always meant an object that is not known
+    if word.starts_with(char::is_uppercase) {
+        Exit::Unreadable
+    } else {
+        Exit::Usage
+    }
 }
 
 /// Reads the subject from the cluster, where not all objects of its kind are known.

@@ -3,7 +3,7 @@
 //! They are kept among an object's annotations, under keys that no annotation can have, and only where
 //! they differ from the default. The public methods of [`Labels`](super::Labels) do not show them.
 
-use super::{Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume, Workload};
+use super::{EndpointSlice, Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume, Workload};
 
 /// The first character of every reserved key. It sorts before all that an annotation may contain.
 pub(crate) const EXTRA_MARK: char = '\0';
@@ -25,6 +25,8 @@ pub(crate) enum Extra {
     RequestedAddress,
     /// Present where a CSI volume names a Secret for staging or publishing.
     MountSecret,
+    /// The names of an EndpointSlice's ports, each followed by a comma: a name may be empty.
+    SlicePorts,
     /// A NetworkPolicy's rules, one a line: `in` or `out`, the number of its peers, and each port as
     /// `protocol/port/endPort`, separated by spaces.
     PolicyRules,
@@ -45,6 +47,7 @@ impl Extra {
             Self::LocalTraffic => "\0localTraffic",
             Self::RequestedAddress => "\0loadBalancerIP",
             Self::MountSecret => "\0mountSecret",
+            Self::SlicePorts => "\0slicePorts",
             Self::PolicyRules => "\0policyRules",
             Self::ReplicasWriter => "\0replicasWriter",
             Self::TemplateWriter => "\0templateWriter",
@@ -62,6 +65,14 @@ impl Meta {
     fn extra_words(&self, field: Extra) -> Vec<&str> {
         let words = self.extra(field).unwrap_or_default();
         words.split_whitespace().collect()
+    }
+}
+
+impl EndpointSlice {
+    /// Whether it has the Service's port of this name. A named `targetPort` that no pod declares is left out.
+    pub(crate) fn has_port(&self, name: &str) -> bool {
+        let names = self.meta.extra(Extra::SlicePorts).unwrap_or_default();
+        names.split_terminator(',').any(|own| own == name)
     }
 }
 

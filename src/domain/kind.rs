@@ -29,6 +29,15 @@ macro_rules! kinds {
             /// All of them.
             pub const ALL: &'static [Self] = &[ $( Self::$name, )* ];
 
+            /// The kind of this word.
+            #[must_use]
+            pub fn parse(kind: &str) -> Option<Self> {
+                match kind {
+                    $( $kind => Some(Self::$name), )*
+                    _ => None,
+                }
+            }
+
             /// How the API serves it.
             #[must_use]
             pub const fn resource(self) -> Resource {
@@ -171,15 +180,6 @@ impl Kind {
         } else {
             format!("{}/{}", resource.group, resource.version)
         }
-    }
-
-    /// The kind of this word.
-    #[must_use]
-    pub fn parse(kind: &str) -> Option<Self> {
-        Self::ALL
-            .iter()
-            .copied()
-            .find(|known| known.as_str() == kind)
     }
 
     /// The kind that a user types: by its word, its plural or a short one, in any case.

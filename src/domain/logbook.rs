@@ -132,6 +132,17 @@ impl LogBook {
         Some((log.as_deref().ok()?, *hash))
     }
 
+    /// Keeps only the last lines of a log, in so many bytes. It counts as the same log, so a digest of the whole
+    /// that was made before stays valid.
+    pub(crate) fn shorten(&mut self, key: &LogKey, bytes: usize) {
+        if let Some((Ok(text), _)) = self.logs.get_mut(key)
+            && let Some(from) = text.len().checked_sub(bytes).filter(|from| *from > 0)
+        {
+            let start = memchr::memchr(b'\n', &text.as_bytes()[from..]).map(|at| from + at + 1);
+            *text = text[start.unwrap_or(text.len())..].into();
+        }
+    }
+
     /// Changes whenever a log does.
     pub(crate) const fn fingerprint(&self) -> u64 {
         self.fingerprint

@@ -219,9 +219,7 @@ fn own_status(object: &Custom, now: Time) -> Status {
     for one in conditions(object) {
         let says = |words: &[&str]| words.iter().any(|word| one.reason.contains(word));
         let positive = POSITIVE.contains(&one.kind);
-        let negative = NEGATIVE.iter().any(|end| one.kind.ends_with(end))
-            && !one.kind.starts_with("No")
-            || one.kind == "NotReady";
+        let negative = NEGATIVE.iter().any(|end| one.kind.ends_with(end)) && !is_negated(one.kind);
         let (bad, waiting) = match one.status {
             _ if says(&INTENDED) => (false, false),
             Truth::False if positive => (true, says(&UNDER_WAY)),
@@ -356,4 +354,10 @@ fn nested<'a>(list: &'static str, one: &'a Value) -> Entry<'a> {
         message: text("message"),
         since: text("lastTransitionTime").parse().ok(),
     }
+}
+
+/// `NoErrors` says the opposite of its ending; `NodeDegraded` and `NotReady` do not.
+fn is_negated(kind: &str) -> bool {
+    kind.strip_prefix("No")
+        .is_some_and(|rest| rest.starts_with(char::is_uppercase))
 }

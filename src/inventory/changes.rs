@@ -5,6 +5,11 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::Inventory;
 use crate::domain::{Node, Object, Text};
 
+/// No rule asks whether an event came more often than this.
+const RECURRING: i32 = 6;
+/// An event that comes again after more seconds than this had stopped, so that is news.
+const STILL_RECURRING: i64 = 600;
+
 /// Change counters.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
@@ -59,8 +64,25 @@ impl Inventory {
         self.changes.namespaces.keys()
     }
 
+    /// Whether an object only says again what is known.
+    pub(super) fn is_repeat(&self, object: &Object) -> bool {
+        match object {
+            Object::Node(node) => self.is_heartbeat(node),
+            Object::Event(event) => self.events.get(&event.meta.key).is_some_and(|known| {
+                let gap = known
+                    .last
+                    .zip(event.last)
+                    .map(|(before, now)| now.duration_since(before).as_secs());
+                known.count >= RECURRING
+                    && known.message == event.message
+                    && gap.is_some_and(|gap| gap < STILL_RECURRING)
+            }),
+            _ => false,
+        }
+    }
+
     /// Whether a node differs from the known one by no more than its heartbeat.
-    pub(super) fn is_heartbeat(&self, node: &Node) -> bool {
+    fn is_heartbeat(&self, node: &Node) -> bool {
         self.nodes.get(&node.meta.key).is_some_and(|known| {
             let mut before = Node {
                 heartbeat: node.heartbeat,

@@ -180,7 +180,8 @@ impl Inventory {
             // an application outside the install namespace is tracked as namespace_name
             apps.extend(self.apps.iter().filter(|app| {
                 let key = &app.meta.key;
-                *key.name == *tracked || format!("{}_{}", key.namespace, key.name) == tracked
+                *key.name == *tracked
+                    || tracked.split_once('_') == Some((&key.namespace, &key.name))
             }));
         }
         apps

@@ -1,7 +1,7 @@
 //! Whether an update says anything that was not known: sources tell again and again that nothing
 //! happened, and that must cost neither a frame nor a diagnosis.
 
-use super::{Inventory, SourceState, SourceStatus, Update};
+use super::{Change, Inventory, SourceState, SourceStatus, Update};
 use crate::domain::{Freshness, Kind, NodeDisk, NodeUsage, PveState, VolumeUsage};
 
 /// What an update brings.
@@ -9,6 +9,8 @@ use crate::domain::{Freshness, Kind, NodeDisk, NodeUsage, PveState, VolumeUsage}
 pub(super) enum News {
     /// Nothing but a time at which something was heard.
     None,
+    /// A recurring event came once more, or a node sent its heartbeat.
+    Repeats,
     /// Other amounts in use.
     Amounts,
     /// Something that a diagnosis may depend on.
@@ -38,7 +40,16 @@ pub(super) fn news(known: &Inventory, update: &Update) -> News {
         Update::Freshness(kind, new) => {
             News::facts_unless(same_freshness(known.freshness(*kind), new))
         }
-        Update::Changes(changes) => News::facts_unless(changes.is_empty()),
+        Update::Changes(changes) if changes.is_empty() => News::None,
+        Update::Changes(changes) => {
+            let repeats =
+                |change: &Change| matches!(change, Change::Put(object) if known.is_repeat(object));
+            if changes.iter().all(repeats) {
+                News::Repeats
+            } else {
+                News::Facts
+            }
+        }
         Update::Listed { .. } | Update::AppsListed { .. } => News::Facts,
         Update::PodRows(_) => News::facts_unless(known.freshness(Kind::Pod).is_complete()),
         Update::NodeUsage(usage) => News::amounts_unless(

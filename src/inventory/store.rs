@@ -76,6 +76,7 @@ pub struct Inventory {
     version: u64,
     pub(super) changes: Changes,
     facts: u64,
+    repeats: u64,
 }
 
 impl Inventory {
@@ -102,7 +103,12 @@ impl Inventory {
     /// Grows while only amounts in use change.
     #[must_use]
     pub const fn amounts(&self) -> u64 {
-        self.version - self.facts
+        self.version - self.facts - self.repeats
+    }
+
+    /// Grows with facts and amounts. It stands still while only the counts of recurring events grow.
+    pub(crate) const fn substance(&self) -> u64 {
+        self.version - self.repeats
     }
 
     /// Freshness of a kind.
@@ -121,6 +127,10 @@ impl Inventory {
     pub fn apply(&mut self, update: Update) {
         match news(self, &update) {
             News::None => {}
+            News::Repeats => {
+                self.version += 1;
+                self.repeats += 1;
+            }
             News::Amounts => self.version += 1,
             News::Facts => {
                 self.version += 1;
@@ -204,7 +214,7 @@ impl Inventory {
 
     /// Puts one object in.
     pub fn put(&mut self, object: Object) {
-        if !matches!(&object, Object::Node(node) if self.is_heartbeat(node)) {
+        if !self.is_repeat(&object) {
             self.changes.of(&object);
         }
         match object {

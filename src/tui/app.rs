@@ -267,7 +267,7 @@ impl App {
     }
 
     fn sum_up(&mut self) {
-        let version = self.inventory.version();
+        let version = self.inventory.substance();
         let since = self.derived.at.map(|at| self.now.duration_since(at));
         let old = since.is_none_or(|since| since.as_secs() >= DERIVE_AFTER);
         if old || self.derived.version != Some(version) {

@@ -100,12 +100,12 @@ const GROUPS: [(&[&str], &str); 9] = [
 
 /// What keys mean in the guided view.
 const GUIDE: [(Act, &str); 10] = [
-    (Act::NextPane, "proof and fix, or the checks"),
+    (Act::NextPane, "evidence and fix, or the checks"),
     (Act::Down, "the next cause"),
     (Act::Up, "the cause before"),
     (Act::Right, "scroll"),
     (Act::Container, "copy the next command"),
-    (Act::Order, "go to what it holds up"),
+    (Act::Order, "go to what it blocks"),
     (Act::Logs, "the log with the proof"),
     (Act::Timeline, "what changed, and when"),
     (Act::Change, "what can be done to the cause"),

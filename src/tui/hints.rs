@@ -225,7 +225,7 @@ const WELL: &[Hint] = &[
 const ONE_CAUSE: &[Hint] = &[
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
-    (Act::Order, "holds up"),
+    (Act::Order, "blocked"),
     (Act::Logs, "log"),
     (Act::Right, "scroll"),
     (Act::Open, "object"),
@@ -236,7 +236,7 @@ const ONE_CAUSE: &[Hint] = &[
 const SEVERAL_CAUSES: &[Hint] = &[
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
-    (Act::Order, "holds up"),
+    (Act::Order, "blocked"),
     (Act::Down, "next cause"),
     (Act::Logs, "log"),
     (Act::Right, "scroll"),
@@ -245,8 +245,8 @@ const SEVERAL_CAUSES: &[Hint] = &[
     (Act::Back, "back"),
 ];
 const CHECKS: &[Hint] = &[
-    (Act::NextPane, "proof and fix"),
-    (Act::Order, "holds up"),
+    (Act::NextPane, "evidence and fix"),
+    (Act::Order, "blocked"),
     (Act::Right, "scroll"),
     (Act::Open, "object"),
     (Act::Change, "change"),

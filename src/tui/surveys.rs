@@ -24,7 +24,7 @@ use crate::{
 /// a good part of a tenth of a second of a core.
 const AMOUNTS_AFTER: i64 = 60;
 /// Seconds after which time alone is: what is on its way too long becomes a trouble.
-const TIME_AFTER: i64 = 20;
+const TIME_AFTER: i64 = 30;
 /// After a survey there is a rest of so many times what it took: where something changes all the time,
 /// surveys take half a hundredth of a core.
 const REST: u32 = 200;
@@ -90,7 +90,7 @@ fn is_due(app: &App) -> bool {
     let age = app.now.duration_since(last.at).as_secs();
     let rest = (app.surveys.took * REST).min(LONGEST_REST).as_secs();
     (last.facts != app.inventory.facts() && age.unsigned_abs() >= rest)
-        || (last.version != app.inventory.version() && age >= AMOUNTS_AFTER)
+        || (last.version != app.inventory.substance() && age >= AMOUNTS_AFTER)
         || (age >= TIME_AFTER && app.opening == Opening::Live)
 }
 
@@ -125,7 +125,7 @@ pub(super) fn survey(app: &mut App) -> Vec<Effect> {
     }
     app.surveys.under_way = true;
     app.surveys.last = Some(Surveyed {
-        version: app.inventory.version(),
+        version: app.inventory.substance(),
         facts: app.inventory.facts(),
         at: app.now,
     });

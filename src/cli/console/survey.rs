@@ -26,7 +26,7 @@ const PAST_LIFE: Duration = Duration::from_secs(20);
 /// The log of a running container, or one that could not be read, is fetched again after this time. With many
 /// logs at hand it is longer, so that on average one is fetched per [`LOG_PACE`].
 const LOG_LIFE: Duration = Duration::from_secs(30);
-const LOG_PACE: Duration = Duration::from_secs(2);
+const LOG_PACE: Duration = Duration::from_secs(4);
 /// Logs that one round of a survey fetches at the most.
 const MOST_LOGS: usize = 64;
 /// A log may name another pod whose log is needed then: so many rounds are made.
@@ -113,10 +113,13 @@ impl Surveyor {
             };
             let mut found = cache.survey(&case, &request.also);
             add_history(&mut found, &request);
-            (found, began.elapsed(), cache)
+            let logs = cache.compact_logs(&case);
+            (found, began.elapsed(), cache, logs)
         });
-        let (found, took, cache) = done.await.unwrap_or_default();
-        self.cache = cache;
+        let Ok((found, took, cache, logs)) = done.await else {
+            return Default::default();
+        };
+        (self.cache, self.logs) = (cache, logs);
         (found, took)
     }
 }

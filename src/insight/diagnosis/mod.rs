@@ -1,7 +1,7 @@
-//! From a stuck claim or a crashing pod to the thing that has to be fixed, with proof.
+//! From a pending PVC or a crashing pod to the object that has to change, with evidence.
 //!
-//! Rules are data where they can be (`assets/runbooks/*.toml`, [`Runbooks`]) and code where they
-//! need the graph of objects. Pure: the inventory, the logs and the time are arguments.
+//! Rules are data where they can be (`assets/runbooks/*.toml`, [`Runbooks`]) and code where they need the
+//! graph of objects. Pure: the inventory, the logs and the time are arguments.
 
 mod engine;
 mod logs;
@@ -50,7 +50,7 @@ pub struct Case<'a> {
     pub now: Time,
 }
 
-/// The object of a reference; a machine's name finds its instance and the other way round.
+/// The object of a reference; a VM's name finds its instance and the other way round.
 fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
     inventory.object(subject).or_else(|| {
         let other = match &*subject.kind {
@@ -62,7 +62,7 @@ fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
     })
 }
 
-/// Looks into a cluster that has these objects alone.
+/// Examines a cluster that has these objects alone.
 #[cfg(test)]
 fn among<T>(objects: Vec<Object>, cx: impl FnOnce(&mut Context<'_>) -> T) -> T {
     use crate::inventory::{Change, Update};
@@ -131,6 +131,7 @@ fn of_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
         upstream::follow(cx, &subject.key.namespace);
         upstream::storage_cluster(cx);
         controller_logs::listen(cx);
+        upstream::driver(cx);
         fallback::subject(cx, object);
         class_capacity::examine(cx);
         log_evidence::logs(cx);

@@ -1,4 +1,4 @@
-//! What a diagnosis says, in the form that `diagnose -o json` prints.
+//! The result of a diagnosis, in the form that `diagnose -o json` prints.
 
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 
@@ -19,7 +19,7 @@ pub struct Diagnosis {
     pub on_its_way: bool,
     /// Causes, the likeliest first.
     pub causes: Vec<Cause>,
-    /// What was looked at, and what came out.
+    /// What was examined, and what came out.
     pub checks: Vec<Check>,
     /// Logs that would help and are not at hand.
     #[serde(skip)]
@@ -38,7 +38,7 @@ pub struct Cause {
     /// What has to be fixed: often not the subject.
     #[serde(serialize_with = "reference")]
     pub object: ObjectRef,
-    /// Proof, the strongest first.
+    /// Evidence, the strongest first.
     pub evidence: Vec<Evidence>,
     /// What to do about it.
     pub fix: Fix,
@@ -77,7 +77,7 @@ pub struct Evidence {
     pub quote: String,
     /// For the cause; else against it.
     pub supports: bool,
-    /// The telling phrase in the quote, as byte positions.
+    /// The matching phrase in the quote, as byte positions.
     #[serde(skip)]
     pub telling: Option<(usize, usize)>,
     /// The object it was found at.
@@ -89,16 +89,16 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// What stands before it where it is shown, so that an objection is never taken for proof.
+    /// What stands before it where it is shown, so that an objection is never taken for evidence.
     #[must_use]
     pub const fn side(&self) -> &'static str {
         if self.supports { "" } else { "against it: " }
     }
 
-    /// The quote where it stands alone: a bare `true` says nothing without its field.
+    /// The quote where it stands alone: a bare `true` or `0` says nothing without its field.
     #[must_use]
     pub fn alone(&self) -> String {
-        let is_bare = self.quote.parse::<bool>().is_ok();
+        let is_bare = self.quote.parse::<bool>().is_ok() || self.quote.parse::<i64>().is_ok();
         match self.reference.strip_prefix(&format!("{} ", self.object)) {
             Some(path) if is_bare => format!("{path}: {}", self.quote),
             _ => self.quote.clone(),
@@ -149,7 +149,7 @@ pub enum CheckResult {
 /// A check that was run, or could not be.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Check {
-    /// What was looked at.
+    /// What was examined.
     pub title: String,
     /// What came out.
     pub result: CheckResult,

@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use super::sweep;
 use crate::{
-    domain::{ObjectRef, Text, Time},
+    domain::{LogBook, ObjectRef, Text, Time},
     insight::{
         capacity::{Loss, losses},
         diagnosis::{Case, Diagnosis, Inputs, Memo, Stamp, diagnose_sharing},
@@ -15,6 +15,8 @@ use crate::{
 
 /// Seconds for which the simulated loss of each node is kept while only pods change: it places every pod again.
 const LOSSES_KEPT: i64 = 60;
+/// Bytes of a digested log that are kept as text.
+const KEPT_AS_TEXT: usize = 2048;
 
 /// What a series of surveys of one inventory remembers.
 #[derive(Debug, Default)]
@@ -33,6 +35,13 @@ struct Kept {
     stamp: Stamp,
     /// The current survey has asked for it.
     used: bool,
+}
+
+impl Kept {
+    fn is_current(&self, case: &Case<'_>) -> bool {
+        self.stamp
+            .is_current(case, self.diagnosis.as_ref().is_some_and(|one| one.fault))
+    }
 }
 
 /// The check of one namespace.
@@ -70,7 +79,7 @@ impl Cache {
         if let Some(kept) = self
             .subjects
             .get_mut(subject)
-            .filter(|kept| kept.used || kept.stamp.is_current(case))
+            .filter(|kept| kept.used || kept.is_current(case))
         {
             kept.used = true;
             return kept.diagnosis.clone();
@@ -113,7 +122,7 @@ impl Cache {
             let kept = self
                 .sweeps
                 .remove(&namespace)
-                .filter(|sweep| sweep.stamp.is_current(case));
+                .filter(|sweep| sweep.stamp.is_current(case, false));
             let sweep = kept.unwrap_or_else(|| self.sweep_namespace(case, &namespace));
             notable.extend(sweep.notable.iter().cloned());
             self.sweeps.insert(namespace, sweep);
@@ -125,7 +134,11 @@ impl Cache {
         let (mut notable, mut of_others) = (Vec::new(), Inputs::default());
         of_others.add_namespace(namespace);
         for subject in sweep::subjects(case.inventory, namespace) {
-            if self.subjects.get(&subject).is_some_and(|kept| kept.used) {
+            if self
+                .subjects
+                .get(&subject)
+                .is_some_and(|kept| kept.used || kept.is_current(case))
+            {
                 notable.push(subject);
                 continue;
             }
@@ -160,10 +173,109 @@ impl Cache {
         self.losses.insert(kept).losses.clone()
     }
 
+    /// Digests the logs of containers that are not ready, and keeps only their last lines as text. Rules search
+    /// the whole text only of the logs of running controllers.
+    pub(crate) fn compact_logs(&self, case: &Case<'_>) -> LogBook {
+        let mut logs = case.logs.clone();
+        for (key, _) in case.logs.iter() {
+            let pod = case.inventory.pods.find(&key.namespace, &key.pod);
+            if key.previous
+                || pod
+                    .and_then(|pod| pod.status_of(&key.container))
+                    .is_some_and(|one| !one.ready)
+            {
+                self.memo.digest(case, key);
+                logs.shorten(key, KEPT_AS_TEXT);
+            }
+        }
+        logs
+    }
+
     /// Ends a survey: forgets what it did not ask for.
     pub(super) fn finish(&mut self, case: &Case<'_>) {
         self.subjects
             .retain(|_, kept| std::mem::take(&mut kept.used));
         self.memo.next_survey(case.logs);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::{
+        domain::{Kind, Object, Profile},
+        insight::{
+            diagnosis::{Runbooks, bundled_runbooks},
+            incidents::survey,
+        },
+        inventory::{Change, Update},
+        sources::dump::{self, Dump},
+    };
+
+    fn lab() -> (Dump, Runbooks, Profile) {
+        let read = dump::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dump")).unwrap();
+        (
+            read,
+            Runbooks::new(bundled_runbooks().unwrap()),
+            Profile::default(),
+        )
+    }
+
+    fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> Case<'a> {
+        Case {
+            inventory: &dump.inventory,
+            logs: &dump.logs,
+            runbooks,
+            profile,
+            now: dump.now,
+        }
+    }
+
+    #[test]
+    fn nothing_is_diagnosed_again_until_its_inputs_change() {
+        let (mut lab, mut cache) = (lab(), Cache::default());
+        cache.survey(&case(&lab), &[]);
+        let all = cache.made;
+        cache.survey(&case(&lab), &[]);
+        assert_eq!(cache.made, all);
+        let pod = lab.0.inventory.pods.iter().next().unwrap().clone();
+        lab.0
+            .inventory
+            .apply(Update::Changes(vec![Change::Put(Object::Pod(pod))]));
+        cache.survey(&case(&lab), &[]);
+        assert!(
+            (all + 1..all * 3 / 2).contains(&cache.made),
+            "{} after {all}",
+            cache.made
+        );
+    }
+
+    #[test]
+    fn a_survey_from_the_cache_equals_a_fresh_one_after_random_deletions() {
+        let (mut lab, mut cache) = (lab(), Cache::default());
+        let mut random = fastrand::Rng::with_seed(19);
+        let kinds = [
+            Kind::Pod,
+            Kind::Pod,
+            Kind::Service,
+            Kind::Deployment,
+            Kind::Claim,
+            Kind::Event,
+            Kind::StorageClass,
+        ];
+        for _ in 0..40 {
+            let kind = random.choice(kinds).unwrap();
+            let key = random.choice(lab.0.inventory.keys_of(kind));
+            let gone = key.map(|key| Change::Gone(kind, key));
+            lab.0
+                .inventory
+                .apply(Update::Changes(gone.into_iter().collect()));
+            assert_eq!(
+                cache.survey(&case(&lab), &[]).incidents,
+                survey(&case(&lab)).incidents
+            );
+        }
     }
 }

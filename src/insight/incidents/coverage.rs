@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::Survey;
 use crate::{
-    domain::{Freshness, Kind, ObjectRef, Time},
+    domain::{Freshness, Kind, ObjectRef, Time, counted},
     insight::diagnosis::{Cause, CheckResult, Diagnosis},
     insight::status::{self, Status},
-    inventory::Inventory,
+    inventory::{Inventory, SourceId, SourceState},
 };
 
 /// What a survey covers.
@@ -46,6 +46,24 @@ fn checked_by_rules(inventory: &Inventory) -> usize {
 }
 
 impl Survey {
+    /// Pods that are not ready and not yet at fault, as an entry among what was not checked.
+    pub(crate) fn starting(&self, inventory: &Inventory) -> Option<(String, String)> {
+        let unready = inventory
+            .indexes
+            .unwell_pods
+            .iter()
+            .filter_map(|key| inventory.pods.get(key));
+        let starting = unready.filter(|pod| {
+            let is_fault = self
+                .diagnoses
+                .get(&pod.reference())
+                .is_some_and(|one| one.fault);
+            !is_fault && !pod.is_finished() && pod.meta.deleting.time().is_none()
+        });
+        let count = starting.count();
+        (count > 0).then(|| (counted(count, "pod"), "still starting".to_owned()))
+    }
+
     /// Findings that are not incidents, each with its subject: the causes of diagnoses without a fault.
     pub(crate) fn notes(&self) -> Vec<(&ObjectRef, &Cause)> {
         let mut seen = BTreeSet::new();
@@ -83,6 +101,23 @@ impl Diagnosis {
 
 /// The coverage of a survey of this inventory.
 pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
+    let state = inventory
+        .sources
+        .get(&SourceId::Kube)
+        .map(|status| &status.state);
+    if matches!(
+        state,
+        Some(SourceState::Refused { .. } | SourceState::Unreachable { .. })
+    ) {
+        let unchecked = vec![(
+            "Kubernetes objects".into(),
+            "the API server could not be read".into(),
+        )];
+        return Coverage {
+            checked: checked_by_rules(inventory),
+            unchecked,
+        };
+    }
     let unread = inventory.unread_kinds().into_iter();
     let plural = |kind: &str| Kind::parse(kind).map_or_else(|| kind.to_owned(), Kind::plural_group);
     let mut unchecked: Vec<_> = unread.map(|(kind, why)| (plural(&kind), why)).collect();

@@ -115,13 +115,23 @@ impl<'a> Roots<'a> {
         let incident = &mut group.incident;
         incident.severity = incident.severity.max(severity(symptom));
         incident.since = incident.since.into_iter().chain(symptom.since).min();
-        if first.confidence > incident.confidence {
+        // an application's diagnosis lists the failures of all its resources, also those of other incidents
+        let merit =
+            |subject: &ObjectRef, confidence: f64| (subject.kind != "Application", confidence);
+        if merit(object, first.confidence) > merit(&incident.subject, incident.confidence) {
             incident.confidence = first.confidence;
             incident.title.clone_from(&first.title);
             incident.evidence = evidence();
             incident.subject = object.clone();
         }
         group.affected.push(object.clone());
+        // several cordoned nodes that keep one pod out are one incident
+        if root.kind == "Node" && object.kind == "Pod" && first.id == "node-cordoned" {
+            let nodes = first.evidence.iter().map(|one| &one.object);
+            group
+                .affected
+                .extend(nodes.filter(|one| one.kind == "Node").cloned());
+        }
     }
 
     /// The incidents, the worst first.

@@ -64,10 +64,8 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
             .map(|one| one.reference()),
     );
     let claims = inventory.claims.in_namespace(namespace);
-    let unsettled = claims.filter(|one| {
-        one.phase == "Pending" || !one.capacity.is_zero() && one.requested > one.capacity
-    });
-    all.extend(unsettled.map(|one| one.reference()));
+    let growing = claims.filter(|one| !one.capacity.is_zero() && one.requested > one.capacity);
+    all.extend(growing.map(|one| one.reference()));
     let volumes = inventory.volumes.in_namespace(namespace);
     all.extend(
         volumes

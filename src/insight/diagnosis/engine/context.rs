@@ -1,4 +1,4 @@
-//! One inquiry: what was looked at, what was found, what could not be read.
+//! The state of one diagnosis: the objects examined, the findings and the checks.
 
 use std::{cell::RefCell, collections::BTreeSet, sync::Arc};
 
@@ -18,7 +18,7 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Deeper than this no chain of real objects goes: pod, claim, provisioner, its own pod, its secret.
+/// Deeper than this no chain of real objects goes: pod, PVC, provisioner, its own pod, its secret.
 const DEEPEST: usize = 6;
 /// An event this much older than a newer one of its reason is over, seconds: longer than the
 /// longest back-off between two tries.
@@ -26,7 +26,7 @@ const OVER: i64 = 1200;
 /// The confidence of a note.
 const NOTE: f64 = 0.25;
 
-/// An inquiry into one subject.
+/// The diagnosis of one subject.
 pub(crate) struct Context<'a> {
     /// What it is made from.
     pub case: Case<'a>,
@@ -36,7 +36,8 @@ pub(crate) struct Context<'a> {
     pub checks: Vec<Check>,
     /// Logs that would help.
     pub wanted: Vec<LogKey>,
-    pub(super) memo: Arc<Memo>,
+    /// Work that is shared with other diagnoses.
+    pub memo: Arc<Memo>,
     /// What was read.
     pub inputs: RefCell<Inputs>,
     depth: usize,
@@ -63,7 +64,7 @@ impl<'a> Context<'a> {
         self.case.inventory
     }
 
-    /// Goes one object deeper, once for each object. Says whether anything new was found there.
+    /// Goes one object deeper, once for each object. Returns whether anything new was found there.
     pub fn descend(&mut self, object: &ObjectRef, cx: impl FnOnce(&mut Self)) -> bool {
         if self.depth >= DEEPEST || !self.seen.insert(object.clone()) {
             return false;
@@ -76,17 +77,17 @@ impl<'a> Context<'a> {
         self.findings.len() > before
     }
 
-    /// Whether an object was looked at already.
+    /// Whether an object was examined already.
     pub fn has_seen(&self, object: &ObjectRef) -> bool {
         self.seen.contains(object)
     }
 
-    /// What was looked at.
+    /// What was examined.
     pub fn seen(&self) -> impl Iterator<Item = &ObjectRef> {
         self.seen.iter()
     }
 
-    /// The claims that were looked at and wait for a volume.
+    /// The PVCs that were examined and wait for a volume.
     pub fn pending_claims(&self) -> impl Iterator<Item = &'a Claim> {
         let claims = &self.inventory().claims;
         let seen = self.seen().filter(|one| *one.kind == *Kind::Claim.as_str());
@@ -252,7 +253,7 @@ impl<'a> Context<'a> {
         held.is_note &= finding.is_note;
     }
 
-    /// Adds proof to every finding of a cause.
+    /// Adds evidence to every finding of a cause.
     pub fn support(&mut self, cause: &str, evidence: &[Evidence]) {
         for finding in self
             .findings
@@ -268,7 +269,7 @@ impl<'a> Context<'a> {
     }
 
     /// Whether a real cause was found since there were `before` findings. Then the shallower cause
-    /// counts less, and its proof leads to the deeper ones.
+    /// counts less, and its evidence leads to the deeper ones.
     pub fn demote_if_deeper(&mut self, shallow: &str, before: usize) -> bool {
         let deeper: Vec<Text> = self.findings[before.min(self.findings.len())..]
             .iter()

@@ -11,6 +11,10 @@ use crate::{
 const LONGEST: i64 = 300;
 /// Nor is any made again sooner for the passing of time alone.
 const SHORTEST: i64 = 10;
+/// With more pods than this, changes outside the namespaces that a diagnosis read are noticed after a delay…
+const LARGE: i64 = 1000;
+/// …of one second for so many pods.
+const PODS_A_SECOND: i64 = 50;
 
 /// The inputs of one or several diagnoses.
 #[derive(Clone, Debug)]
@@ -65,19 +69,14 @@ impl Inputs {
     /// Their present state.
     pub(crate) fn stamp(self, case: &Case<'_>) -> Stamp {
         Stamp {
-            version: self.version(case),
+            local: self.local_version(case),
+            cluster: cluster_version(case),
             at: case.now,
             inputs: self,
         }
     }
 
-    fn version(&self, case: &Case<'_>) -> u64 {
-        if self.cluster {
-            return case
-                .inventory
-                .version()
-                .wrapping_add(case.logs.fingerprint());
-        }
+    fn local_version(&self, case: &Case<'_>) -> u64 {
         let of = |namespace: &Text| {
             case.inventory
                 .changes_in(namespace)
@@ -91,14 +90,35 @@ impl Inputs {
 #[derive(Debug)]
 pub(crate) struct Stamp {
     inputs: Inputs,
-    version: u64,
+    local: u64,
+    cluster: u64,
     at: Time,
 }
 
 impl Stamp {
-    /// Whether the result still holds.
-    pub(crate) fn is_current(&self, case: &Case<'_>) -> bool {
+    /// Whether the result still holds. `is_fault` says that it reports one.
+    pub(crate) fn is_current(&self, case: &Case<'_>, is_fault: bool) -> bool {
         let age = case.now.duration_since(self.at).as_secs();
-        (0..self.inputs.lifetime).contains(&age) && self.inputs.version(case) == self.version
+        // a large cluster always changes somewhere, and a known fault's ages are always young
+        let pods = i64::try_from(case.inventory.pods.len()).unwrap_or(i64::MAX);
+        let settling = if pods > LARGE {
+            (pods / PODS_A_SECOND).min(LONGEST)
+        } else {
+            0
+        };
+        let lifetime = if is_fault {
+            self.inputs.lifetime.max(settling)
+        } else {
+            self.inputs.lifetime
+        };
+        let elsewhere =
+            self.inputs.cluster && age >= settling && cluster_version(case) != self.cluster;
+        (0..lifetime).contains(&age) && !elsewhere && self.inputs.local_version(case) == self.local
     }
+}
+
+fn cluster_version(case: &Case<'_>) -> u64 {
+    case.inventory
+        .substance()
+        .wrapping_add(case.logs.fingerprint())
 }

@@ -5,11 +5,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rustc_hash::FxHashMap;
 
 use crate::{
-    domain::{LogBook, LogKey, Service, Text},
-    insight::diagnosis::{
-        Case,
-        engine::namespace_index::NamespaceIndex,
-        logs::{digest::Digest, mentions::Mentions},
+    domain::{Custom, LogBook, LogKey, Pod, Service, Text, Workload},
+    insight::{
+        diagnosis::{
+            Case,
+            engine::namespace_index::NamespaceIndex,
+            logs::{digest::Digest, mentions::Mentions},
+        },
+        status::{self, Status},
     },
     inventory::Inventory,
 };
@@ -20,6 +23,10 @@ use crate::{
 pub(crate) struct Memo {
     digests: Mutex<FxHashMap<LogKey, (u64, Arc<Digest>)>>,
     namespaces: Mutex<FxHashMap<Text, Arc<NamespaceIndex>>>,
+    /// Results of searches through all objects, by what was searched for.
+    pods_named: Mutex<FxHashMap<String, Vec<Arc<Pod>>>>,
+    provisioners: Mutex<FxHashMap<String, Vec<Arc<Workload>>>>,
+    failing: Mutex<Option<Arc<[Arc<Custom>]>>>,
     mentions: Mutex<Option<(u64, Arc<Mentions>)>>,
     addresses: Mutex<Option<Arc<FxHashMap<Text, Arc<Service>>>>>,
 }
@@ -65,6 +72,51 @@ impl Memo {
         index.get(address).cloned()
     }
 
+    /// The pods that have not ended and have a word in their name.
+    pub(crate) fn pods_named(&self, inventory: &Inventory, word: &str) -> Vec<Arc<Pod>> {
+        let mut searches = locked(&self.pods_named);
+        let found = searches.entry(word.to_owned()).or_insert_with(|| {
+            let finder = memchr::memmem::Finder::new(word);
+            let named = inventory
+                .pods
+                .iter()
+                .filter(|pod| finder.find(pod.meta.name().as_bytes()).is_some());
+            named.filter(|pod| !pod.is_finished()).cloned().collect()
+        });
+        found.clone()
+    }
+
+    /// The workloads that provision the volumes of a driver; `search` finds them the first time.
+    pub(crate) fn provisioners(
+        &self,
+        driver: &str,
+        search: impl FnOnce() -> Vec<Arc<Workload>>,
+    ) -> Vec<Arc<Workload>> {
+        locked(&self.provisioners)
+            .entry(driver.to_owned())
+            .or_insert_with(search)
+            .clone()
+    }
+
+    /// The custom resources whose status reports a problem.
+    pub(crate) fn failing_resources(&self, case: &Case<'_>) -> Arc<[Arc<Custom>]> {
+        let mut failing = locked(&self.failing);
+        let found = failing.get_or_insert_with(|| {
+            let fails = |one: &&Arc<Custom>| {
+                matches!(
+                    status::of(case.inventory, one, case.now),
+                    Status::Failing(_)
+                )
+            };
+            case.inventory
+                .custom_objects()
+                .filter(fails)
+                .cloned()
+                .collect()
+        });
+        found.clone()
+    }
+
     /// The names in the error lines of all logs at hand.
     pub(crate) fn mentions(&self, case: &Case<'_>) -> Arc<Mentions> {
         let version = case.logs.fingerprint();
@@ -85,6 +137,9 @@ impl Memo {
     pub(crate) fn next_survey(&self, logs: &LogBook) {
         locked(&self.namespaces).clear();
         *locked(&self.addresses) = None;
+        *locked(&self.failing) = None;
+        locked(&self.pods_named).clear();
+        locked(&self.provisioners).clear();
         locked(&self.digests).retain(|key, _| logs.at(key).is_some());
     }
 }

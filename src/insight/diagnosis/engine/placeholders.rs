@@ -1,5 +1,4 @@
-//! Names that the words and commands of a runbook may use: what the graph and the profile know of an
-//! object.
+//! Placeholders for a runbook's text and commands, from an object and the profile.
 
 use std::{net::Ipv4Addr, sync::LazyLock};
 
@@ -67,7 +66,7 @@ pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
         facts.insert("app".into(), app.meta.key.name.to_string());
         if !app.path().is_empty() {
             facts.insert("path".into(), app.path().to_owned());
-            // an application has a path of its own, which its signs put in the place of that
+            // an application has a path of its own, which its signals put in the place of that
             facts.insert("declared".into(), app.path().to_owned());
         }
     }
@@ -91,7 +90,12 @@ fn of_pod(case: &Case<'_>, pod: &Pod, facts: &mut Facts) {
     if let Some(vm) = pod.meta.labels.get("vm.kubevirt.io/name") {
         facts.insert("vm".into(), vm.to_string());
     }
-    if let Some(top) = case.inventory.top_owner(&pod.meta) {
+    // a static pod is owned by its node, which is no workload
+    if let Some(top) = case
+        .inventory
+        .top_owner(&pod.meta)
+        .filter(|top| top.kind != "Node")
+    {
         facts.insert("workload".into(), top.key.name.to_string());
         facts.insert("controller".into(), target(&top));
     }

@@ -1,4 +1,4 @@
-//! From findings to an answer: order, words, steps.
+//! Ranks findings and turns them into causes with titles and steps.
 
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
@@ -24,7 +24,7 @@ const LONGEST_TITLE: usize = 240;
 
 /// Orders findings about a subject and words them.
 pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding>) -> Vec<Cause> {
-    let mut findings = told_once(findings);
+    let mut findings = merged_across_kinds(findings);
     if findings.iter().any(|found| !found.is_note) {
         findings.retain(|found| !found.is_note);
     }
@@ -35,7 +35,7 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         if found.symptom && deeper_known {
             found.confidence *= SYMPTOM_SHARE;
         }
-        // several independent signs of one cause make it likelier, never certain
+        // several independent signals of one cause make it likelier, never certain
         let signs = found.evidence.iter().filter(|one| one.supports).count();
         let more = signs.saturating_sub(1).min(3);
         let is_below = found.confidence < CONFIRMED;
@@ -51,6 +51,18 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
             .then(b.depth.cmp(&a.depth))
             .then_with(|| a.cause.cmp(&b.cause))
             .then_with(|| a.object.cmp(&b.object))
+    });
+    // "cause unknown" is not listed beside a cause of the same workload
+    let explained: BTreeSet<ObjectRef> = findings
+        .iter()
+        .filter(|found| {
+            !found.symptom && found.confidence >= 0.5 && found.cause != "app-error-unknown"
+        })
+        .map(|found| case.inventory.workload_of(&found.object))
+        .collect();
+    findings.retain(|found| {
+        found.cause != "app-error-unknown"
+            || !explained.contains(&case.inventory.workload_of(&found.object))
     });
     // replicas fail alike
     let mut told = BTreeSet::new();
@@ -81,9 +93,9 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         .collect()
 }
 
-/// A claim's event repeats what the log of its provisioner says: the same cause, told of objects of
+/// A PVC's event repeats what the log of its provisioner says: the same cause, told of objects of
 /// different kinds, is one, and stands where it was found deepest and surest.
-fn told_once(findings: Vec<Finding>) -> Vec<Finding> {
+fn merged_across_kinds(findings: Vec<Finding>) -> Vec<Finding> {
     let mut out: Vec<Finding> = Vec::with_capacity(findings.len());
     for found in findings {
         let same = out
@@ -139,7 +151,7 @@ fn cause(case: &Case<'_>, found: Finding) -> Cause {
     }
 }
 
-/// Proof without what a log says twice: of a line and the same line with more around it the longer
+/// Evidence without what a log says twice: of a line and the same line with more around it the longer
 /// one is kept, in the place of the first.
 pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
     let mut out: Vec<Evidence> = Vec::with_capacity(all.len());
@@ -178,7 +190,7 @@ fn is_again(held: &str, line: &str) -> bool {
 }
 
 /// What a title may speak of. A pod is spoken of by the workload that made it, for its own name says
-/// nothing a day later; an address that the proof names, with the network of the profile it is in.
+/// nothing a day later; an address that the evidence names, with the network of the profile it is in.
 fn spoken(case: &Case<'_>, found: &Finding) -> Facts {
     let mut spoken = found.facts.clone();
     if let Some(workload) = found.facts.get("workload")
@@ -259,22 +271,20 @@ fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
     }
 }
 
-/// A pod is only the victim: what has to change is the template of its workload.
-fn object_to_change(case: &Case<'_>, found: &Finding, runbook: &Runbook) -> ObjectRef {
-    let workload = case.inventory.workload_of(&found.object);
-    let is_about_the_pod = runbook.cause == "finalizer-stuck";
-    if is_about_the_pod || workload.kind == "ReplicaSet" {
-        found.object.clone()
-    } else {
-        workload
-    }
-}
-
 /// A title in one line of bounded length that says which namespace it is about.
 fn with_namespace(title: String, object: &ObjectRef) -> String {
     let mut title = title.split_whitespace().collect::<Vec<_>>().join(" ");
-    if let Some((cut, _)) = title.char_indices().nth(LONGEST_TITLE) {
-        title.replace_range(cut.., "…");
+    // a chain of errors ends in its cause, so it is the middle that goes
+    let from = title
+        .char_indices()
+        .nth(LONGEST_TITLE / 2)
+        .map(|(at, _)| at);
+    let to = title
+        .char_indices()
+        .nth_back(LONGEST_TITLE / 2)
+        .map(|(at, _)| at);
+    if let Some((from, to)) = from.zip(to).filter(|(from, to)| from < to) {
+        title.replace_range(from..to, "…");
     }
     let namespace = &object.key.namespace;
     let of_proxmox = object.is_guest() || matches!(&*object.kind, "storage" | "pve-node");
@@ -291,6 +301,30 @@ fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
         .iter()
         .filter_map(|line| fill_known(line, facts).ok())
         .collect()
+}
+
+/// A pod is only the victim: what has to change is its workload, or the resource that an operator made it for.
+fn object_to_change(case: &Case<'_>, found: &Finding, runbook: &Runbook) -> ObjectRef {
+    let inventory = case.inventory;
+    let pod = inventory
+        .pods
+        .get(&found.object.key)
+        .filter(|_| found.object.kind == "Pod");
+    let Some(pod) = pod.filter(|_| runbook.cause != "finalizer-stuck") else {
+        return found.object.clone();
+    };
+    let workload = inventory.workload_of(&found.object);
+    if workload != found.object {
+        return if workload.kind == "ReplicaSet" {
+            found.object.clone()
+        } else {
+            workload
+        };
+    }
+    let owner = inventory
+        .top_owner(&pod.meta)
+        .filter(|owner| inventory.object(owner).is_some());
+    owner.unwrap_or(workload)
 }
 #[cfg(test)]
 mod tests {

@@ -1,4 +1,4 @@
-//! Signs: pieces of text that runbooks are held against, each with the place it was found at.
+//! Signals: texts that runbooks are matched against, each with the place where it was found.
 
 use crate::{
     domain::{Event, LogKey, ObjectRef, Pod, Text},
@@ -8,7 +8,7 @@ use crate::{
 /// A piece of text that may tell a cause.
 #[derive(Clone, Debug)]
 pub(crate) struct Signal {
-    /// What kind of sign, as `event:FailedMount`.
+    /// What kind of signal, as `event:FailedMount`.
     pub topic: String,
     /// The text itself, verbatim.
     pub text: String,
@@ -98,19 +98,19 @@ impl Signal {
         }
     }
 
-    /// The same sign with an exit code.
+    /// The same signal with an exit code.
     pub const fn with_exit(mut self, exit: i32) -> Self {
         self.exit = Some(exit);
         self
     }
 
-    /// The same sign with a name that is known here.
+    /// The same signal with a name that is known here.
     pub fn with(mut self, name: &str, value: impl Into<String>) -> Self {
         self.facts.insert(name.into(), value.into());
         self
     }
 
-    /// As evidence, without a telling phrase.
+    /// As evidence, without a matching phrase.
     pub fn evidence(&self) -> Evidence {
         Evidence {
             from: self.origin,
@@ -132,18 +132,18 @@ impl Signal {
     }
 }
 
-/// A field of an object as proof: its path and its value.
+/// A field of an object as evidence: its path and its value.
 pub(crate) fn field(object: &ObjectRef, path: &str, text: impl Into<String>) -> Evidence {
     Signal::field(object, "field", path, text).evidence()
 }
 
-/// That a pod uses a claim, as proof.
+/// That a pod uses a PVC, as evidence.
 pub(crate) fn uses(pod: &Pod, claim: &str) -> Evidence {
     let path = "spec.volumes[].persistentVolumeClaim.claimName";
     field(&pod.reference(), path, claim)
 }
 
-/// A possible cause while it is being looked into.
+/// A possible cause while it is being examined.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
     /// Runbook that words it.
@@ -156,13 +156,13 @@ pub(crate) struct Finding {
     pub confidence: f64,
     /// How many steps below the subject it was found.
     pub depth: usize,
-    /// Gives way to deeper causes.
+    /// Yields to deeper causes.
     pub symptom: bool,
     /// The objects agree: it is more than a pattern that matched.
     pub confirmed: bool,
     /// Worth knowing, but no fault.
     pub is_note: bool,
-    /// Proof.
+    /// Evidence.
     pub evidence: Vec<Evidence>,
     /// Names for the runbook's placeholders.
     pub facts: Facts,

@@ -45,6 +45,8 @@ pub(crate) struct Digest {
     pub entries: Vec<Entry>,
     /// The error that ended the program, if it did end.
     pub fatal: Option<Entry>,
+    /// The last INFO line about a failed connection. It is no evidence, but it may name a dependency.
+    pub retry: Option<Entry>,
     /// Ports that the program says it listens on, each with its line.
     pub listening: Vec<(i32, String)>,
     /// Lines that were read, not counting stack frames.
@@ -72,6 +74,14 @@ impl Digest {
                 digest.fatal = Some(Entry::new(&lines, fatal, distance, runbooks));
             }
             if role == Role::Info {
+                let is_retry = || {
+                    ["efused", "onnection failed", "aiting for"]
+                        .iter()
+                        .any(|word| text.contains(word))
+                };
+                if distance < 4 && digest.retry.is_none() && is_retry() {
+                    digest.retry = Some(Entry::new(&lines, at..at + 1, distance, runbooks));
+                }
                 continue;
             }
             let is_full = digest.entries.len() >= MOST_KEPT;
@@ -139,6 +149,7 @@ fn with_roles(text: &str) -> Vec<(&str, Role)> {
     let mut lines: Vec<(&str, Role)> = Vec::new();
     for text in text
         .lines()
+        .map(without_timestamp)
         .map(str::trim_end)
         .filter(|text| !text.is_empty())
     {
@@ -223,6 +234,20 @@ fn without_colours(text: &str) -> Cow<'_, str> {
         .into()
 }
 
+/// A line without the time that the kubelet puts before it, which has nine decimals.
+fn without_timestamp(line: &str) -> &str {
+    let is_stamp = |word: &str| {
+        let bytes = word.as_bytes();
+        bytes.get(10) == Some(&b'T')
+            && bytes.get(19) == Some(&b'.')
+            && matches!(bytes.get(29), Some(b'Z' | b'+' | b'-'))
+    };
+    match line.split_once(' ') {
+        Some((first, rest)) if is_stamp(first) => rest,
+        None if is_stamp(line) => "",
+        _ => line,
+    }
+}
 #[cfg(test)]
 mod tests {
     use super::*;

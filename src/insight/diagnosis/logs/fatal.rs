@@ -96,7 +96,8 @@ fn continuation(lines: &[(&str, Role)], head: usize) -> usize {
     let below = lines[head + 1..].iter().take(CONTINUATION).enumerate();
     below
         .take_while(|(nth, (text, role))| {
-            let follows = text.starts_with([' ', '\t']) || introduces && *nth == 0;
+            let follows =
+                text.starts_with([' ', '\t']) || introduces && (*nth == 0 || *role == Role::Plain);
             follows && !matches!(role, Role::Frame | Role::Info)
         })
         .count()

@@ -68,7 +68,7 @@ pub(crate) fn role(line: &str) -> Role {
         return Role::Exception;
     }
     match level(text) {
-        // a program that logs a caught error at INFO did meet that error
+        // a wrapper may log the output of its child at INFO
         Some(Role::Info) if carries_error(text) => Role::Warning,
         Some(level) => level,
         None => Role::Plain,
@@ -82,7 +82,10 @@ pub(crate) fn has_error_word(text: &str) -> bool {
 }
 
 fn is_frame(text: &str, indented: bool) -> bool {
-    const STARTS: [&str; 12] = [
+    // the first two are commands that a shell prints under `set -x`
+    const STARTS: [&str; 14] = [
+        "+ ",
+        "++ ",
         "... ",
         "File \"",
         "--- End of ",
@@ -144,20 +147,6 @@ fn is_exception(text: &str) -> bool {
     let qualified = name.contains(".errors.") || name.contains(".exceptions.");
     (typed || qualified)
         && (rest.is_empty() || [":", " (", " ["].iter().any(|s| rest.starts_with(s)))
-}
-
-fn carries_error(text: &str) -> bool {
-    [
-        "Exception: ",
-        "Error: ",
-        " error=\"",
-        " err=\"",
-        "\"error\":\"",
-        " error: ",
-        "ERROR",
-    ]
-    .iter()
-    .any(|mark| text.contains(mark))
 }
 
 fn level(text: &str) -> Option<Role> {
@@ -312,6 +301,9 @@ fn logfmt_value(text: &str, key: &str) -> Option<String> {
     values.next()?.ok()
 }
 
+fn carries_error(text: &str) -> bool {
+    text.contains("Exception: ") || text.contains(" ERROR ")
+}
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -341,7 +333,7 @@ mod tests {
             (Role::Plain, "no information about error budgets"),
             (Role::Warning, "time=x level=warn msg=slow"),
             (
-                Role::Warning,
+                Role::Info,
                 "time=x level=info msg=retry err=\"connection refused\"",
             ),
             (

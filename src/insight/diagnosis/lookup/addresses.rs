@@ -103,6 +103,7 @@ impl Address {
             [name, namespace, "svc", ..] | [_, name, namespace, "svc", ..] => {
                 Some(Key::new(namespace, name))
             }
+            [name, "default"] => Some(Key::new("default", name)),
             [name, namespace] => inventory
                 .namespaces
                 .find("", namespace)

@@ -38,7 +38,7 @@ pub(crate) fn read_bad(cx: &mut Context<'_>, object: &Custom) {
     }
 }
 
-/// What the status says in words, as proof.
+/// What the status says in words, as evidence.
 pub(crate) fn words(object: &Custom) -> Vec<Evidence> {
     let reference = object.reference();
     messages(object)

@@ -107,6 +107,11 @@ fn is_lvms(spec: &PodSpec, driver: &str) -> bool {
 
 /// The workloads that most likely provision a driver's volumes.
 pub(crate) fn makers(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
+    cx.memo
+        .provisioners(driver, || search_provisioners(cx, driver))
+}
+
+fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     let inventory = cx.inventory();
     let stem = stem(driver);
     let mut found: Vec<(u8, Arc<Workload>)> = [

@@ -1,4 +1,4 @@
-//! Hosts that a text speaks of, and the services behind them.
+//! Host names in a text, and the Services behind them.
 
 use std::{
     net::Ipv4Addr,
@@ -148,6 +148,12 @@ fn published<'a>(cx: &Context<'a>, host: &str) -> Option<&'a Arc<Service>> {
     })
 }
 
+/// Whether a failed lookup got no answer at all, as opposed to "no such host".
+pub(crate) fn is_unanswered(text: &str) -> bool {
+    ["timeout", "timed out", "misbehaving", "refused"]
+        .iter()
+        .any(|word| text.contains(word))
+}
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,5 +1,4 @@
-//! More proof for what is known already: a log says the same as a field or an event.
-//! What controllers do not say in events is mostly in their logs.
+//! Log lines as further evidence for a known cause, and the logs of controllers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -33,8 +32,8 @@ pub(crate) fn written_by(
     tells: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
     cx.depends_on_cluster();
-    let pods = cx.inventory().pods.iter();
-    let pods = pods.filter(|one| one.meta.name().contains(controller) && !one.is_finished());
+    let named = cx.memo.pods_named(cx.inventory(), controller);
+    let pods = named.iter();
     let is_own = |container: &Container| container.name.ends_with(controller);
     let mut writers: Vec<(&Arc<Pod>, &Container)> = pods
         .filter_map(|one| {

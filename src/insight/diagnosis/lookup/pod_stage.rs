@@ -1,4 +1,4 @@
-//! The stage a pod is in, as far as faults go: on its way, waiting, crashing, or well.
+//! The stage of a pod: starting, unscheduled, crashing or healthy.
 
 use std::sync::Arc;
 
@@ -178,7 +178,7 @@ fn waits_badly(pod: &Pod) -> bool {
     })
 }
 
-/// Whether a pod is left over of a machine that runs in another one: how its helpers ended when it moved
+/// Whether a pod is left over of a VM that runs in another one: how its helpers ended when it moved
 /// away is nobody's trouble.
 pub(crate) fn has_moved_on(cx: &Context<'_>, pod: &Pod) -> bool {
     let owner = pod.meta.controller();
@@ -262,10 +262,18 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
         .filter_map(|key| cx.inventory().claims.get(&key));
     let is_refused = |claim: &Arc<Claim>| {
         let events = cx.events("PersistentVolumeClaim", &**claim);
+        let is_static = claim.class_name().is_some_and(|name| name.is_empty());
+        let complains = events
+            .iter()
+            .any(|event| event.warning || event.reason == "FailedBinding");
         claim.phase == "Pending"
-            && events
-                .iter()
-                .any(|event| event.warning || event.reason == "FailedBinding")
+            && (complains
+                || is_static
+                    && claim
+                        .meta
+                        .created
+                        .time()
+                        .is_some_and(|at| cx.age(at) > SCHEDULER_DELAY))
     };
     (message.contains("unbound immediate") || message.contains("waiting for ephemeral volume"))
         && !claims.any(is_refused)

@@ -11,7 +11,8 @@ use crate::{
 /// As `Pending for 14m`.
 pub(crate) fn words(case: &Case<'_>, object: &Object) -> String {
     let since = |word: &str, at: Option<Time>| {
-        at.map_or_else(
+        // a dump's clock is its newest timestamp, so the age of that object is not known
+        at.filter(|at| *at < case.now).map_or_else(
             || word.to_owned(),
             |at| format!("{word} for {}", span(case.now.duration_since(at).as_secs())),
         )

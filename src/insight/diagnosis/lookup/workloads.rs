@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-/// How many pods it wants and how many are ready, as proof.
+/// How many pods it wants and how many are ready, as evidence.
 pub(crate) fn counts(one: &Workload) -> Evidence {
     let path = match one.kind {
         // how many it wants is in no field of its spec

@@ -1,4 +1,4 @@
-//! What speaks against a cause: something works that would not if the cause were the whole truth.
+//! Evidence against a cause: something works that would not if the cause were right.
 
 use crate::{
     domain::{Conditions, Pod},
@@ -15,7 +15,7 @@ use crate::{
 /// What is left of the confidence of a cause that something speaks against.
 const LEFT: f64 = 0.85;
 
-/// Holds each finding against what would refute it.
+/// Checks each finding against what would refute it.
 pub(crate) fn weigh(cx: &mut Context<'_>) {
     let objections: Vec<_> = cx
         .findings
@@ -25,7 +25,7 @@ pub(crate) fn weigh(cx: &mut Context<'_>) {
     for (found, objection) in cx.findings.iter_mut().zip(objections) {
         let Some(objection) = objection else { continue };
         found.confidence *= LEFT;
-        // right after the best proof, where it is seen without scrolling
+        // right after the best evidence, where it is seen without scrolling
         let at = found.evidence.len().min(1);
         found.evidence.insert(
             at,
@@ -59,7 +59,7 @@ fn objection(cx: &Context<'_>, found: &Finding) -> Option<Evidence> {
     }
 }
 
-/// A claim of the same class that was made later, and for which the provisioner made a volume.
+/// A PVC of the same class that was made later, and for which the provisioner made a volume.
 fn younger_claim(cx: &Context<'_>) -> Option<Evidence> {
     let stuck = cx.pending_claims().next()?;
     let (class, since) = (stuck.class_name()?, stuck.meta.created.time()?);

@@ -1,6 +1,5 @@
-//! The trail: what the objects between a subject and its likeliest cause say of themselves. It is
-//! quoted after the proof, so that an answer holds the whole way from what is seen to what is to be
-//! fixed. It makes no cause likelier.
+//! Evidence from the objects between a subject and its likeliest cause. It shows the way from the symptom to
+//! the fix, and makes no cause likelier.
 
 use std::sync::Arc;
 
@@ -129,7 +128,7 @@ fn said_by(cx: &Context<'_>, place: &ObjectRef) -> Vec<Evidence> {
     said
 }
 
-/// Who else uses the claims of a pod that are to go.
+/// Who else uses the PVCs of a pod that are to go.
 fn kept(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     let claims = one
         .claims()
@@ -145,7 +144,7 @@ fn kept(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
         .collect()
 }
 
-/// What the pods behind a service say, those first that are not well.
+/// What the pods behind a service say, those first that are unhealthy.
 fn behind(cx: &Context<'_>, service: &Key) -> Vec<Evidence> {
     let mut pods = workloads::pods_behind(cx, service);
     pods.sort_by_key(|one| matches!(pod_stage::stage(cx, one), Stage::Well));
@@ -165,7 +164,7 @@ fn behind(cx: &Context<'_>, service: &Key) -> Vec<Evidence> {
         .collect()
 }
 
-/// How KubeVirt calls the state of a machine that does not run, what it waits for, and who else has its
+/// How KubeVirt calls the state of a VM that does not run, what it waits for, and who else has its
 /// disks.
 fn of_machine(cx: &Context<'_>, vmi: &Vmi) -> Vec<Evidence> {
     if &*vmi.phase == "Running" {
@@ -190,7 +189,7 @@ fn of_machine(cx: &Context<'_>, vmi: &Vmi) -> Vec<Evidence> {
     state.into_iter().chain(disks).collect()
 }
 
-/// What is said of the claims that a pod waits for.
+/// What is said of the PVCs that a pod waits for.
 fn unbound(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     let claims = one
         .claims()
@@ -206,7 +205,7 @@ fn unbound(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
         .collect()
 }
 
-/// How the containers of a pod stand that are not well, and their last words.
+/// How the containers of a pod stand that are unhealthy, and their last words.
 fn of_pod(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     let object = one.reference();
     let mut said = Vec::new();
@@ -310,7 +309,7 @@ fn complaints<'a>(
         })
 }
 
-/// What a claim asks for, and why no node takes the pod that wants it.
+/// What a PVC asks for, and why no node takes the pod that wants it.
 fn of_claim(cx: &Context<'_>, claim: &Claim, place: &ObjectRef) -> Vec<Evidence> {
     let class = claim.class_name().map_or("", |name| name);
     let mut users = cx.inventory().pods_of_claim(&claim.meta.key);

@@ -15,7 +15,8 @@ const OTHERS: [(&str, &str, &str); 3] = [
     ("storageclass-missing", "StorageClass", "class"),
 ];
 
-/// Replaces each finding about a missing object that exists by one that says so.
+/// Confirms each finding about a missing object that is known to be absent, and replaces one about an object
+/// that exists.
 pub(crate) fn examine(cx: &mut Context<'_>) {
     let typed = quota::MISSING.map(|(cause, kind, fact)| (cause, kind.as_str(), fact));
     for (cause, kind, fact) in typed.into_iter().chain(OTHERS) {
@@ -27,6 +28,13 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
                 .map(|namespace| ObjectRef::new(kind, namespace, name))
                 .find(|one| inventory.object(one).is_some())
         };
+        for found in cx
+            .findings
+            .iter_mut()
+            .filter(|found| found.cause == cause && found.facts.contains_key(fact))
+        {
+            found.confirmed |= inventory.is_listed(kind);
+        }
         let outdated: Vec<Finding> = cx
             .findings
             .extract_if(.., |found| existing(found).is_some())

@@ -1,5 +1,5 @@
-//! From what events and conditions speak of to who is behind it: a registry, a share, a Git server, a
-//! network or device plugin. What keeps that one from working is the deeper cause.
+//! Follows a cause to the component behind it: a registry, a Git server, a storage cluster, a CSI driver, a
+//! network or device plugin.
 
 use std::sync::{Arc, LazyLock};
 
@@ -11,7 +11,7 @@ use crate::{
         Evidence,
         engine::{context::Context, signal::Finding},
         lookup::{
-            log_tail,
+            csi_drivers, log_tail,
             pod_stage::{self, Stage},
             workloads,
         },
@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// Words of the cause and of its proof that are followed.
+/// Words of the cause and of its evidence that are followed.
 const MOST: usize = 12;
 /// How sure a cause is behind which another one must stand that was not found.
 const UNSEEN: f64 = 0.7;
@@ -198,6 +198,7 @@ pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
         "unexplained",
     ];
     let inventory = cx.inventory();
+    lvms_cluster(cx);
     let Some(clusters) = inventory.custom("CephCluster") else {
         return;
     };
@@ -238,5 +239,49 @@ pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
     }
     for cause in shallow {
         cx.demote_if_deeper(&cause, before);
+    }
+}
+
+/// LVMS offers no space where it failed to set its volume group up: that failure is the cause.
+fn lvms_cluster(cx: &mut Context<'_>) {
+    let inventory = cx.inventory();
+    let on_lvms = cx
+        .pending_claims()
+        .filter_map(|claim| inventory.classes.find("", claim.class_name()?))
+        .any(|class| class.provisioner.contains("topolvm"));
+    if !on_lvms || !cx.blames("backend-out-of-space") || cx.blames("lvm-") {
+        return;
+    }
+    for cluster in inventory
+        .custom("LVMCluster")
+        .into_iter()
+        .flat_map(|table| table.iter())
+    {
+        if rules::resource(cx, &cluster.reference()) {
+            cx.cap_confidence("backend-out-of-space", 0.5);
+        }
+    }
+}
+
+/// What is wrong between a CSI driver and its backend is fixed at the driver, once for all its PVCs.
+pub(crate) fn driver(cx: &mut Context<'_>) {
+    const AT_THE_DRIVER: [&str; 3] = [
+        "provisioner-auth",
+        "provisioner-unreachable-backend",
+        "provisioner-api-version-mismatch",
+    ];
+    for at in 0..cx.findings.len() {
+        let (found, inventory) = (&cx.findings[at], cx.inventory());
+        let claim = inventory.claims.get(&found.object.key).filter(|_| {
+            found.object.kind == "PersistentVolumeClaim" && AT_THE_DRIVER.contains(&&*found.cause)
+        });
+        let Some(class) = claim.and_then(|claim| inventory.classes.find("", claim.class_name()?))
+        else {
+            continue;
+        };
+        let controller = csi_drivers::makers(cx, &class.provisioner)
+            .first()
+            .map(|one| one.reference());
+        cx.findings[at].object = controller.unwrap_or_else(|| class.reference());
     }
 }

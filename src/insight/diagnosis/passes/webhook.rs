@@ -1,5 +1,4 @@
-//! A webhook that nobody answers blocks what it watches: what keeps the workload behind its service
-//! from answering is the deeper cause.
+//! Follows an unavailable admission webhook to its configuration or its workload.
 
 use std::sync::Arc;
 
@@ -10,6 +9,7 @@ use crate::{
 
 /// From the webhooks that are blamed so far to the workloads that should answer.
 pub(crate) fn follow(cx: &mut Context<'_>) {
+    to_configuration(cx);
     let blamed: Vec<(String, String)> = cx
         .findings
         .iter()
@@ -31,7 +31,7 @@ pub(crate) fn follow(cx: &mut Context<'_>) {
     }
 }
 
-/// Looks whether the workload of a webhook answers, and into it where not.
+/// Checks whether the workload of a webhook answers, and into it where not.
 fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
     let object = one.reference();
     let name = object.short();
@@ -50,4 +50,31 @@ fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
         workload::examine(cx, one);
     });
     cx.demote_if_deeper("webhook-unavailable", before);
+}
+
+/// A webhook that does not lead to a Service, or is not trusted, is fixed at its configuration, once for
+/// everything that it blocks.
+fn to_configuration(cx: &mut Context<'_>) {
+    let inventory = cx.inventory();
+    for found in cx.findings.iter_mut().filter(|found| {
+        matches!(
+            &*found.runbook,
+            "webhook-service-missing" | "webhook-certificate-invalid"
+        )
+    }) {
+        let tables = [
+            "ValidatingWebhookConfiguration",
+            "MutatingWebhookConfiguration",
+        ]
+        .map(|kind| inventory.custom(kind));
+        let mut all = tables.into_iter().flatten().flat_map(|table| table.iter());
+        let name = found.facts.get("hook").map(String::as_str);
+        if let Some(own) = all.find(|one| {
+            one.list("webhooks")
+                .iter()
+                .any(|hook| hook["name"].as_str() == name)
+        }) {
+            found.object = own.reference();
+        }
+    }
 }

@@ -1,4 +1,4 @@
-//! OpenShift's operators: what they run in their namespaces tells why they are degraded.
+//! OpenShift ClusterOperators, followed to the failing pods in their namespaces.
 
 use crate::{
     domain::Custom,
@@ -9,10 +9,10 @@ use crate::{
     },
 };
 
-/// Pods of one operator that are looked into.
+/// Pods of one operator that are examined.
 const MOST_PODS: usize = 4;
 
-/// Looks into the pods that are unwell in the namespaces an operator speaks of.
+/// Examines the pods that are unhealthy in the namespaces an operator speaks of.
 pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
     let namespaces: Vec<&str> = operator
         .list("status.relatedObjects")

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::Custom,
+    domain::{Custom, Text},
     insight::{
         diagnosis::{
             Evidence,
@@ -11,7 +11,7 @@ use crate::{
                 context::Context,
                 signal::{Signal, field},
             },
-            lookup::conditions,
+            lookup::{conditions, log_tail},
             rules::{
                 certificate, cluster_operator, issuer_backend, network::routes, related,
                 storage::lvms, warnings,
@@ -95,6 +95,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
             .for_each(|found| found.symptom = true);
     } else if !is_certificate {
         issuer_backend::examine(cx, object);
+        errors_of_its_pods(cx, object, own);
     }
     true
 }
@@ -119,6 +120,28 @@ fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
             format!("The status of {name} was not checked"),
             "it has no known condition or phase",
         ),
+    }
+    if let Some(observed) = object.body["status"]["observedGeneration"]
+        .as_i64()
+        .filter(|seen| *seen < object.meta.generation && *status == Status::Progressing)
+    {
+        let words = format!(
+            "{observed}, but metadata.generation is {}",
+            object.meta.generation
+        );
+        let evidence = vec![field(
+            &object.reference(),
+            "status.observedGeneration",
+            words,
+        )];
+        cx.report_or_note(
+            false,
+            "spec-not-observed",
+            &object.reference(),
+            0.0,
+            evidence,
+            &[],
+        );
     }
     *status != Status::Superseded
         && warnings::examine(
@@ -169,4 +192,25 @@ fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
         evidence,
         &[("message", &message)],
     );
+}
+
+/// An operator's status often says only that something failed; the pods that it runs log why.
+fn errors_of_its_pods(cx: &mut Context<'_>, object: &Custom, since: usize) {
+    let causes: Vec<Text> = cx
+        .findings
+        .iter()
+        .skip(since)
+        .map(|found| found.cause.clone())
+        .collect();
+    for pod in cx.inventory().pods_owned_by(&object.meta.uid).take(2) {
+        let Some(status) = pod.statuses.first() else {
+            continue;
+        };
+        cx.request_log(pod, &status.name);
+        let errors = log_tail::last_errors(cx, pod, status);
+        let evidence: Vec<Evidence> = errors.iter().take(2).map(Signal::evidence).collect();
+        for cause in &causes {
+            cx.support(cause, &evidence);
+        }
+    }
 }

@@ -1,5 +1,4 @@
-//! What no rule knows: the cluster's own last complaint is quoted, with little confidence, so that a
-//! fault is never named without a word of proof.
+//! Fallbacks: where no rule applies, the last Warning event is quoted with low confidence.
 
 use crate::{
     domain::{Backend, Claim, Event, Meta, Object, ObjectRef, Pod, VolumeSource},
@@ -51,7 +50,7 @@ pub(crate) fn pod(cx: &mut Context<'_>, one: &Pod) {
     note(cx, id, &reference, GUESS, event);
 }
 
-/// Names the last complaint about a claim for which no volume is made.
+/// Names the last complaint about a PVC for which no volume is made.
 pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
     let reference = claim.reference();
     let Some(event) = last_warning(cx, "PersistentVolumeClaim", &claim.meta) else {

@@ -1,4 +1,4 @@
-//! Any object: who looks into it, and what holds for objects of every kind.
+//! Dispatch by kind, and the checks that apply to every kind.
 
 pub(crate) mod argocd;
 pub(crate) mod certificate;
@@ -38,7 +38,7 @@ use storage::{pvc, storage_class};
 /// An object of any kind may need so long to go, seconds.
 const DELETION_GRACE: i64 = 300;
 
-/// Looks into any object an application manages. Says whether it is in trouble.
+/// Examines any object an application manages. Returns whether it fails.
 pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
     let Some(object) = cx.inventory().object(reference) else {
         return false;
@@ -48,7 +48,7 @@ pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
     trouble
 }
 
-/// Looks into an object of any kind.
+/// Examines an object of any kind.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
     let trouble = match object {
         // these know themselves why they stay
@@ -135,9 +135,7 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
         || match object {
             Object::Pod(one) => pod::while_ready(cx, one),
             Object::Workload(one) => workload::while_ready(cx, one),
-            Object::Node(_) | Object::Claim(_) => {
-                warnings::examine(cx, &object.reference(), object.meta(), true)
-            }
+            Object::Node(_) => warnings::examine(cx, &object.reference(), object.meta(), true),
             _ => false,
         }
 }

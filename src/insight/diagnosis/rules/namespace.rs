@@ -1,4 +1,4 @@
-//! Namespaces that do not go away.
+//! Namespaces that are stuck terminating.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
 /// Emptying a namespace takes a while, seconds.
 const DELETION_GRACE: i64 = 90;
 
-/// Looks into a namespace. Says whether it is in trouble.
+/// Examines a namespace. Returns whether it fails.
 pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool {
     let terminating = namespace
         .meta

@@ -23,7 +23,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom, problems: &[Problem
     let mut behind = Vec::new();
     referenced(cx, object, &object.body["spec"], "", &mut behind);
     behind.extend(by_convention(cx, object, problems));
-    let failing = cx.inventory().custom_objects().filter(|other| {
+    let failing = cx.memo.failing_resources(&cx.case);
+    let failing = failing.iter().filter(|other| {
         let named = |one: &Problem| names(&one.text, other);
         (owns(object, &other.meta) || problems.iter().any(named)) && !owns(other, &object.meta)
     });
@@ -81,7 +82,8 @@ fn owns(owner: &Custom, meta: &Meta) -> bool {
 /// Whether a message names an object together with its kind.
 fn names(message: &str, object: &Custom) -> bool {
     let kind = object.kind.split('.').next().unwrap_or_default();
-    csi_drivers::bears(message, object.meta.name())
+    message.contains(&**object.meta.name())
+        && csi_drivers::bears(message, object.meta.name())
         && message.to_lowercase().contains(&kind.to_lowercase())
 }
 

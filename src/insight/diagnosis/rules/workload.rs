@@ -1,4 +1,4 @@
-//! Controllers of pods: what keeps them from making pods, and what their pods suffer from.
+//! Workloads, Jobs and CronJobs: refused pod creation, and the failures of their pods.
 
 use std::sync::Arc;
 
@@ -17,10 +17,10 @@ use crate::{
     },
 };
 
-/// Pods of one controller that are looked into.
+/// Pods of one controller that are examined.
 const MOST_PODS: usize = 4;
 
-/// Looks into a workload. Says whether it is in trouble.
+/// Examines a workload. Returns whether it fails.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let short = workload.ready < workload.desired;
     let name = workload.reference().short();
@@ -88,7 +88,7 @@ pub(crate) fn is_whole(cx: &Context<'_>, object: &ObjectRef) -> bool {
     newest && one.ready >= one.desired && !complains
 }
 
-/// What keeps a controller from making pods. Says whether anything does.
+/// What keeps a controller from making pods. Returns whether anything does.
 pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let mut hits = refused(cx, workload);
     for set in workloads::replica_sets(cx, workload) {
@@ -108,7 +108,7 @@ pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     true
 }
 
-/// Holds the runbooks against what one controller says of the pods it may not make.
+/// Matches the runbooks against what one controller says of the pods it may not make.
 fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
     // a controller that has all its pods got past whatever refused them
     let pods = cx
@@ -116,7 +116,7 @@ fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
         .pods_owned_by(&workload.meta.uid)
         .filter(|pod| !pod.is_finished())
         .count();
-    let has_all = workload.current.max(pods.try_into().unwrap_or(i32::MAX)) >= workload.desired;
+    let has_all = workload.ready.max(pods.try_into().unwrap_or(i32::MAX)) >= workload.desired;
     if workload.desired == 0 || has_all && !workload.is_refused() {
         return 0;
     }
@@ -160,7 +160,7 @@ fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
     })
 }
 
-/// Looks into a Job. Says whether it is in trouble.
+/// Examines a Job. Returns whether it fails.
 pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
     let object = job.reference();
     let failed = job
@@ -224,7 +224,7 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
     trouble || hits > 0
 }
 
-/// Looks into a CronJob: its newest run tells how it is. Says whether it is in trouble.
+/// Examines a CronJob: its newest run tells how it is. Returns whether it fails.
 pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
     let state = if cron.suspended {
         "is suspended"

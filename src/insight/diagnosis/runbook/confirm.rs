@@ -1,6 +1,6 @@
 //! Conditions under which the objects confirm what a pattern proposes.
 
-use crate::insight::diagnosis::{Facts, Late, runbook};
+use crate::insight::diagnosis::{Facts, Late};
 
 /// The facts that a condition may name, besides dotted paths into a custom resource.
 pub(crate) const FACT_NAMES: [&str; 19] = [
@@ -52,14 +52,14 @@ impl Confirmation {
         let mut captured = Facts::new();
         let mut all_known = !self.0.is_empty();
         for (fact, expression) in &self.0 {
-            let Some((value, regex)) = value(fact).zip(expression.get()) else {
+            let Some(value) = value(fact) else {
                 all_known = false;
                 continue;
             };
-            let Some(captures) = regex.captures(&value) else {
+            let Some((_, groups)) = expression.find(&value) else {
                 return Agreement::Contradicted;
             };
-            captured.extend(runbook::named_groups(regex, &captures));
+            captured.extend(groups);
         }
         if all_known {
             Agreement::Confirmed(captured)

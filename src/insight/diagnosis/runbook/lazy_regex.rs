@@ -1,14 +1,14 @@
-//! The expressions of runbooks, in little room: there are hundreds, and few are ever needed.
+//! Regular expressions that are compiled on first use: there are hundreds, and few are ever needed.
 
 use std::sync::OnceLock;
 
-use regex::{Regex, RegexBuilder};
+use regex::{Regex, bytes};
 use regex_automata::{meta, util::syntax};
 
-use crate::insight::diagnosis::runbook::confirm::Confirmation;
+use crate::insight::diagnosis::{Facts, runbook::confirm::Confirmation};
 
 /// Bytes that one expression may keep of its automaton. Only lines that passed the prefilter get this far.
-const DFA_CACHE: usize = 64 << 10;
+const DFA_CACHE: usize = 256 << 10;
 
 /// Where a pattern applies: the topics of its signals, and the conditions on their objects.
 ///
@@ -52,6 +52,8 @@ impl Topics {
 pub struct Late {
     text: String,
     compiled: OnceLock<Option<Regex>>,
+    /// The same without Unicode, which on ASCII text matches alike and is a fraction of the size.
+    ascii: OnceLock<Option<bytes::Regex>>,
 }
 
 impl Late {
@@ -61,6 +63,7 @@ impl Late {
         Self {
             text,
             compiled: OnceLock::new(),
+            ascii: OnceLock::new(),
         }
     }
 
@@ -70,15 +73,51 @@ impl Late {
         &self.text
     }
 
+    fn for_ascii(&self, text: &str) -> Option<&bytes::Regex> {
+        let build = || {
+            bytes::RegexBuilder::new(&self.text)
+                .unicode(false)
+                .dfa_size_limit(DFA_CACHE)
+                .build()
+                .ok()
+        };
+        text.is_ascii()
+            .then(|| self.ascii.get_or_init(build).as_ref())?
+    }
+
+    /// Whether it matches anywhere in a text.
+    pub(crate) fn is_match(&self, text: &str) -> bool {
+        match self.for_ascii(text) {
+            Some(regex) => regex.is_match(text.as_bytes()),
+            None => self.get().is_some_and(|regex| regex.is_match(text)),
+        }
+    }
+
+    /// Where it first matches, and its named groups. `name`, `name2`, … are one name in different alternatives.
+    pub(crate) fn find(&self, text: &str) -> Option<((usize, usize), Facts)> {
+        let fact = |name: &str, place: std::ops::Range<usize>| {
+            let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
+            (base.to_owned(), text[place].to_owned())
+        };
+        if let Some(regex) = self.for_ascii(text) {
+            let groups = regex.captures(text.as_bytes())?;
+            let names = regex.capture_names().flatten();
+            let facts = names.filter_map(|name| Some(fact(name, groups.name(name)?.range())));
+            let whole = groups.get(0)?;
+            return Some(((whole.start(), whole.end()), facts.collect()));
+        }
+        let regex = self.get()?;
+        let groups = regex.captures(text)?;
+        let names = regex.capture_names().flatten();
+        let facts = names.filter_map(|name| Some(fact(name, groups.name(name)?.range())));
+        let whole = groups.get(0)?;
+        Some(((whole.start(), whole.end()), facts.collect()))
+    }
+
     /// The compiled expression; none where it is too large.
     pub fn get(&self) -> Option<&Regex> {
         self.compiled
-            .get_or_init(|| {
-                RegexBuilder::new(&self.text)
-                    .dfa_size_limit(DFA_CACHE)
-                    .build()
-                    .ok()
-            })
+            .get_or_init(|| Regex::new(&self.text).ok())
             .as_ref()
     }
 }

@@ -183,7 +183,7 @@ fn check(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// What the topics of signs begin with.
+/// What the topics of signals begin with.
 const FAMILIES: [&str; 12] = [
     "app",
     "condition",
@@ -199,7 +199,7 @@ const FAMILIES: [&str; 12] = [
     "waiting",
 ];
 
-/// Why no sign can be of this topic, where that is plain.
+/// Why no signal can be of this topic, where that is plain.
 fn never_met(topic: &str) -> Option<String> {
     let (family, _) = topic.split_once(':')?;
     let is_word = family.bytes().all(|c| c.is_ascii_lowercase() || c == b'-');

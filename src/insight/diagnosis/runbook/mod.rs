@@ -7,8 +7,6 @@ pub(crate) mod prefilter;
 
 use std::collections::BTreeMap;
 
-use regex::Regex;
-
 use crate::{
     domain::Text,
     insight::diagnosis::{Late, Topics, Via},
@@ -34,9 +32,9 @@ pub struct Runbook {
     pub applies: Vec<Text>,
     /// Confidence of a hit, from 0 to 1.
     pub confidence: f64,
-    /// What has to be fixed, as `Kind/namespace/name` with placeholders; empty: where the sign was found.
+    /// What has to be fixed, as `Kind/namespace/name` with placeholders; empty: where the signal was found.
     pub object: String,
-    /// It names a symptom: it gives way to a deeper cause.
+    /// It names a symptom: it yields to a deeper cause.
     pub symptom: bool,
     /// What has to change is not among the manifests that the application brings.
     pub elsewhere: bool,
@@ -61,9 +59,9 @@ pub struct Runbook {
 /// One pattern of a runbook: every part that is given must hold.
 #[derive(Clone, Debug)]
 pub struct Pattern {
-    /// What kind of sign, as `event:FailedMount`, `waiting:ErrImagePull`, `log`.
+    /// What kind of signal, as `event:FailedMount`, `waiting:ErrImagePull`, `log`.
     pub on: Topics,
-    /// Text of the sign.
+    /// Text of the signal.
     pub text: Late,
     /// Text that must not be there too; may be empty.
     pub not: Option<Late>,
@@ -76,26 +74,26 @@ pub struct Pattern {
 /// Topics of log lines, by whose log it is.
 pub const LOG_TOPICS: [&str; 4] = ["log:app", "log:driver", "log:importer", "log:argocd"];
 
-/// All runbooks, ready to be held against signs.
+/// All runbooks, ready to be matched against signals.
 #[derive(Debug, Default)]
 pub struct Runbooks {
     all: Vec<Runbook>,
     by_id: BTreeMap<Text, usize>,
-    /// Runbook and pattern of each expression of the sieve.
+    /// Runbook and pattern of each expression of the prefilter.
     places: Vec<(usize, usize)>,
     /// Whether it may speak of a line of a log.
     of_logs: Vec<bool>,
     prefilter: Prefilter,
 }
 
-/// A pattern that holds for a sign.
+/// A pattern that holds for a signal.
 #[derive(Clone, Debug)]
 pub struct Hit<'r> {
     /// The runbook.
     pub runbook: &'r Runbook,
     /// Confidence of that pattern.
     pub confidence: f64,
-    /// The telling phrase, as byte positions in the text.
+    /// The matching phrase, as byte positions in the text.
     pub telling: (usize, usize),
     /// Named captures.
     pub facts: Facts,
@@ -171,12 +169,7 @@ impl Runbooks {
             .passing(line)
             .into_iter()
             .filter(|nth| self.of_logs[*nth]);
-        passing.any(|nth| {
-            self.pattern(nth)
-                .text
-                .get()
-                .is_some_and(|regex| regex.is_match(line))
-        })
+        passing.any(|nth| self.pattern(nth).text.is_match(line))
     }
 
     fn pattern(&self, nth: usize) -> &Pattern {
@@ -205,18 +198,14 @@ impl Runbooks {
         if !pattern.exit.is_empty() && !exit.is_some_and(|code| pattern.exit.contains(&code)) {
             return None;
         }
-        let regex = pattern.text.get()?;
-        let captures = regex.captures(text)?;
-        let not = pattern.not.as_ref().and_then(Late::get);
-        if not.is_some_and(|not| not.is_match(text)) {
+        let (telling, facts) = pattern.text.find(text)?;
+        if pattern.not.as_ref().is_some_and(|not| not.is_match(text)) {
             return None;
         }
-        let whole = captures.get(0)?;
-        let facts = named_groups(regex, &captures).collect();
         Some(Hit {
             runbook,
             confidence: pattern.confidence,
-            telling: (whole.start(), whole.end()),
+            telling,
             facts,
         })
     }
@@ -271,7 +260,7 @@ pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
     if known { Ok(out) } else { Err(out) }
 }
 
-/// Fills a title: of a part in brackets, as `[claim {claim}|a claim of {name}]`, the first wording is
+/// Fills a title: of a part in brackets, as `[PVC {PVC}|a PVC of {name}]`, the first wording is
 /// taken of which all is known; where there is none the part is left out.
 #[must_use]
 pub fn fill_title(template: &str, facts: &Facts) -> String {
@@ -299,16 +288,6 @@ pub fn fill_title(template: &str, facts: &Facts) -> String {
     fill(&out, facts)
 }
 
-/// The named groups of a match. `name`, `name2`, … are the same name in different alternatives.
-pub(crate) fn named_groups<'a>(
-    regex: &'a Regex,
-    captures: &'a regex::Captures<'_>,
-) -> impl Iterator<Item = (String, String)> + 'a {
-    regex.capture_names().flatten().filter_map(|name| {
-        let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
-        Some((base.to_owned(), captures.name(name)?.as_str().to_owned()))
-    })
-}
 #[cfg(test)]
 mod tests {
     use super::*;

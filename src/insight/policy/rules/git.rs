@@ -156,8 +156,7 @@ fn out_of_sync(of: &Estate<'_>, app: &App) -> Option<Finding> {
 /// Objects in managed namespaces that no application brings and nothing owns.
 fn strays(of: &Estate<'_>) -> Vec<Finding> {
     let managed = of.managed_namespaces();
-    let customs = of.inventory.customs.values();
-    let customs = customs.flat_map(|table| table.iter().map(|one| one.reference()));
+    let customs = of.inventory.custom_objects().map(|one| one.reference());
     let known = Kind::ALL.iter().filter(|kind| {
         kind.resource().namespaced && !of.inventory.customs.contains_key(kind.as_str())
     });

@@ -41,6 +41,13 @@ impl Translator {
         ])
     }
 
+    pub(super) fn slice_extras(&mut self, ports: &[wire::EndpointPort]) -> Extras {
+        let names = ports
+            .iter()
+            .map(|port| format!("{},", port.name.as_deref().unwrap_or_default()));
+        self.extras([(Extra::SlicePorts, &names.collect::<String>())])
+    }
+
     pub(super) fn volume_extras(&mut self, spec: &wire::PersistentVolumeSpec) -> Extras {
         let source = spec.persistent_volume_source.as_ref();
         let has_secret = source.and_then(|one| one.csi.as_ref()).is_some_and(|csi| {

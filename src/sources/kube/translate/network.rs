@@ -171,8 +171,9 @@ impl Translator {
                 endpoints.push((self.text(address), ready, self.text(pod)));
             }
         }
+        let extras = self.slice_extras(&wire.ports);
         EndpointSlice {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             endpoints,
         }
     }

@@ -226,6 +226,16 @@ pub(crate) struct EndpointSlice {
     #[serde(deserialize_with = "null")]
     #[prost(message, repeated, tag = "2")]
     pub endpoints: Vec<Endpoint>,
+    #[serde(deserialize_with = "null")]
+    #[prost(message, repeated, tag = "3")]
+    pub ports: Vec<EndpointPort>,
+}
+
+#[derive(Clone, PartialEq, Message, Deserialize)]
+#[serde(default)]
+pub(crate) struct EndpointPort {
+    #[prost(string, optional, tag = "1")]
+    pub name: Option<String>,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]

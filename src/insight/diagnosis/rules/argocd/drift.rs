@@ -78,7 +78,7 @@ fn rounds(
     op: &Operation,
 ) -> Option<(i64, Vec<Evidence>)> {
     if op.self_heals >= FIGHT {
-        let path = "status.operationState.operation.sync.selfHealAttemptsCount";
+        let path = "status.operationState.operation.sync.autoHealAttemptsCount";
         let proof = field(object, path, op.self_heals.to_string());
         return Some((op.self_heals, vec![proof]));
     }

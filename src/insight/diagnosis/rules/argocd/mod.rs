@@ -21,7 +21,7 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Resources of one application that are looked into.
+/// Resources of one application that are examined.
 const MOST: usize = 6;
 /// Seconds that a rollout or an automatic sync may take.
 const LONGEST_ROLLOUT: i64 = 900;
@@ -30,7 +30,7 @@ const LONGEST_UNSYNCED: i64 = 86_400;
 /// Taking down all that an application made may take so long, seconds.
 const DELETION_GRACE: i64 = 300;
 
-/// Looks into an application. Says whether it is in trouble.
+/// Examines an application. Returns whether it fails.
 pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     let object = app.reference();
     let before = cx.findings.len();
@@ -94,7 +94,7 @@ fn is_false_alarm(inventory: &Inventory, app: &App, one: &Condition) -> bool {
     other.is_some_and(|other| other.server != app.server)
 }
 
-/// Checks what Argo CD says of its health. Says whether that is bad and not out of date.
+/// Checks what Argo CD says of its health. Returns whether that is bad and not out of date.
 fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     let health = app.true_health();
     let sick = matches!(
@@ -122,7 +122,7 @@ fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     ill && !outdated
 }
 
-/// An application that is to go and stays. Says whether it is one.
+/// An application that is to go and stays. Returns whether it is one.
 fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     let deleted = app.meta.deleting.time();
     if deleted.is_none_or(|since| cx.age(since) < DELETION_GRACE) {
@@ -155,7 +155,7 @@ fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     true
 }
 
-/// Managed resources that are not well. Says whether one is broken, and else whether all is well and
+/// Managed resources that are unhealthy. Returns whether one is broken, and else whether all is well and
 /// Argo CD has not seen it yet.
 fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
     let (mut trouble, mut outdated) = (false, false);

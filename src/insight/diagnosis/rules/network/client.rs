@@ -123,10 +123,11 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
     let complaint = complaint(cx, pod, &address.container, |line| {
         hostnames::says(line, &address.host) || unresolved(line)
     });
-    if complaint.is_none() && cx.is_dump() && !cx.knows_namespace(&key.namespace) {
+    let meant = meant_service(cx, pod, address, key);
+    if complaint.is_none() && meant.is_none() && cx.is_dump() && !cx.knows_namespace(&key.namespace)
+    {
         return false;
     }
-    let meant = meant_service(cx, pod, address, key);
     let object = pod.reference();
     let confidence = match (&complaint, &meant) {
         (Some(_), _) => 0.95,
@@ -196,7 +197,7 @@ fn missing_for_workload(
 }
 
 /// The existing Service that an address most likely means: one with its port, and with nearly its name or with
-/// the name that the setting spells; or the same name in another namespace.
+/// the name that the setting spells.
 fn meant_service(cx: &Context<'_>, pod: &Pod, address: &Address, key: &Key) -> Option<String> {
     let has_port = |service: &Service| {
         address

@@ -101,15 +101,8 @@ pub(crate) fn failed_lookup(
         return true;
     }
     // "no such host" is an answer: only a name that exists, or no answer at all, points at the way to DNS
-    let unanswered = [
-        "timeout",
-        "timed out",
-        "emporary",
-        "EAI_AGAIN",
-        "misbehaving",
-        "refused",
-    ];
-    if service.is_none() && !unanswered.iter().any(|word| signal.text.contains(word)) {
+    let is_temporary = signal.text.contains("emporary") || signal.text.contains("EAI_AGAIN");
+    if service.is_none() && !is_temporary && !hostnames::is_unanswered(&signal.text) {
         return false;
     }
     if network_policy::blocks_dns(cx, pod, signal) || cluster_dns_is_down(cx, signal) {

@@ -26,7 +26,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
             format!("Service {name} has an external address"),
             address.to_string(),
         );
-        return false;
+        return is_unannounced(cx, service);
     }
     let warning = cx
         .events("Service", service)
@@ -117,6 +117,48 @@ fn shared_address(cx: &mut Context<'_>, service: &Service, known: &[Evidence]) -
         0.94,
         evidence,
         &facts,
+    );
+    true
+}
+
+/// MetalLB announces an address only from nodes that are not excluded from load balancers.
+fn is_unannounced(cx: &mut Context<'_>, service: &Service) -> bool {
+    const EXCLUDED: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
+    let inventory = cx.inventory();
+    let Some(node) = inventory.nodes.iter().next().filter(|_| {
+        inventory
+            .nodes
+            .iter()
+            .all(|one| one.meta.labels.has(EXCLUDED))
+    }) else {
+        return false;
+    };
+    let containers = inventory
+        .daemon_sets
+        .iter()
+        .flat_map(|one| &one.template.containers);
+    let mut speakers = containers.filter(|one| one.image.contains("metallb/speaker"));
+    if !speakers.any(|one| {
+        !one.args
+            .iter()
+            .any(|flag| flag.starts_with("--ignore-exclude-lb"))
+    }) {
+        return false;
+    }
+    cx.fail(
+        format!(
+            "No node may announce the address of Service {}",
+            service.meta.key
+        ),
+        "",
+    );
+    let evidence = vec![field(&node.reference(), "metadata.labels", EXCLUDED)];
+    cx.report(
+        "load-balancer-nodes-excluded",
+        &node.reference(),
+        0.85,
+        evidence,
+        &[],
     );
     true
 }

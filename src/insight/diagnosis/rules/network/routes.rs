@@ -1,5 +1,7 @@
 //! Ingresses, Routes and Gateway API routes, followed to the Service and the port that they name.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 
 use crate::{
@@ -328,6 +330,41 @@ fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) ->
         return false;
     };
     let names: Vec<&str> = classes.iter().map(|one| &**one.meta.name()).collect();
+    let is_default = |one: &Arc<Custom>| {
+        one.meta
+            .annotations
+            .is("ingressclass.kubernetes.io/is-default-class", "true")
+    };
+    // OpenShift's router and Traefik serve an Ingress without a class too
+    let is_lenient = names
+        .iter()
+        .any(|name| name.starts_with("openshift") || name.contains("traefik"));
+    let is_settled = ingress
+        .meta
+        .created
+        .time()
+        .is_some_and(|at| cx.age(at) > ADDRESS_GRACE);
+    if ingress.class.is_empty()
+        && is_settled
+        && !names.is_empty()
+        && !is_lenient
+        && !classes.iter().any(is_default)
+        && !ingress.meta.annotations.has("kubernetes.io/ingress.class")
+    {
+        cx.fail(
+            format!("Ingress {} has no class", ingress.meta.key),
+            "no IngressClass is the default",
+        );
+        let evidence = vec![field(object, "status.loadBalancer.ingress", "none")];
+        cx.report(
+            "ingress-without-class",
+            object,
+            0.85,
+            evidence,
+            &[("classes", &names.join(", "))],
+        );
+        return true;
+    }
     if ingress.class.is_empty() || names.contains(&&*ingress.class) {
         return false;
     }

@@ -124,12 +124,18 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let namesake = meant.meta.name() == service.meta.name();
     let index = cx.index(service.meta.namespace());
     let unserved = index.services(&meant.template_labels).next().is_none();
+    let mistyped = differing.iter().all(|(key, value)| {
+        meant
+            .template_labels
+            .get(key)
+            .is_some_and(|own| similar::is_typo(own, value))
+    });
     let confidence = if namesake || used && unserved {
         0.94
     } else {
         0.8
     };
-    let fault = meant.desired > 0 && (namesake || used || unserved);
+    let fault = meant.desired > 0 && (namesake || used || unserved || mistyped);
     cx.report_or_note(
         fault,
         "service-selector-mismatch",

@@ -91,7 +91,10 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
         .services(&pod.meta.labels)
         .flat_map(|one| &one.ports)
         .any(|one| ports::target(one) == target && ports::protocol(&one.protocol) == actual);
-    let sure = usage.complaint.is_some() || !twin && (probed || actual != "TCP" || usage.is_used());
+    let is_named_for_tcp = wanted != "TCP" && ["http", "grpc", "tcp"].contains(&&*port.name);
+    let sure = usage.complaint.is_some()
+        || is_named_for_tcp
+        || !twin && (probed || actual != "TCP" || usage.is_used());
     evidence.extend(usage.evidence());
     cx.fail(
         format!(
@@ -123,6 +126,12 @@ fn undeclared(
     others_served: bool,
 ) -> bool {
     let target = ports::target(port);
+    let index = cx.index(service.meta.namespace());
+    let mut slices = index.slices(service.meta.name()).iter();
+    // the EndpointSlice controller has resolved the name, whatever is known of the pods here
+    if target.parse::<i32>().is_err() && slices.any(|slice| slice.has_port(&port.name)) {
+        return false;
+    }
     let own: Vec<&Container> = pod
         .spec
         .containers
@@ -156,7 +165,8 @@ fn undeclared(
         .as_ref()
         .is_some_and(|line| line.quote.contains(&format!(":{}", port.port)));
     let shown = served.as_ref().is_some_and(|served| served.is_shown);
-    let fault = refused || !others_served && (shown || number.is_none());
+    let fault = refused
+        || !others_served && (shown || number.is_none() && !ports::is_auxiliary(&port.name));
     let object = service.reference();
     let mut evidence = vec![field(
         &object,
@@ -234,16 +244,16 @@ fn served_instead(
             .services(&pod.meta.labels)
             .filter(|other| other.meta.key != service.meta.key);
         let has_own_service = others.any(|other| {
-            other
-                .ports
-                .iter()
-                .any(|at| ports::number(container, &ports::target(at)) == Some(one.container))
+            other.ports.iter().any(|at| {
+                (at.port, &at.name) != (port.port, &port.name)
+                    && ports::number(container, &ports::target(at)) == Some(one.container)
+            })
         });
         let shown = logged.is_some() || probed || ports::is_configured(container, one.container);
         Served {
             port: one.container,
             evidence,
-            is_shown: same_role || shown && !has_own_service && !ports::is_auxiliary(&port.name),
+            is_shown: !has_own_service && (same_role || shown && !ports::is_auxiliary(&port.name)),
         }
     });
     candidates.max_by_key(|served| served.is_shown)

@@ -8,7 +8,7 @@ use crate::{
             signal::{Signal, field},
         },
         logs::{digest::Entry, line::Role},
-        lookup::log_tail,
+        lookup::{hostnames, log_tail},
         rules::pod::{containers, service_dependency},
     },
 };
@@ -60,15 +60,35 @@ pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, ex
             }
             service_dependency::examine(cx, pod, &signal);
         }
+        if let Some(retry) = digest.retry.as_ref().filter(|_| digest.fatal.is_none()) {
+            follow_retry(cx, pod, &Signal::entry(topic, &key, retry, exit));
+        }
     }
+}
+
+/// Follows an INFO line to a Service that is down. The state of that Service is the evidence, not the line.
+fn follow_retry(cx: &mut Context<'_>, pod: &Pod, line: &Signal) {
+    let service = hostnames::service_in(cx, pod.meta.namespace(), &line.text);
+    let Some(service) = service.filter(|one| service_dependency::is_silent_to(cx, pod, one)) else {
+        return;
+    };
+    let signal = Signal::field(&service.reference(), "field", "endpoints", "no ready pod");
+    service_dependency::service_down(cx, pod, &signal, &service);
 }
 
 /// How much a line counts: the fatal error in full, and what the program survived less.
 fn weight(entry: &Entry, fatal: Option<&Entry>) -> f64 {
     match fatal {
         Some(fatal) if fatal.text == entry.text => 1.0,
+        Some(fatal)
+            if entry.role == Role::Warning
+                && fatal.role >= Role::Error
+                && entry.distance > fatal.distance + 3 =>
+        {
+            0.3
+        }
         _ if entry.role == Role::Warning => 0.7,
-        Some(fatal) if entry.distance > fatal.distance + NEAR_THE_END => 0.75,
+        Some(fatal) if entry.distance > fatal.distance + NEAR_THE_END => 0.6,
         Some(_) => 0.98,
         None => 1.0,
     }

@@ -17,7 +17,7 @@ use crate::{
 
 const CONFIG: &str = "app-config-error";
 
-/// Looks into one container that is in trouble.
+/// Examines one container that fails.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let object = pod.reference();
     let end = log_tail::ended(status);
@@ -50,7 +50,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
         .any(|found| found.confidence >= 0.65);
     container_logs::add_fatal_error(cx, pod, status, before);
     service_links::examine(cx, pod, status);
-    configuration_gives_way(cx, before);
+    demote_config_error(cx, before);
     fs_permissions::examine(cx, pod, status);
     upstream_error::full_disk(cx, pod);
     upstream_error::login(cx, pod);
@@ -91,7 +91,7 @@ pub(crate) fn named(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Sign
         .with("node", pod.node.as_deref().unwrap_or_default())
 }
 
-/// A full volume is fixed at its claim, where it is plain which one it is.
+/// A full volume is fixed at its PVC, where it is plain which one it is.
 fn full_claim(cx: &mut Context<'_>, pod: &Pod) {
     let object = pod.reference();
     let mut claims = pod.spec.claims();
@@ -182,7 +182,7 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Op
 
 /// Programs read their configuration before anything else, and wrap what they meet then in words about
 /// it: what was met is the cause.
-fn configuration_gives_way(cx: &mut Context<'_>, before: usize) {
+fn demote_config_error(cx: &mut Context<'_>, before: usize) {
     let of_log = &mut cx.findings[before..];
     let surest = of_log
         .iter()

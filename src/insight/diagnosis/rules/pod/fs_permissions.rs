@@ -96,7 +96,7 @@ fn paths_in(one: &Evidence) -> Vec<&str> {
         .collect()
 }
 
-/// The user and groups that a container writes with are half of the proof.
+/// The user and groups that a container writes with are half of the evidence.
 fn who_wrote(cx: &mut Context<'_>, pod: &Pod, container: &Container, place: &ObjectRef) {
     let (own, of_pod) = (&container.security, &pod.spec.security);
     let ids = [

@@ -1,5 +1,4 @@
-//! Others that a pod waits for without a word of them in its log: members of its set, services that its
-//! settings name, a Job that is to prepare what it needs.
+//! Dependencies that a pod does not log: StatefulSet peers, Services in its configuration, init Jobs.
 
 use crate::{
     domain::{Conditions, Pod},
@@ -23,7 +22,7 @@ const SHORTEST: usize = 6;
 /// Looks at all three.
 pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     let before = cx.findings.len();
-    homeless_members(cx, one);
+    unscheduled_peers(cx, one);
     silent_services(cx, one);
     preparing_jobs(cx, one);
     for shallow in [UNREADY, FAILING_INIT] {
@@ -32,18 +31,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
 }
 
 /// A member of a set may wait for the others, and those for a node.
-fn homeless_members(cx: &mut Context<'_>, one: &Pod) {
+fn unscheduled_peers(cx: &mut Context<'_>, one: &Pod) {
     let owner = one.meta.controller();
     let Some(owner) = owner.filter(|owner| &*owner.kind == "StatefulSet") else {
         return;
     };
     let members = cx.inventory().pods_owned_by(&owner.uid);
-    let homeless: Vec<_> = members
+    let unscheduled: Vec<_> = members
         .filter(|one| stage(cx, one) == Stage::Unscheduled)
         .take(2)
         .cloned()
         .collect();
-    for one in homeless {
+    for one in unscheduled {
         cx.descend(&one.reference(), |cx| scheduling::examine(cx, &one));
     }
 }

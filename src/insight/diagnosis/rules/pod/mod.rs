@@ -1,4 +1,4 @@
-//! Pods: which stage they are stuck in, and what the signs of that stage say.
+//! Pods, examined by the stage that they are stuck in.
 
 pub(crate) mod config_refs;
 pub(crate) mod container_logs;
@@ -34,7 +34,7 @@ use crate::{
 /// A pod that starts, and of which nothing is said, is called a fault after this, seconds.
 const SILENT: i64 = 600;
 
-/// Looks into a pod. Says whether it is in trouble.
+/// Examines a pod. Returns whether it fails.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let stage = stage(cx, pod);
     let state = match stage {
@@ -202,7 +202,7 @@ fn stuck(cx: &mut Context<'_>, pod: &Pod) {
     }
 }
 
-/// Looks into the claims of a pod that are not bound, or that are in trouble.
+/// Examines the PVCs of a pod that are not bound, or that fail.
 pub(crate) fn claims(cx: &mut Context<'_>, pod: &Pod) {
     for key in pod.claims() {
         let Some(claim) = cx.inventory().claims.get(&key).cloned() else {

@@ -237,7 +237,7 @@ fn mistake(
     if has_any(event, &WRONG_PROTOCOL) {
         return plain("protocol", 0.95, "");
     }
-    if let Some(code) = ["404", "401", "403", "405"]
+    if let Some(code) = ["404", "400", "401", "403", "405"]
         .into_iter()
         .find(|code| event.message.contains(&format!("statuscode: {code}")))
     {
@@ -251,22 +251,25 @@ fn mistake(
             code,
         );
     }
-    let unreachable = has_any(event, &NOT_LISTENING) || port.is_none();
+    let unreachable = has_any(event, &NOT_LISTENING) || event.message.contains("strconv.Atoi");
     if unreachable
         && port != Some(ISTIO_PROBES)
         && ports::written(probe).is_some()
+        && (port.is_some() || event.message.contains("strconv.Atoi"))
         && let Some(found) = wrong_port(cx, pod, status, one, port)
     {
         return Some(found);
     }
     // the same port answers another kind of probe, so the server is up and this one cannot talk to it
+    let hangs_up = event.message.ends_with("EOF") || event.message.contains("connection reset");
     let differs = |other: &HealthProbe| {
         ports::of_probe(one.container, other) == port
-            && matches!(
-                (&probe.action, &other.action),
+            && match (&probe.action, &other.action) {
                 (ProbeAction::Http(..), ProbeAction::Grpc(_))
-                    | (ProbeAction::Grpc(_), ProbeAction::Http(..))
-            )
+                | (ProbeAction::Grpc(_), ProbeAction::Http(..)) => true,
+                (ProbeAction::Http(..), ProbeAction::Tcp(_)) => hangs_up,
+                _ => false,
+            }
     };
     if passing_probes(cx, pod, status, one).any(differs) && one.count >= probe.failures.max(3) {
         return plain("protocol", 0.9, "");
@@ -291,7 +294,9 @@ fn passing_probes<'a>(
     let others = ports::probes(one.container).filter(|(name, _)| *name != one.name);
     let passes = move |name| {
         let failures = failing(cx, pod, status, name).map_or(0, |other| other.count);
-        name == "readiness" && status.ready || failures * 2 < one.count
+        // a liveness probe that really failed would have had the container restarted
+        let survives = name == "liveness" && status.restarts == 0 && failures < one.count;
+        name == "readiness" && status.ready || survives || failures * 2 < one.count
     };
     // until the startup probe passes no other one runs
     others

@@ -1,4 +1,4 @@
-//! What a container missed and what is there again by now: it only waits for its next start.
+//! A dependency that is back: the container only waits for its next restart.
 
 use std::sync::Arc;
 

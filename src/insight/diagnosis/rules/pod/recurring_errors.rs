@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// An error that came less often may have been part of the start.
-const REPEATED: usize = 5;
+const REPEATED: usize = 3;
 /// So often an error that no runbook knows has to come.
 const OFTEN: usize = 10;
 /// Causes that keep a running program from its work.
@@ -41,6 +41,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         // it is going on if the next occurrence is not overdue
         let is_current = |entry: &&Entry| {
             entry.count >= REPEATED
+                && (entry.role >= Role::Warning || entry.distance == 0)
                 && entry.distance * entry.count <= 3 * digest.length.saturating_sub(entry.distance)
         };
         let current: Vec<&Entry> = digest.errors().filter(is_current).collect();
@@ -97,7 +98,9 @@ fn unexplained(
         .services(&pod.meta.labels)
         .next()
         .is_some();
-    let fault = !is_platform && serves && worst.count >= OFTEN && worst.count * 20 >= digest.length;
+    let is_frequent = worst.count >= OFTEN && worst.count * 20 >= digest.length;
+    let is_all_it_says = worst.distance == 0 && worst.count * 2 >= digest.length;
+    let fault = !is_platform && serves && (is_frequent || is_all_it_says);
     // with errors of its own, an exception's root cause says more than the line that announces it
     let root = digest
         .fatal

@@ -1,5 +1,4 @@
-//! What a container depends on: from a host name or address in its log to the service, its
-//! endpoints and the pods behind it.
+//! Dependencies in a container's log, followed from the host or address to the Service and its pods.
 
 use std::{
     collections::BTreeSet,
@@ -17,7 +16,7 @@ use crate::{
             context::Context,
             signal::{Finding, Signal, field},
         },
-        lookup::{hostnames, log_tail, similar, workloads},
+        lookup::{addresses, hostnames, log_tail, ports, similar, workloads},
         rules::{
             network::{dns, network_policy, service},
             pod::{self, recovered},
@@ -46,7 +45,7 @@ static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r#"\b(\d{1,3}(?:\.\d{1,3}){3})["')]?[:,] ?(?:port )?(\d{2,5})\b"#).ok()
 });
 
-/// Looks whether a log line names a dependency that is not there, and looks into that one.
+/// Checks whether a log line names a dependency that is not there, and examines that one.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let (text, namespace) = (&*signal.text, &pod.meta.key.namespace);
     let (refused, no_name) = (hits(&REFUSED, text), hostnames::is_unresolved(text));
@@ -59,11 +58,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
         {
             if is_silent_to(cx, pod, &service) {
                 service_down(cx, pod, signal, &service);
-            } else {
+            } else if !is_own_name(pod, &service, text) {
                 network_policy::behind_error(cx, pod, &service, signal);
             }
         }
-    } else if let Some(service) = hostnames::service_in(cx, namespace, text) {
+    } else if let Some(service) =
+        hostnames::service_in(cx, namespace, text).filter(|one| !is_own_name(pod, one, text))
+    {
         service_down(cx, pod, signal, &service);
     } else if no_name && let Some(host) = hostnames::lost_name(text) {
         name_missing(cx, pod, signal, &host);
@@ -88,11 +89,11 @@ fn is_silent(cx: &Context<'_>, service: &Service) -> bool {
 }
 
 /// The same for a service that is not the pod's own.
-fn is_silent_to(cx: &Context<'_>, pod: &Pod, service: &Service) -> bool {
+pub(crate) fn is_silent_to(cx: &Context<'_>, pod: &Pod, service: &Service) -> bool {
     !pod.meta.labels.contains(&service.selector) && is_silent(cx, service)
 }
 
-/// Looks behind the service that an event or a condition says was not reached. Says whether it has
+/// Looks behind the service that an event or a condition says was not reached. Returns whether it has
 /// pods, none of which answers.
 pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool {
     if !hits(&REFUSED, text) {
@@ -109,7 +110,7 @@ pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool 
     !pods.is_empty()
 }
 
-/// Looks whether a container that does not end waits for a service, which its command or its log
+/// Checks whether a container that does not end waits for a service, which its command or its log
 /// names, and nobody is behind that one.
 pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
     let object = pod.reference();
@@ -245,12 +246,13 @@ pub(crate) fn service_down(
         }
     }
     let deeper = has_cause(cx, signal, &behind, before);
-    let confidence = if deeper {
-        0.6
-    } else if well {
-        0.7
-    } else {
-        0.9
+    if well && !deeper && behind.iter().all(|one| workloads::is_ready(one)) {
+        return reachable(cx, pod, signal, service);
+    }
+    let confidence = match (deeper, well) {
+        (true, _) => 0.5,
+        (false, true) => 0.7,
+        (false, false) => 0.9,
     };
     cx.report(
         REFUSED_BY,
@@ -261,19 +263,25 @@ pub(crate) fn service_down(
     );
 }
 
-/// Whether it is known why the pods behind a service do not answer: the line is proof of that too.
+/// Whether it is known why the pods behind a service do not answer: the line is evidence of that too.
 fn has_cause(cx: &mut Context<'_>, signal: &Signal, behind: &[Arc<Pod>], before: usize) -> bool {
     // an earlier line may have led to the same pods
     let theirs = |found: &Finding| {
         let of = |object: &ObjectRef| behind.iter().any(|one| one.reference() == *object);
         of(&found.object) || found.evidence.iter().any(|one| of(&one.object))
     };
+    // even where it is not known why they fail, they are what has to be fixed, and their error says most
+    for found in cx.findings.iter_mut().filter(|found| {
+        found.cause == "app-error-unknown" && found.confidence >= 0.3 && theirs(found)
+    }) {
+        found.confidence = 0.62;
+    }
     let causes: Vec<_> = cx
         .findings
         .iter()
         .enumerate()
         .filter(|(nth, found)| *nth >= before || theirs(found))
-        .filter(|(_, found)| !found.symptom && found.confidence > 0.5)
+        .filter(|(_, found)| !found.symptom && found.confidence > 0.5 && !found.is_note)
         .map(|(_, found)| found.cause.clone())
         .filter(|cause| &**cause != REFUSED_BY)
         .collect();
@@ -313,6 +321,18 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
     let namespace = pod.meta.key.namespace.clone();
     let inside = !host.contains('.') || host.ends_with(".svc") || host.contains(".svc.");
     let readable = cx.readable(crate::domain::Kind::Service);
+    // a lookup that got no answer says nothing about whether the name exists
+    if hostnames::is_unanswered(&signal.text)
+        && !addresses::of(&pod.spec).iter().any(|one| one.host == host)
+    {
+        return cx.report(
+            "dns-lookup-unanswered",
+            &pod.reference(),
+            0.55 * signal.weight,
+            vec![signal.evidence()],
+            &[("host", host)],
+        );
+    }
     if inside && readable {
         let first = host.split('.').next().unwrap_or(host);
         let near = similar::nearest(
@@ -356,8 +376,14 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
 /// A name that does not resolve may be one that should: then the fault is on the way to cluster DNS.
 fn lookup_failed(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
     let host = hostnames::lost_name(&signal.text);
-    let service = host
-        .and_then(|host| hostnames::service_in(cx, pod.meta.namespace(), &format!("\"{host}\"")));
+    // the host of a Route is not resolved by cluster DNS, and a text about a failed lookup does not find it
+    let service = host.and_then(|host| {
+        hostnames::service_in(
+            cx,
+            pod.meta.namespace(),
+            &format!("\"{host}\": no such host"),
+        )
+    });
     dns::failed_lookup(cx, pod, signal, service.as_deref())
 }
 
@@ -428,4 +454,50 @@ fn named_services(
         .into_iter()
         .filter_map(|name| cx.inventory().services.find(pod.meta.namespace(), name));
     services.filter(|one| fits(one)).cloned().collect()
+}
+
+/// Every pod behind a Service is ready and its client does not reach it: the client's address is the suspect.
+fn reachable(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, service: &Service) {
+    let (name, ports) = (service.meta.name(), ports::of_service(service));
+    let port_after = |host: &str| {
+        let (_, rest) = signal.text.split_once(&format!("{host}:"))?;
+        rest.split(|c: char| !c.is_ascii_digit())
+            .next()?
+            .parse::<i32>()
+            .ok()
+    };
+    let used = port_after(name).or_else(|| port_after(&service.cluster_ip));
+    let unserved = used.filter(|port| {
+        service.cluster_ip != "None" && service.ports.iter().all(|one| one.port != *port)
+    });
+    let evidence = vec![
+        signal.evidence(),
+        field(&service.reference(), "spec.ports[].port", ports.clone()),
+    ];
+    let port = unserved.map(|port| port.to_string()).unwrap_or_default();
+    let facts = [
+        ("setting", "its configuration"),
+        ("host", name),
+        ("port", &port),
+        ("ports", &ports),
+    ];
+    let (cause, confidence) = if unserved.is_some() {
+        ("address-port-mismatch", 0.92)
+    } else {
+        ("dependency-unreachable", 0.73)
+    };
+    cx.report(cause, &pod.reference(), confidence, evidence, &facts);
+}
+
+/// A program has its own name in many of its lines. That is its Service only where a port or a domain follows.
+fn is_own_name(pod: &Pod, service: &Service, text: &str) -> bool {
+    let is_own = !service.selector.is_empty() && pod.meta.labels.contains(&service.selector);
+    let mut after = text.split(&**service.meta.name()).skip(1);
+    let is_address = after.any(|rest| {
+        rest.starts_with('.')
+            || rest
+                .strip_prefix(':')
+                .is_some_and(|port| port.starts_with(|c: char| c.is_ascii_digit()))
+    });
+    is_own && !is_address && !text.contains(&*service.cluster_ip)
 }

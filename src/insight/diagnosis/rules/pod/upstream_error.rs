@@ -1,4 +1,4 @@
-//! What a server told its client: the client's log has the words, the server the trouble.
+//! Errors that a client logs and that have to be fixed at its server.
 
 use std::sync::{Arc, LazyLock};
 

@@ -13,6 +13,7 @@ use crate::{
             signal::{Signal, field},
         },
         lookup::pod_stage::{self, Stage},
+        passes::upstream,
         rules::{kubevirt::vm, node, pod, storage::lvms},
     },
 };
@@ -133,10 +134,13 @@ fn no_scheduler(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
         cx.report(
             "scheduler-not-found",
             object,
-            if custom { 0.92 } else { 0.3 },
+            if custom { 0.92 } else { 0.55 },
             evidence,
             &[("scheduler", name)],
         );
+        let before = cx.findings.len();
+        upstream::failing_pods_of(cx, &[if custom { name } else { "kube-scheduler" }]);
+        cx.demote_if_deeper("scheduler-not-found", before);
     }
 }
 

@@ -195,13 +195,16 @@ mod tests {
             Runbooks::new(Vec::new()),
             Profile::default(),
         );
-        let mut cx = Context::new(Case {
-            inventory: &inventory,
-            logs: &logs,
-            runbooks: &runbooks,
-            profile: &profile,
-            now: Time::UNIX_EPOCH,
-        });
+        let mut cx = Context::new(
+            Case {
+                inventory: &inventory,
+                logs: &logs,
+                runbooks: &runbooks,
+                profile: &profile,
+                now: Time::UNIX_EPOCH,
+            },
+            &std::sync::Arc::default(),
+        );
         let object = ObjectRef::new(kind, "lvms", name);
         cx.report("lvm-thin-pool-leftover", &object, 0.9, Vec::new(), &[]);
         add_volume_facts(&mut cx);

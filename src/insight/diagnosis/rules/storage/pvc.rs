@@ -193,6 +193,17 @@ fn class_of(
                     evidence,
                     &[("classes", &names.join(", "))],
                 );
+                // with a PV on offer that has no class either, the PVC was meant for that one
+                if cx
+                    .inventory()
+                    .volumes
+                    .iter()
+                    .any(|one| one.phase == "Available" && one.class.is_empty())
+                {
+                    let before = cx.findings.len();
+                    static_binding::examine(cx, claim, None);
+                    cx.demote_if_deeper("no-default-storageclass", before);
+                }
             }
             class
         }

@@ -39,12 +39,17 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&Storag
         || claim.class_name().map_or("", |name| name),
         |class| &class.meta.key.name,
     );
+    let has_available = cx
+        .inventory()
+        .volumes
+        .iter()
+        .any(|volume| volume.phase == "Available");
     let mut near: Vec<Candidate> = cx
         .inventory()
         .volumes
         .iter()
         .filter(|volume| !is_awaited_by_owner(cx, claim, volume))
-        .filter_map(|volume| candidate(claim, volume, wanted))
+        .filter_map(|volume| candidate(claim, volume, wanted, has_available))
         .collect();
     near.sort_by(|a, b| b.weight.total_cmp(&a.weight));
     for one in near.iter().take(4) {
@@ -54,8 +59,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&Storag
         already_claimed(cx, claim, near.swap_remove(taken));
         return;
     }
-    let evidence = near.into_iter().map(|one| one.evidence).take(3).collect();
-    no_match(cx, claim, &object, 0.93, evidence);
+    no_match(cx, claim, &object, 0.93, near);
 }
 
 /// Whether a recreated PVC waits for this released PV. Its data must not be offered to another PVC
@@ -71,7 +75,7 @@ fn is_awaited_by_owner(cx: &Context<'_>, pvc: &Claim, volume: &Volume) -> bool {
 }
 
 /// How closely a PV matches a PVC; `None` if it is unrelated.
-fn candidate(claim: &Claim, volume: &Volume, wanted: &str) -> Option<Candidate> {
+fn candidate(claim: &Claim, volume: &Volume, wanted: &str, has_others: bool) -> Option<Candidate> {
     let mismatched = mismatches(claim, volume, wanted);
     let reference = volume.reference();
     let named = *claim.volume == *volume.meta.key.name;
@@ -89,7 +93,8 @@ fn candidate(claim: &Claim, volume: &Volume, wanted: &str) -> Option<Candidate> 
         volume: reference.clone(),
         taken: true,
     };
-    if released && (mismatched.is_empty() || named || reserved || selected) {
+    // freeing a PV that would not fit anyway helps only where no other one is on offer
+    if released && (mismatched.is_empty() || named || (reserved || selected) && !has_others) {
         let weight = if mismatched.is_empty() { 0.95 } else { 0.6 };
         return Some(taken(weight, "status.phase", volume.phase.to_string()));
     }
@@ -150,7 +155,7 @@ fn no_match(
     claim: &Claim,
     object: &ObjectRef,
     confidence: f64,
-    near: Vec<Evidence>,
+    near: Vec<Candidate>,
 ) {
     let mut evidence = binding_events(cx, claim);
     let class = claim.class_name().map_or(
@@ -161,7 +166,16 @@ fn no_match(
         evidence.push(field(object, "spec.volumeName", &*claim.volume));
     }
     evidence.push(field(object, "spec.storageClassName", class));
-    evidence.extend(near);
+    let nearest = near.first().map_or_else(String::new, |one| {
+        let path = one
+            .evidence
+            .reference
+            .rsplit(' ')
+            .next()
+            .unwrap_or_default();
+        format!("{} ({path})", one.detail)
+    });
+    evidence.extend(near.into_iter().take(3).map(|one| one.evidence));
     cx.fail("no PV matches the PVC", "");
     cx.report(
         "no-matching-static-pv",
@@ -172,6 +186,7 @@ fn no_match(
             ("class", class),
             ("size", &claim.requested.in_manifest()),
             ("modes", &claim.short_modes()),
+            ("nearest", &nearest),
         ],
     );
 }
