@@ -35,15 +35,15 @@ fn diagnosis(objects: &str, subject: &str) -> Value {
 fn each_fault_is_named_with_what_to_do_about_it() {
     let unschedulable = "wait-for-first-consumer-consumer-unschedulable";
     for (name, subject, cause, words) in [
-        (WHOLE, "deploy/selcpu/w", "insufficient-cpu", "of it on b1"),
-        (WHOLE, "deploy/aff/w", "affinity-conflict", "must be with"),
+        (WHOLE, "deploy/selcpu/w", "insufficient-cpu", "7.85, on b1"),
+        (WHOLE, "deploy/aff/w", "affinity-conflict", "pod affinity"),
         (WHOLE, "deploy/rtc/w", "runtimeclass-missing", "kata"),
         (WHOLE, "deploy/generic/w", "storageclass-missing", "scratch"),
         (
             WHOLE,
             "deploy/small/w",
             "no-matching-static-pv",
-            "fits small/c",
+            "1Gi is less than 5Gi",
         ),
         (WHOLE, "deploy/roll/w", "oom-killed", "w/app OOMKilled"),
         (WHOLE, "pvc/down/c", "provisioner-not-running", "down-csi"),
@@ -54,7 +54,7 @@ fn each_fault_is_named_with_what_to_do_about_it() {
             WHOLE,
             "pvc/cap/c",
             "backend-out-of-space",
-            "50Gi wanted, at most 5Gi",
+            "the largest possible volume is 5Gi",
         ),
         (WHOLE, "pvc/block/c", "no-matching-static-pv", "Block"),
         (
@@ -95,14 +95,14 @@ fn replicas_are_one_incident_and_so_is_what_has_no_sick_pod() {
     for (name, roots) in [
         (
             WHOLE,
-            &["pod/dsbig/", "pod/wffc2/", "job/quota2/w", "pvc/grow/c"][..],
+            &["ds/dsbig/", "deploy/wffc2/", "job/quota2/w", "pvc/grow/c"][..],
         ),
-        (ONE_DEAD, &["node/b1", "deploy/surge/w", "ns/dying"]),
+        (ONE_DEAD, &["node/b1", "quota/surge/", "ns/dying"]),
     ] {
         let told = said(&dump(name), &["diagnose"]);
         for root in roots {
             assert_eq!(
-                told.matches(&format!("% · {root}")).count(),
+                told.matches(&format!(" · {root}")).count(),
                 1,
                 "{root}: {told}"
             );
@@ -167,7 +167,11 @@ fn memory_is_told_as_manifests_have_it() {
     let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": "db", "name": "large"}, "spec": {"containers": [container]}, "status": {"phase": "Pending", "conditions": [refused]}});
     let objects = json!({"apiVersion": "v1", "kind": "List", "items": [node, pod]});
     let told = said(&objects.to_string(), &["diagnose", "pod/db/large"]);
-    for words in ["requests.memory: \"192Gi\"", "has 127224Mi", "free 69384Mi"] {
+    for words in [
+        "requests.memory: \"192Gi\"",
+        "available is 127224Mi",
+        "free 69384Mi",
+    ] {
         assert!(told.contains(words), "{words}: {told}");
     }
 }
@@ -190,8 +194,8 @@ fn what_a_cordon_keeps_from_its_local_volumes_is_one_incident() {
     }
     let objects = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
     let told = said(&objects, &["diagnose", "--now", "2026-01-01T01:00:00Z"]);
-    assert_eq!(told.matches("pinned to w1").count(), 1, "{told}");
-    assert!(told.contains("holds up 2 pods"), "{told}");
+    assert_eq!(told.matches("tied to w1").count(), 1, "{told}");
+    assert!(told.contains("blocks 2 pods"), "{told}");
     let one = said(&objects, &["diagnose", "pod/app/db"]);
     assert!(one.contains("Break-glass: oc adm uncordon w1"), "{one}");
 }
@@ -206,7 +210,7 @@ fn a_second_default_class_is_named_below_what_keeps_the_claim_waiting() {
     assert_eq!(causes[0]["id"], "provisioner-not-running");
     assert_eq!(
         causes[1]["title"],
-        "several classes are the default: down, good"
+        "more than one default StorageClass: down, good"
     );
 }
 
@@ -215,7 +219,7 @@ fn a_check_that_would_say_nothing_is_skipped_with_its_reason() {
     let found = diagnosis(&dump(WHOLE), "pvc/small/c");
     let mut checks = found["checks"].as_array().unwrap().iter();
     let skipped = checks.find(|check| check["result"] == "skipped").unwrap();
-    assert_eq!(skipped["detail"], "only a volume that exists will do");
+    assert_eq!(skipped["detail"], "the PVC can only bind to an existing PV");
 }
 
 #[test]

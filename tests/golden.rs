@@ -265,6 +265,6 @@ fn a_service_that_is_back_is_blamed_no_longer() {
         }));
         let found = answer(&case, &books, Sight::All).unwrap();
         let title = &found.first().unwrap().title;
-        assert_eq!(title.contains("redis answers again"), back, "{title}");
+        assert_eq!(title.contains("redis has recovered"), back, "{title}");
     }
 }

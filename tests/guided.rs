@@ -47,13 +47,13 @@ fn cause_proof_and_fix_fit_a_small_terminal_and_the_checks_are_one_key_away() {
     let mut app = app(true);
     press(&mut app, "<enter>");
     let first = drawn(&mut app, 80, 24);
-    for words in [" % ", "Proof", "│ │ ", "Fix, ", "│ 1  ", "tab checks"] {
+    for words in ["likely", "Evidence", "│ │ ", "Fix ", "│ 1  ", "tab checks"] {
         assert!(first.contains(words), "{words}: {first}");
     }
     press(&mut app, "<tab>");
     let checks = drawn(&mut app, 80, 24);
     assert!(checks.contains("Checks ──"), "{checks}");
-    assert!(checks.contains("tab proof and fix"), "{checks}");
+    assert!(checks.contains("tab evidence and fix"), "{checks}");
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn what_is_gone_is_said_to_be_gone_and_not_asked_for_again() {
     update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
     let told = drawn(&mut app, 120, 40);
     assert!(!told.contains("Looking into it"), "{told}");
-    assert!(told.contains("gone"), "{told}");
+    assert!(told.contains("does not exist"), "{told}");
     let asked = update(&mut app, Msg::Tick(now()));
     let is_survey = |effect: &Effect| matches!(effect, Effect::Survey { .. });
     assert!(!asked.iter().any(is_survey), "{asked:?}");
@@ -137,7 +137,7 @@ fn what_an_incident_holds_up_is_named_and_one_can_go_there() {
         press(&mut app, "<enter>");
         press(&mut app, keys);
         let guide = drawn(&mut app, width, height);
-        assert!(guide.contains("Holds up · 6"), "{guide}");
+        assert!(guide.contains("Blocks · 6"), "{guide}");
         assert!(guide.contains("pvc/media/riven-data"), "{guide}");
         press(&mut app, "oriven-data");
         let list = drawn(&mut app, width, height);
@@ -163,7 +163,7 @@ fn an_incident_has_one_timeline_wherever_it_is_asked_for() {
     assert_eq!(drawn(&mut app, 120, 40), of_overview);
     let title = of_overview.lines().nth(2).unwrap();
     assert!(
-        title.contains(" of pvc/media/overseerr-config and pod/"),
+        title.contains(" of pvc/media/overseerr-config and deploy/"),
         "{title}"
     );
 }
@@ -184,7 +184,7 @@ fn an_incident_is_over_once_it_stays_away() {
     };
     let after = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
-        drawn(app, 120, 40).contains("over: keycloak-db")
+        drawn(app, 120, 40).contains("over: keycloak: keycloak-db")
     };
     survey(&mut app, without("keycloak-db"));
     assert!(!after(&mut app, 5));
@@ -201,10 +201,8 @@ fn with_new_pod(seconds: u64) -> (Dump, ObjectRef) {
     let mut read = dump();
     let found = screen::survey_of(&read);
     let mut incidents = found.incidents.iter();
-    let root = &incidents
-        .find(|one| &*one.cause == "oom-killed")
-        .unwrap()
-        .root;
+    let incident = incidents.find(|one| &*one.cause == "oom-killed").unwrap();
+    let root = incident.held_up().find(|one| &*one.kind == "Pod").unwrap();
     let mut pod = Pod::clone(read.inventory.pods.get(&root.key).unwrap());
     pod.meta.created = (now() - Duration::from_secs(seconds)).into();
     pod.phase = "Pending".into();
@@ -287,5 +285,5 @@ fn who_may_not_see_pods_is_told_the_causes_of_what_can_be_read() {
     let mut app = screen::app_on(read, screen::theme("dark"));
     press(&mut app, ":pvc<enter>/overseerr-config<enter>d");
     let told = drawn(&mut app, 120, 40);
-    assert!(told.contains("cannot reach its back end"), "{told}");
+    assert!(told.contains("its storage backend"), "{told}");
 }

@@ -61,17 +61,17 @@ fn every_fault_of_the_lab_has_its_root() {
     let case = lab.case();
     let found = survey(&case);
     for (cause, kind) in [
-        ("provisioner-unreachable-backend", "Pod"),
-        ("provisioner-api-version-mismatch", "Pod"),
+        ("provisioner-unreachable-backend", "Deployment"),
+        ("provisioner-api-version-mismatch", "Deployment"),
         ("lvm-thin-pool-leftover", "LVMCluster"),
         ("disk-full", "PersistentVolumeClaim"),
-        ("oom-killed", "Pod"),
-        ("permission-denied-home", "Pod"),
-        ("node-selector-mismatch", "Pod"),
+        ("oom-killed", "Deployment"),
+        ("permission-denied-home", "Deployment"),
+        ("node-selector-mismatch", "Deployment"),
         ("crd-annotation-too-long", "Application"),
         ("selfheal-drift", "Application"),
         ("not-migratable-rwo", "VirtualMachineInstance"),
-        ("image-pull-rate-limited", "Pod"),
+        ("image-pull-rate-limited", "Deployment"),
         ("missing-secret", "Secret"),
         ("dependency-refused", "StatefulSet"),
     ] {
@@ -89,7 +89,7 @@ fn every_fault_of_the_lab_has_its_root() {
         .find(|one| &*one.cause == "provisioner-unreachable-backend")
         .unwrap();
     assert!(
-        held.holds_up_words().contains("2 claims"),
+        held.holds_up_words().contains("2 PVCs"),
         "{}",
         held.holds_up_words()
     );
@@ -172,7 +172,7 @@ fn what_argo_cd_has_not_seen_yet_is_no_fault() {
     }
     let answer = lab.diagnose(app.clone());
     assert!(!answer.fault && answer.causes.is_empty(), "{answer:?}");
-    let told = |check: &Check| check.detail.contains("Argo CD still says Degraded");
+    let told = |check: &Check| check.detail.contains("Argo CD reports Degraded");
     assert!(answer.checks.iter().any(told), "{answer:?}");
     // of very many it cannot be told that all are well, for a few are looked into
     app.resources = app.resources.iter().cycle().take(100).cloned().collect();
@@ -269,6 +269,6 @@ fn a_driver_without_a_log_is_not_taken_for_the_sick_one_beside_it() {
         found
             .checks
             .iter()
-            .any(|check| check.title == "logs of the provisioner")
+            .any(|check| check.title == "the provisioner's logs were not checked")
     );
 }

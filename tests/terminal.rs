@@ -141,15 +141,15 @@ fn enter_and_escape_cancel_and_a_closed_glass_changes_nothing() {
 fn another_context_begins_anew_and_nothing_of_the_one_before_is_said_to_be_over() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
-    screen.wait("holds up");
+    screen.wait("blocks ");
     // who sees less would be told that most of it is over
     screen.send(":ctx nsviewer\r");
     screen.wait("lab-nsviewer");
-    screen.wait("holds up");
+    screen.wait("blocks ");
     assert!(!screen.text().contains("over:"), "{}", screen.text());
     screen.send(":ctx admin\r");
     screen.wait("lab-admin");
-    screen.wait("holds up");
+    screen.wait("blocks ");
     assert!(!screen.text().contains("over:"), "{}", screen.text());
     screen.send("q");
     assert_eq!(screen.end().0, 0);

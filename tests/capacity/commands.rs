@@ -88,7 +88,7 @@ fn the_page_stands_alone_and_has_causes_with_their_fix() {
     for words in [
         "<!doctype html>",
         "prefers-color-scheme: dark",
-        "CSI cannot reach 172.16.160.100",
+        "CSI driver cannot reach 172.16.160.100",
         "<mark>",
         "<ol>",
         "truenas-nfs",

@@ -24,7 +24,7 @@ fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
     let mut screen = session.another();
     screen.wait("never recorded");
     // what the server has is known once the lists are there
-    screen.wait("holds up");
+    screen.wait("blocks ");
     screen.send("r");
     screen.wait("a new one of");
     screen.send("\u{1b}");
@@ -57,7 +57,7 @@ fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
         .wait_tray("◌ oc rollout restart deploy/prowlarr -n media · deploy/media/prowlarr wants");
     // another console knows that it is under way
     let mut second = session.another();
-    second.wait("holds up");
+    second.wait("blocks ");
     assert!(
         !second.text().contains("never recorded"),
         "{}",
@@ -81,7 +81,7 @@ fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
     assert!(!words.contains("line "), "{words}");
     let mut next = session.another();
     next.wait("never recorded");
-    next.wait("holds up");
+    next.wait("blocks ");
     next.send("r");
     next.wait("now deploy/media/prowlarr wants");
     next.send(ESC);
@@ -95,7 +95,7 @@ fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
 fn two_consoles_write_at_once_and_keep_one_chain() {
     let mut session = Session::open("");
     let mut second = session.another();
-    second.wait("holds up");
+    second.wait("blocks ");
     session.screen.break_glass("the first");
     second.break_glass("the second");
     // both are open before either is answered

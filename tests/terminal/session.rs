@@ -43,7 +43,7 @@ impl Session {
         .unwrap();
         let state = tempfile::tempdir().unwrap();
         let mut screen = screen(&world, &state, arguments);
-        screen.wait("holds up");
+        screen.wait("blocks ");
         Self {
             runtime,
             world,
