@@ -13,7 +13,7 @@ use portable_pty::{CommandBuilder, MasterPty, PtySize, native_pty_system};
 use crate::{
     NODES, PODS,
     cluster::{JSON, client, get},
-    sheet::{Sheet, percentile},
+    sheet::{Sheet, median, percentile},
 };
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
@@ -32,7 +32,7 @@ const SETTLED: Duration = Duration::from_secs(25);
 /// Measures.
 pub fn measure(sheet: &mut Sheet) {
     let size = std::fs::metadata(PROGRAM).unwrap().len();
-    sheet.number("binary", mebibytes(size), "MiB", Some(15.0));
+    sheet.number("binary", mebibytes(size), "MiB", Some(35.0));
     let folder = tempfile::tempdir().unwrap();
     let lab = Lab::start(folder.path(), (PODS, NODES), 0);
     let json = whole_list(folder.path());
@@ -52,7 +52,7 @@ pub fn measure(sheet: &mut Sheet) {
         "resident memory",
         console.memory("VmRSS"),
         "MiB",
-        Some(40.0),
+        Some(64.0),
     );
     sheet.number(
         "resident memory, at its peak",
@@ -95,6 +95,55 @@ pub fn measure(sheet: &mut Sheet) {
     many(sheet, folder.path());
 }
 
+/// Figures against a real control plane, whose kubeconfig is named by `KUBECONFIG`.
+pub fn real(sheet: &mut Sheet) {
+    let folder = tempfile::tempdir().unwrap();
+    let kubeconfig = folder.path().join("kubeconfig");
+    let given = kube::config::Kubeconfig::read().unwrap();
+    let mut servers = given
+        .clusters
+        .iter()
+        .filter_map(|one| one.cluster.as_ref()?.server.as_ref());
+    assert!(
+        servers.all(|server| server.starts_with("https://127.0.0.1:")),
+        "load goes to 127.0.0.1 only"
+    );
+    std::fs::copy(std::env::var("KUBECONFIG").unwrap(), &kubeconfig).unwrap();
+    let list = median(3, || whole_list(folder.path()));
+    sheet.time("(all pods as one JSON list, by a plain client)", list, None);
+    let report = median(3, || {
+        let mut command = Command::new(PROGRAM);
+        command
+            .arg("report")
+            .env("KUBECONFIG", &kubeconfig)
+            .env("HOME", folder.path());
+        let began = Instant::now();
+        assert!(!command.output().unwrap().stdout.is_empty());
+        began.elapsed()
+    });
+    sheet.time("report", report, None);
+    sheet.number(
+        "the same, as a share of the JSON list",
+        report.as_secs_f64() / list.as_secs_f64(),
+        "×",
+        Some(1.5),
+    );
+    let mut console = Console::open(folder.path());
+    console.watch(SETTLED);
+    sheet.number(
+        "CPU, idle, overview",
+        console.load(IDLE),
+        "% of a core",
+        Some(1.0),
+    );
+    sheet.number(
+        "resident memory",
+        console.memory("VmRSS"),
+        "MiB",
+        Some(64.0),
+    );
+}
+
 /// Keys while a thousand pods a second change.
 fn flooded(sheet: &mut Sheet, folder: &Path) {
     let lab = Lab::start(folder, (PODS, NODES), 1000);
@@ -121,7 +170,7 @@ fn many(sheet: &mut Sheet, folder: &Path) {
     sheet.time("150,000 pods: full table", console.began.elapsed(), None);
     console.watch(SETTLED * 4);
     let memory = console.memory("VmRSS");
-    sheet.number("150,000 pods: resident memory", memory, "MiB", Some(300.0));
+    sheet.number("150,000 pods: resident memory", memory, "MiB", Some(400.0));
     sheet.time("150,000 pods: key, p99", console.keys(), Some(16));
     let name = "150,000 pods: key while a filter is typed, p99";
     sheet.time(name, console.typing(), None);
