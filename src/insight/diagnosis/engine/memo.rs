@@ -17,6 +17,8 @@ use crate::{
     inventory::Inventory,
 };
 
+type ServicesByAddress = FxHashMap<Text, Arc<Service>>;
+
 /// Shared work. Digests stay valid for as long as their log does; the indexes belong to one state of the
 /// inventory, and [`Memo::next_survey`] drops them.
 #[derive(Debug, Default)]
@@ -28,7 +30,7 @@ pub(crate) struct Memo {
     provisioners: Mutex<FxHashMap<String, Vec<Arc<Workload>>>>,
     failing: Mutex<Option<Arc<[Arc<Custom>]>>>,
     mentions: Mutex<Option<(u64, Arc<Mentions>)>>,
-    addresses: Mutex<Option<Arc<FxHashMap<Text, Arc<Service>>>>>,
+    addresses: Mutex<Option<Arc<ServicesByAddress>>>,
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
