@@ -151,7 +151,7 @@ pub(crate) enum Status {
     Progressing,
     /// A run that failed, and that a later one has made history.
     Superseded,
-    /// A condition or a state says that it is well.
+    /// A condition or a state reports the object as healthy.
     Healthy,
     /// It says nothing by any known convention.
     Silent,

@@ -61,7 +61,7 @@ struct KeptLosses {
     at: Time,
 }
 
-/// Whether a diagnosis says more than that all is well.
+/// Whether a diagnosis has anything to report.
 pub(super) fn is_notable(diagnosis: &Diagnosis) -> bool {
     diagnosis.fault
         || diagnosis.on_its_way

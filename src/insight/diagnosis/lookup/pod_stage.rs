@@ -22,7 +22,7 @@ const LONGEST_BACKOFF: i64 = 300;
 const SCHEDULER_DELAY: i64 = 30;
 /// An image may take so long to fetch, seconds.
 const LONGEST_PULL: i64 = 900;
-/// No probe's patience counts for longer than this, seconds.
+/// The longest start-up time that a pod's probes can allow, seconds.
 const LONGEST_START: i64 = 1800;
 
 /// What stage a pod is in, as far as faults go.

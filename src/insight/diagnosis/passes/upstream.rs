@@ -176,8 +176,8 @@ fn definition(cx: &mut Context<'_>, quote: &str) {
 pub(crate) fn failing_pods_of(cx: &mut Context<'_>, words: &[&str]) {
     cx.depends_on_cluster();
     let inventory = cx.inventory();
-    let unwell = inventory.indexes.unwell_pods.iter();
-    let named = unwell.filter(|key| {
+    let unhealthy = inventory.indexes.unwell_pods.iter();
+    let named = unhealthy.filter(|key| {
         words
             .iter()
             .any(|word| key.name.contains(word) || key.namespace.contains(word))

@@ -214,7 +214,7 @@ impl Follower {
                 .text("metadata.resourceVersion")
                 .clone_into(version);
             match kind.as_str() {
-                // whatever it is, a new list mends it or tells more
+                // Listing again either recovers from the error or reports it in more detail.
                 "ERROR" => return Err(ReadError::Gone),
                 "BOOKMARK" => {}
                 "DELETED" => {

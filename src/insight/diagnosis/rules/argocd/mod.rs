@@ -155,8 +155,8 @@ fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     true
 }
 
-/// Managed resources that are unhealthy. Returns whether one is broken, and else whether all is well and
-/// Argo CD has not seen it yet.
+/// Checks the managed resources that Argo CD reports as unhealthy. Returns whether one is failing, and
+/// whether they have all recovered without Argo CD having noticed yet.
 fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
     let (mut trouble, mut outdated) = (false, false);
     let mut sick: Vec<&AppResource> = app
