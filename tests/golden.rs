@@ -3,6 +3,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
+#[path = "common/skip.rs"]
+mod skip;
 
 use redbutton::{
     config::profile,
@@ -169,7 +171,7 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
 fn nine_of_ten_cases_beside_the_project_have_the_right_cause_first() {
     let Ok(folders) = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/cases"))
     else {
-        eprintln!("SKIPPED: there is no ../shared/cases");
+        skip::skip("there is no ../shared/cases");
         return;
     };
     let books = common::runbooks();

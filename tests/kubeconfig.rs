@@ -8,6 +8,8 @@ mod console;
 mod front;
 #[path = "kubeconfig/logins.rs"]
 mod logins;
+#[path = "common/skip.rs"]
+mod skip;
 #[path = "kubeconfig/watches.rs"]
 mod watches;
 

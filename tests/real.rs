@@ -1,5 +1,5 @@
-//! The program against a real kube-apiserver. Needs a folder with `etcd` and `kube-apiserver`, named
-//! by `KUBEBUILDER_ASSETS`; without it the tests say that they were skipped.
+//! The program against real servers, from the folder that `KUBEBUILDER_ASSETS` names. A test whose
+//! servers are missing says that it was skipped, or fails where `REDBUTTON_REQUIRE_SERVERS=1`.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/act.rs"]
@@ -13,6 +13,10 @@ mod lines;
 mod other_kinds;
 #[path = "real/panes.rs"]
 mod panes;
+#[path = "real/scheduler.rs"]
+mod scheduler;
+#[path = "common/skip.rs"]
+mod skip;
 
 use std::process::Output;
 
@@ -284,8 +288,7 @@ async fn nothing_is_changed_dry_or_in_another_version(cluster: &Cluster) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_server_shows_the_same_picture_and_holds_what_is_written() {
-    let Some(assets) = assets() else {
-        eprintln!("SKIPPED: KUBEBUILDER_ASSETS names no folder with etcd and kube-apiserver");
+    let Some(assets) = assets(&[]) else {
         return;
     };
     let cluster = Cluster::start(&assets).await;

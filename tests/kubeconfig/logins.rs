@@ -132,7 +132,7 @@ fn may_have_own_folders() -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn in_a_pod_its_own_account_is_used() {
     if !may_have_own_folders() {
-        eprintln!("SKIPPED: unshare gives no folders of one's own here");
+        crate::skip::skip("unshare gives no folders of one's own here");
         return;
     }
     let bench = Bench::start().await;

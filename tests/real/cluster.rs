@@ -1,4 +1,5 @@
-//! An etcd and a kube-apiserver of one's own, for as long as a test runs.
+//! A real control plane on loopback, for as long as a test runs: etcd and kube-apiserver, and on
+//! request kube-controller-manager and kube-scheduler.
 
 use std::{
     net::TcpListener,
@@ -11,45 +12,90 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use redbutton::sources::kube::KubeSettings;
 use serde_json::{Value, json};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+use crate::skip::skip;
+
+const TIMEOUT: Duration = Duration::from_secs(180);
 const JSON: &str = "application/json";
 
 /// Users, their tokens; the last token is nobody's.
 pub const USERS: [&str; 5] = ["admin", "reader", "nsuser", "nobody", "bad"];
 
-pub struct Cluster {
-    pub folder: tempfile::TempDir,
-    client: kube::Client,
-    processes: Vec<Child>,
+/// A server process, ended when dropped.
+pub struct Server {
+    process: Child,
+    log: PathBuf,
 }
 
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        for process in self.processes.iter_mut().rev() {
-            process.kill().ok();
-            process.wait().ok();
+impl Server {
+    /// Starts a command with its output in the file `log`.
+    pub fn spawn(command: &mut Command, log: PathBuf) -> Self {
+        let file = std::fs::File::create(&log).unwrap();
+        let process = command
+            .stdin(Stdio::null())
+            .stdout(file.try_clone().unwrap())
+            .stderr(file)
+            .spawn()
+            .unwrap_or_else(|err| panic!("{}: {err}", command.get_program().display()));
+        Self { process, log }
+    }
+
+    /// Fails the test with the server's log if the process has ended.
+    pub fn assert_running(&mut self) {
+        if let Some(status) = self.process.try_wait().unwrap() {
+            let log = std::fs::read_to_string(&self.log).unwrap_or_default();
+            panic!("{}: ended with {status}\n{log}", self.log.display());
         }
     }
 }
 
-/// Folder with `etcd` and `kube-apiserver`, where the environment names one.
-pub fn assets() -> Option<PathBuf> {
-    std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from)
+impl Drop for Server {
+    fn drop(&mut self) {
+        self.process.kill().ok();
+        self.process.wait().ok();
+    }
 }
 
-fn free_port() -> u16 {
+pub struct Cluster {
+    // before `folder`, so that the servers end before their files are removed
+    servers: Vec<Server>,
+    pub folder: tempfile::TempDir,
+    assets: PathBuf,
+    client: kube::Client,
+}
+
+/// The folder that `KUBEBUILDER_ASSETS` names, if it has etcd, kube-apiserver and `programs`.
+/// Otherwise see [`unavailable`].
+pub fn assets(programs: &[&str]) -> Option<PathBuf> {
+    let folder = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
+    let needed = ["etcd", "kube-apiserver"].iter().chain(programs).copied();
+    let missing: Vec<_> = needed
+        .filter(|name| !folder.as_ref().is_some_and(|at| at.join(name).is_file()))
+        .collect();
+    if missing.is_empty() {
+        return folder;
+    }
+    let missing = missing.join(", ");
+    unavailable(&format!(
+        "KUBEBUILDER_ASSETS names no folder with {missing}"
+    ));
+    None
+}
+
+/// Says that the test is skipped, or fails it where `REDBUTTON_REQUIRE_SERVERS=1`.
+pub fn unavailable(reason: &str) {
+    let required = std::env::var_os("REDBUTTON_REQUIRE_SERVERS").is_some_and(|value| value == "1");
+    assert!(!required, "REDBUTTON_REQUIRE_SERVERS is set, but {reason}");
+    skip(reason);
+}
+
+pub fn free_port() -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.local_addr().unwrap().port()
 }
 
-fn spawn(program: PathBuf, arguments: &[String], log: &Path) -> Child {
-    Command::new(&program)
-        .args(arguments)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(std::fs::File::create(log).unwrap())
-        .spawn()
-        .unwrap_or_else(|why| panic!("{}: {why}", program.display()))
+fn spawn(assets: &Path, program: &str, arguments: &[String], folder: &Path) -> Server {
+    let log = folder.join(format!("{program}.log"));
+    Server::spawn(Command::new(assets.join(program)).args(arguments), log)
 }
 
 fn kubeconfig(folder: &Path, port: u16) -> String {
@@ -94,8 +140,9 @@ impl Cluster {
             })
             .collect();
         std::fs::write(at.join("tokens.csv"), tokens).unwrap();
-        let mut processes = vec![spawn(
-            assets.join("etcd"),
+        let mut servers = vec![spawn(
+            assets,
+            "etcd",
             &[
                 format!("--data-dir={}", place("etcd")),
                 format!("--listen-client-urls={etcd}"),
@@ -105,10 +152,11 @@ impl Cluster {
                 format!("--initial-cluster=default={peer}"),
                 "--unsafe-no-fsync=true".into(),
             ],
-            &at.join("etcd.log"),
+            &at,
         )];
-        processes.push(spawn(
-            assets.join("kube-apiserver"),
+        servers.push(spawn(
+            assets,
+            "kube-apiserver",
             &[
                 format!("--etcd-servers={etcd}"),
                 "--bind-address=127.0.0.1".into(),
@@ -125,15 +173,57 @@ impl Cluster {
                 "--service-cluster-ip-range=10.0.0.0/24".into(),
                 "--disable-admission-plugins=ServiceAccount".into(),
             ],
-            &at.join("apiserver.log"),
+            &at,
         ));
         std::fs::write(at.join("kubeconfig"), kubeconfig(&at, port)).unwrap();
-        let client = ready(&at, &mut processes).await;
+        let client = ready(&at, &mut servers).await;
         Self {
+            servers,
             folder,
+            assets: assets.to_owned(),
             client,
-            processes,
         }
+    }
+
+    /// Adds kube-scheduler with its default profile.
+    pub async fn with_scheduler(self) -> Self {
+        self.with_component("kube-scheduler", &[]).await
+    }
+
+    /// Adds kube-controller-manager. No kubelet reports here, so the controllers that would mark nodes
+    /// NotReady and evict their pods are off. Nodes keep the `not-ready` taint that they are created with.
+    pub async fn with_controller_manager(self) -> Self {
+        let key = self.folder.path().join("sa.key");
+        let arguments = [
+            "--controllers=*,-node-lifecycle-controller,-taint-eviction-controller".into(),
+            format!("--service-account-private-key-file={}", key.display()),
+        ];
+        self.with_component("kube-controller-manager", &arguments)
+            .await
+    }
+
+    /// Starts a component that opens no port, and waits until it holds its leader lease.
+    async fn with_component(mut self, program: &str, more: &[String]) -> Self {
+        let folder = self.folder.path();
+        let mut arguments = vec![
+            format!("--kubeconfig={}", folder.join("kubeconfig").display()),
+            "--secure-port=0".into(),
+            "--kube-api-qps=300".into(),
+            "--kube-api-burst=600".into(),
+            // a busy machine must not cost it the lease
+            "--leader-elect-lease-duration=600s".into(),
+            "--leader-elect-renew-deadline=500s".into(),
+        ];
+        arguments.extend_from_slice(more);
+        let mut server = spawn(&self.assets, program, &arguments, folder);
+        let lease = format!("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{program}");
+        until(program, async || {
+            server.assert_running();
+            self.ask("GET", &lease, JSON, &Value::Null).await
+        })
+        .await;
+        self.servers.push(server);
+        self
     }
 
     /// The settings of a user.
@@ -213,9 +303,9 @@ impl Cluster {
     }
 }
 
-/// Asks again until there is an answer; fails with what is in the way when patience is over.
-async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Result<T, String>) -> T {
-    let end = Instant::now() + PATIENCE;
+/// Polls until `ask` succeeds; fails with its last error after the timeout.
+pub async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Result<T, String>) -> T {
+    let end = Instant::now() + TIMEOUT;
     let mut turns = tokio::time::interval(Duration::from_millis(50));
     loop {
         turns.tick().await;
@@ -233,14 +323,9 @@ async fn client(folder: &Path) -> Result<kube::Client, Box<dyn std::error::Error
 }
 
 /// A client of the server, once it is ready. A process that ends before that is not waited for.
-async fn ready(folder: &Path, processes: &mut [Child]) -> kube::Client {
+async fn ready(folder: &Path, servers: &mut [Server]) -> kube::Client {
     until("not ready", async || {
-        for process in processes.iter_mut() {
-            if let Ok(Some(status)) = process.try_wait() {
-                let log = std::fs::read_to_string(folder.join("apiserver.log"));
-                panic!("ended with {status}: {}", log.unwrap_or_default());
-            }
-        }
+        servers.iter_mut().for_each(Server::assert_running);
         // the certificate is written at the server's start
         let client = client(folder).await.map_err(|why| why.to_string())?;
         let request = http::Request::get("/readyz").body(Vec::new()).unwrap();

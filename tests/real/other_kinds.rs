@@ -42,8 +42,7 @@ fn sized(inventory: &Inventory, size: &str) -> usize {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn crds_are_followed_from_their_installation_to_their_removal() {
-    let Some(assets) = assets() else {
-        eprintln!("SKIPPED: KUBEBUILDER_ASSETS names no folder with etcd and kube-apiserver");
+    let Some(assets) = assets(&[]) else {
         return;
     };
     let cluster = Cluster::start(&assets).await;
