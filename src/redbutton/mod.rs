@@ -41,61 +41,30 @@
 //! }
 //! ```
 
-mod action;
-mod argo;
-mod argo_call;
-mod argo_follow;
-mod argo_gone;
-mod argo_impact;
-mod argo_kube;
-mod argo_shown;
-mod argo_write;
-mod batch;
-mod beside;
-mod by_hand;
-mod call;
 pub mod command;
-mod course;
-mod drain;
-mod fact;
+mod exec;
 mod gate;
-mod glass;
-mod guest;
-mod held;
-mod http;
-mod impact;
-mod look;
-mod made;
-mod needless;
-mod outcome;
-mod plan;
-mod pve;
-mod reached;
-mod record;
-mod replaced;
-mod rules;
-mod send;
-mod settle;
-mod stop;
-mod target;
-mod tier;
-mod virt;
-mod watch;
-mod write;
+mod model;
+mod planner;
 
-pub use action::Verb;
-pub use argo::{AppPart, SyncOptions};
-pub use argo_shown::{Shown, Standing};
-pub use argo_write::ArgoWriter;
-pub use fact::{Fact, Fate, GIT_WAY, UNKNOWN, Weight};
-pub use gate::{Confirmed, DryRun, Preflighted, Shut};
-pub use glass::{Glass, GlassError, ReadOnly};
-pub use outcome::Outcome;
-pub use plan::{Plan, Refusal, Unsaved, plan, plan_part};
-pub use pve::PveWriter;
-pub use rules::Rules;
-pub use settle::{Eyes, Settled, settle};
-pub use stop::Stop;
-pub use target::Target;
-pub use tier::Tier;
-pub use write::KubeWriter;
+pub use exec::argocd::ArgoWriter;
+pub use exec::kube::KubeWriter;
+pub use exec::proxmox::PveWriter;
+pub use exec::recover::{Eyes, Settled, settle};
+pub use gate::confirm::{Confirmed, Preflighted, Shut};
+pub use gate::glass::{Glass, GlassError, ReadOnly};
+pub use gate::tier_overrides::Rules;
+pub use model::app_snapshot::{AppPart, Shown, Standing};
+pub use model::cancel::Stop;
+pub use model::impact_line::{Fact, Fate, GIT_WAY, UNKNOWN, Weight};
+pub use model::outcome::Outcome;
+pub use model::target::Target;
+pub use model::tier::Tier;
+pub use model::verb::Verb;
+pub use model::{
+    dry_run::DryRun,
+    plan::{Plan, Unsaved},
+    refusal::Refusal,
+    sync_options::SyncOptions,
+};
+pub use planner::{plan, plan_part};

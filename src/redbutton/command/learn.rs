@@ -1,6 +1,6 @@
 //! Which pattern would approve a command from now on.
 
-use super::{Verdict, judge_line, table};
+use super::{Verdict, catalog::tool, judge_line};
 use crate::journal::Registry;
 
 /// The pattern to add to the list of approved commands for this command and those of the same verb.
@@ -17,7 +17,7 @@ pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
     }
     let (name, verb) = part.matched.split_once(' ')?;
     let words: Vec<&str> = verb.split(' ').collect();
-    let known = table::tool(name)?.verb(&words)?.0 == verb;
+    let known = tool::tool(name)?.verb(&words)?.0 == verb;
     let pattern = known.then(|| format!("{name} {verb} *"))?;
     let more = registry.clone().and(Registry::parse(&pattern));
     (judge_line(line, &more).verdict == Verdict::Allowed).then_some(pattern)

@@ -5,56 +5,26 @@
 //! known of its tool (`assets/commands`). What cannot be understood is asked; a verb or flag that
 //! loses something is destructive whatever surrounds it.
 
-mod adjust;
-mod argo_line;
-mod as_plan;
-mod call;
-mod carriers;
-mod clear;
-mod databases;
-mod feeds;
-mod finders;
-mod flags;
-mod git;
-mod guest_line;
-mod http;
-mod kube_line;
+mod catalog;
+mod classify;
+mod gate;
 mod learn;
 mod lexer;
-mod lexicon;
-mod magnitude;
-mod network;
 mod pipeline;
-mod programs;
-mod python;
-mod reading;
-mod scripts;
-mod selected;
-mod shells;
-mod special;
-mod steering;
-mod storage;
-mod table;
-mod tar;
-mod telling;
+mod to_plan;
 mod tools;
-mod typed;
-mod values;
 mod verdict;
-mod walk;
-mod wrappers;
-mod xargs;
 
-pub use as_plan::as_plan;
-pub use clear::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
+pub use classify::{judge_line, judge_words};
+pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
 pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
 pub use pipeline::pipeline;
+pub use to_plan::as_plan;
 pub use verdict::{Judgement, Part, Verdict};
-pub use walk::{judge_line, judge_words};
 
 /// Whether a name is that of a tool whose verbs are known.
 #[must_use]
 pub fn is_known_tool(name: &str) -> bool {
-    table::tool(name).is_some()
+    catalog::tool::tool(name).is_some()
 }

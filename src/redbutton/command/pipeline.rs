@@ -1,7 +1,7 @@
 //! Lines that are no more than commands joined by pipes. A shell lays the pipes, but it gets every word in
 //! quotes and so has nothing to interpret: what runs is what was judged.
 
-use super::{Simple, Word, lex, walk::strip_syntax};
+use super::{Simple, Word, classify::strip_syntax, lex};
 
 /// Programs that make commands of what comes through the pipe, which nobody has seen.
 const FED: [&str; 2] = ["xargs", "parallel"];

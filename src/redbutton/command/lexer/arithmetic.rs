@@ -1,6 +1,7 @@
 //! `$((1 << 30))` and `((i++))`: sums, which run nothing.
 
-use super::{super::table, Lexer};
+use super::Lexer;
+use crate::redbutton::command::catalog::tool;
 
 impl Lexer {
     /// Steps over `((…))` where it begins here and is a sum beyond doubt. What may be a command inside
@@ -43,7 +44,7 @@ fn is_sum(text: &str) -> bool {
     // a plain shell knows no `((…))`, and runs what stands in it
     if text
         .split(|c| !letters(c))
-        .any(|name| table::tool(name).is_some())
+        .any(|name| tool::tool(name).is_some())
     {
         return false;
     }

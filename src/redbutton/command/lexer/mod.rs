@@ -1,12 +1,12 @@
 //! A shell line taken apart into simple commands, as far as that can be done without running it.
 
 mod arithmetic;
-mod choices;
-mod feeds;
+mod case;
+mod heredoc;
 mod quotes;
 
-pub(super) use choices::is_syntax;
-use feeds::HereDocument;
+pub(super) use case::is_syntax;
+use heredoc::HereDocument;
 
 /// A word of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -88,7 +88,7 @@ pub fn lex(text: &str) -> Line {
         pattern: false,
     };
     lexer.run();
-    feeds::hand_on(&mut lexer.line.commands);
+    heredoc::hand_on(&mut lexer.line.commands);
     lexer.line
 }
 

@@ -1,0 +1,87 @@
+//! Variables set in front of a command: some decide what is run.
+
+use super::{Walk, texts};
+use crate::redbutton::{
+    Tier,
+    command::{
+        Word,
+        catalog::lexicon,
+        verdict::{Verdict, part},
+    },
+};
+
+fn steers(name: &str, value: &str) -> bool {
+    let known = &lexicon().steering;
+    let among = |list: &[String], text: &str| list.iter().any(|one| one == text);
+    if name == "LESS" {
+        // `+` starts a command of the pager
+        return value.contains('+');
+    }
+    if known.ends.iter().any(|end| name.ends_with(end)) {
+        return !among(&known.plain_programs, value);
+    }
+    !among(&known.plain, name)
+        && (among(&known.names, name) || known.starts.iter().any(|start| name.starts_with(start)))
+}
+
+/// Flags that only say where to look and how to show it.
+const PLAIN_FLAGS: [&str; 10] = ["-n", "-A", "-l", "-o", "-v", "-q", "-w", "-e", "-E", "-it"];
+
+/// Whether a text has a flag, `+BRANCH` or `:BRANCH` in it: used without quotes it is one for the command
+/// there, which was judged without it.
+fn hides_flag(text: &str) -> bool {
+    let mut pieces = text.split_whitespace();
+    pieces.any(|piece| {
+        let piece = piece.trim_matches(['"', '\'']);
+        let mut letters = piece.trim_start_matches(['-', '+', ':']).chars();
+        let begins = piece.starts_with(['-', '+', ':']);
+        begins && letters.next().is_some_and(char::is_alphabetic) && !PLAIN_FLAGS.contains(&piece)
+    })
+}
+
+/// Asks for an array's index with a substitution in it: these commands of the shell evaluate it even where
+/// quotes keep it from being seen.
+pub(super) fn index(walk: &mut Walk, name: &str, words: &[Word]) {
+    const EVALUATE: [&str; 10] = [
+        "[", "[[", "test", "declare", "typeset", "local", "export", "read", "printf", "unset",
+    ];
+    let inside = |text: &&str| text.contains("[$(") || text.contains("[`");
+    if let Some(text) = texts(words)
+        .find(inside)
+        .filter(|_| EVALUATE.contains(&name))
+    {
+        let why = "runs what stands in the index";
+        walk.say(part(text, Verdict::Ask, Tier::Disrupt, why, name));
+    }
+}
+
+/// Asks for a substitution that gives a flag away: `$(echo --force)`.
+pub(super) fn spoken(walk: &mut Walk, inner: &str) {
+    let said = inner.trim_start().split_once(char::is_whitespace);
+    let speaks = said.filter(|(program, _)| matches!(*program, "echo" | "printf"));
+    if speaks.is_some_and(|(_, text)| hides_flag(text)) {
+        let why = "a flag is only put together at run time";
+        walk.say(part(inner, Verdict::Ask, Tier::Disrupt, why, inner));
+    }
+}
+
+/// Asks for the assignments among `words` that decide what is run; a command in a value is judged.
+pub(super) fn assignments(walk: &mut Walk, words: &[Word]) {
+    for word in words {
+        let Some((name, value)) = word.text.split_once('=') else {
+            continue;
+        };
+        let name = name.trim_end_matches('+');
+        if hides_flag(value) {
+            let why = format!("`{name}` holds a flag for what comes after");
+            walk.say(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
+        }
+        if steers(name, value) {
+            let why = format!("`{name}` decides what is run");
+            walk.say(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
+            if value.contains(' ') {
+                walk.text(value);
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! Variables that a line gives a plain value before it uses them: `x=rm; $x -rf dir`.
+
+use super::strip_syntax;
+use crate::redbutton::command::Word;
+
+/// Commands of the shell that assign what stands behind them.
+const ASSIGN: [&str; 5] = ["export", "declare", "typeset", "local", "readonly"];
+
+/// The values that were given so far, the latest last.
+#[derive(Default)]
+pub(super) struct Values(Vec<(String, String)>);
+
+impl Values {
+    /// Notes what a command assigns that does nothing else.
+    pub(super) fn note(&mut self, words: &[Word]) {
+        let assigned = match strip_syntax(words) {
+            [] => words,
+            [first, rest @ ..] if ASSIGN.contains(&first.text.as_str()) => rest,
+            _ => return,
+        };
+        for word in assigned.iter().filter(|word| !word.dynamic) {
+            // a `$` in a value stands for itself
+            if let Some((name, value)) = word.text.split_once('=')
+                && !value.contains('$')
+            {
+                self.0.push((name.into(), value.into()));
+            }
+        }
+    }
+
+    /// The words of a command with the values put in; nothing where none of them is used.
+    pub(super) fn put_into(&self, words: &[Word]) -> Option<Vec<Word>> {
+        let mut is_used = false;
+        let mut out = Vec::with_capacity(words.len());
+        for word in words {
+            let text = self.expanded(&word.text);
+            if !word.dynamic || text == word.text {
+                out.push(word.clone());
+                continue;
+            }
+            is_used = true;
+            let expanded = |text: &str| Word {
+                text: text.into(),
+                dynamic: text.contains(['$', '`', '*', '?', '[', '{']),
+                quoted: word.quoted,
+            };
+            if word.quoted {
+                out.push(expanded(&text));
+            } else {
+                out.extend(text.split_whitespace().map(expanded));
+            }
+        }
+        is_used.then_some(out)
+    }
+
+    fn expanded(&self, text: &str) -> String {
+        let latest_first = self.0.iter().rev();
+        latest_first.fold(text.to_owned(), |text, (name, value)| {
+            let text = text.replace(&format!("${{{name}}}"), value);
+            put_in(&text, &format!("${name}"), value)
+        })
+    }
+}
+
+/// Puts a value in place of a variable, and not of one whose name only begins like it.
+fn put_in(text: &str, variable: &str, value: &str) -> String {
+    let mut pieces = text.split(variable);
+    let mut out = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let goes_on = piece.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_');
+        out.push_str(if goes_on { variable } else { value });
+        out.push_str(piece);
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_variable_is_known_by_its_whole_name() {
+        let mut values = Values::default();
+        values.note(&[Word::plain("x=rm -rf")]);
+        let used = |text: &str| Word {
+            dynamic: true,
+            ..Word::plain(text)
+        };
+        let texts = |words: &[Word]| -> Option<Vec<String>> {
+            let words = values.put_into(words)?.into_iter();
+            Some(words.map(|word| word.text).collect())
+        };
+        let both = [used("$x"), used("${x}y")];
+        assert_eq!(texts(&both).unwrap(), ["rm", "-rf", "rm", "-rfy"]);
+        assert_eq!(texts(&[used("$xy"), Word::plain("$x")]), None);
+    }
+}

@@ -1,0 +1,192 @@
+//! The gate for typed commands.
+
+use super::{Judgement, Verdict};
+use crate::{
+    domain::Time,
+    journal::{EntryKind, Record},
+    redbutton::{Confirmed, Glass, Shut, exec::audit},
+};
+
+/// A command that may run. Only [`clear`] and a confirmed plan make one, and running it consumes it.
+#[derive(Debug)]
+pub struct Cleared(LetBy);
+
+/// What let it through.
+#[derive(Debug)]
+enum LetBy {
+    /// The gate of typed commands, in this context, for this reason.
+    Glass {
+        judgement: Box<Judgement>,
+        context: String,
+        reason: String,
+    },
+    /// The gate of every other change.
+    Plan(Box<Confirmed>),
+}
+
+impl From<Confirmed> for Cleared {
+    /// The command of a plan that passed the gate of every other change, which is used up by that.
+    fn from(confirmed: Confirmed) -> Self {
+        Self(LetBy::Plan(Box::new(confirmed)))
+    }
+}
+
+impl Cleared {
+    /// What runs.
+    #[must_use]
+    pub fn line(&self) -> &str {
+        match &self.0 {
+            LetBy::Glass { judgement, .. } => &judgement.line,
+            LetBy::Plan(confirmed) => confirmed.plan().commands.first().map_or("", String::as_str),
+        }
+    }
+
+    /// The context that it was let through for.
+    #[must_use]
+    pub fn context(&self) -> &str {
+        match &self.0 {
+            LetBy::Glass { context, .. } => context,
+            LetBy::Plan(confirmed) => &confirmed.plan().context,
+        }
+    }
+
+    /// It needs a shell to run.
+    #[must_use]
+    pub fn needs_shell(&self) -> bool {
+        matches!(&self.0, LetBy::Glass { judgement, .. } if judgement.shell)
+    }
+
+    /// It may change something, and is written down.
+    #[must_use]
+    pub fn is_recorded(&self) -> bool {
+        match &self.0 {
+            LetBy::Glass { judgement, .. } => judgement.is_recorded(),
+            LetBy::Plan(_) => true,
+        }
+    }
+
+    /// What is written down before it runs.
+    #[must_use]
+    pub fn intent(&self, who: &str, id: &str, at: Time) -> Record {
+        match &self.0 {
+            LetBy::Plan(confirmed) => audit::intent(confirmed, who, id),
+            LetBy::Glass {
+                context, reason, ..
+            } => Record {
+                who: who.into(),
+                context: context.clone(),
+                reason: reason.clone(),
+                command: self.line().into(),
+                ..Record::new(EntryKind::Intent, id, &at.to_string())
+            },
+        }
+    }
+}
+
+/// What has to be typed before a command runs; empty where nothing has to be.
+#[must_use]
+pub fn typed_for(judgement: &Judgement) -> String {
+    if judgement.verdict == Verdict::Destructive {
+        judgement
+            .matched
+            .rsplit(' ')
+            .next()
+            .unwrap_or_default()
+            .to_owned()
+    } else {
+        String::new()
+    }
+}
+
+/// Whether a command is asked about before it runs: not where every part is approved, and no shell takes it
+/// apart. What changes something still needs the open glass in the console.
+#[must_use]
+pub fn is_asked(judgement: &Judgement) -> bool {
+    judgement.verdict != Verdict::Allowed || judgement.is_interpreted()
+}
+
+/// Whether a command runs whatever the glass: it only looks, and no shell takes it apart.
+#[must_use]
+pub fn runs_freely(judgement: &Judgement) -> bool {
+    judgement.verdict == Verdict::Allowed && !judgement.is_recorded()
+}
+
+/// Why the gate would stay shut now for a command.
+#[must_use]
+pub fn objection(
+    judgement: &Judgement,
+    glass: &Glass,
+    context: &str,
+    typed: &str,
+    now: Time,
+) -> Option<Shut> {
+    if runs_freely(judgement) {
+        return None;
+    }
+    if glass.open_for(context, now).is_none() {
+        return Some(Shut::Glass);
+    }
+    let wanted = typed_for(judgement);
+    (typed != wanted).then_some(Shut::Typed(wanted))
+}
+
+/// Lets a command through: at once where it only looks, else with the glass open for the context and
+/// the deciding word typed.
+///
+/// # Errors
+/// Why not.
+pub fn clear(
+    judgement: &Judgement,
+    glass: &Glass,
+    context: &str,
+    typed: &str,
+    now: Time,
+) -> Result<Cleared, Shut> {
+    if let Some(why) = objection(judgement, glass, context, typed, now) {
+        return Err(why);
+    }
+    let reason = if runs_freely(judgement) {
+        ""
+    } else {
+        glass.reason()
+    };
+    Ok(Cleared(LetBy::Glass {
+        judgement: Box::new(judgement.clone()),
+        context: context.into(),
+        reason: reason.into(),
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{journal::Registry, redbutton::command::judge_line};
+
+    #[test]
+    fn looking_is_free_and_everything_else_needs_the_glass() {
+        let now = Time::from_second(10).unwrap();
+        let registry = Registry::bundled("seed-lab");
+        let try_line = |line: &str, glass: &Glass, typed: &str| {
+            clear(&judge_line(line, &registry), glass, "lab", typed, now).map(|_| ())
+        };
+        let closed = Glass::default();
+        let mut open = Glass::default();
+        open.smash("lab", "why", Time::from_second(60).unwrap())
+            .unwrap();
+        assert_eq!(try_line("oc get pods", &closed, ""), Ok(()));
+        assert_eq!(
+            try_line("oc scale deploy/x --replicas=1", &closed, ""),
+            Err(Shut::Glass)
+        );
+        assert_eq!(try_line("oc get pods | wc -l", &closed, ""), Ok(()));
+        assert_eq!(
+            try_line("oc get pods -n $(cat name) | wc -l", &closed, ""),
+            Err(Shut::Glass)
+        );
+        assert_eq!(
+            try_line("oc delete pod x", &open, ""),
+            Err(Shut::Typed("delete".into()))
+        );
+        assert_eq!(try_line("oc delete pod x", &open, "delete"), Ok(()));
+    }
+}

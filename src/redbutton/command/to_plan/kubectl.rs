@@ -1,0 +1,117 @@
+//! Typed commands of `oc`, `kubectl` and `virtctl` that do what the console does too.
+
+use super::kubectl_args::{DROPS_SCRATCH, FORCE, SPARES_SETS, Typed};
+use crate::{
+    domain::{Kind, ObjectRef, Profile, Time, counted},
+    inventory::Inventory,
+    redbutton::{Plan, Refusal, Verb, Weight, plan},
+};
+
+/// The plan of a line; nothing where the console has no such change, or a flag may make another of it.
+pub(super) fn plan_of(
+    line: &[String],
+    inventory: &Inventory,
+    profile: &Profile,
+    now: Time,
+) -> Option<Result<Plan, Refusal>> {
+    let typed = Typed::read(line)?;
+    let (mut verb, objects) = typed.meaning(inventory)?;
+    let Some(first) = objects.first() else {
+        return Some(Err(Refusal::Unseen("such object".into())));
+    };
+    let mut facts = Vec::new();
+    if typed.has(FORCE) {
+        facts.push((Weight::Loss, of_force(verb).to_owned()));
+    }
+    if verb == Verb::Drain
+        && let Some(why) = refused(&typed, inventory, first)
+    {
+        let text = format!("it only closes the blade, and is refused then: {why}");
+        facts = vec![(Weight::Caution, text)];
+        verb = Verb::Cordon;
+    }
+    let kind = Kind::parse(&first.kind)?;
+    if typed.sweeps() && !inventory.freshness(kind).is_complete() {
+        let text = format!(
+            "whether there are more: {} is not known as of now",
+            kind.as_str()
+        );
+        facts.push((Weight::Unknown, text));
+    }
+    let planned = plan_rest(inventory, profile, verb, objects, now);
+    Some(planned.map(|mut plan| {
+        for (weight, text) in facts {
+            plan.fact(weight, text);
+        }
+        plan
+    }))
+}
+
+/// The plan for those of the objects that are still there to lose something: one that is gone, or on its way,
+/// must not hide what becomes of the others.
+fn plan_rest(
+    inventory: &Inventory,
+    profile: &Profile,
+    verb: Verb,
+    mut objects: Vec<ObjectRef>,
+    now: Time,
+) -> Result<Plan, Refusal> {
+    let mut aside: Vec<Refusal> = Vec::new();
+    loop {
+        let refusal = match plan(inventory, profile, verb, &objects, now) {
+            Ok(mut plan) => {
+                for refusal in aside {
+                    plan.fact(Weight::Caution, refusal.to_string());
+                }
+                return Ok(plan);
+            }
+            Err(refusal) => refusal,
+        };
+        let (Refusal::Gone(one) | Refusal::Going(one, ..)) = &refusal else {
+            return Err(refusal);
+        };
+        objects.retain(|object| object != one);
+        if objects.is_empty() {
+            return Err(refusal);
+        }
+        aside.push(refusal);
+    }
+}
+
+/// What `--force` makes worse.
+const fn of_force(verb: Verb) -> &'static str {
+    match verb {
+        Verb::Drain => "--force: pods without a controller go too, and nobody makes them anew",
+        Verb::Stop | Verb::RestartMachine => {
+            "--force: the guest is cut off as by a power failure: what is not on its disk is lost"
+        }
+        _ => "--force: nothing is waited for, and what runs may go on unseen",
+    }
+}
+
+/// Why a drain is refused as it was typed: it wants a flag for each sort of pods that do not simply move.
+fn refused(typed: &Typed, inventory: &Inventory, node: &ObjectRef) -> Option<String> {
+    let drops_scratch = typed.has(DROPS_SCRATCH) || typed.has("--delete-local-data");
+    let (mut of_sets, mut with_scratch, mut alone) = (0, 0, 0);
+    let pods = inventory.pods_on(&node.key.name);
+    for pod in pods.filter(|pod| !pod.is_finished()) {
+        let owner = pod.meta.controller();
+        if owner.is_some_and(|owner| &*owner.kind == "DaemonSet") {
+            of_sets += usize::from(!typed.has(SPARES_SETS));
+        } else if !pod.stays_with_node() {
+            with_scratch += usize::from(!drops_scratch && pod.has_scratch());
+            alone += usize::from(!typed.has(FORCE) && owner.is_none());
+        }
+    }
+    let wants = [
+        (of_sets, "of DaemonSets", SPARES_SETS),
+        (with_scratch, "with an emptyDir", DROPS_SCRATCH),
+        (alone, "without a controller", FORCE),
+    ];
+    let wants = wants.into_iter().filter(|(count, ..)| *count > 0);
+    let wants = wants.map(|(count, which, flag)| {
+        let pods = counted(count, "pod");
+        format!("{flag} is missing for {pods} {which}")
+    });
+    Some(wants.collect::<Vec<_>>().join(", ")).filter(|why| !why.is_empty())
+}

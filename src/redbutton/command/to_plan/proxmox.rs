@@ -1,0 +1,142 @@
+//! Typed commands of Proxmox VE that do what the console does too.
+
+use crate::{
+    domain::{Guest, GuestKind, ObjectRef, Profile, Time},
+    inventory::Inventory,
+    redbutton::{Plan, Refusal, Verb, command::Judgement, plan},
+};
+
+/// What a command does to a guest, in the words of `pct` and `qm`.
+#[derive(Debug, PartialEq, Eq)]
+struct Deed<'l> {
+    kind: GuestKind,
+    id: u32,
+    word: &'l str,
+    /// The snapshot that it names; may be empty.
+    snapshot: &'l str,
+}
+
+/// The words of a line that is one command of Proxmox VE, typed on its host or sent there by `ssh`.
+pub(in crate::redbutton::command) fn words(judgement: &Judgement) -> Option<Vec<String>> {
+    let mut parts = judgement.parts.iter().filter(|part| part.command != "ssh");
+    let (Some(part), None) = (parts.next(), parts.next()) else {
+        return None;
+    };
+    let words = shlex::split(&part.command)?;
+    matches!(words.first()?.as_str(), "pct" | "qm" | "pvesh").then_some(words)
+}
+
+/// The plan of such a command; nothing where the console has no such change.
+pub(super) fn plan_of(
+    line: &[String],
+    inventory: &Inventory,
+    profile: &Profile,
+    now: Time,
+) -> Option<Result<Plan, Refusal>> {
+    let line: Vec<&str> = line.iter().map(String::as_str).collect();
+    let deed = read(&line)?;
+    let hosts = inventory.proxmox.iter();
+    let mut meant = hosts.flat_map(|(host, state)| {
+        let is_meant = |guest: &&Guest| (guest.kind, guest.id) == (deed.kind, deed.id);
+        let guests = state.guests.iter().filter(is_meant);
+        guests.map(move |guest| (host, guest))
+    });
+    let (host, guest) = match (meant.next(), meant.next()) {
+        (Some(one), None) => one,
+        // which of the installations it runs on is not known
+        (Some(_), Some(_)) => return None,
+        (None, _) => return Some(Err(Refusal::Unseen(format!("guest {}", deed.id)))),
+    };
+    let verb = match deed.verb(guest)? {
+        Ok(verb) => verb,
+        Err(why) => return Some(Err(why)),
+    };
+    let object = ObjectRef::new(deed.kind.as_str(), host, &deed.id.to_string());
+    Some(plan(inventory, profile, verb, &[object], now))
+}
+
+impl Deed<'_> {
+    /// The same as the console does it to a guest, which knows its snapshots by their time.
+    fn verb(&self, guest: &Guest) -> Option<Result<Verb, Refusal>> {
+        let back: fn(i64) -> Verb = match self.word {
+            "start" => return Some(Ok(Verb::Start)),
+            "stop" => return Some(Ok(Verb::Stop)),
+            "shutdown" => return Some(Ok(Verb::Shutdown)),
+            "reboot" => return Some(Ok(Verb::RestartMachine)),
+            "snapshot" => return Some(Ok(Verb::Snapshot(0))),
+            "destroy" => return Some(Ok(Verb::DestroyGuest)),
+            "rollback" => Verb::RestoreSnapshot,
+            "delsnapshot" => Verb::DropSnapshot,
+            _ => return None,
+        };
+        let mut kept = guest.snapshots.iter().flatten();
+        let kept = kept.find(|one| *one.name == *self.snapshot);
+        let at = kept.and_then(|one| one.at).map(Time::as_second);
+        let unseen = || Refusal::Unseen(format!("snapshot {} of {}", self.snapshot, self.id));
+        Some(at.map(back).ok_or_else(unseen))
+    }
+}
+
+fn read<'l>(line: &[&'l str]) -> Option<Deed<'l>> {
+    let (kind, id, word, snapshot) = match line {
+        ["pvesh", method, path, ..] => {
+            let steps: Vec<&str> = path.trim_matches('/').split('/').collect();
+            let ["nodes", _, kind, id, rest @ ..] = steps.as_slice() else {
+                return None;
+            };
+            let (word, snapshot) = match (*method, rest) {
+                ("create", ["status", word]) => (*word, ""),
+                ("create", ["snapshot"]) => ("snapshot", ""),
+                ("create", ["snapshot", name, "rollback"]) => ("rollback", *name),
+                ("delete", ["snapshot", name]) => ("delsnapshot", *name),
+                ("delete", []) => ("destroy", ""),
+                _ => return None,
+            };
+            (*kind, *id, word, snapshot)
+        }
+        [tool, word, id, rest @ ..] => {
+            let name = rest.first().filter(|word| !word.starts_with('-'));
+            (*tool, *id, *word, name.copied().unwrap_or_default())
+        }
+        _ => return None,
+    };
+    Some(Deed {
+        kind: match kind {
+            "pct" | "lxc" => GuestKind::Lxc,
+            "qm" | "qemu" => GuestKind::Qemu,
+            _ => return None,
+        },
+        id: id.parse().ok()?,
+        word,
+        snapshot,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_api_and_the_tools_say_the_same() {
+        for (tool, api) in [
+            (
+                "pct stop 211",
+                "pvesh create /nodes/pve/lxc/211/status/stop",
+            ),
+            (
+                "qm rollback 215 old",
+                "pvesh create nodes/pve/qemu/215/snapshot/old/rollback",
+            ),
+            (
+                "pct delsnapshot 211 old --force 1",
+                "pvesh delete /nodes/pve/lxc/211/snapshot/old",
+            ),
+            ("qm destroy 215 --purge", "pvesh delete /nodes/pve/qemu/215"),
+        ] {
+            let of = |line: &'static str| read(&line.split(' ').collect::<Vec<_>>());
+            assert!(of(tool).is_some(), "{tool}");
+            assert_eq!(of(tool), of(api), "{tool}");
+        }
+        assert_eq!(read(&["pvesh", "delete", "/access/users/x"]), None);
+    }
+}

@@ -1,0 +1,9 @@
+//! Clients of databases: the language they carry decides.
+
+mod mongo;
+mod redis;
+mod sql;
+
+pub(in crate::redbutton::command) use mongo::mongo;
+pub(in crate::redbutton::command) use redis::redis;
+pub(in crate::redbutton::command) use sql::sql;

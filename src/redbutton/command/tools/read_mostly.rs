@@ -1,0 +1,57 @@
+//! Tools that mostly read: the letters and the number of words with which they do more.
+
+use crate::redbutton::command::{
+    Word,
+    catalog::{Reading, lexicon},
+    classify::texts,
+    verdict::{Part, asked, destructive},
+};
+
+/// What a reading tool changes all the same; `None` where nothing.
+pub(in crate::redbutton::command) fn judge(
+    name: &str,
+    arguments: &[Word],
+    command: &str,
+) -> Option<Part> {
+    let known = &lexicon().reading;
+    let tool = known
+        .iter()
+        .find(|one| one.names.iter().any(|own| own == name))?;
+    if let Some(text) = texts(arguments).find(|text| does_more(tool, name, text)) {
+        return Some(asked(command, "writes or runs something", text).firm());
+    }
+    let loses = |text: &str| matches!(text, "del" | "flush");
+    if name == "route" && texts(arguments).any(loses) {
+        return Some(destructive(command, "route del"));
+    }
+    // the value of `date -d` or of `xxd -l` is no word of its own
+    let takes = |flag: &str| tool.values.iter().any(|one| one == flag);
+    let before = std::iter::once("").chain(texts(arguments));
+    let plain = texts(arguments)
+        .zip(before)
+        .filter(|(text, before)| !text.starts_with(['-', '+']) && !takes(before))
+        .count();
+    let sets = tool.most.is_some_and(|most| plain > most);
+    sets.then(|| asked(command, "sets something", name))
+}
+
+/// A flag that writes or runs, a command for the pager, or `sysctl KEY=VALUE`.
+fn does_more(tool: &Reading, name: &str, text: &str) -> bool {
+    if text.starts_with("--") {
+        let flag = text.split('=').next().unwrap_or(text);
+        return tool.long.iter().any(|one| one == flag);
+    }
+    if let Some(flags) = text.strip_prefix('-') {
+        // what follows such a letter is its value
+        let value_inside =
+            flags.starts_with(['I', 'k', 't', 'd']) && matches!(name, "date" | "sort");
+        let output = name == "nmap" && flags.starts_with('o');
+        return output || (!value_inside && flags.contains(|c| tool.letters.contains(c)));
+    }
+    match text.strip_prefix('+') {
+        Some(pager) => {
+            matches!(name, "less" | "more") && pager.contains(['!', '|', 's', 'v', '#', '&'])
+        }
+        None => name == "sysctl" && text.contains('='),
+    }
+}

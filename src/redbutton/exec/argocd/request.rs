@@ -1,0 +1,370 @@
+//! One request to Argo CD's API that changes something, and what is made of its answer.
+
+use std::time::Duration;
+
+use reqwest::{
+    Method, StatusCode,
+    header::{AUTHORIZATION, CONTENT_TYPE},
+};
+use secrecy::{ExposeSecret, SecretString};
+use serde_json::{Value, json};
+
+use crate::{
+    domain::{AppResource, Time, namespace_there},
+    redbutton::{
+        Shown, SyncOptions, Target, Verb,
+        exec::{http, response::Response},
+        planner::argocd,
+    },
+    sources::{
+        argocd::{ArgoSettings, token},
+        tls::Untrusted,
+    },
+};
+
+/// A request.
+#[derive(Debug)]
+pub(super) struct ArgoCall {
+    pub method: Method,
+    /// Path below `/api/v1`.
+    pub path: String,
+    pub query: Vec<(&'static str, String)>,
+    pub body: Value,
+}
+
+impl ArgoCall {
+    pub fn get(path: String) -> Self {
+        Self {
+            method: Method::GET,
+            path,
+            query: Vec::new(),
+            body: Value::Null,
+        }
+    }
+}
+
+/// An application as the API names it.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton) struct Place {
+    pub name: String,
+    pub namespace: String,
+    pub project: String,
+}
+
+impl Place {
+    pub fn of(target: &Target, shown: &Shown) -> Self {
+        let key = &target.object.key;
+        Self {
+            name: key.name.to_string(),
+            namespace: namespace_there(key).to_owned(),
+            project: shown.project.to_string(),
+        }
+    }
+
+    pub fn path(&self) -> String {
+        format!("/applications/{}", self.name)
+    }
+
+    /// Without both, a missing application is told as a missing right, and one of another namespace
+    /// is not found.
+    fn query(&self) -> Vec<(&'static str, String)> {
+        vec![
+            ("appNamespace", self.namespace.clone()),
+            ("project", self.project.clone()),
+        ]
+    }
+
+    pub(super) fn read(&self) -> ArgoCall {
+        self.part("")
+    }
+
+    /// The application itself, or a part of it.
+    pub(super) fn part(&self, part: &str) -> ArgoCall {
+        ArgoCall {
+            query: self.query(),
+            ..ArgoCall::get(format!("{}{part}", self.path()))
+        }
+    }
+
+    fn body(&self) -> Value {
+        json!({"name": self.name, "appNamespace": self.namespace, "project": self.project})
+    }
+}
+
+/// The body of a sync. Options that are named replace the application's own, so these are named too.
+pub(super) fn sync(
+    place: &Place,
+    options: SyncOptions,
+    resources: &[AppResource],
+    own: &[Value],
+) -> ArgoCall {
+    let mut body = place.body();
+    body["dryRun"] = json!(options.dry_run);
+    body["prune"] = json!(options.prune);
+    body["strategy"] = strategy(options);
+    if !resources.is_empty() {
+        body["resources"] = resources.iter().map(named).collect();
+    }
+    if options.replace {
+        let mut items = own.to_vec();
+        items.push(json!("Replace=true"));
+        body["syncOptions"] = json!({"items": items});
+    }
+    post(place, "sync", body)
+}
+
+/// Hooks run, as with the tool; objects are made anew where that is asked for.
+pub(in crate::redbutton) fn strategy(options: SyncOptions) -> Value {
+    json!({"hook": if options.force { json!({"force": true}) } else { json!({}) }})
+}
+
+/// A resource as a sync names it.
+pub(in crate::redbutton) fn named(one: &AppResource) -> Value {
+    let mut out = json!({"group": &*one.group, "kind": &*one.kind, "name": &*one.name});
+    if !one.namespace.is_empty() {
+        out["namespace"] = json!(&*one.namespace);
+    }
+    out
+}
+
+pub(super) fn rollback(place: &Place, id: i64, dry_run: bool) -> ArgoCall {
+    let mut body = place.body();
+    body["id"] = json!(id);
+    body["dryRun"] = json!(dry_run);
+    body["prune"] = json!(false);
+    post(place, "rollback", body)
+}
+
+fn post(place: &Place, verb: &str, body: Value) -> ArgoCall {
+    ArgoCall {
+        method: Method::POST,
+        path: format!("{}/{verb}", place.path()),
+        query: Vec::new(),
+        body,
+    }
+}
+
+fn patch(place: &Place, patch: &Value) -> ArgoCall {
+    let mut body = place.body();
+    body["patchType"] = json!("merge");
+    // a patch is a text in this API
+    body["patch"] = json!(patch.to_string());
+    ArgoCall {
+        method: Method::PATCH,
+        path: place.path(),
+        query: Vec::new(),
+        body,
+    }
+}
+
+/// The request of an action; `own` are the application's sync options.
+pub(super) fn call(
+    verb: Verb,
+    place: &Place,
+    resources: &[AppResource],
+    own: &[Value],
+) -> Option<ArgoCall> {
+    Some(match verb {
+        Verb::Refresh | Verb::HardRefresh => {
+            let mut read = place.read();
+            let word = if verb == Verb::Refresh {
+                "normal"
+            } else {
+                "hard"
+            };
+            read.query.push(("refresh", word.into()));
+            read
+        }
+        Verb::Sync(options) => sync(place, options, resources, own),
+        Verb::Terminate => ArgoCall {
+            method: Method::DELETE,
+            ..place.part("/operation")
+        },
+        Verb::Rollback(id) => rollback(place, id, false),
+        Verb::AutoSync(on) => patch(place, &argocd::switch(on)),
+        Verb::ApproveDeletion => patch(
+            place,
+            &json!({"metadata": {"annotations": {APPROVED: now()}}}),
+        ),
+        _ => return None,
+    })
+}
+
+/// The annotation that lets a deletion go on; its value is when that was said.
+pub(in crate::redbutton::exec) const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
+
+/// The controller wants whole seconds.
+pub(in crate::redbutton) fn now() -> String {
+    Time::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+}
+
+/// The right that an action needs, as the API calls it.
+pub(super) const fn right(verb: Verb) -> &'static str {
+    match verb {
+        Verb::Refresh | Verb::HardRefresh => "get",
+        Verb::AutoSync(_) | Verb::ApproveDeletion => "update",
+        _ => "sync",
+    }
+}
+
+/// What sends requests; nothing is sent twice.
+pub(super) struct Sender {
+    http: reqwest::Client,
+    base: String,
+    token: SecretString,
+    untrusted: Untrusted,
+    pub timeout: Duration,
+}
+
+impl Sender {
+    /// Gets ready with the settings of the reading side, logging in where there is no token.
+    pub async fn connect(settings: &ArgoSettings, timeout: Duration) -> Result<Self, String> {
+        let ca = settings.ca_file.as_deref();
+        let (http, untrusted) = http::client(ca, settings.fingerprint.as_deref())?;
+        Ok(Self {
+            http,
+            base: format!("{}/api/v1", settings.url.trim_end_matches('/')),
+            token: token(settings).await?,
+            untrusted,
+            timeout,
+        })
+    }
+
+    pub async fn send(&self, call: &ArgoCall) -> Response {
+        let mut request = self
+            .http
+            .request(call.method.clone(), format!("{}{}", self.base, call.path))
+            .query(&call.query)
+            .timeout(self.timeout)
+            .header(
+                AUTHORIZATION,
+                format!("Bearer {}", self.token.expose_secret()),
+            );
+        if call.method != Method::GET {
+            // exactly this, and for requests without a body too
+            request = request.header(CONTENT_TYPE, "application/json");
+        }
+        if !call.body.is_null() {
+            request = request.body(call.body.to_string());
+        }
+        let response = match request.send().await {
+            Ok(response) => response,
+            Err(why) => return self.broken(&why),
+        };
+        let status = response.status();
+        let Ok(body) = response.bytes().await else {
+            return Response::Unknown("the answer broke off".into());
+        };
+        judged(status, &body)
+    }
+
+    fn broken(&self, why: &reqwest::Error) -> Response {
+        if let Some(why) = self.untrusted.words() {
+            return Response::Rejected(0, why);
+        }
+        if why.is_connect() {
+            return Response::Rejected(0, "not reached".into());
+        }
+        if why.is_timeout() {
+            return Response::Unknown(format!("no answer within {} s", self.timeout.as_secs()));
+        }
+        Response::Unknown("the connection broke".into())
+    }
+}
+
+/// What an answer means. A gateway's word, or the server's that its other half did not answer, says
+/// nothing of what was done.
+fn judged(status: StatusCode, body: &[u8]) -> Response {
+    let said: Result<Value, _> = serde_json::from_slice(body);
+    let code = status.as_u16();
+    if status.is_success() {
+        return said.map_or_else(
+            |_| Response::Unknown("the answer broke off".into()),
+            Response::Ok,
+        );
+    }
+    let said = said.unwrap_or(Value::Null);
+    let words = said["message"].as_str().map_or_else(
+        || {
+            let text = String::from_utf8_lossy(body);
+            let line = text.lines().next().unwrap_or_default();
+            line.chars().take(200).collect()
+        },
+        str::to_owned,
+    );
+    // deadline exceeded and unavailable, in the numbers of gRPC
+    let silent = matches!(said["code"].as_i64(), Some(4 | 14));
+    if (502..=504).contains(&code) || silent {
+        Response::Unknown(format!("{code} {words}"))
+    } else {
+        Response::Rejected(code, words)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn place() -> Place {
+        Place {
+            name: "drift".into(),
+            namespace: "openshift-gitops".into(),
+            project: "lab".into(),
+        }
+    }
+
+    #[test]
+    fn bodies_have_the_form_that_was_recorded() {
+        let one = AppResource {
+            kind: "ConfigMap".into(),
+            name: "drift-config".into(),
+            namespace: "lab-drift".into(),
+            ..AppResource::default()
+        };
+        let options = SyncOptions {
+            force: true,
+            replace: true,
+            ..SyncOptions::default()
+        };
+        let own = [json!("CreateNamespace=true")];
+        let call = sync(&place(), options, &[one], &own);
+        assert_eq!(call.path, "/applications/drift/sync");
+        assert_eq!(
+            call.body,
+            json!({"name": "drift", "appNamespace": "openshift-gitops", "project": "lab", "dryRun": false, "prune": false, "strategy": {"hook": {"force": true}}, "resources": [{"group": "", "kind": "ConfigMap", "name": "drift-config", "namespace": "lab-drift"}], "syncOptions": {"items": ["CreateNamespace=true", "Replace=true"]}})
+        );
+        // zero is a number of the history like any other
+        assert_eq!(rollback(&place(), 0, false).body["id"], 0);
+        let off = call_of(Verb::AutoSync(false));
+        assert_eq!(
+            off.body["patch"],
+            r#"{"spec":{"syncPolicy":{"automated":{"enabled":false}}}}"#
+        );
+        assert_eq!(call_of(Verb::Terminate).method, Method::DELETE);
+    }
+
+    fn call_of(verb: Verb) -> ArgoCall {
+        call(verb, &place(), &[], &[]).unwrap()
+    }
+
+    #[test]
+    fn only_what_the_server_itself_refused_counts_as_refused() {
+        let busy = br#"{"error":"another operation is already in progress","code":9,"message":"another operation is already in progress"}"#;
+        assert!(
+            matches!(judged(StatusCode::BAD_REQUEST, busy), Response::Rejected(400, why) if why.contains("already in progress"))
+        );
+        let cut = br#"{"error":"connection error","code":14,"message":"connection error"}"#;
+        assert!(matches!(
+            judged(StatusCode::INTERNAL_SERVER_ERROR, cut),
+            Response::Unknown(_)
+        ));
+        assert!(matches!(
+            judged(StatusCode::BAD_GATEWAY, b"<html>"),
+            Response::Unknown(_)
+        ));
+        assert!(matches!(
+            judged(StatusCode::OK, b"{\"a\""),
+            Response::Unknown(_)
+        ));
+    }
+}

@@ -1,0 +1,304 @@
+//! Evictions to their end, of a drain or of a batch: every pod that was shown is asked to go, those that a
+//! disruption budget holds are asked again, and it is waited until they are gone.
+
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use serde_json::Value;
+
+use super::{
+    readiness::has_ended,
+    request::{evict, get},
+    status,
+};
+use crate::{
+    domain::told,
+    insight::diagnosis::unplaced,
+    redbutton::{
+        DryRun, KubeWriter, Target,
+        exec::response::Response,
+        model::outcome::{ProgressFn, WaitResult},
+        planner::kubevirt,
+    },
+};
+
+/// Time between two looks.
+const LOOK: Duration = Duration::from_millis(500);
+/// Time until a pod that was held back is asked again, as kubectl waits.
+const AGAIN: Duration = Duration::from_secs(5);
+/// A drain that takes longer is left as it is.
+const LONGEST: Duration = Duration::from_secs(15 * 60);
+
+/// Label of a machine's pods, with its name.
+const MACHINE: &str = "vm.kubevirt.io/name";
+/// Pods that are named while they are left.
+const NAMED: usize = 2;
+
+/// How far a pod is.
+enum Stage {
+    /// Not asked, or held back when it was: why.
+    Held(String),
+    /// The server took the eviction, or KubeVirt migrates the machine in it: what it waits for, empty
+    /// where it just ends.
+    Going(String),
+    Gone,
+    /// It will not be asked again: why.
+    Stays(String),
+}
+
+/// Tries the evictions of a drain whose cordon would be done: a budget may let a pod go later, so that what
+/// is refused now does not end it.
+pub(super) async fn try_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRun {
+    let calls: Vec<_> = pods.iter().map(evict).collect();
+    let answers = join_all(calls.iter().map(|call| writer.send(call, true))).await;
+    let mut refused = Vec::new();
+    for (pod, answer) in pods.iter().zip(answers) {
+        match answer {
+            Response::Ok(_) | Response::Rejected(404, _) => {}
+            Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {}
+            Response::Rejected(_, why) => refused.push((pod, Stage::Held(bare(&why).to_owned()))),
+            Response::Unknown(why) => return DryRun::Unknown(why),
+        }
+    }
+    if refused.is_empty() {
+        return DryRun::Passed;
+    }
+    DryRun::Partly(format!(
+        "cordon: yes; {} of {} evictions refused now: {}",
+        refused.len(),
+        pods.len(),
+        named(&refused, Stage::held)
+    ))
+}
+
+/// Whether somebody opened a blade for pods again while it was emptied.
+async fn is_opened(writer: &KubeWriter, node: &Target) -> bool {
+    let answer = writer.read(&node.object).await;
+    matches!(answer, Response::Ok(found) if found["spec"]["unschedulable"] != true)
+}
+
+/// Asks pods to go and waits until they have. Those of a blade are asked as long as it is closed.
+pub(super) async fn empty(
+    writer: &KubeWriter,
+    node: Option<&Target>,
+    pods: &[Target],
+    on_progress: ProgressFn<'_>,
+) -> WaitResult {
+    let mut pods: Vec<(&Target, Stage)> = pods
+        .iter()
+        .map(|pod| (pod, Stage::Held(String::new())))
+        .collect();
+    let longest = writer.bound(LONGEST);
+    let begun = Instant::now();
+    let mut asked: Option<Instant> = None;
+    loop {
+        if writer.stop.is_asked() {
+            return stopped("no more pods are asked to go", &pods);
+        }
+        if asked.is_none_or(|at| at.elapsed() >= AGAIN) {
+            if let Some(node) = node
+                && is_opened(writer, node).await
+            {
+                return stopped("somebody opened it for pods again", &pods);
+            }
+            for (pod, stage) in &mut pods {
+                if matches!(stage, Stage::Held(_)) {
+                    *stage = ask(writer, pod).await;
+                }
+            }
+            asked = Some(Instant::now());
+        }
+        for (pod, stage) in &mut pods {
+            if matches!(stage, Stage::Gone) {
+                continue;
+            }
+            match (left(writer, pod).await, &mut *stage) {
+                (None, _) => *stage = Stage::Gone,
+                (Some(found), Stage::Going(why)) => *why = waits_for(writer, pod, &found).await,
+                _ => {}
+            }
+        }
+        let waits = pods
+            .iter()
+            .any(|(_, stage)| matches!(stage, Stage::Held(_) | Stage::Going(_)));
+        if !waits || begun.elapsed() >= longest {
+            return ended(node.is_some(), &pods, begun.elapsed());
+        }
+        on_progress(progress(&pods));
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+impl Stage {
+    /// Why a pod is held back.
+    const fn held(&self) -> Option<&String> {
+        match self {
+            Self::Held(why) => Some(why),
+            _ => None,
+        }
+    }
+}
+
+/// Asks a pod to go. An answer that was lost is not asked for again: whether the pod goes is seen.
+async fn ask(writer: &KubeWriter, pod: &Target) -> Stage {
+    match writer.send(&evict(pod), false).await {
+        Response::Ok(_) | Response::Unknown(_) => Stage::Going(String::new()),
+        Response::Rejected(404, _) => Stage::Gone,
+        Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {
+            Stage::Going(String::new())
+        }
+        // too many at once: the server asks to come again
+        Response::Rejected(429, why) => Stage::Held(bare(&why).to_owned()),
+        Response::Rejected(code, why) => Stage::Stays(format!("{why} ({code})")),
+    }
+}
+
+/// The pod, as long as it is left: neither gone, nor replaced by another of its name, nor ended, as a
+/// machine that moved leaves its old pod.
+async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
+    match writer.read(&pod.object).await {
+        Response::Ok(found) if found["metadata"]["uid"] != pod.uid || has_ended(&found) => None,
+        Response::Ok(found) => Some(found),
+        Response::Rejected(404, _) => None,
+        Response::Rejected(..) | Response::Unknown(_) => Some(Value::Null),
+    }
+}
+
+/// What a pod waits for that was asked to go. A machine stays until its new pod runs elsewhere.
+async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
+    if found["metadata"]["deletionTimestamp"].is_string() {
+        return match status::finalizers(found).as_slice() {
+            [] => String::new(),
+            held => format!("held by {}", held.join(", ")),
+        };
+    }
+    let Some(machine) = found["metadata"]["labels"][MACHINE].as_str() else {
+        return String::new();
+    };
+    let place = format!(
+        "/api/v1/namespaces/{}/pods?labelSelector={MACHINE}%3D{machine}",
+        pod.object.key.namespace
+    );
+    let Response::Ok(pods) = writer.send(&get(place), false).await else {
+        return "its machine migrates".into();
+    };
+    let mut pods = pods["items"].as_array().into_iter().flatten();
+    match pods.find_map(refusal) {
+        Some(why) => format!("its machine finds no other blade: {why}"),
+        None => "its machine migrates".into(),
+    }
+}
+
+/// Why the scheduler finds no place for a pod.
+fn refusal(pod: &Value) -> Option<String> {
+    let conditions = pod["status"]["conditions"].as_array()?;
+    let refused = |one: &&Value| one["type"] == "PodScheduled" && one["status"] == "False";
+    let message = conditions.iter().find(refused)?["message"].as_str()?;
+    Some(unplaced(message))
+}
+
+/// The words of an admission webhook without its name.
+fn bare(why: &str) -> &str {
+    why.split_once(" denied the request: ")
+        .map_or(why, |(_, why)| why)
+}
+
+fn count(pods: &[(&Target, Stage)], which: impl Fn(&Stage) -> bool) -> usize {
+    pods.iter().filter(|(_, stage)| which(stage)).count()
+}
+
+fn stopped(why: &str, pods: &[(&Target, Stage)]) -> WaitResult {
+    WaitResult::Stopped(format!("{why}; {}", progress(pods)))
+}
+
+fn progress(pods: &[(&Target, Stage)]) -> String {
+    let gone = count(pods, |stage| matches!(stage, Stage::Gone));
+    let mut words = format!("{gone} of {} pods gone", pods.len());
+    let held = named(pods, Stage::held);
+    let late = named(pods, |stage| match stage {
+        Stage::Going(why) if !why.is_empty() => Some(why),
+        _ => None,
+    });
+    for (what, names) in [("held back", held), ("left", late)] {
+        if !names.is_empty() {
+            words.push_str(&format!(", {what}: {names}"));
+        }
+    }
+    words
+}
+
+/// The first pods of a stage, each with its reason, and how many more there are.
+fn named<'p>(
+    pods: &'p [(&Target, Stage)],
+    why: impl Fn(&'p Stage) -> Option<&'p String>,
+) -> String {
+    let all: Vec<String> = pods
+        .iter()
+        .filter_map(|(pod, stage)| {
+            let why = why(stage)?;
+            Some(format!("{} ({why})", pod.object.key.name))
+        })
+        .collect();
+    told(&all, NAMED)
+}
+
+fn ended(is_drain: bool, pods: &[(&Target, Stage)], took: Duration) -> WaitResult {
+    let stay: Vec<String> = pods
+        .iter()
+        .filter_map(|(pod, stage)| {
+            let why = match stage {
+                Stage::Gone => return None,
+                Stage::Going(why) if why.is_empty() => "still going",
+                Stage::Going(why) | Stage::Held(why) | Stage::Stays(why) => why,
+            };
+            Some(format!("{}: {why}", pod.object.key))
+        })
+        .collect();
+    if stay.is_empty() {
+        return WaitResult::Reached(match pods.len() {
+            0 => "no pod had to go".into(),
+            1 => "its 1 pod is gone".into(),
+            all => format!("all {all} pods are gone"),
+        });
+    }
+    let words = format!(
+        "{}after {} s {} of {} pods stay: {}",
+        if is_drain { "cordoned, but " } else { "" },
+        took.as_secs(),
+        stay.len(),
+        pods.len(),
+        stay.join("; ")
+    );
+    if count(pods, |stage| matches!(stage, Stage::Going(_))) == 0 {
+        WaitResult::Failed(words)
+    } else {
+        WaitResult::Open(words)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::ObjectRef;
+    use serde_json::json;
+
+    #[test]
+    fn who_is_left_is_named_with_the_reason_that_the_cluster_gives() {
+        let of = |name: &str| Target::new(ObjectRef::new("Pod", "vms", name), name, "1");
+        let (a, b, c) = (of("a"), of("b"), of("c"));
+        let message = "0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. no new claims to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.";
+        let pod = json!({"status": {"conditions": [{"type": "PodScheduled", "status": "False", "message": message}]}});
+        let why = refusal(&pod).unwrap();
+        let stages = [
+            (&a, Stage::Gone),
+            (&b, Stage::Going(why)),
+            (&c, Stage::Going(String::new())),
+        ];
+        assert_eq!(
+            progress(&stages),
+            "1 of 3 pods gone, left: b (1 node(s) were unschedulable, 2 Insufficient cpu)"
+        );
+        let stages = [(&a, Stage::Held("budget".into())), (&b, Stage::Gone)];
+        assert_eq!(progress(&stages), "1 of 2 pods gone, held back: a (budget)");
+    }
+}

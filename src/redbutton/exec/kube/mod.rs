@@ -1,0 +1,345 @@
+//! The only client that writes to a cluster. It never retries, and an answer lost on the way is said
+//! to be lost.
+
+pub(super) mod app_deletion;
+pub(super) mod app_patch;
+mod blockers;
+mod create;
+mod drain;
+pub(super) mod readiness;
+mod replacement;
+mod request;
+mod send;
+pub(super) mod status;
+mod wait;
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+use super::{
+    argocd::operation::{Looks, done, dropped, watch_operation},
+    audit::recorded,
+    batch::{Executor, execute_plan},
+};
+use crate::{
+    domain::{AppVia, Kind, ObjectRef, Time},
+    journal::Journal,
+    redbutton::{
+        Confirmed, DryRun, Outcome, Plan, Stop, Target, Verb,
+        exec::response::Response,
+        model::{
+            outcome::{ProgressFn, WaitResult},
+            spec::{Completion, Condition, Request},
+        },
+        planner::kubevirt,
+    },
+    sources::kube::{ConnectError, KubeSettings, connect},
+};
+use app_deletion::{approved, left_of};
+use drain::{empty, try_evictions};
+use replacement::maker;
+use request::{KubeCall, spec_patch};
+use wait::Watched;
+
+/// An answer that takes longer is lost.
+const TIMEOUT: Duration = Duration::from_secs(20);
+/// Requests that are on their way at a time.
+const AT_ONCE: usize = 16;
+const NOT_KUBERNETES: &str = "this action exists only for Proxmox guests";
+
+/// A client that writes.
+pub struct KubeWriter {
+    client: kube::Client,
+    timeout: Duration,
+    stop: Stop,
+    turns: Semaphore,
+    most: Option<Duration>,
+}
+
+/// One object of the cluster, to be looked at again and again.
+struct At<'a> {
+    writer: &'a KubeWriter,
+    object: &'a ObjectRef,
+}
+
+impl Looks for At<'_> {
+    async fn look_again(&self) -> Response {
+        self.writer.read(self.object).await
+    }
+
+    async fn left(&self, app: &Value) -> Vec<String> {
+        left_of(self.writer, app).await
+    }
+
+    fn stop(&self) -> &Stop {
+        &self.writer.stop
+    }
+}
+
+impl KubeWriter {
+    /// Connects with the settings of the reading side.
+    ///
+    /// # Errors
+    /// [`ConnectError`].
+    pub async fn connect(settings: &KubeSettings) -> Result<Self, ConnectError> {
+        Ok(Self {
+            client: connect(settings).await?,
+            timeout: TIMEOUT,
+            stop: Stop::default(),
+            turns: Semaphore::new(AT_ONCE),
+            most: None,
+        })
+    }
+
+    /// Goes no further once that is asked for.
+    #[must_use]
+    pub fn until(mut self, stop: Stop) -> Self {
+        self.stop = stop;
+        self
+    }
+
+    /// Another time after which an answer counts as lost.
+    #[must_use]
+    pub const fn with_patience(mut self, timeout: Duration) -> Self {
+        self.timeout = timeout;
+        self
+    }
+
+    /// Waits no longer than this for the end of what was taken.
+    #[must_use]
+    pub const fn waiting_at_most(mut self, most: Duration) -> Self {
+        self.most = Some(most);
+        self
+    }
+
+    fn bound(&self, longest: Duration) -> Duration {
+        self.most.map_or(longest, |most| most.min(longest))
+    }
+
+    /// Tries a plan without doing it.
+    pub async fn dry_run(&self, plan: &Plan) -> DryRun {
+        // an application that Argo CD tells of may live in another cluster, and Argo CD does not try it
+        if matches!(plan.verb, Verb::Delete { .. }) && !plan.apps.instance.is_empty() {
+            return DryRun::None;
+        }
+        for (nth, target) in plan.targets.iter().enumerate() {
+            let call = match self.prepared(plan, nth, target).await {
+                Ok(call) => call,
+                Err(why) => return why,
+            };
+            match self.send(&call, true).await {
+                Response::Ok(_) => {}
+                Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {}
+                Response::Rejected(_, why) => return DryRun::Refused(why),
+                Response::Unknown(why) => return DryRun::Unknown(why),
+            }
+        }
+        if plan.verb == Verb::Drain {
+            return try_evictions(self, &plan.evicted.concat()).await;
+        }
+        DryRun::Passed
+    }
+
+    /// Does what was confirmed, and tells how far it is. The intent is on the disk before the first
+    /// call.
+    ///
+    /// # Errors
+    /// When the intent cannot be written: then nothing was done.
+    pub async fn execute(
+        &self,
+        confirmed: Confirmed,
+        journal: &Journal,
+        who: &str,
+        on_progress: &(dyn Fn(String) + Send + Sync),
+    ) -> Result<Outcome, String> {
+        let change = self.execute_plan(confirmed.plan(), on_progress);
+        recorded(&confirmed, journal, who, change).await
+    }
+
+    async fn execute_plan(&self, plan: &Plan, on_progress: ProgressFn<'_>) -> Outcome {
+        let is_batch = plan.targets.len() > 1;
+        if is_batch && plan.verb == Verb::Evict {
+            return empty(self, None, &plan.targets, on_progress).await.into();
+        }
+        if is_batch && plan.verb == Verb::Drain {
+            // what leaves the first blade must not come to the next
+            let closing = Plan {
+                verb: Verb::Cordon,
+                ..plan.clone()
+            };
+            let undrained = |words: String| format!("no pod was asked to go: {words}");
+            match execute_plan(self, &closing, on_progress).await {
+                Outcome::Done(_) => {}
+                Outcome::Failed(why) => return Outcome::Failed(undrained(why)),
+                Outcome::Unknown(why) => return Outcome::Unknown(undrained(why)),
+                other => return other,
+            }
+        }
+        execute_plan(self, plan, on_progress).await
+    }
+
+    /// What was done to a target, with what was made of it and how it is now.
+    async fn summed_up(
+        &self,
+        plan: &Plan,
+        target: &Target,
+        made: Option<Target>,
+        words: String,
+    ) -> String {
+        match made {
+            Some(made) if plan.verb == Verb::Migrate => {
+                format!("made {}: {}", made.object.short(), self.look(target).await)
+            }
+            Some(_) => words,
+            None if plan.verb == Verb::Drain => format!("{}, {words}", self.look(target).await),
+            None if plan.verb.is_of_apps() => done(plan.verb, target, words),
+            None => words,
+        }
+    }
+
+    /// The request for one target of a plan.
+    async fn prepared(&self, plan: &Plan, nth: usize, target: &Target) -> Result<KubeCall, DryRun> {
+        Ok(match plan.verb.spec().request {
+            Request::Delete => request::delete(target),
+            Request::DeleteByUid => request::delete_by_uid(target),
+            Request::Evict => request::evict(target),
+            Request::SetUnschedulable(cordoned) => request::cordon_patch(target, cordoned),
+            Request::SetReplicas(replicas) => spec_patch(target, &json!({"replicas": replicas})),
+            Request::SetSuspend(suspend) => spec_patch(target, &json!({"suspend": suspend})),
+            Request::SetStorage(gib) => spec_patch(
+                target,
+                &json!({"resources": {"requests": {"storage": format!("{gib}Gi")}}}),
+            ),
+            Request::RestartRollout => request::restart(target, Time::now()),
+            Request::RemoveFinalizers(index) => request::remove_finalizers(target, index),
+            // these take no preconditions, so the target is compared just before sending
+            Request::KubeVirt(plural, subresource) => {
+                self.unchanged(target).await?;
+                request::kubevirt_subresource(target, plural, subresource)
+            }
+            Request::CreateJob => {
+                let cron_job = self.unchanged(target).await?;
+                request::create(Kind::Job, target, create::job(target, &cron_job))
+            }
+            Request::CreateMigration => {
+                self.unchanged(target).await?;
+                request::create(Kind::Migration, target, create::migration(target))
+            }
+            Request::ArgoCd => app_patch::call(plan, nth, target, &self.current(target).await?)?,
+            Request::ProxmoxOnly => return Err(DryRun::Refused(NOT_KUBERNETES.into())),
+        })
+    }
+
+    /// The target as it is now.
+    async fn current(&self, target: &Target) -> Result<Value, DryRun> {
+        match self.read(&target.object).await {
+            Response::Ok(found) => Ok(found),
+            Response::Rejected(_, message) => Err(DryRun::Refused(message)),
+            Response::Unknown(message) => Err(DryRun::Unknown(message)),
+        }
+    }
+
+    /// The target, provided that it has not changed since the plan was made.
+    async fn unchanged(&self, target: &Target) -> Result<Value, DryRun> {
+        let found = self.current(target).await?;
+        target.check_version(&found)?;
+        Ok(found)
+    }
+
+    const fn at<'a>(&'a self, target: &'a Target) -> At<'a> {
+        At {
+            writer: self,
+            object: &target.object,
+        }
+    }
+
+    /// Follows the operation of an application to its end.
+    async fn followed(
+        &self,
+        verb: Verb,
+        target: &Target,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        on_progress("filed".into());
+        watch_operation(
+            &self.at(target),
+            AppVia::Kubernetes,
+            verb,
+            target,
+            on_progress,
+        )
+        .await
+    }
+}
+
+impl Executor for KubeWriter {
+    async fn execute_one(
+        &self,
+        plan: &Plan,
+        nth: usize,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        let (verb, target) = (plan.verb, &plan.targets[nth]);
+        let call = match self.prepared(plan, nth, target).await {
+            Ok(call) => call,
+            Err(why) => return WaitResult::Failed(format!("{}; nothing was done", why.words())),
+        };
+        let instance = self.instance_before(verb, target).await;
+        let maker = match verb {
+            Verb::DeletePod | Verb::Evict => maker(self, target).await,
+            _ => None,
+        };
+        let mut moves = false;
+        let answer = match self.send(&call, false).await {
+            Response::Ok(answer) => match dropped(verb, &answer) {
+                Some(why) => return WaitResult::Failed(why.into()),
+                None => answer,
+            },
+            Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {
+                moves = true;
+                Value::Null
+            }
+            Response::Rejected(code, why) => return WaitResult::Failed(format!("{why} ({code})")),
+            Response::Unknown(why) => {
+                let now = self.look(target).await;
+                return WaitResult::Open(format!("the answer was lost ({why}); now {now}"));
+            }
+        };
+        let made = call.made(&answer);
+        let end = match verb.spec().completion {
+            Completion::Object(_) if moves => {
+                self.watch(
+                    &Watched::new(Condition::Evacuated, target, None),
+                    on_progress,
+                )
+                .await
+            }
+            Completion::Object(condition) => {
+                let watched = Watched::new(condition, target, made.as_ref())
+                    .with_instance(instance)
+                    .with_maker(maker);
+                self.watch(&watched, on_progress).await
+            }
+            Completion::NodeDrained => {
+                empty(self, Some(target), plan.evicted_from(nth), on_progress).await
+            }
+            Completion::AppOperation => self.followed(verb, target, on_progress).await,
+            Completion::AppDeletion => {
+                approved(&self.at(target), AppVia::Kubernetes, target, on_progress).await
+            }
+            Completion::ProxmoxTask => WaitResult::Failed(NOT_KUBERNETES.into()),
+        };
+        match end {
+            WaitResult::Reached(words) => {
+                WaitResult::Reached(self.summed_up(plan, target, made, words).await)
+            }
+            end => end,
+        }
+    }
+
+    fn stop(&self) -> &Stop {
+        &self.stop
+    }
+}

@@ -1,0 +1,113 @@
+//! Whether an object is as it was wanted to be, as its controller tells.
+
+use serde_json::Value;
+
+use super::status::{holds, number};
+
+/// Whether all containers of a pod have ended for good.
+pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
+    matches!(
+        pod["status"]["phase"].as_str(),
+        Some("Succeeded" | "Failed")
+    )
+}
+
+/// The controller has seen what was written last.
+fn is_observed(object: &Value) -> bool {
+    number(object, "/status/observedGeneration") >= number(object, "/metadata/generation")
+}
+
+pub(super) fn has_replicas(object: &Value, wanted: i64) -> bool {
+    is_observed(object)
+        && number(object, "/status/replicas") == wanted
+        && number(object, "/status/readyReplicas") == wanted
+}
+
+/// All pods are of the newest template and ready, as `rollout status` sees it.
+pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
+    let late = object["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .find(|one| one["reason"] == "ProgressDeadlineExceeded");
+    if let Some(late) = late.filter(|_| is_observed(object)) {
+        let words = late["message"].as_str().unwrap_or_default();
+        return Err(format!("the rollout ran into its deadline: {words}"));
+    }
+    // its pods are replaced when somebody deletes them
+    if object["spec"]["updateStrategy"]["type"] == "OnDelete" {
+        return Ok(is_observed(object));
+    }
+    if object["status"]["desiredNumberScheduled"].is_i64() {
+        let wanted = number(object, "/status/desiredNumberScheduled");
+        return Ok(is_observed(object)
+            && number(object, "/status/updatedNumberScheduled") == wanted
+            && number(object, "/status/numberAvailable") == wanted);
+    }
+    let wanted = number(object, "/spec/replicas");
+    let kept = number(object, "/spec/updateStrategy/rollingUpdate/partition");
+    Ok(has_replicas(object, wanted)
+        && number(object, "/status/updatedReplicas") >= (wanted - kept).max(0))
+}
+
+/// The word for a machine, or for a running instance.
+pub(in crate::redbutton) fn machine(object: &Value) -> &str {
+    if let Some(word) = object["status"]["printableStatus"].as_str() {
+        return word;
+    }
+    if holds(object, "Paused") {
+        "Paused"
+    } else {
+        object["status"]["phase"].as_str().unwrap_or_default()
+    }
+}
+
+/// Whether a Job has ended well.
+///
+/// # Errors
+/// Why it has failed.
+pub(in crate::redbutton) fn job(object: &Value) -> Result<bool, String> {
+    let conditions = object["status"]["conditions"].as_array();
+    let mut true_ones = conditions
+        .into_iter()
+        .flatten()
+        .filter(|one| one["status"] == "True");
+    let end = true_ones.find(|one| one["type"] == "Complete" || one["type"] == "Failed");
+    match end {
+        None => Ok(false),
+        Some(end) if end["type"] == "Complete" => Ok(true),
+        Some(end) => Err(end["message"].as_str().unwrap_or("it failed").to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_rollout_is_over_when_all_pods_are_new_and_ready() {
+        let of = |observed: i64, updated: i64, ready: i64| {
+            rolled_out(
+                &json!({"metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": {"observedGeneration": observed, "replicas": 2, "updatedReplicas": updated, "readyReplicas": ready}}),
+            )
+        };
+        // right after the patch the status still is that of the generation before
+        assert_eq!(of(1, 2, 2), Ok(false));
+        assert_eq!(of(2, 1, 2), Ok(false));
+        assert_eq!(of(2, 2, 1), Ok(false));
+        assert_eq!(of(2, 2, 2), Ok(true));
+        let late = json!({"metadata": {"generation": 2}, "status": {"observedGeneration": 2, "conditions": [{"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded", "message": "has timed out"}]}});
+        assert!(rolled_out(&late).is_err());
+    }
+
+    #[test]
+    fn a_daemon_set_counts_its_nodes() {
+        let of = |updated: i64| {
+            rolled_out(
+                &json!({"metadata": {"generation": 1}, "status": {"observedGeneration": 1, "desiredNumberScheduled": 3, "updatedNumberScheduled": updated, "numberAvailable": 3}}),
+            )
+        };
+        assert_eq!((of(2), of(3)), (Ok(false), Ok(true)));
+    }
+}

@@ -1,0 +1,195 @@
+//! The requests to a cluster that a plan is made of, each with the preconditions that its API has.
+
+use serde_json::{Value, json};
+
+use crate::{
+    domain::{Kind, ObjectRef, Time, namespace_there},
+    redbutton::Target,
+};
+
+/// Where KubeVirt has its subresources.
+pub(super) const MACHINES: &str = "/apis/subresources.kubevirt.io/v1";
+
+const JSON: &str = "application/json";
+const MERGE: &str = "application/merge-patch+json";
+/// A patch as a list of steps (RFC 6902).
+pub(super) const STEPS: &str = "application/json-patch+json";
+
+/// One request: method, path, content type, body.
+pub(super) struct KubeCall {
+    pub method: &'static str,
+    pub path: String,
+    pub content: &'static str,
+    pub body: Value,
+}
+
+impl KubeCall {
+    pub(in crate::redbutton::exec) const fn patch(
+        path: String,
+        content: &'static str,
+        body: Value,
+    ) -> Self {
+        Self {
+            method: "PATCH",
+            path,
+            content,
+            body,
+        }
+    }
+
+    /// What was made, where the call makes something: its kind, name and identity.
+    pub(super) fn made(&self, answer: &Value) -> Option<Target> {
+        self.body["metadata"]["generateName"].as_str()?;
+        let meta = |field: &str| {
+            answer["metadata"][field]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned()
+        };
+        let object = ObjectRef::new(
+            self.body["kind"].as_str()?,
+            &meta("namespace"),
+            &meta("name"),
+        );
+        Some(Target::new(object, meta("uid"), meta("resourceVersion")))
+    }
+}
+
+/// A look at something.
+pub(in crate::redbutton) fn get(path: String) -> KubeCall {
+    KubeCall {
+        method: "GET",
+        path,
+        content: JSON,
+        body: Value::Null,
+    }
+}
+
+/// Makes a new object in the namespace of a target.
+pub(super) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
+    let resource = kind.resource();
+    KubeCall {
+        method: "POST",
+        path: format!(
+            "/apis/{}/{}/namespaces/{}/{}",
+            resource.group, resource.version, target.object.key.namespace, resource.plural
+        ),
+        content: JSON,
+        body,
+    }
+}
+
+/// The running instance of a machine.
+pub(super) fn instance_of(machine: &ObjectRef) -> ObjectRef {
+    Kind::Vmi.at(&machine.key)
+}
+
+/// Path of an object, or of a subresource of it.
+pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String> {
+    let resource = Kind::parse(&object.kind)?.resource();
+    let base = if resource.group.is_empty() {
+        format!("/api/{}", resource.version)
+    } else {
+        format!("/apis/{}/{}", resource.group, resource.version)
+    };
+    let name = &object.key.name;
+    let place = if resource.namespaced {
+        format!(
+            "{base}/namespaces/{}/{}/{name}",
+            namespace_there(&object.key),
+            resource.plural
+        )
+    } else {
+        format!("{base}/{}/{name}", resource.plural)
+    };
+    Some(if sub.is_empty() {
+        place
+    } else {
+        format!("{place}/{sub}")
+    })
+}
+
+/// Asks a pod to go. Only its identity is held against it: while a drain goes on, the versions of its pods
+/// change, and so does that of a pod that keeps crashing.
+pub(super) fn evict(pod: &Target) -> KubeCall {
+    let key = &pod.object.key;
+    KubeCall {
+        method: "POST",
+        path: path(&pod.object, "eviction").unwrap_or_default(),
+        content: JSON,
+        body: json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": &*key.name, "namespace": &*key.namespace}, "deleteOptions": {"preconditions": {"uid": pod.uid}}}),
+    }
+}
+
+/// A merge patch that names identity and version is refused where either differs.
+fn guarded(target: &Target, mut patch: Value) -> KubeCall {
+    patch["metadata"]["uid"] = json!(target.uid);
+    patch["metadata"]["resourceVersion"] = json!(target.version);
+    KubeCall::patch(path(&target.object, "").unwrap_or_default(), MERGE, patch)
+}
+
+/// A guarded merge patch of the target's spec.
+pub(super) fn spec_patch(target: &Target, spec: &Value) -> KubeCall {
+    guarded(target, json!({"metadata": {}, "spec": spec}))
+}
+
+/// Restarts a rollout in the way kubectl does.
+pub(super) fn restart(target: &Target, now: Time) -> KubeCall {
+    let annotations = json!({"kubectl.kubernetes.io/restartedAt": now.to_string()});
+    spec_patch(
+        target,
+        &json!({"template": {"metadata": {"annotations": annotations}}}),
+    )
+}
+
+/// Cordons or uncordons a node. Only the UID is a precondition, because the kubelet keeps changing
+/// `resourceVersion`.
+pub(super) fn cordon_patch(node: &Target, cordoned: bool) -> KubeCall {
+    let patch =
+        json!({"metadata": {"uid": node.uid}, "spec": {"unschedulable": cordoned.then_some(true)}});
+    KubeCall::patch(path(&node.object, "").unwrap_or_default(), MERGE, patch)
+}
+
+/// Removes the finalizer at an index, or all of them. An index is only valid for the version that was
+/// shown. `replace` checks that version, because a failed `test` gives no reason.
+pub(super) fn remove_finalizers(target: &Target, index: Option<usize>) -> KubeCall {
+    let Some(nth) = index else {
+        return guarded(target, json!({"metadata": {"finalizers": null}}));
+    };
+    let patch = json!([
+        {"op": "test", "path": "/metadata/uid", "value": target.uid},
+        {"op": "replace", "path": "/metadata/resourceVersion", "value": target.version},
+        {"op": "remove", "path": format!("/metadata/finalizers/{nth}")},
+    ]);
+    KubeCall::patch(path(&target.object, "").unwrap_or_default(), STEPS, patch)
+}
+
+pub(super) fn delete(target: &Target) -> KubeCall {
+    KubeCall {
+        method: "DELETE",
+        path: path(&target.object, "").unwrap_or_default(),
+        content: JSON,
+        body: json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background", "preconditions": {"uid": target.uid, "resourceVersion": target.version}}),
+    }
+}
+
+/// Deletes an object whose status keeps changing, so only the UID is a precondition.
+pub(super) fn delete_by_uid(target: &Target) -> KubeCall {
+    let mut call = delete(target);
+    call.body["preconditions"] = json!({"uid": target.uid});
+    call
+}
+
+/// Calls a subresource of a VM or VMI.
+pub(super) fn kubevirt_subresource(target: &Target, plural: &str, subresource: &str) -> KubeCall {
+    let key = &target.object.key;
+    KubeCall {
+        method: "PUT",
+        path: format!(
+            "{MACHINES}/namespaces/{}/{plural}/{}/{subresource}",
+            key.namespace, key.name
+        ),
+        content: JSON,
+        body: json!({}),
+    }
+}

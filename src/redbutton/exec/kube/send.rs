@@ -1,0 +1,116 @@
+//! One request of the writing client and what is made of its answer. Nothing is sent twice.
+
+use http::{Request, header::CONTENT_TYPE};
+use http_body_util::BodyExt;
+use kube::client::Body;
+use serde_json::{Value, json};
+
+use super::request::{KubeCall, MACHINES, get, path};
+use crate::{
+    domain::ObjectRef,
+    redbutton::{KubeWriter, exec::response::Response},
+};
+
+impl KubeWriter {
+    /// An object as it is now.
+    pub(super) async fn read(&self, object: &ObjectRef) -> Response {
+        match path(object, "") {
+            Some(path) => self.send(&get(path), false).await,
+            None => Response::Rejected(0, format!("{} is no kind of the cluster", object.kind)),
+        }
+    }
+
+    /// Sends a request once, dry or in earnest.
+    pub(super) async fn send(&self, call: &KubeCall, dry: bool) -> Response {
+        let request = match request(call, dry) {
+            Ok(request) => request,
+            Err(why) => return Response::Rejected(0, why.to_string()),
+        };
+        // what waits for its turn is not sent yet, and its patience has not begun
+        let _turn = self.turns.acquire().await;
+        let answered = tokio::time::timeout(self.timeout, async {
+            let response = self
+                .client
+                .send(request)
+                .await
+                .map_err(|why| why.to_string())?;
+            let code = response.status().as_u16();
+            let bytes = response
+                .into_body()
+                .collect()
+                .await
+                .map_err(|why| why.to_string())?
+                .to_bytes();
+            Ok::<_, String>((code, bytes))
+        });
+        match answered.await {
+            Err(_) => Response::Unknown(format!("no answer within {} s", self.timeout.as_secs())),
+            Ok(Err(why)) => Response::Unknown(why),
+            Ok(Ok((code, bytes))) => judged(code, &bytes),
+        }
+    }
+}
+
+fn request(call: &KubeCall, dry: bool) -> Result<Request<Body>, http::Error> {
+    let mark = if call.path.contains('?') { '&' } else { '?' };
+    // a DELETE with a body is read from the body alone: there a mark in the query is ignored, and
+    // the dry run would delete; the machines' API knows the body only
+    let by_body = call.method == "DELETE" || call.path.starts_with(MACHINES);
+    let mut sent = call.body.clone();
+    let path = match dry {
+        true if by_body => {
+            sent["dryRun"] = json!(["All"]);
+            call.path.clone()
+        }
+        true => format!("{}{mark}dryRun=All", call.path),
+        false => call.path.clone(),
+    };
+    let body = if sent.is_null() {
+        Vec::new()
+    } else {
+        sent.to_string().into_bytes()
+    };
+    Request::builder()
+        .method(call.method)
+        .uri(path)
+        .header(CONTENT_TYPE, call.content)
+        .body(Body::from(body))
+}
+
+fn judged(code: u16, bytes: &[u8]) -> Response {
+    let parsed: Value = serde_json::from_slice(bytes).unwrap_or(Value::Null);
+    if (200..300).contains(&code) {
+        return Response::Ok(parsed);
+    }
+    let words = parsed["message"].as_str().map_or_else(
+        || String::from_utf8_lossy(bytes).chars().take(300).collect(),
+        str::to_owned,
+    );
+    // a gateway in between, or a server that gave up waiting: it may have been done
+    let of_server = parsed["kind"] == "Status";
+    let in_doubt = code == 504
+        || (matches!(code, 502 | 503) && !of_server)
+        || (code == 500 && words.contains("etcdserver"));
+    if in_doubt {
+        return Response::Unknown(format!("{code} {words}"));
+    }
+    Response::Rejected(code, words)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_the_server_itself_refused_counts_as_refused() {
+        let busy = br#"{"kind":"Status","message":"apiserver is shutting down"}"#;
+        assert!(matches!(judged(503, busy), Response::Rejected(503, _)));
+        assert!(matches!(
+            judged(503, b"<html>no backend"),
+            Response::Unknown(_)
+        ));
+        let late = br#"{"kind":"Status","reason":"Timeout","message":"request did not complete within the requested timeout"}"#;
+        assert!(matches!(judged(504, late), Response::Unknown(_)));
+        assert!(matches!(judged(409, b"{}"), Response::Rejected(409, _)));
+    }
+}

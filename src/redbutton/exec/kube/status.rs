@@ -1,0 +1,156 @@
+//! What an object looks like now, in the words of its kind: said after a change.
+
+use serde_json::Value;
+
+use super::readiness::job;
+use crate::{domain::counted, redbutton::model::verb::size};
+
+fn text<'v>(object: &'v Value, path: &str) -> &'v str {
+    object
+        .pointer(path)
+        .and_then(Value::as_str)
+        .unwrap_or_default()
+}
+
+pub(in crate::redbutton) fn number(object: &Value, path: &str) -> i64 {
+    object.pointer(path).and_then(Value::as_i64).unwrap_or(0)
+}
+
+/// Whether a condition of an object is true.
+pub(in crate::redbutton) fn holds(object: &Value, condition: &str) -> bool {
+    object["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .any(|one| one["type"] == condition && one["status"] == "True")
+}
+
+/// How an object is, to be read after its name.
+pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
+    if object["metadata"]["deletionTimestamp"].is_string() {
+        return going(object);
+    }
+    match kind {
+        "Deployment" | "StatefulSet" => {
+            let wanted = number(object, "/spec/replicas");
+            format!(
+                "wants {}, {} of {wanted} ready",
+                counted(wanted, "replica"),
+                number(object, "/status/readyReplicas")
+            )
+        }
+        "DaemonSet" => format!(
+            "has {} of {} ready",
+            number(object, "/status/numberReady"),
+            number(object, "/status/desiredNumberScheduled")
+        ),
+        "Node" => format!(
+            "is {}, {}",
+            if object["spec"]["unschedulable"] == true {
+                "cordoned"
+            } else {
+                "open for pods"
+            },
+            if holds(object, "Ready") {
+                "Ready"
+            } else {
+                "not Ready"
+            }
+        ),
+        "PersistentVolumeClaim" => format!(
+            "is {}: {} asked for, {} there",
+            text(object, "/status/phase"),
+            amount(text(object, "/spec/resources/requests/storage")),
+            amount(text(object, "/status/capacity/storage"))
+        ),
+        "Job" => match job(object) {
+            Ok(true) => "has finished".into(),
+            Ok(false) if number(object, "/status/active") > 0 => "is running".into(),
+            Ok(false) => "waits for its pod".into(),
+            Err(_) => "has failed".into(),
+        },
+        "CronJob" => format!(
+            "is {}",
+            if object["spec"]["suspend"] == true {
+                "suspended"
+            } else {
+                "on its schedule"
+            }
+        ),
+        "Application" => format!(
+            "is {} and {}",
+            text(object, "/status/sync/status"),
+            text(object, "/status/health/status")
+        ),
+        "VirtualMachineInstance" => instance(object),
+        _ => phase(object),
+    }
+}
+
+/// A size as people read it.
+fn amount(text: &str) -> String {
+    text.parse().map_or_else(|_| text.to_owned(), size)
+}
+
+/// What still holds an object that is being deleted.
+fn going(object: &Value) -> String {
+    let held = finalizers(object);
+    if held.is_empty() {
+        "is going".into()
+    } else {
+        format!("is going; held by {}", held.join(", "))
+    }
+}
+
+/// Who has to agree before an object that is being deleted goes.
+pub(in crate::redbutton) fn finalizers(object: &Value) -> Vec<&str> {
+    let all = object["metadata"]["finalizers"].as_array();
+    let all = all.into_iter().flatten();
+    all.filter_map(Value::as_str).collect()
+}
+
+/// A running instance of a machine.
+pub(in crate::redbutton) fn instance(object: &Value) -> String {
+    let phase = if holds(object, "Paused") {
+        "Paused"
+    } else {
+        text(object, "/status/phase")
+    };
+    match text(object, "/status/nodeName") {
+        "" => format!("is {phase}"),
+        node => format!("is {phase} on {node}"),
+    }
+}
+
+fn phase(object: &Value) -> String {
+    ["/status/printableStatus", "/status/phase"]
+        .into_iter()
+        .map(|path| text(object, path))
+        .find(|word| !word.is_empty())
+        .map_or_else(|| "is there".into(), |word| format!("is {word}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn each_kind_has_its_words() {
+        let set = json!({"spec": {"replicas": 3}, "status": {"readyReplicas": 2}});
+        assert_eq!(state("Deployment", &set), "wants 3 replicas, 2 of 3 ready");
+        let one = json!({"spec": {"replicas": 1}, "status": {"readyReplicas": 1}});
+        assert_eq!(state("Deployment", &one), "wants 1 replica, 1 of 1 ready");
+        let node = json!({"spec": {"unschedulable": true}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+        assert_eq!(state("Node", &node), "is cordoned, Ready");
+        let vmi = json!({"status": {"phase": "Running", "nodeName": "n2"}});
+        assert_eq!(state("VirtualMachineInstance", &vmi), "is Running on n2");
+        let claim = json!({"spec": {"resources": {"requests": {"storage": "14080Gi"}}}, "status": {"phase": "Bound", "capacity": {"storage": "125Gi"}}});
+        let grows = "is Bound: 13.75 Ti asked for, 125 Gi there";
+        assert_eq!(state("PersistentVolumeClaim", &claim), grows);
+        let done = json!({"status": {"conditions": [{"type": "Complete", "status": "True"}]}});
+        assert_eq!(state("Job", &done), "has finished");
+        let held = json!({"metadata": {"deletionTimestamp": "t", "finalizers": ["a/b"]}});
+        assert_eq!(state("Pod", &held), "is going; held by a/b");
+    }
+}

@@ -1,0 +1,277 @@
+//! What the server took is watched until the world is as it was wanted, for as long as that may take.
+
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::{
+    blockers,
+    readiness::{has_ended, has_replicas, job, machine, rolled_out},
+    replacement::replacement,
+    request::instance_of,
+    status,
+};
+use crate::{
+    domain::{Kind, ObjectRef, Quantity},
+    redbutton::{
+        KubeWriter, Target, Verb,
+        exec::response::Response,
+        model::{
+            outcome::{ProgressFn, WaitResult},
+            spec::{Completion, Condition},
+        },
+    },
+};
+
+/// Time between two looks.
+const LOOK: Duration = Duration::from_millis(500);
+/// Seconds beyond the time that a pod is given to end.
+const GRACE: Duration = Duration::from_secs(30);
+/// Where that time stands: in what is being deleted, and in what a machine is made of.
+const GRACES: [&str; 2] = [
+    "/metadata/deletionGracePeriodSeconds",
+    "/spec/template/spec/terminationGracePeriodSeconds",
+];
+
+/// How an object stands on the way.
+enum Progress {
+    There,
+    OnTheWay,
+    Lost(String),
+    /// What keeps it from its end; whether that passes by itself is not known.
+    Held(String),
+    /// The same, and it does not pass by itself.
+    Kept(String),
+}
+
+impl Condition {
+    /// How long it may take.
+    const fn longest(self) -> Duration {
+        Duration::from_secs(match self {
+            Self::Accepted => 0,
+            Self::Gone | Self::Capacity(_) => 60,
+            Self::VmStatus(_) | Self::NewVmi => 180,
+            Self::RolledOut | Self::Replicas(_) | Self::JobFinished => 300,
+            Self::Migrated | Self::Evacuated => 900,
+        })
+    }
+}
+
+/// What is watched, and how it was before the call.
+pub(super) struct Watched {
+    wanted: Condition,
+    target: Target,
+    /// Identity of the machine's instance before; empty where none ran.
+    instance: String,
+    /// Who makes the pod anew that goes.
+    maker: Option<ObjectRef>,
+}
+
+impl Watched {
+    /// Waits on the target, or on the object that the request created.
+    pub(super) fn new(wanted: Condition, target: &Target, made: Option<&Target>) -> Self {
+        let target = match made {
+            Some(made) if matches!(wanted, Condition::Migrated | Condition::JobFinished) => made,
+            _ => target,
+        };
+        Self {
+            wanted,
+            target: target.clone(),
+            instance: String::new(),
+            maker: None,
+        }
+    }
+
+    pub(super) fn with_maker(mut self, maker: Option<ObjectRef>) -> Self {
+        self.maker = maker;
+        self
+    }
+
+    pub(super) fn with_instance(mut self, uid: Option<String>) -> Self {
+        self.instance = uid.unwrap_or_default();
+        self
+    }
+}
+
+impl KubeWriter {
+    /// Identity of a machine's running instance, where a verb makes a new one.
+    pub(super) async fn instance_before(&self, verb: Verb, target: &Target) -> Option<String> {
+        if verb.spec().completion != Completion::Object(Condition::NewVmi) {
+            return None;
+        }
+        match self.read(&instance_of(&target.object)).await {
+            Response::Ok(found) => found["metadata"]["uid"].as_str().map(str::to_owned),
+            Response::Rejected(..) | Response::Unknown(_) => None,
+        }
+    }
+
+    /// Looks again and again until it is as it was wanted, and tells what changes on the way.
+    pub(super) async fn watch(&self, watched: &Watched, on_progress: ProgressFn<'_>) -> WaitResult {
+        let begun = Instant::now();
+        let mut longest = watched.wanted.longest();
+        let mut told = String::new();
+        loop {
+            let (words, stand, grace) = self.standing(watched).await;
+            longest = longest.max(grace);
+            let is_over = begun.elapsed() >= self.bound(longest);
+            let is_on_the_way = matches!(stand, Progress::OnTheWay | Progress::Held(_));
+            if is_on_the_way && self.stop.is_asked() {
+                let words = format!("it was taken, and its end is not waited for; now {words}");
+                return WaitResult::Stopped(words);
+            }
+            match stand {
+                Progress::There => {
+                    return WaitResult::Reached(match &watched.maker {
+                        Some(maker) => words + &replacement(self, maker).await,
+                        None => words,
+                    });
+                }
+                Progress::Lost(why) => return WaitResult::Failed(format!("{why}; {words}")),
+                Progress::Kept(why) => return WaitResult::Held(why),
+                Progress::Held(why) if is_over => return WaitResult::Held(why),
+                // it was to start, and did
+                Progress::OnTheWay if is_over && watched.wanted == Condition::JobFinished => {
+                    return WaitResult::Reached(words);
+                }
+                Progress::OnTheWay if is_over => {
+                    return WaitResult::Open(format!(
+                        "it was taken and is not over after {} s: {words}",
+                        begun.elapsed().as_secs()
+                    ));
+                }
+                Progress::OnTheWay | Progress::Held(_) => {}
+            }
+            if words != told {
+                on_progress(words.clone());
+                told = words;
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+
+    /// How it is now, in words and on the way; and how long its end may take by its own word.
+    async fn standing(&self, watched: &Watched) -> (String, Progress, Duration) {
+        let target = &watched.target;
+        let name = target.object.short();
+        let gone = |words: String| {
+            let stand = if matches!(watched.wanted, Condition::Gone | Condition::Evacuated) {
+                Progress::There
+            } else {
+                Progress::Lost("it went away".into())
+            };
+            (words, stand, Duration::ZERO)
+        };
+        match self.read(&target.object).await {
+            Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
+                gone(format!("{name} is gone; a new one of its name is there"))
+            }
+            Response::Ok(found) => {
+                let words = if watched.wanted == Condition::Evacuated && has_ended(&found) {
+                    format!("{name} has ended: its machine has left it")
+                } else {
+                    format!("{name} {}", self.state(target, &found).await)
+                };
+                let stand = self.stand(watched, &found).await;
+                let grace = GRACES.iter().find_map(|path| found.pointer(path)?.as_u64());
+                let grace = grace.map_or(Duration::ZERO, |seconds| {
+                    Duration::from_secs(seconds) + GRACE
+                });
+                (words, stand, grace)
+            }
+            Response::Rejected(404, _) => gone(format!("{name} is gone")),
+            Response::Rejected(_, why) | Response::Unknown(why) => {
+                let stand = match watched.wanted {
+                    Condition::Accepted => Progress::There,
+                    _ => Progress::OnTheWay,
+                };
+                let words = format!("{name} could not be looked at: {why}");
+                (words, stand, Duration::ZERO)
+            }
+        }
+    }
+
+    async fn stand(&self, watched: &Watched, found: &Value) -> Progress {
+        let reached = match watched.wanted {
+            Condition::Accepted => true,
+            // whatever else is true of it, it is still there
+            Condition::Gone => {
+                let finalizers = status::finalizers(found);
+                return match blockers::keeper(self, &watched.target, found).await {
+                    Some(by) => Progress::Kept(asked_for(&watched.target, &by)),
+                    None if finalizers.is_empty() => Progress::OnTheWay,
+                    None => Progress::Held(asked_for(&watched.target, &finalizers.join(", "))),
+                };
+            }
+            Condition::Evacuated if found["status"]["phase"] == "Failed" => {
+                return Progress::Lost("it ended with an error".into());
+            }
+            Condition::Evacuated => has_ended(found),
+            Condition::RolledOut => match rolled_out(found) {
+                Ok(reached) => reached,
+                Err(why) => return Progress::Lost(why),
+            },
+            Condition::Replicas(wanted) => has_replicas(found, wanted.into()),
+            Condition::VmStatus(wanted) => machine(found) == wanted,
+            Condition::NewVmi => machine(found) == "Running" && self.instance_is_new(watched).await,
+            Condition::JobFinished => match job(found) {
+                Ok(has_ended) => has_ended,
+                Err(why) => return Progress::Lost(why),
+            },
+            Condition::Migrated => match found["status"]["phase"].as_str() {
+                Some("Failed") => return Progress::Lost("the migration failed".into()),
+                phase => phase == Some("Succeeded"),
+            },
+            Condition::Capacity(_) if status::holds(found, "FileSystemResizePending") => {
+                let name = watched.target.object.short();
+                let later = "its file system grows when a pod uses it";
+                return Progress::Held(format!("the volume of {name} has grown; {later}"));
+            }
+            Condition::Capacity(size) => found["status"]["capacity"]["storage"]
+                .as_str()
+                .and_then(|text| text.parse::<Quantity>().ok())
+                .is_some_and(|has| has.value() >= i64::from(size) << 30),
+        };
+        if reached {
+            Progress::There
+        } else {
+            Progress::OnTheWay
+        }
+    }
+
+    async fn instance_is_new(&self, watched: &Watched) -> bool {
+        match self.read(&instance_of(&watched.target.object)).await {
+            Response::Ok(found) => {
+                found["metadata"]["uid"] != watched.instance && machine(&found) == "Running"
+            }
+            Response::Rejected(..) | Response::Unknown(_) => false,
+        }
+    }
+
+    /// What an object looks like now, however it is.
+    pub(super) async fn look(&self, target: &Target) -> String {
+        let at_once = Watched {
+            wanted: Condition::Accepted,
+            target: target.clone(),
+            instance: String::new(),
+            maker: None,
+        };
+        self.standing(&at_once).await.0
+    }
+
+    async fn state(&self, target: &Target, found: &Value) -> String {
+        let state = status::state(&target.object.kind, found);
+        // where a machine runs is known to its instance
+        if &*target.object.kind == Kind::Vm.as_str()
+            && state == "is Running"
+            && let Response::Ok(found) = self.read(&instance_of(&target.object)).await
+        {
+            return status::instance(&found);
+        }
+        state
+    }
+}
+
+fn asked_for(target: &Target, holder: &str) -> String {
+    let name = target.object.short();
+    format!("deletion of {name} is asked for; held by {holder}")
+}

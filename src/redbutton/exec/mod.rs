@@ -1,0 +1,10 @@
+//! The three writers and the code they share.
+
+pub(super) mod argocd;
+pub(super) mod audit;
+mod batch;
+mod http;
+pub(super) mod kube;
+pub(super) mod proxmox;
+pub(super) mod recover;
+mod response;

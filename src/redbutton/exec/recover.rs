@@ -1,0 +1,148 @@
+//! A second look at what was begun and never recorded as ended.
+
+use serde_json::Value;
+
+use super::kube::{readiness::has_ended, status};
+use crate::{
+    domain::{Kind, ObjectRef, Subject, Time},
+    journal::{EntryKind, Journal, Record},
+    sources::{
+        kube::KubeReader,
+        proxmox::{self, ProxmoxSettings},
+    },
+};
+
+/// What a second look at an intent showed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Settled {
+    /// The intent.
+    pub id: String,
+    /// What its objects look like now, or why they could not be looked at.
+    pub words: String,
+    /// It stands in the journal now.
+    pub recorded: bool,
+}
+
+/// Where it can be looked.
+#[derive(Clone, Copy)]
+pub struct Eyes<'a> {
+    /// At the cluster.
+    pub kube: Option<&'a KubeReader>,
+    /// At installations of Proxmox VE.
+    pub proxmox: &'a [ProxmoxSettings],
+}
+
+/// Looks at the objects of an intent and records what is there as its outcome. It stays open where
+/// an object could not be read, so that it is asked about again.
+pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settled {
+    let mut seen = Vec::new();
+    let mut sure = true;
+    for line in &intent.objects {
+        match seen_now(eyes, line).await {
+            Ok(words) => seen.push(words),
+            Err(why) => {
+                sure = false;
+                seen.push(why);
+            }
+        }
+    }
+    if seen.is_empty() {
+        seen.push("it names no object to look at; see for yourself whether it was done".into());
+    }
+    let words = format!("unknown: cut off before its end; now {}", seen.join("; "));
+    let outcome = Record {
+        context: intent.context.clone(),
+        command: intent.command.clone(),
+        result: words.clone(),
+        ..Record::new(EntryKind::Outcome, &intent.id, &Time::now().to_string())
+    };
+    let recorded = sure && journal.append(&outcome).is_ok();
+    Settled {
+        id: intent.id.clone(),
+        words,
+        recorded,
+    }
+}
+
+/// `deploy/ns/name uid U`, as the intent has it: is the object there, and is it the same one? With
+/// ` of INSTANCE` after it, Argo CD told of it, which may look after another cluster.
+async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
+    let (short, uid) = line.split_once(" uid ").unwrap_or((line, ""));
+    if let ["lxc" | "qemu", host, _] = short.split('/').collect::<Vec<_>>()[..] {
+        let settings = eyes
+            .proxmox
+            .iter()
+            .find(|one| one.name == host)
+            .ok_or_else(|| format!("{short} could not be looked at: {host} is not configured"))?;
+        return match proxmox::standing(settings, uid).await {
+            Ok(standing) => Ok(format!("{short} is {standing}")),
+            Err(why) => Err(format!("{short} could not be looked at: {why}")),
+        };
+    }
+    let reader = eyes
+        .kube
+        .ok_or_else(|| format!("{short} could not be looked at: no cluster is reached"))?;
+    let (uid, instance) = uid
+        .split_once(" of ")
+        .map_or((uid, None), |(uid, instance)| (uid, Some(instance)));
+    let object = short
+        .parse::<Subject>()
+        .map(|subject| ObjectRef {
+            key: crate::domain::Key {
+                namespace: subject.namespace.unwrap_or_default(),
+                name: subject.name,
+            },
+            kind: subject.kind,
+        })
+        .map_err(|why| why.to_string())?;
+    let unseen = |why: String| format!("{short} could not be looked at: {why}");
+    let now = reader.found_json(&object).await.map_err(unseen)?;
+    let is_same = now
+        .as_ref()
+        .is_some_and(|now| now["metadata"]["uid"] == uid);
+    match (now, instance) {
+        (_, Some(instance)) if !is_same => Err(format!(
+            "{short} is not in this cluster: look at it in {instance}"
+        )),
+        (None, _) => Ok(format!("{short} is gone")),
+        (Some(_), _) if !is_same => Ok(format!(
+            "{short} is there, but it is a new one of that name"
+        )),
+        (Some(now), _) => {
+            let left = left_on(reader, &object, &now).await.map_err(unseen)?;
+            Ok(format!(
+                "{short} {}{left}",
+                status::state(&object.kind, &now)
+            ))
+        }
+    }
+}
+
+/// How many pods a drain would still ask to go, where the object is a blade that is closed.
+async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<String, String> {
+    if *node.kind != *Kind::Node.as_str() || now["spec"]["unschedulable"] != true {
+        return Ok(String::new());
+    }
+    let query = format!("fieldSelector=spec.nodeName%3D{}", node.key.name);
+    let mut left = 0;
+    let count = |page: &str| {
+        let page: Value = serde_json::from_str(page).unwrap_or_default();
+        let pods = page["items"].as_array().into_iter().flatten();
+        left += pods.filter(|pod| is_to_go(pod)).count();
+    };
+    reader.pages("/api/v1/pods", &query, false, count).await?;
+    Ok(match left {
+        0 => "; no pod is left that would have to go".into(),
+        1 => "; 1 pod is left that would have to go".into(),
+        left => format!("; {left} pods are left that would have to go"),
+    })
+}
+
+/// Whether a drain asks a pod to go: not one that has ended, nor one that belongs to its blade.
+fn is_to_go(pod: &Value) -> bool {
+    let meta = &pod["metadata"];
+    let mut owners = meta["ownerReferences"].as_array().into_iter().flatten();
+    let is_static = !meta["annotations"]["kubernetes.io/config.mirror"].is_null();
+    let stays = owners.any(|owner| owner["kind"] == "DaemonSet" || owner["kind"] == "Node");
+    !has_ended(pod) && !is_static && !stays
+}

@@ -1,0 +1,5 @@
+//! The checks between a plan and its execution.
+
+pub(super) mod confirm;
+pub(super) mod glass;
+pub(super) mod tier_overrides;

@@ -1,0 +1,137 @@
+//! How applications of Argo CD stood when a change was shown, and whether they still do.
+
+use serde_json::Value;
+
+use crate::{
+    domain::{App, AppResource, AppVia, Text, Time},
+    redbutton::{DryRun, Target, Verb},
+    sources::argocd::application,
+};
+
+/// What a plan for applications has beyond its targets.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AppPart {
+    /// The Argo CD instance that does it, by its name; empty: it is done to their Kubernetes objects.
+    pub instance: Text,
+    /// The applications as they were shown, in the order of the targets.
+    pub shown: Vec<Shown>,
+    /// Resources of the application that are meant; none means all of them.
+    pub resources: Vec<AppResource>,
+}
+
+/// An application as it was shown.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Shown {
+    /// Name for the command line: with its namespace where that is not the controller's.
+    pub named: String,
+    /// AppProject.
+    pub project: Text,
+    /// How it stood.
+    pub standing: Standing,
+}
+
+impl Shown {
+    /// Refuses an application as it was found where that is not how it was shown, as far as it matters for
+    /// an action.
+    pub(in crate::redbutton) fn check(
+        &self,
+        target: &Target,
+        found: &Value,
+        via: AppVia,
+        verb: Verb,
+    ) -> Result<(), DryRun> {
+        target.check_identity(found)?;
+        let now = Standing::of(&application(found, via));
+        let changed = self.standing.changed(&now, verb);
+        changed.map_or(Ok(()), |what| {
+            let why = format!("it changed since it was shown: {what}");
+            Err(DryRun::Refused(why))
+        })
+    }
+}
+
+/// How an application stood, as far as it matters for a change. Its version alone would not do: the
+/// controller writes whenever it compared, and a dry run leaves its traces.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Standing {
+    settings: String,
+    revision: Text,
+    resources: Vec<String>,
+    last_deployed: Option<i64>,
+    operation: Option<Time>,
+    busy: bool,
+    deleting: bool,
+}
+
+impl Standing {
+    /// How an application stands.
+    #[must_use]
+    pub fn of(app: &App) -> Self {
+        let resources = app.resources.iter().map(|one| {
+            format!(
+                "{}/{}:{}/{} {} {}",
+                one.group,
+                one.kind,
+                one.namespace,
+                one.name,
+                one.sync.as_str(),
+                one.prune
+            )
+        });
+        Self {
+            settings: format!(
+                "{} {:?} {} {} {:?} {:?}",
+                app.project,
+                app.sources,
+                app.server,
+                app.namespace,
+                (app.auto_sync, app.resting_sync),
+                app.sync_options
+            ),
+            revision: app.revision.clone(),
+            resources: resources.collect(),
+            last_deployed: app.history.last().map(|past| past.id),
+            operation: app.operation.as_ref().and_then(|one| one.started),
+            busy: app.operation_filed,
+            deleting: app.meta.deleting.is_some(),
+        }
+    }
+
+    /// What is not as it was then, as far as it matters for an action.
+    #[must_use]
+    pub fn changed(&self, now: &Self, verb: Verb) -> Option<&'static str> {
+        let all = matches!(verb, Verb::Sync(_) | Verb::Rollback(_));
+        if matches!(verb, Verb::Refresh | Verb::HardRefresh) {
+            return None;
+        }
+        if self.deleting != now.deleting {
+            return Some("it is being deleted");
+        }
+        if verb == Verb::Terminate {
+            let same = now.busy && (self.operation.is_none() || self.operation == now.operation);
+            return (!same).then_some("the operation that was shown has ended");
+        }
+        if (all || matches!(verb, Verb::AutoSync(_))) && self.settings != now.settings {
+            return Some("its settings");
+        }
+        if verb == Verb::ApproveDeletion && self.resources != now.resources {
+            return Some("what is to be deleted");
+        }
+        if !all {
+            return None;
+        }
+        if now.busy && !self.busy {
+            return Some("another operation is in progress");
+        }
+        [
+            (
+                self.revision != now.revision,
+                "the revision that it is compared with",
+            ),
+            (self.resources != now.resources, "what is out of sync"),
+            (self.last_deployed != now.last_deployed, "its history"),
+        ]
+        .into_iter()
+        .find_map(|(differs, what)| differs.then_some(what))
+    }
+}

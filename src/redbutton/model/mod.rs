@@ -1,0 +1,15 @@
+//! Plain data: actions, plans, impact lines and outcomes.
+
+pub(super) mod app_snapshot;
+pub(super) mod batch;
+pub(super) mod cancel;
+pub(super) mod dry_run;
+pub(super) mod impact_line;
+pub(super) mod outcome;
+pub(super) mod plan;
+pub(super) mod refusal;
+pub(super) mod spec;
+pub(super) mod sync_options;
+pub(super) mod target;
+pub(super) mod tier;
+pub(super) mod verb;

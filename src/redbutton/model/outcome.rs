@@ -1,0 +1,213 @@
+//! What became of what was confirmed.
+
+use crate::redbutton::{Plan, Target};
+
+/// Told how far something is.
+pub(in crate::redbutton) type ProgressFn<'a> = &'a (dyn Fn(String) + Send + Sync);
+
+/// How watching ended, the best first.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) enum WaitResult {
+    /// The world is as it was wanted.
+    Reached(String),
+    /// It was taken, and something that is known keeps it from its end.
+    Held(String),
+    /// Who confirmed it wanted no more of it.
+    Stopped(String),
+    /// It is not over, or cannot be seen any more.
+    Open(String),
+    /// It will not become so.
+    Failed(String),
+}
+
+/// What became of a confirmed plan.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// Done and seen to be done; what the world looks like now.
+    Done(String),
+    /// Refused or failed; the server's words.
+    Failed(String),
+    /// Taken, and something that is known keeps it from its end: what and by whom.
+    Waiting(String),
+    /// The answer was lost, or what was begun is not over; what a second look showed.
+    Unknown(String),
+    /// Ended by who had confirmed it; how far it came.
+    Stopped(String),
+}
+
+impl Outcome {
+    /// In words.
+    #[must_use]
+    pub fn words(&self) -> String {
+        match self {
+            Self::Done(text) => format!("done: {text}"),
+            Self::Failed(text) => format!("failed: {text}"),
+            Self::Waiting(text) => format!("waiting: {text}"),
+            Self::Unknown(text) => format!("unknown: {text}"),
+            Self::Stopped(text) => format!("stopped: {text}"),
+        }
+    }
+}
+
+impl From<WaitResult> for Outcome {
+    fn from(end: WaitResult) -> Self {
+        let outcome = outcome(&end);
+        let (WaitResult::Reached(words)
+        | WaitResult::Held(words)
+        | WaitResult::Stopped(words)
+        | WaitResult::Open(words)
+        | WaitResult::Failed(words)) = end;
+        outcome(words)
+    }
+}
+
+/// What an end is called that is told to who confirmed it.
+const fn outcome(end: &WaitResult) -> fn(String) -> Outcome {
+    match end {
+        WaitResult::Reached(_) => Outcome::Done,
+        WaitResult::Held(_) => Outcome::Waiting,
+        WaitResult::Stopped(_) => Outcome::Stopped,
+        WaitResult::Open(_) => Outcome::Unknown,
+        WaitResult::Failed(_) => Outcome::Failed,
+    }
+}
+
+/// Counts the targets of a plan off, one after the other. The first that is not done ends it: what
+/// was done before and what was not tried any more is said with it.
+pub(in crate::redbutton) struct Tally<'p> {
+    targets: &'p [Target],
+    done: Vec<String>,
+    /// One of them was taken, and waits for something.
+    waits: bool,
+}
+
+impl<'p> Tally<'p> {
+    pub(in crate::redbutton) const fn of(plan: &'p Plan) -> Self {
+        Self {
+            targets: plan.targets.as_slice(),
+            done: Vec::new(),
+            waits: false,
+        }
+    }
+
+    /// Takes in how the target ended whose turn it was; gives the outcome where that ends it all. What
+    /// waits for something that is known was said to do so before it was confirmed: the others have their
+    /// turn all the same.
+    pub(in crate::redbutton) fn take(&mut self, end: WaitResult) -> Option<Outcome> {
+        Some(match end {
+            WaitResult::Reached(words) => {
+                self.done.push(words);
+                return None;
+            }
+            WaitResult::Held(words) => {
+                self.waits = true;
+                self.done.push(words);
+                return None;
+            }
+            WaitResult::Failed(why) => Outcome::Failed(self.ended(&why)),
+            WaitResult::Open(why) => Outcome::Unknown(self.ended(&why)),
+            WaitResult::Stopped(why) => Outcome::Stopped(self.ended(&why)),
+        })
+    }
+
+    /// All had their turn.
+    pub(in crate::redbutton) fn all_done(self) -> Outcome {
+        let words = self.done.join("; ");
+        if self.waits {
+            Outcome::Waiting(words)
+        } else {
+            Outcome::Done(words)
+        }
+    }
+
+    /// The next one is not tried any more.
+    pub(in crate::redbutton) fn stopped(&self) -> Outcome {
+        Outcome::Stopped(self.ended("its turn had not come"))
+    }
+
+    fn ended(&self, why: &str) -> String {
+        let at = self.done.len();
+        let mut words = match self.targets.get(at) {
+            Some(target) => format!("{}: {why}", target.title),
+            None => why.to_owned(),
+        };
+        if at > 0 {
+            words.push_str(&format!(" · done before: {}", self.done.join("; ")));
+        }
+        let rest = self.targets.iter().skip(at + 1);
+        let rest: Vec<&str> = rest.map(|target| &*target.title).collect();
+        if !rest.is_empty() {
+            words.push_str(&format!(" · not tried: {}", rest.join(", ")));
+        }
+        words
+    }
+}
+
+/// What became of a plan that was done to all of its targets at once. What went wrong comes first, and
+/// the worst of it decides.
+pub(in crate::redbutton) fn of_all(plan: &Plan, ends: Vec<WaitResult>) -> Outcome {
+    let worst = ends
+        .iter()
+        .max()
+        .map_or(Outcome::Done as fn(_) -> _, outcome);
+    let (mut good, mut bad) = (Vec::new(), Vec::new());
+    for (target, end) in plan.targets.iter().zip(ends) {
+        match end {
+            WaitResult::Reached(words) | WaitResult::Held(words) => good.push(words),
+            WaitResult::Stopped(why) | WaitResult::Open(why) | WaitResult::Failed(why) => {
+                bad.push(format!("{}: {why}", target.title));
+            }
+        }
+    }
+    let (good, bad) = (good.join("; "), bad.join("; "));
+    worst(match (bad.is_empty(), good.is_empty()) {
+        (true, _) => good,
+        (false, true) => bad,
+        (false, false) => format!("{bad} · done: {good}"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{domain::ObjectRef, redbutton::Verb};
+
+    fn plan(names: &[&str]) -> Plan {
+        let targets = names.iter();
+        let targets = targets
+            .map(|name| Target::new(ObjectRef::new("Deployment", "media", name), *name, "1"));
+        Plan {
+            targets: targets.collect(),
+            ..Plan::new(Verb::Restart, "lab".into())
+        }
+    }
+
+    #[test]
+    fn a_batch_that_breaks_off_says_what_was_done_and_what_was_not_tried() {
+        let plan = plan(&["a", "b", "c"]);
+        let mut tally = Tally::of(&plan);
+        let done = WaitResult::Reached("deploy/media/a has 1 of 1 ready".into());
+        assert_eq!(tally.take(done), None);
+        let words = tally
+            .take(WaitResult::Failed("forbidden (403)".into()))
+            .unwrap();
+        assert_eq!(
+            words.words(),
+            "failed: deploy/media/b: forbidden (403) · done before: deploy/media/a has 1 of 1 ready · not tried: deploy/media/c"
+        );
+    }
+
+    #[test]
+    fn what_was_done_at_once_is_told_together_and_the_worst_decides() {
+        let plan = plan(&["a", "b", "c"]);
+        let ends = vec![
+            WaitResult::Reached("a is ready".into()),
+            WaitResult::Failed("forbidden (403)".into()),
+            WaitResult::Open("no answer".into()),
+        ];
+        assert_eq!(
+            of_all(&plan, ends).words(),
+            "failed: deploy/media/b: forbidden (403); deploy/media/c: no answer · done: a is ready"
+        );
+    }
+}

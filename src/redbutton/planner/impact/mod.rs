@@ -1,0 +1,208 @@
+//! What a change does to everything around, worked out of the inventory.
+
+pub(in crate::redbutton) mod argocd;
+mod autoscaler;
+mod backup;
+mod cascade;
+mod gitops;
+mod node;
+mod pod;
+mod pvc;
+mod terminating_pvc;
+mod vm;
+mod workload;
+
+pub(super) use pvc::of_data;
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::no_op;
+use crate::{
+    domain::{
+        Freshness, Key, Kind, Labels, Meta, Object, Pod, Profile, Quantity, Service, Time, counted,
+        told,
+    },
+    inventory::Inventory,
+    redbutton::{Plan, Verb, Weight},
+};
+
+/// What a change happens in.
+#[derive(Clone, Copy)]
+pub(super) struct ImpactContext<'a> {
+    pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    pub now: Time,
+    /// All that it is done to at once.
+    pub taken: &'a BTreeSet<&'a Key>,
+}
+
+impl ImpactContext<'_> {
+    /// Says so where a kind is not known, for then silence means nothing.
+    fn needs(&self, plan: &mut Plan, kind: Kind, what: &str) -> bool {
+        let known = self.inventory.freshness(kind);
+        if !known.is_complete() {
+            let why = match known {
+                Freshness::Stale { .. } => "are as of before the connection broke",
+                Freshness::NotInstalled => return false,
+                _ => "could not be read",
+            };
+            plan.fact(Weight::Unknown, format!("{what} {why}"));
+        }
+        known.has_rows()
+    }
+}
+
+/// Adds what a plan does to one of its objects.
+pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
+    match object {
+        Object::Pod(pod) => pod::of_pod(plan, cx, pod),
+        Object::Claim(one) if matches!(plan.verb, Verb::Expand(_)) => {
+            pvc::of_growth(plan, cx, one);
+        }
+        Object::Claim(one) if plan.verb == Verb::DeleteClaim => pvc::of_claim(plan, cx, one),
+        Object::Volume(volume) if plan.verb == Verb::DeleteVolume => {
+            pvc::of_volume(plan, cx, volume);
+        }
+        Object::Node(node) => node::of_node(plan, cx, node),
+        Object::Workload(one) => workload::of_workload(plan, cx, one),
+        Object::CronJob(job) => workload::of_cron_job(plan, job),
+        Object::Job(job) if plan.verb == Verb::DeleteJob => {
+            workload::of_job(plan, cx, job);
+        }
+        Object::Vm(vm) => vm::of_machine(plan, cx, &vm.meta, &vm.spec),
+        Object::Vmi(vmi) => vm::of_machine(plan, cx, &vmi.meta, &vmi.spec),
+        Object::App(app) => argocd::of(plan, cx, app),
+        _ => {}
+    }
+    if let Verb::Delete { alone } = plan.verb {
+        cascade::of(plan, cx, object, alone);
+    }
+    if !plan.verb.is_of_apps() {
+        gitops::of_git(plan, cx, object.kind(), object.meta());
+    }
+    if let Verb::RemoveFinalizers(which) = plan.verb {
+        of_finalizers(plan, cx, object, which);
+    }
+}
+
+/// Finalizers that clean nothing up: they keep what is in use.
+const GUARDS: [&str; 2] = [
+    "kubernetes.io/pvc-protection",
+    "kubernetes.io/pv-protection",
+];
+
+fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, which: Option<usize>) {
+    let mut kept: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
+    let taken = match which.filter(|nth| *nth < kept.len()) {
+        Some(nth) => vec![kept.remove(nth)],
+        None => std::mem::take(&mut kept),
+    };
+    let goes = match kept.as_slice() {
+        [] => "it goes at once".into(),
+        kept => format!("it waits only for {}", kept.join(", ")),
+    };
+    let (guards, cleaners): (Vec<&str>, Vec<&str>) =
+        taken.into_iter().partition(|one| GUARDS.contains(one));
+    if !cleaners.is_empty() {
+        let text = format!(
+            "what {} should have cleaned up is left behind; {goes}",
+            cleaners.join(", ")
+        );
+        plan.fact(Weight::Loss, text);
+    }
+    if !guards.is_empty() {
+        match no_op::user(object, cx.inventory) {
+            Some(user) => plan.fact(Weight::Loss, format!("{goes}, though {user}")),
+            None => plan.fact(Weight::Plain, format!("{goes}: nothing is known to use it")),
+        }
+    }
+    if let Object::Claim(one) = object {
+        pvc::of_claim(plan, cx, one);
+    }
+    if let Object::Volume(volume) = object {
+        pvc::of_volume(plan, cx, volume);
+    }
+}
+
+/// Disruption budgets that select pods with these labels.
+fn budgets<'a>(
+    cx: &ImpactContext<'a>,
+    namespace: &'a str,
+    labels: &'a Labels,
+) -> impl Iterator<Item = &'a Arc<crate::domain::DisruptionBudget>> {
+    cx.inventory
+        .budgets
+        .in_namespace(namespace)
+        .filter(|budget| budget.selector.matches(labels))
+}
+
+/// Services that send to pods with these labels.
+fn senders<'a>(
+    cx: &ImpactContext<'a>,
+    namespace: &'a str,
+    labels: &'a Labels,
+) -> impl Iterator<Item = &'a Arc<Service>> {
+    let services = cx.inventory.services.in_namespace(namespace);
+    services.filter(|one| one.selector.iter().next().is_some() && labels.contains(&one.selector))
+}
+
+/// Names of the services that send to pods with these labels.
+fn services(cx: &ImpactContext<'_>, namespace: &str, labels: &Labels) -> Vec<String> {
+    let all = senders(cx, namespace, labels);
+    all.map(|one| one.meta.key.name.to_string()).collect()
+}
+
+/// Who makes a pod anew.
+fn maker(pod: &Pod) -> Option<String> {
+    pod.meta
+        .controller()
+        .map(|owner| format!("{} {}", owner.kind, owner.name))
+}
+
+/// Kind, namespace and name as they are said of an object in a line.
+fn said(kind: Kind, meta: &Meta) -> String {
+    format!("{} {}", kind.short(), meta.key.name)
+}
+
+/// A list of names, the first of many.
+fn names(all: &[String]) -> String {
+    const MOST: usize = 8;
+    told(all, MOST)
+}
+
+/// A sentence about one name, or about several; they stand in place of its `{}`.
+fn by_number(all: &[String], one: &str, several: &str) -> String {
+    let sentence = if all.len() == 1 { one } else { several };
+    sentence.replace("{}", &names(all))
+}
+
+/// An amount of CPU, to a tenth.
+fn cores(cpu: Quantity) -> String {
+    let milli = cpu.milli();
+    if (1..100).contains(&milli) {
+        return format!("{milli}m");
+    }
+    format!("{}.{}", milli / 1000, milli.abs() % 1000 / 100)
+}
+
+/// How long ago something was.
+fn ago(at: Time, now: Time) -> String {
+    let minutes = now.duration_since(at).as_mins().max(0);
+    match minutes {
+        0..120 => format!("{minutes} min ago"),
+        120..2880 => format!("{} h ago", minutes / 60),
+        _ => format!("{} days ago", minutes / 1440),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_read_well() {
+        let at = |second| Time::from_second(second).unwrap();
+        assert_eq!(ago(at(0), at(3600)), "60 min ago");
+        assert_eq!(ago(at(0), at(86_400 * 3)), "3 days ago");
+    }
+}

@@ -1,0 +1,234 @@
+//! What a change of a workload does to its pods and to those who need them.
+
+use super::{
+    ImpactContext, autoscaler, budgets, by_number, cores, counted, names, of_data, said, services,
+    terminating_pvc,
+};
+use crate::{
+    domain::{CronJob, Freshness, Job, Kind, Quantity, Workload},
+    insight::capacity,
+    redbutton::{Fact, Plan, Verb, Weight},
+};
+
+/// Adds what becomes of a workload.
+pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
+    match plan.verb {
+        Verb::Scale(replicas) => of_scale(plan, cx, workload, replicas),
+        Verb::Restart => of_restart(plan, workload),
+        _ => {}
+    }
+    terminating_pvc::of_workload(plan, cx, workload);
+    autoscaler::of_scalers(plan, cx, workload);
+    cx.needs(plan, Kind::DisruptionBudget, "disruption budgets");
+    for budget in budgets(cx, workload.meta.namespace(), &workload.template_labels) {
+        if budget.allowed < 1 {
+            plan.fact(
+                Weight::Caution,
+                format!(
+                    "disruption budget {} lets no pod go now ({} of {} are healthy), but this does not ask it",
+                    budget.meta.key.name, budget.healthy, budget.expected
+                ),
+            );
+        }
+    }
+}
+
+fn of_restart(plan: &mut Plan, workload: &Workload) {
+    let strategy = &*workload.strategy;
+    let (weight, text, common) = match strategy {
+        "OnDelete" => {
+            let stay = "until somebody deletes them (strategy OnDelete)";
+            let text = format!("its pods stay as they are {stay}");
+            (
+                Weight::Caution,
+                text,
+                format!("keep their pods as they are {stay}"),
+            )
+        }
+        "Recreate" => {
+            let gap = "before new ones start (strategy Recreate): none answers meanwhile";
+            let text = format!("its pods end {gap}");
+            (Weight::Caution, text, format!("end all their pods {gap}"))
+        }
+        _ => {
+            let how = match strategy {
+                "" => String::new(),
+                strategy => format!(" ({strategy})"),
+            };
+            let text = match workload.current {
+                1 => format!("its pod is replaced{how}"),
+                pods => format!("its {pods} pods are replaced one after the other{how}"),
+            };
+            let common = format!("replace their pods one after the other{how}");
+            (Weight::Plain, text, common)
+        }
+    };
+    plan.impact.push(Fact::new(weight, text).of_several(common));
+    let one = workload.kind.kind() != Kind::DaemonSet && workload.desired < 2;
+    if one && workload.kind.kind() == Kind::StatefulSet {
+        plan.fact(
+            Weight::Caution,
+            "it is a single pod: none answers meanwhile",
+        );
+    }
+}
+
+fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replicas: i32) {
+    let more = replicas - workload.desired;
+    let weight = if replicas == 0 {
+        Weight::Loss
+    } else {
+        Weight::Plain
+    };
+    let verb = if workload.desired == 1 {
+        "becomes"
+    } else {
+        "become"
+    };
+    let text = format!("{} {verb} {replicas}", counted(workload.desired, "replica"));
+    let common = format!("go to {}", counted(replicas, "replica"));
+    plan.impact.push(Fact::new(weight, text).of_several(common));
+    if replicas == 0 {
+        plan.impact.push(silence(cx, workload));
+    }
+    if more > 0 {
+        of_room(plan, cx, workload, more);
+    }
+    if more < 0 && workload.kind.kind() == Kind::StatefulSet {
+        of_claims(plan, cx, workload, replicas);
+    }
+}
+
+/// Who answers nobody any more without the pods of a workload.
+pub(super) fn silence(cx: &ImpactContext<'_>, workload: &Workload) -> Fact {
+    let behind = services(cx, workload.meta.namespace(), &workload.template_labels);
+    let whose = if behind.is_empty() {
+        "nothing of it answers any more".to_owned()
+    } else {
+        by_number(
+            &behind,
+            "service {} answers nobody",
+            "services {} answer nobody",
+        )
+    };
+    Fact::new(Weight::Loss, whose).of_several("answer nobody any more")
+}
+
+/// What becomes of the claims of a StatefulSet's pods that go.
+fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
+    if !set.drops_claims {
+        return plan.fact(Weight::Plain, "the highest numbers go; their claims stay");
+    }
+    plan.fact(
+        Weight::Loss,
+        "the highest numbers go, and their claims are deleted (whenScaled: Delete)",
+    );
+    cx.needs(plan, Kind::Claim, "claims");
+    let claims = cx.inventory.claims.in_namespace(set.meta.namespace());
+    let goes = |name: &str| set.number_of_claim(name).is_some_and(|one| one >= replicas);
+    for claim in claims.filter(|claim| goes(&claim.meta.key.name)) {
+        of_data(plan, cx, claim);
+    }
+}
+
+/// What more pods ask for, and what is free before and after.
+fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
+    let (cpu, memory) = (
+        workload.template.request("cpu").times(i64::from(more)),
+        workload.template.request("memory").times(i64::from(more)),
+    );
+    let blades = capacity::blades(cx.inventory, cx.profile);
+    let free = blades
+        .iter()
+        .filter(|blade| blade.ready && !blade.cordoned)
+        .fold((Quantity::ZERO, Quantity::ZERO), |sum, blade| {
+            (sum.0 + blade.cpu.free(), sum.1 + blade.memory.free())
+        });
+    let short = cpu > free.0 || memory > free.1;
+    let weight = if short { Weight::Loss } else { Weight::Plain };
+    plan.fact(
+        weight,
+        format!(
+            "{} more {} for {} CPU and {}; free before: {} CPU and {}{}",
+            more,
+            if more == 1 { "pod asks" } else { "pods ask" },
+            cores(cpu),
+            memory.bytes(),
+            cores(free.0),
+            free.1.bytes(),
+            if short { ", which is too little" } else { "" }
+        ),
+    );
+    if !matches!(cx.inventory.freshness(Kind::Pod), Freshness::Live(_)) {
+        plan.fact(
+            Weight::Unknown,
+            "what is free now: the pods are not as of now",
+        );
+    }
+}
+
+/// Adds what becomes of a CronJob.
+pub(super) fn of_cron_job(plan: &mut Plan, job: &CronJob) {
+    let schedule = &job.schedule;
+    let (weight, text, common) = match plan.verb {
+        Verb::Trigger => (
+            Weight::Caution,
+            "a Job of its template starts now, whatever its schedule".to_owned(),
+            "start a Job of their template now, whatever their schedule",
+        ),
+        Verb::Suspend => (
+            Weight::Caution,
+            format!("it does not run by its schedule ({schedule}) until it is resumed"),
+            "do not run by their schedules until they are resumed",
+        ),
+        Verb::Resume => (
+            Weight::Plain,
+            format!(
+                "it runs by its schedule ({schedule}) again; a run that was missed lately may start at once"
+            ),
+            "run by their schedules again; what was missed lately may start at once",
+        ),
+        _ => return,
+    };
+    plan.impact.push(Fact::new(weight, text).of_several(common));
+    let goes_on = match job.active {
+        0 => return,
+        1 => "1 run of it is active now, and goes on".to_owned(),
+        runs => format!("{runs} runs of it are active now, and go on"),
+    };
+    plan.fact(Weight::Plain, goes_on);
+}
+
+/// Adds what becomes of a Job that goes.
+pub(super) fn of_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &Job) {
+    let pods: Vec<String> = cx
+        .inventory
+        .pods_owned_by(&job.meta.uid)
+        .map(|pod| format!("{} ({})", pod.meta.key.name, pod.status_word()))
+        .collect();
+    if job.active > 0 {
+        plan.fact(
+            Weight::Loss,
+            format!(
+                "what {} has not finished is cut off",
+                said(Kind::Job, &job.meta)
+            ),
+        );
+    }
+    if pods.is_empty() {
+        plan.fact(Weight::Plain, "no pod of it is there");
+    } else {
+        let text = format!("its pods and their logs go with it: {}", names(&pods));
+        plan.fact(Weight::Caution, text);
+    }
+    match job.meta.controller() {
+        Some(owner) => plan.fact(
+            Weight::Plain,
+            format!(
+                "{} {} makes the next one by its schedule",
+                owner.kind, owner.name
+            ),
+        ),
+        None => plan.fact(Weight::Plain, "nobody makes it anew: it has no controller"),
+    }
+}

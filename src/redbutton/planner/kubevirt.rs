@@ -1,0 +1,80 @@
+//! What can be done to virtual machines of KubeVirt, and what that does to the guest.
+
+use crate::{
+    domain::{Conditions, Vm, Vmi},
+    redbutton::Verb,
+};
+
+/// What can be done to a machine as it is.
+pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Verb> {
+    match &*vm.status {
+        "Stopped" => vec![Verb::Start],
+        "Paused" => vec![Verb::Unpause, Verb::RestartMachine, Verb::Stop],
+        "Running" => vec![Verb::Migrate, Verb::Pause, Verb::RestartMachine, Verb::Stop],
+        "Stopping" | "Terminating" => Vec::new(),
+        _ => vec![Verb::Stop],
+    }
+}
+
+/// What can be done to a running instance as it is.
+pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Verb> {
+    if &*vmi.phase != "Running" {
+        Vec::new()
+    } else if vmi.conditions.as_slice().holds("Paused") {
+        vec![Verb::Unpause]
+    } else {
+        vec![Verb::Migrate, Verb::Pause]
+    }
+}
+
+/// What a change does to a guest.
+pub(super) struct Effect {
+    pub text: &'static str,
+    /// The same of several, behind their number.
+    pub several: &'static str,
+    /// It answers nobody for a while.
+    pub is_outage: bool,
+}
+
+/// What it does to the guest.
+pub(super) const fn impact(verb: Verb) -> Option<Effect> {
+    let (text, several, is_outage) = match verb {
+        Verb::Start => ("the guest boots", "boot", false),
+        Verb::Stop => (
+            "the guest is shut down and stays down until it is started",
+            "are shut down and stay down until they are started",
+            true,
+        ),
+        Verb::RestartMachine => (
+            "the guest goes down and boots again",
+            "go down and boot again",
+            true,
+        ),
+        Verb::Pause => (
+            "the guest is frozen: it answers nobody until unpaused",
+            "are frozen: they answer nobody until unpaused",
+            true,
+        ),
+        Verb::Migrate => (
+            "the guest moves to another node while it runs; it may stand still for a moment",
+            "move to another node while they run; they may stand still for a moment",
+            false,
+        ),
+        Verb::Unpause => (
+            "the guest goes on where it was frozen",
+            "go on where they were frozen",
+            false,
+        ),
+        _ => return None,
+    };
+    Some(Effect {
+        text,
+        several,
+        is_outage,
+    })
+}
+
+/// Whether the server refused to evict a machine's pod because KubeVirt migrates the machine instead.
+pub(in crate::redbutton) fn migrates_instead(code: u16, why: &str) -> bool {
+    code == 429 && why.contains("triggered evacuation")
+}

@@ -1,0 +1,65 @@
+//! What need not be done: it was asked for already, or there is nothing to do it to.
+
+use crate::{
+    domain::Object,
+    inventory::Inventory,
+    redbutton::{Refusal, Verb},
+};
+
+/// Why it is no use doing this to an object.
+pub(in crate::redbutton) fn refusal_if_no_op(
+    verb: Verb,
+    object: &Object,
+    inventory: &Inventory,
+) -> Option<Refusal> {
+    match (verb, object) {
+        (Verb::Restart, Object::Workload(one)) if one.desired == 0 => {
+            Some(Refusal::Idle(object.reference()))
+        }
+        (Verb::Restart, Object::Workload(one)) if one.paused => {
+            Some(Refusal::Paused(object.reference()))
+        }
+        // it has lost some since the menu was opened
+        (Verb::RemoveFinalizers(Some(_)), _) if !Verb::for_object(object).contains(&verb) => {
+            Some(Refusal::Wrong(object.reference(), verb.words()))
+        }
+        (verb, _) if verb.takes_away() && verb != Verb::RemoveFinalizers(None) => {
+            let since = object.meta().deleting.time()?;
+            let at = since.strftime("%Y-%m-%d %H:%M UTC").to_string();
+            Some(Refusal::Going(
+                object.reference(),
+                at,
+                holder(object, inventory),
+            ))
+        }
+        _ => None,
+    }
+}
+
+/// What an object waits for that is to go.
+fn holder(object: &Object, inventory: &Inventory) -> String {
+    let finalizers: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
+    match user(object, inventory) {
+        Some(user) => format!("{user}, and so holds it"),
+        None if finalizers.is_empty() => "nothing is known to hold it".into(),
+        None => format!("it is held by {}", finalizers.join(", ")),
+    }
+}
+
+/// Who uses a claim or a volume, as `pod plex-0 uses it`.
+pub(in crate::redbutton) fn user(object: &Object, inventory: &Inventory) -> Option<String> {
+    match object {
+        Object::Claim(claim) => {
+            let mut pods = inventory.pods_of_claim(&claim.meta.key);
+            // one that is to go may hang on a dead blade, and write there still
+            pods.find(|pod| pod.node.is_some())
+                .map(|pod| format!("pod {} uses it", pod.meta.key.name))
+        }
+        Object::Volume(volume) => volume
+            .claim
+            .as_ref()
+            .filter(|(claim, _)| inventory.claims.get(claim).is_some())
+            .map(|(claim, _)| format!("claim {claim} is bound to it")),
+        _ => None,
+    }
+}
