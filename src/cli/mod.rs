@@ -37,7 +37,10 @@ use clap::{Parser, Subcommand};
 
 /// The terminal console of an SRE who runs a hybrid lab: OpenShift, Argo CD, KubeVirt and Proxmox.
 ///
-/// Without a command the console opens. It starts read-only: nothing is changed until the glass is broken.
+/// Without a command the console opens. It starts with the glass closed, and every change made in it
+/// except a nudge, such as a refresh, needs the glass broken. `redbutton run` has no glass: approved
+/// commands run without it and without a question, even those that change something. `--read-only`
+/// refuses all changes.
 #[derive(Debug, Parser)]
 #[command(name = "redbutton", version, max_term_width = 100)]
 pub struct Cli {
@@ -60,7 +63,11 @@ enum Command {
     Policy(policy::PolicyArgs),
     /// Name the cause of an object's trouble, with proof and the fix
     Diagnose(diagnose::DiagnoseArgs),
-    /// Run a command by hand through the gate, or only judge it
+    /// Run a command through the gate, or only classify it; approved commands run without the glass
+    ///
+    /// A command on the approved list runs at once, even if it changes something, and a change is
+    /// written to the journal. Any other command needs a confirmation at the terminal. Destructive
+    /// commands always do, whatever the list says.
     Run(run::RunArgs),
     /// Look through what was done, add to PROGRESS.md, check the audit log
     #[command(subcommand)]

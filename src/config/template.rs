@@ -70,6 +70,8 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every option is opt
 #: [journal]
 #: dir = "~/.local/state/redbutton"
 #: progress = "~/lab/PROGRESS.md"
+# Approved commands. With `redbutton run` they run without the glass and without a question, even those that
+# change something; in the console a change still needs the glass. Destructive commands are never approved.
 #: approved = "~/.config/redbutton/approved.txt"
 
 # Findings of `redbutton policy` that you accept until a day, with the reason. In each part of the object,

@@ -209,6 +209,10 @@ fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
         ),
         (
             ":",
+            "approved commands run unasked; with `redbutton run`, changes too run without the glass".to_owned(),
+        ),
+        (
+            ":",
             format!("{}; any kind by its plural, as :routes", words.join(" ")),
         ),
     ];
