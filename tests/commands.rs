@@ -15,12 +15,23 @@ fn registry() -> Registry {
 
 #[test]
 fn the_table_holds() {
+    assert_verdicts(include_str!("commands/verdicts.tsv"), &registry());
+}
+
+#[test]
+fn approving_a_whole_tool_does_not_approve_its_hazards() {
+    let registry = Registry::parse("oc *\nkubectl *\nkubeadm *\ntalosctl *");
+    assert_verdicts(include_str!("commands/whole-tool-approved.tsv"), &registry);
+}
+
+/// Checks a table with a verdict, a tab and a command on each line.
+fn assert_verdicts(table: &str, registry: &Registry) {
     let mut wrong = Vec::new();
-    for line in include_str!("commands/verdicts.tsv").lines() {
+    for line in table.lines() {
         let (wanted, command) = line.split_once('\t').unwrap();
         // ␤ stands for the end of a line in it
         let command = command.replace('␤', "\n");
-        let found = judge_line(&command, &registry());
+        let found = judge_line(&command, registry);
         let word = found.verdict.as_str();
         if word != wanted {
             wrong.push(format!(

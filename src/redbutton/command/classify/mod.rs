@@ -4,6 +4,8 @@ mod dispatch;
 mod env_prefix;
 mod find;
 mod git;
+mod kubernetes;
+mod manifest;
 mod overrides;
 mod remote_exec;
 mod scripts;
@@ -150,6 +152,7 @@ impl<'r> Walk<'r> {
             }
             self.values.note(&simple.words);
         }
+        self.parts.extend(kubernetes::applied_dry_run(line));
         for inner in &line.nested {
             env_prefix::spoken(self, inner);
             self.text(inner);
@@ -189,6 +192,9 @@ impl<'r> Walk<'r> {
         }
         let name = base_name(&first.text);
         env_prefix::index(self, name, words);
+        let input = simple.input.as_deref();
+        self.parts
+            .extend(input.and_then(|input| kubernetes::with_stdin(words, input)));
         if wrappers::unwrap(self, name, words, simple) {
             stdin::inside(self, words, simple);
             return;

@@ -1,12 +1,8 @@
 //! What a tool is known for and the table of verbs does not say.
 
-use super::git;
+use super::{git, kubernetes};
 use crate::redbutton::command::{
-    catalog::{
-        flags::Flag,
-        invocation::Call,
-        keywords::{self, Telling},
-    },
+    catalog::{flags::Flag, invocation::Call},
     tools::storage,
     verdict::{Part, Verdict, allowed, asked, destructive},
 };
@@ -17,7 +13,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
         "rsync" => rsync(call, found),
         "git" => git::adjust(call, found),
         _ if call.dry().is_some() => found,
-        "oc" | "kubectl" | "k" | "kubecolor" => kubernetes(call, found),
+        name if kubernetes::is_client(name) => kubernetes::adjust(call, found),
         "service" | "rc-service" if call.words.get(1..) == Some(&["status"]) => {
             allowed(&found.command, "status")
         }
@@ -46,62 +42,6 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
 /// `-c 'show …'` of a router's shell.
 fn shows(flag: &Flag) -> bool {
     flag.name() == "-c" && flag.value().is_some_and(|text| text.starts_with("show "))
-}
-
-fn kubernetes(call: &Call, found: Part) -> Part {
-    let command = &found.command;
-    let group = call.verb.split(' ').next().unwrap_or_default();
-    match group {
-        // a group of verbs: a new one in it is told by its words
-        "adm" if call.verb == "adm" => match keywords::first(&call.words[1..]) {
-            Telling::Destroys(word) => destructive(command, &word),
-            _ => found,
-        },
-        // what does not tolerate it is evicted at once
-        "taint" if found.verdict == Verdict::Ask && command.contains(":NoExecute") => {
-            if command.trim_end().ends_with('-') {
-                found
-            } else {
-                destructive(command, "NoExecute")
-            }
-        }
-        "patch" if frees(command) => destructive(command, "finalizers"),
-        "scale" if stops(command) => asked(command, "stops every pod of it", "--replicas=0").firm(),
-        "label" | "annotate" | "set" if takes_off(call) => found.firm(),
-        _ => found,
-    }
-}
-
-/// `label pod x app-`, `set env deploy/x A-`: a name with a dash behind it is taken off.
-fn takes_off(call: &Call) -> bool {
-    let mut words = call.words.iter().skip(1);
-    words.any(|word| word.ends_with('-') && word.len() > 1)
-}
-
-/// A patch that takes finalizers off: what they protect goes at once.
-fn frees(command: &str) -> bool {
-    let text: String = command
-        .chars()
-        .filter(|letter| !letter.is_whitespace() && !matches!(letter, '"' | '\'' | '\\'))
-        .collect();
-    let emptied = |rest: &str| {
-        [":null", ":[]", ":~"]
-            .iter()
-            .any(|value| rest.starts_with(value))
-    };
-    let by_path = ["op:remove", "value:[]", "value:null"];
-    text.split("finalizers").skip(1).any(emptied)
-        || (text.contains("/finalizers") && by_path.iter().any(|one| text.contains(one)))
-}
-
-/// `--replicas=0`, `--replicas 0`, `--replicas=00`.
-fn stops(command: &str) -> bool {
-    let text = command.replace('=', " ");
-    let mut words = text.split_whitespace();
-    words.any(|word| word == "--replicas")
-        && words
-            .next()
-            .is_some_and(|count| !count.is_empty() && count.chars().all(|c| c == '0'))
 }
 
 /// The far side's shell and program are run in a dry run all the same.
