@@ -10,6 +10,7 @@ use super::{
     keys::Keymap,
     logview::TextView,
     modal::Modal,
+    note_queue::NoteQueue,
     ordering::is_in,
     panes::Place,
     picker::Picker,
@@ -79,7 +80,7 @@ pub struct App {
     pub(super) notice: Option<(String, Time)>,
     /// The help stands in front of the screen, from this line on.
     pub(super) help: Option<usize>,
-    pub(super) next_log: u64,
+    last_id: u64,
     pub(super) derived: Derived,
     /// What was done from here, as the journal tells it.
     pub(super) deeds: Vec<TimedChange>,
@@ -87,6 +88,7 @@ pub struct App {
     pub(super) modal: Option<Modal>,
     /// What was confirmed and is under way, or ended just now.
     pub(super) tray: Tray,
+    pub(super) notes: NoteQueue,
     /// The glass in front of the button.
     pub(super) glass: Glass,
     /// Commands that run without a question.
@@ -159,11 +161,12 @@ impl App {
             contexts: Vec::new(),
             notice: None,
             help: None,
-            next_log: 1,
+            last_id: 0,
             derived: Derived::default(),
             deeds: Vec::new(),
             modal: None,
             tray: Tray::default(),
+            notes: NoteQueue::default(),
             glass: Glass::welded(ReadOnly::Dump),
             registry: Registry::default(),
             rules: Rules::default(),
@@ -204,6 +207,12 @@ impl App {
     pub fn with_namespace(mut self, namespace: Option<String>) -> Self {
         self.namespace = namespace;
         self
+    }
+
+    /// A new number for a log, a command or a change, under which its messages come back.
+    pub(super) fn next_id(&mut self) -> u64 {
+        self.last_id += 1;
+        self.last_id
     }
 
     /// Puts in the list of approved commands.

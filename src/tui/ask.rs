@@ -98,8 +98,12 @@ fn confirm(app: &mut App, ask: Ask) -> Vec<Effect> {
 }
 
 fn execute(confirmed: Confirmed, app: &mut App) -> Effect {
+    let id = app.next_id();
+    app.tray.begin(id, confirmed.plan(), app.now);
+    app.notes
+        .begin_plan(id, confirmed.plan(), confirmed.reason());
     Effect::Execute {
-        id: app.tray.begin(confirmed.plan(), app.now),
+        id,
         confirmed: Box::new(confirmed),
         who: app.inventory.identity.user.to_string(),
     }

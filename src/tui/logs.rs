@@ -216,8 +216,7 @@ fn log_at(app: &mut App, key: &LogKey, phrase: String) -> Vec<Effect> {
 
 /// Reads the log of the top screen anew, under a new number.
 pub(super) fn restart_log(app: &mut App) -> Vec<Effect> {
-    let id = app.next_log;
-    app.next_log += 1;
+    let id = app.next_id();
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
         return Vec::new();
     };

@@ -94,7 +94,12 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("r", "look at each again"),
             ("esc", "later: asked again at the next start"),
         ],
-        Modal::Note(_) => &[("enter", "append it"), ("esc", "leave it out")],
+        Modal::Note(note) if note.has_others() => &[
+            ("enter", "append it"),
+            ("tab", "next change"),
+            ("esc", "later"),
+        ],
+        Modal::Note(_) => &[("enter", "append it"), ("esc", "later")],
         Modal::WhatIf(_) => &[
             ("↑↓", "number"),
             ("tab", "size"),

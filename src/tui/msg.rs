@@ -48,7 +48,7 @@ pub enum Msg {
     Preflighted(Box<Plan>, DryRun),
     /// How far the confirmed plan of this number is.
     Progress(u64, String),
-    /// What became of the confirmed plan of this number, or why nothing was done.
+    /// What became of the confirmed plan or the recorded command of this number, or why nothing was done.
     Outcome(u64, Result<Outcome, String>),
     /// What was done from here, as the journal tells it.
     Deeds(Vec<TimedChange>),

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     domain::Time,
-    redbutton::{Outcome, Plan, Tier},
+    redbutton::{Outcome, Plan},
 };
 
 /// Seconds that an outcome stays; what went wrong stays longer.
@@ -38,18 +38,8 @@ struct Deed {
     what: String,
     began: Time,
     state: State,
-    /// What was reached with it, where that is worth an entry in PROGRESS.md.
-    goal: Option<String>,
     /// It was asked to go no further.
     halted: bool,
-}
-
-/// A change that was done and is worth a note.
-struct Reached {
-    id: u64,
-    goal: String,
-    /// What the world looked like then.
-    now: String,
 }
 
 enum State {
@@ -82,29 +72,23 @@ impl Deed {
 #[derive(Default)]
 pub(super) struct Tray {
     deeds: Vec<Deed>,
-    /// What was reached and not noted yet, oldest first; it outlives what is shown.
-    reached: Vec<Reached>,
-    last: u64,
 }
 
 impl Tray {
-    /// Takes in a plan that was just confirmed; gives its number.
-    pub(super) fn begin(&mut self, plan: &Plan, now: Time) -> u64 {
-        self.last += 1;
+    /// Takes in a plan that was just confirmed.
+    pub(super) fn begin(&mut self, id: u64, plan: &Plan, now: Time) {
         let first = plan.commands.first().map_or("", String::as_str);
         let what = match plan.commands.len() {
             0 | 1 => first.to_owned(),
             more => format!("{first} and {} more", more - 1),
         };
         self.deeds.push(Deed {
-            id: self.last,
+            id,
             what,
             began: now,
             state: State::Going(String::new()),
-            goal: goal(plan),
             halted: false,
         });
-        self.last
     }
 
     /// Has the newest change that is under way go no further; nothing where there is none, or where it is
@@ -127,27 +111,6 @@ impl Tray {
         self.deeds.iter().filter(|deed| deed.is_going()).count()
     }
 
-    /// The newest change that was done and is worth a note, with the words for it.
-    pub(super) fn noteworthy(&self, reason: &str) -> Option<(u64, String)> {
-        let last = self.reached.last()?;
-        let why = if reason.is_empty() {
-            String::new()
-        } else {
-            format!("{reason}; ")
-        };
-        Some((last.id, format!("{} - {why}now {}", last.goal, last.now)))
-    }
-
-    /// It was noted.
-    pub(super) fn noted(&mut self, id: u64) {
-        self.reached.retain(|one| one.id != id);
-    }
-
-    /// Whether a note is offered for a change.
-    fn offers_note(&self, deed: &Deed) -> bool {
-        self.reached.iter().any(|one| one.id == deed.id)
-    }
-
     /// How far it is.
     pub(super) fn progress(&mut self, id: u64, words: String) {
         if let Some(State::Going(held)) = self.state(id) {
@@ -160,10 +123,6 @@ impl Tray {
         let Some(deed) = self.deeds.iter_mut().find(|deed| deed.id == id) else {
             return;
         };
-        if let (Some(goal), Ok(Outcome::Done(words))) = (deed.goal.take(), &outcome) {
-            let now = words.clone();
-            self.reached.push(Reached { id, goal, now });
-        }
         deed.state = State::Ended(now, outcome);
     }
 
@@ -190,21 +149,6 @@ impl Tray {
     }
 }
 
-/// What a plan is for, in the words of an entry. A look or a comparison is routine.
-fn goal(plan: &Plan) -> Option<String> {
-    if plan.tier <= Tier::Nudge {
-        return None;
-    }
-    let first = &plan.targets.first()?.title;
-    let more = match plan.targets.len() - 1 {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    let words = plan.verb.words();
-    let (head, rest) = words.split_at(words.chars().next().map_or(0, char::len_utf8));
-    Some(format!("{}{rest}: {first}{more}", head.to_uppercase()))
-}
-
 /// What a key does for a change, behind its words; empty where there is no such key.
 fn hint(app: &App, deed: &Deed) -> String {
     let hint = |act: Act, what: &str| match app.keys.key(act) {
@@ -215,7 +159,7 @@ fn hint(app: &App, deed: &Deed) -> String {
         " · is being stopped".into()
     } else if app.tray.to_halt() == Some(deed.id) {
         hint(Act::Halt, "stops it")
-    } else if app.scribes && app.tray.offers_note(deed) {
+    } else if app.scribes && app.notes.offers(deed.id) {
         hint(Act::Note, "notes it in PROGRESS.md")
     } else {
         String::new()

@@ -184,8 +184,8 @@ fn learn(app: &mut App, pattern: String) -> Effect {
 
 /// Opens a pane for the output and has the command run.
 pub(super) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
-    let id = app.next_log;
-    app.next_log += 1;
+    let id = app.next_id();
+    app.notes.begin_command(id, &cleared);
     let mut view = TextView::new(
         format!("$ {}", cleared.line()),
         ObjectRef::new(OUTPUT, "", cleared.line()),

@@ -102,6 +102,7 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
         Msg::Preflighted(plan, dry_run) => modal::preflighted(app, *plan, dry_run),
         Msg::Progress(id, words) => app.tray.progress(id, words),
         Msg::Outcome(id, outcome) => {
+            app.notes.finish(id, &outcome);
             app.tray.ended(id, outcome, app.now);
             return vec![Effect::ReadDeeds];
         }
@@ -113,7 +114,10 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
         Msg::Deeds(deeds) => app.take_deeds(deeds),
         Msg::Settled(found) => unsettled::settled(app, found),
         Msg::ToolFound(line) => return typed::ask(app, &line),
-        Msg::Notice(text) => app.say(text),
+        Msg::Notice(text) => {
+            app.notes.on_notice(&text);
+            app.say(text);
+        }
         Msg::Fresh(next) => return fresh(app, *next),
     }
     Vec::new()

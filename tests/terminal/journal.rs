@@ -145,5 +145,48 @@ fn what_was_reached_is_noted_once_and_never_over_lost_history() {
     session.screen.send(BREAK);
     session.screen.wait("it lost content");
     assert_eq!(std::fs::read_to_string(&progress).unwrap(), "# Another\n");
-    session.screen.send("q");
+    // the entry was not written, so it is still offered
+    session.screen.send("W");
+    session.screen.wait("Scale to 2: deploy/homer/homer");
+}
+
+#[test]
+fn each_change_without_a_note_is_offered_with_its_own_reason() {
+    let mut session = Session::open("");
+    let progress = session.book("PROGRESS.md");
+    session.screen.break_glass("it hung");
+    session.act("deploy", "homer", "restart the rollout", "W notes it");
+    session.screen.send("B");
+    session.screen.wait("close it now");
+    session.screen.send("B");
+    session.screen.gone("close it now");
+    session.screen.break_glass("more load");
+    session.act("deploy", "homer", "scale to 2", "2 of 2 ready · oc scale");
+    session.tool("oc");
+    session.screen.send(":oc label node node2 tier=fast\r");
+    session.screen.wait("[exit status: 0]");
+
+    // the oldest first, past the two newer ones
+    session.screen.send("W");
+    session.screen.wait("2 more without a note");
+    session.screen.send("\t\t");
+    session.screen.wait("│ Restart the rollout");
+    session.screen.send(BREAK);
+    session.screen.wait("]: Restart the rollout");
+    for task in ["Run: oc label", "Scale to 2"] {
+        session.screen.send("W");
+        session.screen.wait(&format!("│ {task}"));
+        session.screen.send(BREAK);
+        session.screen.wait(&format!("]: {task}"));
+    }
+    session.screen.send("W");
+    session.screen.wait("nothing was done that is worth a note");
+    let text = std::fs::read_to_string(&progress).unwrap();
+    for entry in [
+        "Restart the rollout: deploy/homer/homer - it hung; now",
+        "Run: oc label node node2 tier=fast - more load; now",
+        "Scale to 2: deploy/homer/homer - more load; now",
+    ] {
+        assert_eq!(text.matches(entry).count(), 1, "{entry}\n{text}");
+    }
 }

@@ -11,7 +11,7 @@ use crate::{
     journal::{EntryKind, Journal, Record, Scribe, ScribeError},
     redbutton::{Confirmed, DryRun, Eyes, Plan, Stop, settle},
     sources::kube::KubeReader,
-    tui::Msg,
+    tui::{Msg, NOTED},
 };
 
 /// Tries a plan without doing it, and says what else is done to its objects now.
@@ -130,7 +130,7 @@ pub(super) fn note(
         ..Record::new(EntryKind::Note, &id, &now.to_string())
     };
     match journal.append(&record) {
-        Ok(()) => format!("noted: {line}"),
-        Err(why) => format!("noted, but the journal cannot be written: {why}"),
+        Ok(()) => format!("{NOTED}: {line}"),
+        Err(why) => format!("{NOTED}, but the journal cannot be written: {why}"),
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     cli::{Ctx, child},
     domain::Time,
     journal::{EntryKind, Record, UnderWay},
-    redbutton::command::Cleared,
+    redbutton::{Outcome, command::Cleared},
     tui::Msg,
 };
 
@@ -34,7 +34,11 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
         key,
         command: cleared.line().into(),
     });
-    let (result, error) = stream(id, &cleared, ctx, tx).await;
+    let End {
+        result,
+        error,
+        succeeded,
+    } = stream(id, &cleared, ctx, tx).await;
     let kept = match &*error {
         "" => result.clone(),
         error => format!("{result}: {error}"),
@@ -48,6 +52,23 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
     let end = format!("\n[{result}]\n");
     tx.send(Msg::LogPart(id, end)).await.ok();
     tx.send(Msg::LogEnd(id, None)).await.ok();
+    if cleared.is_recorded() {
+        let outcome = if succeeded {
+            Outcome::Done("it has run successfully".into())
+        } else {
+            Outcome::Failed(kept)
+        };
+        tx.send(Msg::Outcome(id, Ok(outcome))).await.ok();
+    }
+}
+
+/// How a command ended.
+struct End {
+    /// Its exit status, or why it has none.
+    result: String,
+    /// The line of its output that says why it failed; may be empty.
+    error: String,
+    succeeded: bool,
 }
 
 /// An outcome that is still to be written; where the command is cancelled, that is the outcome.
@@ -83,9 +104,13 @@ async fn refused(id: u64, why: &io::Error, tx: &mpsc::Sender<Msg>) {
     tx.send(Msg::LogEnd(id, Some(words))).await.ok();
 }
 
-/// Runs it to its end: how it ended, and where it failed the line that says why.
-async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -> (String, String) {
-    let unsaid = |result: String| (result, String::new());
+/// Runs it to its end.
+async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -> End {
+    let unsaid = |result: String| End {
+        result,
+        error: String::new(),
+        succeeded: false,
+    };
     let command = child::sees(ctx, Some(cleared.context()))
         .and_then(|sees| child::command(cleared.line(), cleared.needs_shell(), ctx, sees.as_ref()));
     let mut command = match command {
@@ -108,8 +133,14 @@ async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -
     let ended = child.wait().await;
     group.0 = None;
     match ended {
-        Ok(status) if status.success() => unsaid(status.to_string()),
-        Ok(status) => (status.to_string(), complaint(&said)),
+        Ok(status) if status.success() => End {
+            succeeded: true,
+            ..unsaid(status.to_string())
+        },
+        Ok(status) => End {
+            error: complaint(&said),
+            ..unsaid(status.to_string())
+        },
         Err(why) => unsaid(format!("its end is not known: {why}")),
     }
 }

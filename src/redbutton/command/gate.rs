@@ -4,7 +4,7 @@ use super::{Judgement, Verdict};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    redbutton::{Confirmed, Glass, Shut, exec::audit},
+    redbutton::{Confirmed, Glass, Shut, Tier, exec::audit},
 };
 
 /// A command that may run. Only [`clear`] and a confirmed plan make one, and running it consumes it.
@@ -62,6 +62,22 @@ impl Cleared {
         match &self.0 {
             LetBy::Glass { judgement, .. } => judgement.is_recorded(),
             LetBy::Plan(_) => true,
+        }
+    }
+
+    /// Its risk.
+    pub(crate) fn tier(&self) -> Tier {
+        match &self.0 {
+            LetBy::Glass { judgement, .. } => judgement.tier,
+            LetBy::Plan(confirmed) => confirmed.plan().tier,
+        }
+    }
+
+    /// Why the glass was broken; empty if the command did not need it.
+    pub(crate) fn reason(&self) -> &str {
+        match &self.0 {
+            LetBy::Glass { reason, .. } => reason,
+            LetBy::Plan(confirmed) => confirmed.reason(),
         }
     }
 
