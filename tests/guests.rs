@@ -2,10 +2,14 @@
 //! with everything that can be in the way.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
+#[path = "guests/fixed_rows.rs"]
+mod fixed_rows;
 #[path = "guests/in_the_way.rs"]
 mod in_the_way;
 #[path = "common/proxmox.rs"]
 mod reach;
+#[path = "guests/states.rs"]
+mod states;
 
 use std::{sync::Arc, time::Duration};
 

@@ -74,9 +74,9 @@ pub struct Guest {
     pub snapshots: Option<Vec<Snapshot>>,
     /// What its configuration says, by key; empty where it could not be read.
     pub config: Vec<(Text, Text)>,
-    /// Its backups, newest first, as far as they could be read.
+    /// Backups listed under its ID, usable or not, newest first, as far as they could be read.
     pub backups: Vec<Backup>,
-    /// Newest backup, where backups could be read: `Some(None)` means there is none.
+    /// Newest usable backup, where backups could be read: `Some(None)` means there is none.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -95,6 +95,11 @@ fn if_told<'de, D: serde::Deserializer<'de>>(told: D) -> Result<Option<Option<Ti
 }
 
 impl Guest {
+    /// Its ID and name.
+    pub(crate) fn title(&self) -> String {
+        format!("{} {}", self.id, self.name).trim_end().to_owned()
+    }
+
     /// Its state in words: what is compared just before it is touched.
     #[must_use]
     pub fn standing(status: &str, lock: &str) -> String {
@@ -232,7 +237,7 @@ pub struct PveTask {
     pub ended: Option<Time>,
     /// `OK`, `WARNINGS: n`, or the error; empty while it runs.
     pub status: Text,
-    /// The first error in its log, where that was read: a failed backup ends with `job errors` alone.
+    /// A summary of the errors in its log, where that was read: a failed backup ends with `job errors` alone.
     pub error: Text,
 }
 
@@ -241,7 +246,7 @@ impl PveState {
     #[must_use]
     pub fn last_backup(&self, node: &str) -> Option<&PveTask> {
         let mut tasks = self.tasks.iter();
-        tasks.find(|task| *task.node == *node && &*task.kind == "vzdump" && task.ended.is_some())
+        tasks.find(|task| *task.node == *node && task.is_ended_backup())
     }
 }
 
@@ -313,8 +318,7 @@ impl PveTask {
     pub fn failed(&self) -> bool {
         self.ended.is_some()
             && !self.status.is_empty()
-            && &*self.status != "OK"
-            && !self.status.starts_with("WARNINGS")
+            && !self.succeeded()
             && &*self.status != "unexpected status"
     }
 }

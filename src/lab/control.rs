@@ -17,7 +17,7 @@ use super::{
 };
 
 /// `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`, `/lab/argocd/…`,
-/// `/lab/guest/ID`, `/lab/compact`; for admins only.
+/// `/lab/guest/ID`, `/lab/proxmox/…`, `/lab/compact`; for admins only.
 pub fn admin(
     lab: &Lab,
     method: &Method,
@@ -71,6 +71,7 @@ pub fn admin(
         }
         ("POST", ["guest", id]) if pve::lock(lab).reconfigure(id) => done(),
         ("DELETE", ["guest", id]) if pve::lock(lab).destroy(id) => done(),
+        ("POST", ["proxmox", fault @ ..]) if pve::lock(lab).inject(fault) => done(),
         ("POST", ["compact"]) => {
             lab.world.compact();
             done()

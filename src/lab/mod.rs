@@ -388,6 +388,13 @@ impl Running {
         host.void_tickets();
     }
 
+    /// Injects a fault into Proxmox VE, as `POST /lab/proxmox/PATH` does: `guest/215/io-error`,
+    /// `revoke/VM.PowerMgmt`. Returns whether there is such a fault.
+    #[must_use]
+    pub fn inject_pve_fault(&self, path: &str) -> bool {
+        pve::lock(&self.lab).inject(&path.split('/').collect::<Vec<_>>())
+    }
+
     /// User and password that log in to Proxmox VE.
     #[must_use]
     pub fn pve_login(&self) -> (&'static str, &str) {

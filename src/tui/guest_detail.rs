@@ -6,7 +6,7 @@ use super::{
     text::{age, bytes, seconds},
 };
 use crate::{
-    domain::{Guest, ObjectRef, PveState, PveTask, Time},
+    domain::{Guest, GuestBackup, ObjectRef, PveState, PveTask, Time},
     insight::capacity::Level,
 };
 
@@ -105,7 +105,11 @@ impl Lines<'_> {
     fn guest_status(&mut self, guest: &Guest) {
         let amount = |value: Option<u64>| value.map_or_else(|| "not readable".into(), bytes);
         self.head("Status");
-        self.field_at("status", &*guest.status, super::views::guest_level(guest));
+        self.field_at(
+            "status",
+            guest.status_label(),
+            super::views::guest_level(guest),
+        );
         self.field("name", &*guest.name);
         let host = ObjectRef::new("pve-node", &guest.host, &guest.node);
         let state = self.inventory.proxmox.get(&guest.host);
@@ -187,19 +191,20 @@ impl Lines<'_> {
     }
 
     fn backups(&mut self, guest: &Guest) {
-        match guest.last_backup {
-            None => {
+        match guest.backup_status() {
+            GuestBackup::Unknown => {
                 self.head("Backups");
                 self.note(
                     "They cannot all be read, so their age is not known.",
                     Level::Warning,
                 );
             }
-            Some(None) => {
+            GuestBackup::Missing(defect) => {
                 self.head("Backups");
-                self.note("There is none.", Level::Warning);
+                let missing = GuestBackup::describe_missing(defect);
+                self.note(format!("It has {missing}."), Level::Warning);
             }
-            Some(Some(_)) => self.head(format!("Backups · {}", guest.backups.len())),
+            GuestBackup::Usable(_) => self.head(format!("Backups · {}", guest.backups.len())),
         }
         for one in guest.backups.iter().take(BACKUPS) {
             let mut text = format!("{} ago", age(one.at, self.now));
@@ -209,11 +214,13 @@ impl Lines<'_> {
             if one.protected {
                 text.push_str(" protected");
             }
-            let bad = !matches!(&*one.verified, "" | "ok");
-            if !one.verified.is_empty() {
-                text.push_str(&format!(" verified: {}", one.verified));
+            let defect = guest.backup_defect(one);
+            match defect {
+                Some(defect) => text.push_str(&format!(" not usable: it {defect}")),
+                None if one.verified.is_empty() => {}
+                None => text.push_str(&format!(" verified: {}", one.verified)),
             }
-            let level = if bad { Level::Critical } else { Level::Ok };
+            let level = defect.map_or(Level::Ok, |_| Level::Critical);
             self.field_at(&one.storage, format!("{text}  {}", one.name), level);
         }
     }

@@ -120,7 +120,7 @@ impl Lines<'_> {
             self.out.push(DetailLine::Link(
                 guest.name.to_string(),
                 object,
-                guest.status.to_string(),
+                guest.status_label().to_owned(),
                 super::views::guest_level(guest),
             ));
         }

@@ -97,7 +97,10 @@ impl Lines<'_> {
         self.head(format!("Backups · {} · {}", found.len(), bytes(size)));
         for (guest, one) in found.into_iter().take(BACKUPS) {
             let size = one.size.map_or_else(String::new, bytes);
-            let words = format!("{:>4} ago {size:>9}", age(one.at, self.now));
+            let mut words = format!("{:>4} ago {size:>9}", age(one.at, self.now));
+            if let Some(defect) = guest.backup_defect(one) {
+                words.push_str(&format!(" not usable: it {defect}"));
+            }
             self.field(&guest.name, words);
         }
     }

@@ -209,6 +209,14 @@ fn a_guest_is_known_by_its_number_and_not_destroyed_from_here() {
         assert_eq!((plan.verb, plan.tier), (verb, tier), "{line}");
         assert!(losses(&plan).len() < 2 && says(&plan, "211 dns"), "{line}");
     }
+    for (option, end) in [
+        ("", "left stopped"),
+        ("--start 0", "left stopped"),
+        ("--start=1", "started again"),
+    ] {
+        let plan = planned(&inventory, &format!("pct rollback 211 old {option}")).unwrap();
+        assert!(says(&plan, end), "{option}");
+    }
     for line in ["pct destroy 211", "pvesh delete /nodes/pve/lxc/211"] {
         let refused = planned(&inventory, line);
         assert!(matches!(refused, Err(Refusal::Elsewhere(..))), "{line}");

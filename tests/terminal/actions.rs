@@ -393,6 +393,25 @@ fn guests() {
 }
 
 #[test]
+fn frozen_and_hibernated_guests() {
+    let faults = |world: &crate::world::World| {
+        for fault in ["215/io-error", "221/hibernated", "210/backup-corrupt"] {
+            assert!(world.lab.inject_pve_fault(&format!("guest/{fault}")));
+        }
+    };
+    let mut session = Session::after(faults, "", &[]);
+    session.screen.row("incidents", "frozen");
+    session.screen.wait("nautobot (VM 215) is frozen");
+    session.screen.break_glass("a walk through the actions");
+    session.act("guests", "nautobot", "stop", "is stopped · qm stop 215");
+    session.act("guests", "gitlab", "start", "is running · qm start 221");
+    session.screen.row("guests", "traefik");
+    session.screen.choose("roll back to snapshot");
+    session.screen.wait("the newest one failed verification");
+    session.screen.wait("lose the data of traefik");
+}
+
+#[test]
 fn applications() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");

@@ -110,23 +110,29 @@ pub fn judge(question: &Question<'_>) -> Judgement {
     let rights = rights::Rights::of(inventory, extras, &catalogue);
     let mut findings = rules::all(&estate);
     findings.extend(suppress::expired(suppressions, now));
-    findings.retain(|one| {
-        !profile.policy.off.iter().any(|id| **id == *one.id) && rights.allow(&one.id, &one.object)
-    });
+    findings.retain(|one| rights.allow(&one.id, &one.object));
+    // these do not depend on what can be read in the cluster
+    findings.extend(rules::guests::find(&estate));
+    findings.retain(|one| !profile.policy.off.iter().any(|id| **id == *one.id));
     for one in &mut findings {
         if let Some((id, rule)) = catalogue.get(&one.id) {
             one.id = id.clone();
             one.title = rule.title.clone();
-            one.why = rule.why.clone();
-            one.fix.summary = rule.fix.clone();
+            // a finding about a guest brings its own text
+            if one.why.is_empty() {
+                one.why = rule.why.clone();
+                one.fix.summary = rule.fix.clone();
+            }
         }
         one.suppressed = suppress::accepted(suppressions, one, now);
     }
     let findings = merged(findings);
+    let mut not_judged = rights.not_judged(&profile.policy.off);
+    not_judged.extend(rules::guests::not_checked(&estate));
     Judgement {
         score: score::scores(&estate, &findings),
         findings,
-        not_judged: rights.not_judged(&profile.policy.off),
+        not_judged,
         absent: rights.absent,
     }
 }

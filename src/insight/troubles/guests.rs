@@ -2,7 +2,7 @@
 
 use super::{Trouble, trouble};
 use crate::{
-    domain::{ObjectRef, Profile, PveState, Text},
+    domain::{GuestState, ObjectRef, Profile, PveState, Text},
     insight::Level,
     inventory::Inventory,
 };
@@ -10,7 +10,7 @@ use crate::{
 /// Collects the symptoms of every Proxmox VE host.
 pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
     for (host, state) in inventory.proxmox.iter() {
-        stopped(state, host, found);
+        down(state, host, found);
         not_reporting(state, host, found);
         failed_backups(state, host, found);
         storages(state, host, profile, found);
@@ -18,23 +18,28 @@ pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trou
     }
 }
 
-/// Stopped guests that are set to start at boot.
-fn stopped(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
-    let stopped = state.guests.iter().filter(|guest| {
-        !guest.template && &*guest.status == "stopped" && guest.onboot == Some(true)
-    });
-    for guest in stopped {
+/// Guests that have failed, or are set to start at boot and are not running.
+fn down(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
+    for guest in state.guests.iter().filter(|guest| guest.is_down()) {
         let change = guest.last_change.as_ref();
-        let who = change
-            .filter(|change| !change.user.is_empty())
-            .map(|change| format!("; last {} by {}", change.words(), change.user));
+        let (why, since) = match guest.state() {
+            GuestState::IoError => ("QEMU froze it after a disk error".into(), None),
+            GuestState::Crashed => ("the VM has crashed".into(), None),
+            _ => {
+                let who = change
+                    .filter(|change| !change.user.is_empty())
+                    .map(|change| format!("; last {} by {}", change.words(), change.user));
+                let why = format!("it is set to start at boot{}", who.unwrap_or_default());
+                (why, change.and_then(|change| change.at))
+            }
+        };
         found.push(Trouble {
-            why: format!("it is set to start at boot{}", who.unwrap_or_default()),
-            since: change.and_then(|change| change.at),
+            why,
+            since,
             ..trouble(
                 Level::Critical,
                 ObjectRef::new(guest.kind.as_str(), host, &guest.id.to_string()),
-                format!("{} {}", guest.name, guest.status),
+                format!("{} {}", guest.name, guest.status_label()),
             )
         });
     }
@@ -124,11 +129,10 @@ fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     }
 }
 
-/// Each node's newest backup task, if it failed.
+/// Each node's newest unresolved backup failure.
 fn failed_backups(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
     for node in &state.nodes {
-        let newest = state.last_backup(&node.name);
-        let Some(task) = newest.filter(|task| task.failed()) else {
+        let Some(task) = state.failed_backup(&node.name) else {
             continue;
         };
         let why = match &*task.error {

@@ -23,6 +23,8 @@ pub(super) struct Guest {
     pub address: &'static str,
     /// Second of its start; `None` while stopped.
     pub since: Option<i64>,
+    /// QEMU's run state, where a VM has a process and is not running.
+    pub frozen: Option<&'static str>,
     pub lock: Option<&'static str>,
     pub onboot: bool,
     pub snapshots: Vec<Snapshot>,
@@ -33,6 +35,8 @@ pub(super) struct Guest {
 pub(super) struct Snapshot {
     pub name: String,
     pub at: i64,
+    /// It includes the VM's memory.
+    pub vmstate: bool,
 }
 
 impl Guest {
@@ -40,6 +44,11 @@ impl Guest {
     pub(super) fn title(&self) -> String {
         let word = if self.kind == "lxc" { "CT" } else { "VM" };
         format!("{word} {}", self.id)
+    }
+
+    /// Whether its memory is saved on disk.
+    pub(super) fn is_hibernated(&self) -> bool {
+        self.lock == Some("suspended")
     }
 
     fn word(&self) -> &'static str {
@@ -58,7 +67,7 @@ impl Guest {
         }
         for (name, value) in [
             ("name", json!(self.name)),
-            ("status", json!(self.word())),
+            ("status", json!(self.frozen.unwrap_or(self.word()))),
             ("template", json!(0)),
             ("maxcpu", json!(self.cores)),
             ("maxmem", json!(self.memory << 20)),
@@ -130,7 +139,9 @@ impl Guest {
         }
         if self.kind == "qemu" {
             fields.remove("type");
-            fields.insert("qmpstatus".into(), json!(self.word()));
+            // here `status` only says whether there is a process
+            fields.insert("qmpstatus".into(), fields["status"].clone());
+            fields.insert("status".into(), json!(self.word()));
             fields.insert("agent".into(), json!(1));
         } else {
             fields.remove("memhost");
@@ -223,7 +234,7 @@ impl Guest {
         let mut rows = Vec::new();
         for one in &self.snapshots {
             rows.push(
-                json!({"name": one.name, "snaptime": one.at, "description": "", "parent": parent}),
+                json!({"name": one.name, "snaptime": one.at, "description": "", "parent": parent, "vmstate": i32::from(one.vmstate)}),
             );
             parent = &one.name;
         }
@@ -245,12 +256,14 @@ pub(super) fn all(now: i64, cluster: bool) -> Vec<Guest> {
         memory,
         address,
         since: (days > 0).then_some(now - days * DAY),
+        frozen: None,
         lock: (id == 216).then_some("backup"),
         // all but the one that was made for a day
         onboot: id != 220,
         snapshots: vec![Snapshot {
             name: "pre-upgrade".into(),
             at: now - DAY,
+            vmstate: false,
         }],
     };
     let mut all = vec![

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{
     Asked, Setup,
     answer::{Answered, Failure},
+    fault::{self, Faults},
     guest::{self, Guest},
     node::{self, HERE, Node},
     storage,
@@ -13,6 +14,8 @@ use super::{
 
 /// The lists of everything are so many seconds old at the most.
 const REPORT: i64 = 10;
+/// Ended tasks that `/cluster/tasks` lists for a node.
+const RECENT_TASKS: usize = 25;
 
 /// What there is.
 #[derive(Debug)]
@@ -26,6 +29,7 @@ pub struct Host {
     pid: u32,
     /// How often all tickets were made void.
     pub(super) turn: u32,
+    pub(super) faults: Faults,
 }
 
 /// What was done before: a stop that explains the stopped guest, and a backup that failed.
@@ -69,6 +73,7 @@ impl Host {
             report: (0, Vec::new()),
             pid: 1_221_904,
             turn: 0,
+            faults: Faults::default(),
         }
     }
 
@@ -87,6 +92,38 @@ impl Host {
     pub fn destroy(&mut self, id: &str) -> bool {
         let place = self.guests.iter().position(|one| one.id.to_string() == id);
         place.map(|at| self.guests.remove(at)).is_some()
+    }
+
+    /// Injects a fault, named by the path below `/lab/proxmox`. Returns whether there is such a fault.
+    pub fn inject(&mut self, path: &[&str]) -> bool {
+        match path {
+            ["guest", id, name] => {
+                // the next request gets a new report
+                self.report.0 = 0;
+                let mut guests = self.guests.iter_mut();
+                let guest = guests.find(|guest| guest.id.to_string() == *id);
+                guest.is_some_and(|guest| fault::inject(guest, name, &mut self.faults))
+            }
+            ["revoke", privilege] => {
+                self.faults.revoked.insert((*privilege).to_owned());
+                true
+            }
+            ["tasks", kind, count] => count
+                .parse()
+                .map(|count| self.add_tasks(kind, count))
+                .is_ok(),
+            _ => false,
+        }
+    }
+
+    /// Adds successful tasks about guest 210 that ended a minute ago.
+    fn add_tasks(&mut self, kind: &str, count: u16) {
+        let times = (60, 1, jiff::Timestamp::now().as_second());
+        for _ in 0..count {
+            self.pid += 1;
+            self.tasks
+                .push(Task::past(self.pid, kind, "210", times, ("OK", &[])));
+        }
     }
 
     /// Its hosts.
@@ -200,10 +237,13 @@ impl Host {
     /// never has.
     pub(super) fn recent_tasks(&self, asked: &Asked<'_>) -> Value {
         let all = asked.may("/", "Sys.Audit");
+        let first_recent = self.tasks.len().saturating_sub(RECENT_TASKS);
         let rows: Vec<Value> = self
             .tasks
             .iter()
-            .map(|task| task.row(asked.now))
+            .enumerate()
+            .filter(|(nth, task)| *nth >= first_recent || !task.is_over(asked.now))
+            .map(|(_, task)| task.row(asked.now))
             .filter(|row| all || row["user"] == asked.login.user.as_str())
             .collect();
         json!(rows)
@@ -220,6 +260,11 @@ impl Host {
             .filter(|task| all || task.user == asked.login.user)
             .filter(|task| source == "all" || task.is_over(asked.now) == (source == "archive"))
             .filter(|task| asked.parameter("vmid").is_none_or(|id| task.about == id))
+            .filter(|task| {
+                asked
+                    .parameter("typefilter")
+                    .is_none_or(|kind| task.kind == kind)
+            })
             .filter(|task| asked.parameter("errors") != Some("1") || task.exit != "OK")
             .map(|task| {
                 if source == "archive" {

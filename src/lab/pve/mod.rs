@@ -4,6 +4,7 @@
 
 mod account;
 mod answer;
+mod fault;
 mod guest;
 mod host;
 mod node;
@@ -25,6 +26,7 @@ use super::Lab;
 pub use account::{Account, USER};
 use account::{Login, Seal};
 use answer::{Answered, Failure, bare, success};
+use fault::Faults;
 use guest::Guest;
 pub use host::Host;
 use node::HERE;
@@ -55,6 +57,8 @@ struct Asked<'a> {
     now: i64,
     /// When the lab began.
     began: i64,
+    /// The injected faults that are not part of a guest.
+    faults: Faults,
 }
 
 impl Asked<'_> {
@@ -69,7 +73,8 @@ impl Asked<'_> {
     }
 
     fn may(&self, path: &str, privilege: &str) -> bool {
-        self.login.account.may(self.release, path, privilege)
+        !self.faults.revoked.contains(privilege)
+            && self.login.account.may(self.release, path, privilege)
     }
 
     /// Refuses who lacks a right.
@@ -160,6 +165,7 @@ pub async fn handle(
         parameters,
         now: jiff::Timestamp::now().as_second(),
         began: host.began(),
+        faults: host.faults.clone(),
     };
     host.settle(asked.now);
     match route(&mut host, &asked, path) {
@@ -275,10 +281,18 @@ fn route(
 }
 
 fn permissions(asked: &Asked<'_>) -> Value {
-    match asked.parameter("path") {
+    let mut paths = match asked.parameter("path") {
         None => asked.login.account.permissions(asked.release),
         Some(one) => json!({one: asked.login.account.held(asked.release, one)}),
+    };
+    let held = paths
+        .as_object_mut()
+        .into_iter()
+        .flat_map(|paths| paths.values_mut());
+    for privileges in held.filter_map(Value::as_object_mut) {
+        privileges.retain(|privilege, _| !asked.faults.revoked.contains(privilege));
     }
+    paths
 }
 
 fn below_node(
@@ -339,6 +353,9 @@ fn one_guest(host: &mut Host, asked: &Asked<'_>, kind: &str, id: &str, rest: &[&
         return read_guest(guest, asked, rest);
     };
     deed.check(asked)?;
+    if guest.kind == "qemu" && matches!(deed, Deed::Rollback { start: true, .. }) {
+        asked.needs(&format!("/vms/{id}"), "VM.PowerMgmt")?;
+    }
     if let Some(why) = deed.refused(guest) {
         return Err(Failure::new(500, why));
     }
@@ -356,6 +373,7 @@ fn deed(asked: &Asked<'_>, rest: &[&str]) -> Result<Option<Deed>, Failure> {
         ("POST", ["status", "shutdown"]) => Deed::Shutdown,
         ("POST", ["status", "stop"]) => Deed::Stop,
         ("POST", ["status", "reboot"]) => Deed::Reboot,
+        ("POST", ["status", "resume"]) => Deed::Resume,
         ("POST", ["snapshot"]) => {
             Deed::Snapshot(asked.parameter("snapname").unwrap_or_default().to_owned())
         }

@@ -42,10 +42,28 @@ const STORAGES: [Storage; 3] = [
     },
 ];
 
+/// A Proxmox Backup Server. It exists once a backup fault is injected.
+const PBS: Storage = Storage {
+    name: "pbs",
+    kind: "pbs",
+    content: "backup",
+    used: 300,
+    total: 4096,
+};
+
+fn storages(asked: &Asked<'_>) -> impl Iterator<Item = &'static Storage> {
+    let has_pbs = !asked.faults.bad_backups.is_empty();
+    STORAGES.iter().chain(has_pbs.then_some(&PBS))
+}
+
 impl Storage {
+    fn is_shared(&self) -> bool {
+        matches!(self.kind, "nfs" | "pbs")
+    }
+
     /// Its row in `/cluster/resources`, one for each node. A node that is off reports no sizes.
     fn row(&self, node: &Node) -> Value {
-        let mut row = json!({"id": format!("storage/{}/{}", node.name, self.name), "type": "storage", "storage": self.name, "node": node.name, "plugintype": self.kind, "status": "unknown", "shared": i32::from(self.kind == "nfs"), "content": self.content});
+        let mut row = json!({"id": format!("storage/{}/{}", node.name, self.name), "type": "storage", "storage": self.name, "node": node.name, "plugintype": self.kind, "status": "unknown", "shared": i32::from(self.is_shared()), "content": self.content});
         if node.online {
             row["status"] = json!("available");
             row["disk"] = json!(self.used << 30);
@@ -56,7 +74,7 @@ impl Storage {
 
     #[allow(clippy::cast_precision_loss)] // a share
     fn listed(&self) -> Value {
-        json!({"storage": self.name, "type": self.kind, "content": self.content, "enabled": 1, "active": 1, "shared": i32::from(self.kind == "nfs"), "total": self.total << 30, "used": self.used << 30, "avail": (self.total - self.used) << 30, "used_fraction": self.used as f64 / self.total as f64})
+        json!({"storage": self.name, "type": self.kind, "content": self.content, "enabled": 1, "active": 1, "shared": i32::from(self.is_shared()), "total": self.total << 30, "used": self.used << 30, "avail": (self.total - self.used) << 30, "used_fraction": self.used as f64 / self.total as f64})
     }
 
     fn is_seen(&self, asked: &Asked<'_>) -> bool {
@@ -70,7 +88,7 @@ pub(super) fn rows(asked: &Asked<'_>, nodes: &[Node]) -> Vec<Value> {
     nodes
         .iter()
         .flat_map(|node| {
-            let seen = STORAGES.iter().filter(|one| one.is_seen(asked));
+            let seen = storages(asked).filter(|one| one.is_seen(asked));
             seen.map(|one| one.row(node))
         })
         .collect()
@@ -80,7 +98,7 @@ pub(super) fn rows(asked: &Asked<'_>, nodes: &[Node]) -> Vec<Value> {
 pub(super) fn route(asked: &Asked<'_>, rest: &[&str]) -> Answered {
     match rest {
         [] => {
-            let seen = STORAGES.iter().filter(|one| one.is_seen(asked));
+            let seen = storages(asked).filter(|one| one.is_seen(asked));
             Ok(seen
                 .map(Storage::listed)
                 .filter(|row| {
@@ -92,7 +110,7 @@ pub(super) fn route(asked: &Asked<'_>, rest: &[&str]) -> Answered {
         }
         [name, "status"] => {
             asked.needs(&format!("/storage/{name}"), "Datastore.Audit")?;
-            let mut row = find(name)
+            let mut row = find(asked, name)
                 .ok_or_else(|| Failure::parameter("storage", "No such storage."))?
                 .listed();
             if let Some(fields) = row.as_object_mut() {
@@ -106,15 +124,15 @@ pub(super) fn route(asked: &Asked<'_>, rest: &[&str]) -> Answered {
     }
 }
 
-fn find(name: &str) -> Option<&'static Storage> {
-    STORAGES.iter().find(|one| one.name == name)
+fn find(asked: &Asked<'_>, name: &str) -> Option<&'static Storage> {
+    storages(asked).find(|one| one.name == name)
 }
 
 /// What a storage holds. Rows that somebody may not see are dropped without a word.
 fn content(asked: &Asked<'_>, name: &str) -> Answered {
     let place = format!("/storage/{name}");
     asked.needs(&place, "Datastore.Audit")?;
-    if find(name).is_none() {
+    if find(asked, name).is_none() {
         let why = format!("storage '{name}' does not exist");
         return Err(Failure::new(500, why));
     }
@@ -127,7 +145,7 @@ fn content(asked: &Asked<'_>, name: &str) -> Answered {
             .parameter("vmid")
             .is_none_or(|id| id.parse::<u32>().is_ok_and(|id| row["vmid"] == id))
     };
-    Ok(backups(name, asked.began)
+    Ok(backups(name, asked)
         .into_iter()
         .filter(|(_, row)| wanted(row))
         .filter(|(id, _)| {
@@ -139,11 +157,17 @@ fn content(asked: &Asked<'_>, name: &str) -> Answered {
 }
 
 /// Backups of a storage, and whose they are: of last night for most, old for one, none for another.
-fn backups(storage: &str, began: i64) -> Vec<(u32, Value)> {
+/// A guest with a backup fault has only its bad backup.
+fn backups(storage: &str, asked: &Asked<'_>) -> Vec<(u32, Value)> {
+    let night = asked.began - 10_800;
+    let bad = &asked.faults.bad_backups;
+    if storage == PBS.name {
+        let rows = bad.iter().map(|(id, backup)| (*id, backup.row(*id, night)));
+        return rows.collect();
+    }
     if storage != "truenas-nfs" {
         return Vec::new();
     }
-    let night = began - 10_800;
     [
         (210, "lxc", night),
         (211, "lxc", night + 41),
@@ -156,6 +180,7 @@ fn backups(storage: &str, began: i64) -> Vec<(u32, Value)> {
         (221, "qemu", night + 110),
     ]
     .into_iter()
+    .filter(|(id, ..)| !bad.contains_key(id))
     .map(|(id, kind, at)| {
         let name = jiff::Timestamp::from_second(at)
             .unwrap_or_default()

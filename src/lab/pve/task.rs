@@ -16,6 +16,7 @@ pub(super) enum Deed {
     Shutdown,
     Stop,
     Reboot,
+    Resume,
     Snapshot(String),
     Rollback { name: String, start: bool },
     DeleteSnapshot(String),
@@ -25,7 +26,9 @@ impl Deed {
     /// The right that it needs on the guest.
     pub(super) const fn privilege(&self) -> &'static str {
         match self {
-            Self::Start | Self::Shutdown | Self::Stop | Self::Reboot => "VM.PowerMgmt",
+            Self::Start | Self::Shutdown | Self::Stop | Self::Reboot | Self::Resume => {
+                "VM.PowerMgmt"
+            }
             Self::Snapshot(_) | Self::Rollback { .. } | Self::DeleteSnapshot(_) => "VM.Snapshot",
         }
     }
@@ -37,6 +40,7 @@ impl Deed {
             Self::Shutdown => "shutdown",
             Self::Stop => "stop",
             Self::Reboot => "reboot",
+            Self::Resume => "resume",
             Self::Snapshot(_) => "snapshot",
             Self::Rollback { .. } => "rollback",
             Self::DeleteSnapshot(_) => "delsnapshot",
@@ -68,6 +72,7 @@ impl Deed {
             Self::Stop => asked.knows(&["overrule-shutdown", "timeout"]),
             Self::Shutdown => asked.knows(&["timeout", "forceStop"]),
             Self::Reboot => asked.knows(&["timeout"]),
+            Self::Resume => asked.knows(&[]),
             Self::Rollback { .. } => asked.knows(&["start"]),
             Self::DeleteSnapshot(_) => asked.knows(&["force"]),
             Self::Snapshot(name) => {
@@ -110,6 +115,12 @@ impl Deed {
             }
             // the real one says VM of a container too
             Self::Reboot if !running => Some(format!("VM {id} not running")),
+            Self::Resume if !running && !guest.is_hibernated() => {
+                Some(format!("VM {id} not running"))
+            }
+            Self::Shutdown | Self::Reboot if guest.frozen == Some("paused") => {
+                Some("VM is paused - cannot shutdown".into())
+            }
             _ => None,
         }
     }
@@ -117,13 +128,17 @@ impl Deed {
     /// Why its task will fail.
     fn fails(&self, guest: &Guest) -> Option<String> {
         let known = |name: &str| guest.snapshots.iter().any(|one| one.name == name);
-        if let Some(lock) = guest.lock {
+        let wakes = guest.is_hibernated() && matches!(self, Self::Start | Self::Resume);
+        if let Some(lock) = guest.lock.filter(|_| !wakes) {
             let word = if guest.kind == "lxc" { "CT" } else { "VM" };
             return Some(format!("{word} is locked ({lock})"));
         }
         match self {
             Self::Start if guest.since.is_some() => {
                 Some(format!("VM {} already running", guest.id))
+            }
+            Self::Shutdown | Self::Reboot if guest.frozen.is_some() => {
+                Some("VM quit/powerdown failed - got timeout".into())
             }
             Self::Snapshot(name) if known(name) => {
                 Some(format!("snapshot name '{name}' already used"))
@@ -137,16 +152,28 @@ impl Deed {
 
     /// What is different afterwards.
     fn apply(&self, guest: &mut Guest, now: i64) {
+        if !matches!(self, Self::Snapshot(_) | Self::DeleteSnapshot(_)) {
+            guest.frozen = None;
+        }
+        if guest.is_hibernated() {
+            guest.lock = None;
+        }
         match self {
             Self::Start | Self::Reboot => guest.since = Some(now),
+            Self::Resume => guest.since = guest.since.or(Some(now)),
             Self::Shutdown | Self::Stop => guest.since = None,
             Self::Snapshot(name) => guest.snapshots.push(Snapshot {
                 name: name.clone(),
                 at: now,
+                vmstate: false,
             }),
             Self::DeleteSnapshot(name) => guest.snapshots.retain(|one| one.name != *name),
-            // it is stopped first, and stays so
-            Self::Rollback { start, .. } => guest.since = start.then_some(now),
+            // it is stopped first, and stays so unless the snapshot has its memory
+            Self::Rollback { name, start } => {
+                let mut snapshots = guest.snapshots.iter();
+                let resumes = snapshots.any(|snapshot| snapshot.name == *name && snapshot.vmstate);
+                guest.since = (*start || resumes).then_some(now);
+            }
         }
     }
 }

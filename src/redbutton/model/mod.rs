@@ -4,6 +4,7 @@ pub(super) mod app_snapshot;
 pub(super) mod batch;
 pub(super) mod cancel;
 pub(super) mod dry_run;
+pub(super) mod guest_action;
 pub(super) mod impact_line;
 pub(super) mod outcome;
 pub(super) mod plan;

@@ -34,7 +34,7 @@ pub fn plan(
     now: Time,
 ) -> Result<Plan, Refusal> {
     if !objects.is_empty() && objects.iter().all(ObjectRef::is_guest) {
-        return proxmox::plan(inventory, profile, verb, objects, now);
+        return proxmox::plan(inventory, profile, verb, objects, None, now);
     }
     plan_part(inventory, profile, verb, objects, &[], now)
 }

@@ -10,7 +10,8 @@ use serde_json::Value;
 
 use super::{
     client::{Client, PveError},
-    rights, translate,
+    rights,
+    translate::{self, ListedBackup},
 };
 use crate::domain::{Backup, Guest, PveState, PveStorage, Text};
 
@@ -31,7 +32,7 @@ type Place = (Text, Text);
 /// What one storage holds.
 #[derive(Clone, Default)]
 struct Holding {
-    of: BTreeMap<u32, Vec<Backup>>,
+    of: BTreeMap<u32, Vec<ListedBackup>>,
     whole: bool,
 }
 
@@ -75,7 +76,13 @@ impl Backups {
                     let holding = Holding::new(&storage.name, &rows, held);
                     self.held.insert(place(storage), holding);
                 }
-                Err(why) => failed.push(why),
+                Err(why) => {
+                    // nothing can be restored from an inactive storage, whatever it listed before
+                    if storage.active == Some(false) {
+                        self.held.remove(&place(storage));
+                    }
+                    failed.push(why);
+                }
             }
         }
         let known: BTreeSet<Place> = holders().map(place).collect();
@@ -86,23 +93,28 @@ impl Backups {
         failed
     }
 
-    /// Gives a guest its own. One without any has none only where everything could be read.
+    /// Gives a guest the backups listed under its ID. It is known to have no usable one only if every
+    /// storage could be read.
     pub(super) fn give(&self, guest: &mut Guest) {
-        let own = self.held.values().filter_map(|one| one.of.get(&guest.id));
-        let mut own: Vec<Backup> = own.flatten().cloned().collect();
-        if own.is_empty() && !self.whole {
-            return;
-        }
-        own.sort_by_key(|one| std::cmp::Reverse(one.at));
-        guest.last_backup = Some(own.first().and_then(|one| one.at));
-        guest.backups = own;
+        let listed = self.held.values().filter_map(|held| held.of.get(&guest.id));
+        // Another type's backup is kept, to be shown with its defect, unless it would pass for usable:
+        // a storage plugin need not put the type into the name.
+        let kept = listed.flatten().filter(|row| {
+            let is_own_type = ["", "unknown", guest.kind.as_str()].contains(&&*row.subtype);
+            is_own_type || guest.backup_defect(&row.backup).is_some()
+        });
+        let mut backups: Vec<Backup> = kept.map(|row| row.backup.clone()).collect();
+        backups.sort_by_key(|backup| std::cmp::Reverse(backup.at));
+        guest.backups = backups;
+        let newest = guest.newest_usable_backup();
+        guest.last_backup = (newest.is_some() || self.whole).then_some(newest);
     }
 }
 
 impl Holding {
     fn new(storage: &str, rows: &Value, held: &Value) -> Self {
         let path = format!("/storage/{storage}");
-        let mut of: BTreeMap<u32, Vec<Backup>> = BTreeMap::new();
+        let mut of: BTreeMap<u32, Vec<ListedBackup>> = BTreeMap::new();
         for (id, backup) in translate::backups(storage, rows) {
             of.entry(id).or_default().push(backup);
         }

@@ -64,17 +64,18 @@ where
     }
 }
 
-/// The first error in the log of a task that has ended; empty where there is none.
-pub(super) async fn first_error(client: &Client, task: &PveTask) -> Result<Text, PveError> {
+/// A summary of the errors in the log of an ended backup task; empty where there is none.
+pub(super) async fn error_summary(client: &Client, task: &PveTask) -> Result<Text, PveError> {
     let path = format!(
         "/nodes/{}/tasks/{}/log?limit={LONGEST}",
         task.node, task.upid
     );
     let rows = client.get_within(&path, PATIENCE).await?;
-    let mut errors = lines(&rows)
+    let errors: Vec<&str> = lines(&rows)
         .into_iter()
-        .filter_map(|line| line.strip_prefix("ERROR: "));
-    Ok(errors.next().unwrap_or_default().into())
+        .filter_map(|line| line.strip_prefix("ERROR: "))
+        .collect();
+    Ok(PveTask::summarize_errors(&errors))
 }
 
 /// The lines of a page. An empty file has one that the server made up, which is none.

@@ -11,9 +11,9 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::{
+    backup_tasks::BackupTasks,
     backups::Backups,
     client::{Client, PveError},
-    log::first_error,
     own_path, rights, translate, truthy,
 };
 use crate::domain::{Guest, GuestKind, PveState, PveTask, Snapshot, Text, Time};
@@ -38,6 +38,7 @@ pub(super) struct Keep {
     guests: BTreeMap<u32, Guest>,
     details: BTreeMap<u32, Detail>,
     backups: Backups,
+    backup_tasks: BackupTasks,
     nodes: BTreeMap<Text, Value>,
     /// When a task was first seen to be over, by this machine's clock; nothing of those that were long
     /// over when the console began.
@@ -46,9 +47,6 @@ pub(super) struct Keep {
     fresh: BTreeMap<u32, (Instant, Value)>,
     /// What of it could not be read the last time.
     gaps: Vec<Text>,
-    /// The first errors in the logs of failed backups, by their tasks; empty where there is none, or the
-    /// log could not be read.
-    errors: BTreeMap<Text, Text>,
 }
 
 /// What a guest's own paths tell.
@@ -73,12 +71,11 @@ pub(super) async fn look(client: &Client, keep: &mut Keep) -> Result<PveState, P
     if keep.slow.is_none_or(|at| at.elapsed() > pause) {
         slow(client, keep, &state, &held).await?;
         keep.slow = Some(Instant::now());
-        keep.errors.retain(|_, error| !error.is_empty());
         // it took its time: what was read before it is old
         state = resources(client).await?;
     }
     state.tasks = tasks(client, &state, &held).await?;
-    explain(client, keep, &mut state).await;
+    keep.backup_tasks.add_to(client, &mut state).await;
     state.version = keep.version.clone();
     state.cluster = keep.cluster.0.clone();
     state.quorate = keep.cluster.1;
@@ -144,31 +141,6 @@ async fn tasks(client: &Client, state: &PveState, held: &Value) -> Result<Vec<Pv
     }
     all.sort_by_key(|task| std::cmp::Reverse(task.started));
     Ok(all)
-}
-
-/// Adds to the newest backup of each node why it failed. A log is read once; one that told
-/// nothing is asked for again with what is read less often.
-async fn explain(client: &Client, keep: &mut Keep, state: &mut PveState) {
-    let newest = state
-        .nodes
-        .iter()
-        .filter_map(|node| state.last_backup(&node.name));
-    let failed: Vec<PveTask> = newest.filter(|task| task.failed()).cloned().collect();
-    keep.errors
-        .retain(|upid, _| failed.iter().any(|task| task.upid == *upid));
-    let online = state.nodes.iter().filter(|node| &*node.status == "online");
-    let online: BTreeSet<Text> = online.map(|node| node.name.clone()).collect();
-    for task in failed.iter().filter(|task| online.contains(&task.node)) {
-        if !keep.errors.contains_key(&task.upid) {
-            let error = first_error(client, task).await.unwrap_or_default();
-            keep.errors.insert(task.upid.clone(), error);
-        }
-    }
-    for task in &mut state.tasks {
-        if let Some(error) = keep.errors.get(&task.upid) {
-            task.error = error.clone();
-        }
-    }
 }
 
 /// What nodes that are off hide.
@@ -258,6 +230,7 @@ async fn slow(
     let online = state.nodes.iter().filter(|node| &*node.status == "online");
     let online: BTreeSet<&str> = online.map(|node| &*node.name).collect();
     let mut failed = keep.backups.read(client, state, held, &online).await;
+    failed.extend(keep.backup_tasks.read(client, &online).await);
     for name in &online {
         let path = format!("/nodes/{name}/status");
         if let Ok(status) = client.get_within(&path, PATIENCE).await {

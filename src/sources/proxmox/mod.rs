@@ -1,6 +1,7 @@
 //! Proxmox VE: nodes, guests, storages and tasks, polled with credentials that only read.
 
 mod answer;
+mod backup_tasks;
 mod backups;
 mod client;
 mod credentials;
@@ -191,8 +192,15 @@ pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, 
 
 /// The state and the lock of a guest, from `status/current`.
 pub(crate) fn words(current: &Value) -> String {
-    let text = |field: &str| current[field].as_str().unwrap_or_default();
-    Guest::standing(text("status"), text("lock"))
+    let lock = current["lock"].as_str().unwrap_or_default();
+    Guest::standing(run_state(current), lock)
+}
+
+/// The status in `status/current` as `/cluster/resources` reports it. There `status` is `running`
+/// for any VM with a process, and `qmpstatus` has its real state.
+pub(crate) fn run_state(current: &Value) -> &str {
+    let status = current["qmpstatus"].as_str();
+    status.or(current["status"].as_str()).unwrap_or_default()
 }
 
 fn failed(why: &PveError, heard: Option<Time>, pause: Option<Duration>) -> SourceState {
@@ -218,7 +226,7 @@ fn own_path(guest: &Guest) -> String {
 }
 
 /// The API's booleans are numbers, and sometimes text.
-fn truthy(value: &Value) -> bool {
+pub(crate) fn truthy(value: &Value) -> bool {
     match value {
         Value::Bool(yes) => *yes,
         Value::Number(number) => number.as_i64() == Some(1),

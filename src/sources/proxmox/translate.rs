@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::truthy;
+use super::{run_state, truthy};
 use crate::domain::{
     Backup, Guest, GuestChange, GuestKind, PveNode, PveState, PveStorage, PveTask, Snapshot, Text,
     Time,
@@ -182,8 +182,16 @@ pub(super) fn cluster(rows: &Value) -> (Text, Option<bool>) {
     )
 }
 
-/// Backups of a storage, by guest.
-pub(super) fn backups(storage: &str, rows: &Value) -> Vec<(u32, Backup)> {
+/// A row of a storage's backup list.
+#[derive(Clone)]
+pub(super) struct ListedBackup {
+    pub backup: Backup,
+    /// `qemu`, `lxc` or `openvz`; `unknown` or empty where the storage does not say.
+    pub subtype: Text,
+}
+
+/// Backups of a storage, by guest ID.
+pub(super) fn backups(storage: &str, rows: &Value) -> Vec<(u32, ListedBackup)> {
     rows.as_array()
         .into_iter()
         .flatten()
@@ -201,7 +209,9 @@ pub(super) fn backups(storage: &str, rows: &Value) -> Vec<(u32, Backup)> {
                 protected: truthy(&row["protected"]),
                 verified: text(&row["verification"]["state"]),
             };
-            Some((u32::try_from(count(&row["vmid"])?).ok()?, backup))
+            let id = u32::try_from(count(&row["vmid"])?).ok()?;
+            let subtype = text(&row["subtype"]);
+            Some((id, ListedBackup { backup, subtype }))
         })
         .collect()
 }
@@ -233,12 +243,7 @@ pub(super) fn config(rows: &Value) -> Vec<(Text, Text)> {
 
 /// How a guest is right now, by its own path: the lists of everything are up to 20 s old.
 pub(super) fn freshen(guest: &mut Guest, now: &Value) {
-    let paused = now["qmpstatus"].as_str() == Some("paused");
-    guest.status = if paused {
-        "paused".into()
-    } else {
-        text(&now["status"])
-    };
+    guest.status = run_state(now).into();
     guest.lock = text(&now["lock"]);
     guest.uptime = count(&now["uptime"]);
     guest.cpu = share(&now["cpu"]);
@@ -302,7 +307,10 @@ pub(super) fn snapshots(rows: &Value) -> Vec<Snapshot> {
         .map(|row| Snapshot {
             name: text(&row["name"]),
             at: time(&row["snaptime"]),
-            description: text(&row["description"]),
+            description: match row["snapstate"].as_str() {
+                Some(state) => format!("unfinished ({state}) {}", text(&row["description"])).into(),
+                None => text(&row["description"]),
+            },
             parent: text(&row["parent"]),
             with_memory: truthy(&row["vmstate"]),
         })

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{Pane, PaneLine, column, sources, tally};
 use crate::{
-    domain::{Guest, GuestKind, ObjectRef, PveNode, PveState, PveStorage, Text},
+    domain::{Guest, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage, Text},
     insight::capacity::Level,
     tui::{
         app::App,
@@ -48,12 +48,13 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         ),
     };
     let names = column(guests.iter().map(|(_, guest)| &*guest.name), 6, 20);
+    let statuses = column(guests.iter().map(|(_, guest)| guest.status_label()), 8, 14);
     let mut lines = sources::pane_lines(app, sources::proxmox, width);
     lines.extend(hosts(app, width));
     lines.extend(
         guests
             .iter()
-            .map(|(host, guest)| line(app, host, guest, names, width)),
+            .map(|(host, guest)| line(app, host, guest, (names, statuses), width)),
     );
     let (mark, empty) = state(app);
     Pane {
@@ -191,7 +192,13 @@ fn place(app: &App, host: &str, name: &str) -> String {
     }
 }
 
-fn line(app: &App, host: &Text, guest: &Guest, names: usize, width: u16) -> PaneLine {
+fn line(
+    app: &App,
+    host: &Text,
+    guest: &Guest,
+    (names, statuses): (usize, usize),
+    width: u16,
+) -> PaneLine {
     let theme = &app.theme;
     let level = guest_level(guest);
     let (symbol, style) = theme.symbol(level);
@@ -211,7 +218,7 @@ fn line(app: &App, host: &Text, guest: &Guest, names: usize, width: u16) -> Pane
     } else {
         String::new()
     };
-    let rest = usize::from(width).saturating_sub(names + 20 + made_of.len() + of.len());
+    let rest = usize::from(width).saturating_sub(names + statuses + 12 + made_of.len() + of.len());
     let tail_style = if level == Level::Ok {
         theme.dim()
     } else {
@@ -221,7 +228,10 @@ fn line(app: &App, host: &Text, guest: &Guest, names: usize, width: u16) -> Pane
         Span::styled(format!(" {symbol} "), style),
         Span::styled(pad(&guest.id.to_string(), 5, false), theme.dim()),
         Span::styled(pad(&guest.name, names + 1, false), theme.text()),
-        Span::styled(pad(&guest.status, 9, false), theme.level(level)),
+        Span::styled(
+            pad(guest.status_label(), statuses + 1, false),
+            theme.level(level),
+        ),
         Span::styled(format!("{of}{made_of}"), theme.dim()),
         Span::styled(
             format!("  {}", fit(&tail(app, guest, rest), rest)),
@@ -241,8 +251,10 @@ fn tail(app: &App, guest: &Guest, room: usize) -> String {
         .as_ref()
         .and_then(|all| all.first())
         .map_or("", |address| address);
-    match (&*guest.status, &guest.last_change) {
-        ("running", _) => {
+    match (guest.state(), &guest.last_change) {
+        (GuestState::IoError, _) => "frozen by a disk error".into(),
+        (GuestState::Crashed, _) => "crashed".into(),
+        (GuestState::Running, _) => {
             let up = guest
                 .uptime
                 .map_or_else(String::new, |up| format!("up {}", seconds(up)));

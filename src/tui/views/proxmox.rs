@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Cell, Field, Level, Sheet, Source, hosts::part, since_cell, storage::full};
 use crate::{
-    domain::{Guest, ObjectRef, Profile, PveState, PveStorage, PveTask},
+    domain::{Guest, GuestBackup, GuestState, ObjectRef, Profile, PveState, PveStorage, PveTask},
     tui::{
         rows::Asked,
         text::{bytes, seconds},
@@ -51,26 +51,26 @@ fn part_of<'a>(used: Option<u64>, all: Option<u64>) -> Cell<'a> {
     }
 }
 
-/// How a guest is doing, as one level: a stopped one is a trouble only if it should run.
+/// A guest's health. A stopped one is a problem only if it should run.
 pub(in crate::tui) fn guest_level(guest: &Guest) -> Level {
-    match &*guest.status {
-        "running" => Level::Ok,
-        "stopped" if guest.onboot == Some(true) => Level::Critical,
-        "stopped" => Level::Off,
+    match guest.state() {
+        _ if guest.is_down() => Level::Critical,
+        GuestState::Running => Level::Ok,
+        GuestState::Stopped | GuestState::Hibernated => Level::Off,
         _ => Level::Warning,
     }
 }
 
-/// The age of the newest backup, where it could be read.
+/// The age of the newest usable backup, where it could be read.
 fn backup<'a>(source: &Source<'_>, guest: &Guest) -> Cell<'a> {
-    match &guest.last_backup {
-        None => Cell::number("-", f64::MAX),
-        Some(None) => Cell::number("none", f64::MAX).level(Level::Warning),
-        Some(Some(at)) => {
+    match guest.backup_status() {
+        GuestBackup::Unknown => Cell::number("-", f64::MAX),
+        GuestBackup::Missing(_) => Cell::number("none", f64::MAX).level(Level::Warning),
+        GuestBackup::Usable(at) => {
             let oldest = i64::from(source.profile.backup_max_age_days) * 24;
-            let old = source.now.duration_since(*at).as_hours() > oldest;
+            let old = source.now.duration_since(at).as_hours() > oldest;
             let level = if old { Level::Warning } else { Level::Ok };
-            since_cell(Some(*at), source.now).level(level)
+            since_cell(Some(at), source.now).level(level)
         }
     }
 }
@@ -82,9 +82,9 @@ pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
         Field::<OfHost<Guest>>::new("TYPE", |_, one| Cell::text(one.it().kind.as_str()))
             .between(4, 4),
         Field::<OfHost<Guest>>::new("STATUS", |_, one| {
-            Cell::text(&*one.it().status).level(guest_level(one.it()))
+            Cell::text(one.it().status_label()).level(guest_level(one.it()))
         })
-        .between(7, 12),
+        .between(7, 14),
         Field::<OfHost<Guest>>::new("HOST", |_, one| Cell::text(&*one.it().node))
             .middle()
             .between(8, 24)

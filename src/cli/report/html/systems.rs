@@ -127,7 +127,7 @@ fn guests(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
                 guest.id.to_string(),
                 guest.name.to_string(),
                 guest.kind.as_str().to_owned(),
-                guest.status.to_string(),
+                guest.status_label().to_owned(),
                 guest.memory_max.map_or_else(String::new, bytes),
                 address.map_or_else(String::new, ToString::to_string),
             ];

@@ -3,6 +3,7 @@
 mod access;
 mod capacity;
 mod git;
+pub(super) mod guests;
 mod images;
 mod ingress;
 mod machines;

@@ -19,7 +19,7 @@ use crate::{
 
 const BACKUP_LABEL: &str = "velero.io/backup";
 /// Where a profile does not say how old a backup may be, in days.
-const BACKUP_AGE: u32 = 7;
+pub(super) const BACKUP_AGE: u32 = 7;
 
 pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
     let mut found = Vec::new();

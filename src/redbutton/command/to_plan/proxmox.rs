@@ -1,9 +1,9 @@
 //! Typed commands of Proxmox VE that do what the console does too.
 
 use crate::{
-    domain::{Guest, GuestKind, ObjectRef, Profile, Time},
+    domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Plan, Refusal, Verb, command::Judgement, plan},
+    redbutton::{Plan, Refusal, Verb, command::Judgement, planner::proxmox::plan},
 };
 
 /// What a command does to a guest, in the words of `pct` and `qm`.
@@ -52,7 +52,15 @@ pub(super) fn plan_of(
         Err(why) => return Some(Err(why)),
     };
     let object = ObjectRef::new(deed.kind.as_str(), host, &deed.id.to_string());
-    Some(plan(inventory, profile, verb, &[object], now))
+    let start = Some(asks_to_start(&line));
+    Some(plan(inventory, profile, verb, &[object], start, now))
+}
+
+/// Whether a line has `--start`, `--start 1` or `--start=1`. One dash is accepted too.
+fn asks_to_start(line: &[&str]) -> bool {
+    let mut words = line.iter().flat_map(|word| word.split('='));
+    words.any(|word| matches!(word, "--start" | "-start"))
+        && !matches!(words.next(), Some("0" | "no" | "false" | "off"))
 }
 
 impl Deed<'_> {
@@ -60,6 +68,8 @@ impl Deed<'_> {
     fn verb(&self, guest: &Guest) -> Option<Result<Verb, Refusal>> {
         let back: fn(i64) -> Verb = match self.word {
             "start" => return Some(Ok(Verb::Start)),
+            "resume" if guest.state() == GuestState::Hibernated => return Some(Ok(Verb::Start)),
+            "resume" if self.kind == GuestKind::Qemu => return Some(Ok(Verb::Unpause)),
             "stop" => return Some(Ok(Verb::Stop)),
             "shutdown" => return Some(Ok(Verb::Shutdown)),
             "reboot" => return Some(Ok(Verb::RestartMachine)),

@@ -1,5 +1,7 @@
 //! The client that writes to Proxmox VE: a call starts a task, and the task says what became of it.
 
+mod request;
+
 use std::time::Duration;
 
 use reqwest::Method;
@@ -12,14 +14,18 @@ use super::{
     http,
 };
 use crate::{
+    domain::GuestState,
     journal::Journal,
     redbutton::{
-        Confirmed, DryRun, Outcome, Plan, Stop, Target, Verb,
-        model::outcome::{ProgressFn, WaitResult},
-        planner::proxmox,
+        Confirmed, DryRun, Outcome, Plan, Stop, Target,
+        model::{
+            guest_action::{GuestAction, snapshot_name},
+            outcome::{ProgressFn, WaitResult},
+        },
     },
-    sources::proxmox::{Login, ProxmoxSettings, Said, data, words},
+    sources::proxmox::{Login, ProxmoxSettings, Said, data, run_state, truthy, words},
 };
+use request::{LiveSnapshot, PveCall};
 
 /// An answer that takes longer is lost.
 const TIMEOUT: Duration = Duration::from_secs(32);
@@ -105,10 +111,11 @@ impl PveWriter {
             if let Some(why) = self.changed(target).await {
                 return DryRun::Refused(why);
             }
-            if let Some(why) = self.forbidden(plan.verb, target).await {
-                return DryRun::Refused(why);
-            }
-            if let Err(why) = self.snapshot(plan.verb, target).await {
+            let call = match self.prepare(plan, target).await {
+                Ok((_, _, call)) => call,
+                Err(why) => return DryRun::Refused(why),
+            };
+            if let Some(why) = self.forbidden(&call, target).await {
                 return DryRun::Refused(why);
             }
         }
@@ -131,21 +138,27 @@ impl PveWriter {
         recorded(&confirmed, journal, who, change).await
     }
 
-    /// What was reached, seen to be so; where it is not so, what is there instead.
-    async fn came_of(
+    /// Checks the result of a task that succeeded. Returns the guest's state, as an error if it is not
+    /// the expected one.
+    async fn verify(
         &self,
-        verb: Verb,
+        action: GuestAction,
         snapshot: &str,
         target: &Target,
-        on_progress: ProgressFn<'_>,
+        state: String,
     ) -> Result<String, String> {
-        let now = self.settled(verb, target, on_progress).await?;
         let guest = &target.title;
-        let (name, wanted) = match verb {
-            Verb::Snapshot(second) => (proxmox::snapshot_name(second), true),
-            Verb::DropSnapshot(_) => (snapshot.to_owned(), false),
-            Verb::RestoreSnapshot(_) => return Ok(format!("{guest} is back at {snapshot}; {now}")),
-            _ => return Ok(now),
+        let (name, wanted) = match action {
+            GuestAction::TakeSnapshot(second) => (snapshot_name(second), true),
+            GuestAction::DeleteSnapshot(_) => (snapshot.to_owned(), false),
+            GuestAction::Rollback(_) => {
+                return Ok(format!("{guest} is back at {snapshot}; {state}"));
+            }
+            GuestAction::Start
+            | GuestAction::Resume
+            | GuestAction::Shutdown
+            | GuestAction::Reboot
+            | GuestAction::Stop => return Ok(state),
         };
         let rows = self.snapshots(target).await?;
         let is_there = rows.iter().any(|row| row["name"] == *name);
@@ -201,19 +214,14 @@ impl PveWriter {
     /// it, the task ends when the wish is filed, and the guest follows later.
     async fn settled(
         &self,
-        verb: Verb,
+        wanted: Option<&str>,
         target: &Target,
         on_progress: ProgressFn<'_>,
     ) -> Result<String, String> {
-        let wanted = match verb {
-            Verb::Start | Verb::RestartMachine => "running",
-            Verb::Stop | Verb::Shutdown => "stopped",
-            _ => "",
-        };
         let begun = tokio::time::Instant::now();
         loop {
-            let reached = wanted.is_empty()
-                || matches!(self.standing(target).await, Ok(state) if state["status"] == wanted);
+            let reached = wanted.is_none()
+                || matches!(self.standing(target).await, Ok(state) if Some(run_state(&state)) == wanted);
             let now = self.look(target).await;
             if reached {
                 return Ok(now);
@@ -226,21 +234,38 @@ impl PveWriter {
         }
     }
 
-    /// Name of the snapshot that a verb is about: the one that was taken in its second. One of the
-    /// same name that was taken since is another one.
-    async fn snapshot(&self, verb: Verb, target: &Target) -> Result<String, String> {
-        let Some(second) = proxmox::snapshot_of(verb) else {
-            return Ok(String::new());
+    /// The action, its snapshot and its request for one target of a plan.
+    async fn prepare(
+        &self,
+        plan: &Plan,
+        target: &Target,
+    ) -> Result<(GuestAction, LiveSnapshot, PveCall), String> {
+        let action = GuestAction::of(plan.verb).ok_or("guests of Proxmox VE have no such call")?;
+        let snapshot = self.snapshot(action, target).await?;
+        // a typed rollback starts the guest, or not, by its own options and privileges
+        let status = target.version.split(',').next().unwrap_or_default();
+        let restart = GuestState::new(status, "").is_powered_on() && !plan.runs_as_typed;
+        let call = request::call(action, &snapshot, restart);
+        Ok((action, snapshot, call))
+    }
+
+    /// The snapshot that an action acts on, found by its time: a newer one may have the same name.
+    async fn snapshot(&self, action: GuestAction, target: &Target) -> Result<LiveSnapshot, String> {
+        let Some(second) = action.snapshot() else {
+            return Ok(LiveSnapshot::default());
         };
         let rows = self.snapshots(target).await?;
         let row = rows
             .iter()
             .find(|row| row["snaptime"].as_i64() == Some(second))
             .ok_or("the snapshot is gone")?;
-        match row["snapstate"].as_str() {
-            Some(state) => Err(format!("the snapshot is unfinished ({state})")),
-            None => Ok(row["name"].as_str().unwrap_or_default().to_owned()),
+        if let (GuestAction::Rollback(_), Some(state)) = (action, row["snapstate"].as_str()) {
+            return Err(format!("the snapshot is unfinished ({state})"));
         }
+        Ok(LiveSnapshot {
+            name: row["name"].as_str().unwrap_or_default().to_owned(),
+            has_memory: truthy(&row["vmstate"]),
+        })
     }
 
     async fn snapshots(&self, target: &Target) -> Result<Vec<Value>, String> {
@@ -252,20 +277,20 @@ impl PveWriter {
     }
 
     /// Why who is logged in may not. What cannot be found out is left to the call itself.
-    async fn forbidden(&self, verb: Verb, target: &Target) -> Option<String> {
+    async fn forbidden(&self, call: &PveCall, target: &Target) -> Option<String> {
         let place = format!("/vms/{}", target.object.key.name);
         let path = format!("/access/permissions?path={place}");
         let rights = self.read(&path).await.ok()?;
         let held = &rights[place.as_str()];
-        let enough = !held[verb.privilege()].is_null()
-            || (matches!(verb, Verb::RestoreSnapshot(_))
-                && !held["VM.Snapshot.Rollback"].is_null());
+        let is_held = |privilege: &&str| !held[*privilege].is_null();
+        let mut needed = call.privileges.iter();
+        let missing = needed.find(|any| !any.iter().any(is_held))?.first()?;
         let who = if self.login.is_by_ticket() {
             "user"
         } else {
             "token"
         };
-        (!enough).then(|| format!("the {who} lacks {} on {place}", verb.privilege()))
+        Some(format!("the {who} lacks {missing} on {place}"))
     }
 
     async fn standing(&self, target: &Target) -> Result<Value, String> {
@@ -366,7 +391,7 @@ impl Executor for PveWriter {
         nth: usize,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        let (verb, target) = (plan.verb, &plan.targets[nth]);
+        let target = &plan.targets[nth];
         // these calls take no preconditions: it is looked at just before
         if let Some(why) = self.changed(target).await {
             return WaitResult::Failed(format!("{why}; nothing was done"));
@@ -376,12 +401,9 @@ impl Executor for PveWriter {
         {
             return WaitResult::Failed(format!("{why}; nothing was done"));
         }
-        let snapshot = match self.snapshot(verb, target).await {
-            Ok(name) => name,
+        let (action, snapshot, call) = match self.prepare(plan, target).await {
+            Ok(prepared) => prepared,
             Err(why) => return WaitResult::Failed(format!("{why}; nothing was done")),
-        };
-        let Some(call) = proxmox::call(verb, &snapshot, &target.version) else {
-            return WaitResult::Failed("guests of Proxmox VE have no such call".into());
         };
         let path = format!("{}/{}", target.uid, call.path);
         let upid = match self.send(call.method, &path, &call.form).await {
@@ -395,11 +417,17 @@ impl Executor for PveWriter {
             }
         };
         match self.follow(&upid, on_progress).await {
-            PveResponse::Ok(_) => match self.came_of(verb, &snapshot, target, on_progress).await {
-                Ok(words) => WaitResult::Reached(words),
-                Err(words) if self.stop.is_asked() => WaitResult::Stopped(words),
-                Err(words) => WaitResult::Open(words),
-            },
+            PveResponse::Ok(_) => {
+                let verified = async {
+                    let state = self.settled(call.end_status, target, on_progress).await?;
+                    self.verify(action, &snapshot.name, target, state).await
+                };
+                match verified.await {
+                    Ok(words) => WaitResult::Reached(words),
+                    Err(words) if self.stop.is_asked() => WaitResult::Stopped(words),
+                    Err(words) => WaitResult::Open(words),
+                }
+            }
             PveResponse::Rejected(why) | PveResponse::Refused(why) => WaitResult::Failed(why),
             PveResponse::Unknown(why) => {
                 let words = format!("{why} (task {upid}); now {}", self.look(target).await);

@@ -7,6 +7,7 @@ mod cascade;
 mod gitops;
 mod node;
 mod pod;
+pub(super) mod proxmox;
 mod pvc;
 mod terminating_pvc;
 mod vm;

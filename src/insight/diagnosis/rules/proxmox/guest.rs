@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Guest, GuestKind, ObjectRef, PveNode, PveState, PveStorage, PveTask, task_words},
+    domain::{
+        Guest, GuestBackup, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage,
+        PveTask, task_words,
+    },
     insight::diagnosis::{
         Case, Diagnosis, Evidence,
         engine::{
@@ -56,7 +59,7 @@ pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis
 /// Returns the guest's state text and whether it has a fault.
 fn guest(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(String, bool)> {
     let guest = cx.inventory().guest(subject)?.clone();
-    let text = Guest::standing(&guest.status, &guest.lock);
+    let text = Guest::standing(guest.status_label(), guest.task_lock().unwrap_or_default());
     let node = state.nodes.iter().find(|one| one.name == guest.node);
     if let Some(node) = node {
         let online = &*node.status == "online";
@@ -77,15 +80,19 @@ fn guest(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<
         running,
         "the guest is running",
         "the guest is not running",
-        format!("{}, {}", guest.kind.as_str(), guest.status),
+        format!("{}, {}", guest.kind.as_str(), guest.status_label()),
     );
     storages_of(cx, &guest, state);
     let mut fault = lock(cx, subject, &guest, state);
     match guest.onboot {
-        Some(true) if !running && !guest.template => {
+        _ if guest.is_down() => {
             fault = true;
             down(cx, subject, &guest, state);
         }
+        Some(true) if !running && !guest.template => cx.unknown(
+            "start at boot was not checked",
+            "the guest's state is unknown, or a task is changing it",
+        ),
         Some(wanted) => {
             let onboot_text = if wanted { "yes" } else { "no" };
             cx.pass(
@@ -185,17 +192,39 @@ pub(crate) fn task_proof(task: &PveTask) -> Evidence {
     field(&object, "status", text)
 }
 
-/// Explains from its newest task why a guest that should run is stopped.
+/// Explains why a guest is down.
 fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveState) {
+    let mut evidence = vec![field(subject, "status", &*guest.status)];
+    let (cause, confidence) = match guest.state() {
+        // a full or inactive storage under its disks is the deeper cause
+        GuestState::IoError if cx.findings.is_empty() => ("guest-io-error", 0.95),
+        GuestState::IoError => ("guest-io-error", 0.85),
+        GuestState::Crashed => ("guest-crashed", 0.95),
+        GuestState::Paused | GuestState::Halted => ("guest-paused", 0.9),
+        GuestState::Hibernated if failed_start(guest, state).is_none() => {
+            evidence.push(field(subject, "lock", &*guest.lock));
+            ("guest-hibernated", 0.95)
+        }
+        _ => return stopped(cx, subject, guest, state),
+    };
+    blame(cx, cause, subject, confidence, evidence, &names(guest));
+}
+
+/// The guest's newest start task, if it failed.
+fn failed_start<'s>(guest: &Guest, state: &'s PveState) -> Option<&'s PveTask> {
+    tasks_of(guest, state)
+        .find(|task| task.kind.ends_with("start"))
+        .filter(|task| task.failed())
+}
+
+/// Explains from its newest task why a guest that should run is stopped.
+fn stopped(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveState) {
     let mut names = names(guest);
     let mut evidence = vec![
         field(subject, "status", &*guest.status),
         field(subject, "config.onboot", "1"),
     ];
-    let failed = tasks_of(guest, state)
-        .find(|task| task.kind.ends_with("start"))
-        .filter(|task| task.failed());
-    if let Some(task) = failed {
+    if let Some(task) = failed_start(guest, state) {
         names.push(("reason", task.status.to_string()));
         evidence.insert(0, task_proof(task));
         return blame(cx, "guest-start-failed", subject, 0.92, evidence, &names);
@@ -216,7 +245,7 @@ fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
 
 /// Whether the guest has a lock that no running task owns.
 fn lock(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveState) -> bool {
-    if guest.lock.is_empty() {
+    if guest.task_lock().is_none() {
         return false;
     }
     let task_running = state
@@ -255,13 +284,16 @@ fn storages_of(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
 }
 
 fn backups(cx: &mut Context<'_>, guest: &Guest) {
-    match guest.last_backup {
-        Some(Some(at)) => {
+    match guest.backup_status() {
+        GuestBackup::Usable(at) => {
             let text = format!("{} ago", span(cx.age(at)));
             cx.pass("the guest has a backup", text);
         }
-        Some(None) => cx.fail("the guest has no backup", ""),
-        None => cx.unknown("backups were not checked", "they could not be read"),
+        GuestBackup::Missing(defect) => {
+            let text = format!("the guest has {}", GuestBackup::describe_missing(defect));
+            cx.fail(text, "");
+        }
+        GuestBackup::Unknown => cx.unknown("backups were not checked", "they could not be read"),
     }
 }
 
@@ -379,6 +411,36 @@ pub(crate) mod tests {
         let found = diagnosed(state, "lxc", "101");
         assert_eq!(first(&found), "guest-start-failed");
         assert!(found.causes[0].title.contains(text));
+    }
+
+    #[test]
+    fn each_abnormal_state_has_its_cause() {
+        for (status, lock, cause) in [
+            ("io-error", "", "guest-io-error"),
+            ("guest-panicked", "", "guest-crashed"),
+            ("internal-error", "", "guest-crashed"),
+            ("paused", "", "guest-paused"),
+            ("stopped", "suspended", "guest-hibernated"),
+        ] {
+            let mut guest = container(status);
+            guest.lock = lock.into();
+            let found = diagnosed(state(guest), "lxc", "101");
+            let causes: Vec<&str> = found.causes.iter().map(|cause| &*cause.id).collect();
+            assert_eq!(causes, [cause]);
+        }
+    }
+
+    #[test]
+    fn a_full_storage_is_the_cause_of_an_io_error_on_it() {
+        let mut state = state(container("io-error"));
+        state.storages = vec![PveStorage {
+            host: "pve".into(),
+            name: "tank".into(),
+            used: Some(100),
+            total: Some(100),
+            ..PveStorage::default()
+        }];
+        assert_eq!(first(&diagnosed(state, "lxc", "101")), "pve-storage-full");
     }
 
     #[test]

@@ -128,12 +128,16 @@ pub(crate) fn host(
     silent | last_backup(cx, object, state, node)
 }
 
-/// Reports the host's newest backup task if it failed.
+/// Reports the host's newest unresolved backup failure.
 fn last_backup(cx: &mut Context<'_>, object: &ObjectRef, state: &PveState, node: &PveNode) -> bool {
-    let Some(task) = state.last_backup(&node.name) else {
+    let succeeded = || {
+        let mut tasks = state.tasks.iter();
+        tasks.find(|task| task.node == node.name && task.is_ended_backup() && task.succeeded())
+    };
+    let Some(task) = state.failed_backup(&node.name).or_else(succeeded) else {
         cx.unknown(
             "the last backup was not checked",
-            "the task history has no backup",
+            "the task history has no completed backup",
         );
         return false;
     };

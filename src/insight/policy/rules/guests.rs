@@ -1,0 +1,70 @@
+//! Backups of Proxmox VE guests.
+
+use jiff::SignedDuration;
+
+use super::{
+    super::{Finding, Severity, Unjudged, build::bare, estate::Estate},
+    storage::BACKUP_AGE,
+};
+use crate::{
+    domain::{Guest, GuestBackup, ObjectRef},
+    inventory::SourceId,
+};
+
+const RULE: &str = "storage-no-recent-backup";
+
+/// The guests without a recent usable backup.
+pub(in crate::insight::policy) fn find(of: &Estate<'_>) -> Vec<Finding> {
+    let guests = needing_backup(of);
+    guests.filter_map(|guest| no_backup(of, guest)).collect()
+}
+
+/// The installations whose guests or backups could not be read.
+pub(in crate::insight::policy) fn not_checked(of: &Estate<'_>) -> Vec<Unjudged> {
+    if of.only.is_some() || of.profile.policy.off.iter().any(|id| id == RULE) {
+        return Vec::new();
+    }
+    let unread = of.inventory.sources.keys().filter_map(|id| match id {
+        SourceId::Proxmox(host) if !of.inventory.proxmox.contains_key(host) => Some(host),
+        _ => None,
+    });
+    let unknown = needing_backup(of).filter(|guest| guest.backup_status() == GuestBackup::Unknown);
+    let mut hosts: Vec<_> = unread.chain(unknown.map(|guest| &guest.host)).collect();
+    hosts.dedup();
+    let gap = |host| Unjudged {
+        why: format!("the guest backups of {host} could not be read"),
+        rules: vec![RULE.into()],
+    };
+    hosts.into_iter().map(gap).collect()
+}
+
+/// Guests that start at boot, or have backups listed. They belong to no namespace.
+fn needing_backup<'a>(of: &'a Estate<'_>) -> impl Iterator<Item = &'a Guest> {
+    let states = of.inventory.proxmox.values().filter(|_| of.only.is_none());
+    let guests = states.flat_map(|state| &state.guests);
+    guests.filter(|guest| {
+        !guest.template && (guest.onboot == Some(true) || !guest.backups.is_empty())
+    })
+}
+
+fn no_backup(of: &Estate<'_>, guest: &Guest) -> Option<Finding> {
+    let days = match of.profile.backup_max_age_days {
+        0 => BACKUP_AGE,
+        days => days,
+    };
+    let max_age = SignedDuration::from_hours(24 * i64::from(days));
+    let evidence = match guest.backup_status() {
+        GuestBackup::Usable(at) if of.now.duration_since(at) > max_age => {
+            format!("the newest usable one is from {}", at.strftime("%Y-%m-%d"))
+        }
+        GuestBackup::Missing(defect) => GuestBackup::describe_missing(defect),
+        GuestBackup::Usable(_) | GuestBackup::Unknown => return None,
+    };
+    let object = ObjectRef::new(guest.kind.as_str(), &guest.host, &guest.id.to_string());
+    let mut finding =
+        bare(RULE, Severity::High, object).saw(format!("backups of {}", guest.name), evidence);
+    finding.why = "If the guest's disks are lost, there is no recent backup to restore.".into();
+    finding.fix.summary =
+        "Add the guest to a backup job, or fix the job: pvesh get /cluster/backup".into();
+    Some(finding)
+}

@@ -1,0 +1,89 @@
+//! Faults of the lab's Proxmox VE, injected with `POST /lab/proxmox/…`.
+//!
+//! | path | effect |
+//! |---|---|
+//! | `guest/ID/STATE` | a running VM enters one of [`QMP_STATES`], or is `hibernated` |
+//! | `guest/ID/snapshot-with-memory` | the VM's snapshots include its memory |
+//! | `guest/ID/backup-corrupt`, `backup-unfinished`, `backup-of-other-type` | its only backup is such a one |
+//! | `revoke/PRIVILEGE` | every account loses the privilege |
+//! | `tasks/TYPE/COUNT` | so many tasks have succeeded since the failed backup |
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::guest::Guest;
+
+/// QEMU run states in which a VM has a process but does not run.
+const QMP_STATES: [&str; 8] = [
+    "paused",
+    "suspended",
+    "prelaunch",
+    "io-error",
+    "internal-error",
+    "guest-panicked",
+    "watchdog",
+    "shutdown",
+];
+
+/// The faults that are not part of a guest.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Faults {
+    pub revoked: BTreeSet<String>,
+    /// By guest ID.
+    pub bad_backups: BTreeMap<u32, BadBackup>,
+}
+
+/// A Proxmox Backup Server snapshot that cannot restore its guest.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct BadBackup {
+    is_of_vm: bool,
+    is_corrupt: bool,
+    is_unfinished: bool,
+}
+
+impl BadBackup {
+    /// Its row in the storage's content list.
+    pub(super) fn row(self, id: u32, second: i64) -> Value {
+        let (group, subtype) = if self.is_of_vm {
+            ("vm", "qemu")
+        } else {
+            ("ct", "lxc")
+        };
+        let time = jiff::Timestamp::from_second(second).unwrap_or_default();
+        // without a manifest the server reports no size, and Proxmox VE lists 1
+        let size = if self.is_unfinished { 1 } else { 1_u64 << 34 };
+        let mut row = json!({"volid": format!("pbs:backup/{group}/{id}/{time}"), "content": "backup", "format": format!("pbs-{group}"), "subtype": subtype, "vmid": id, "size": size, "ctime": second});
+        if self.is_corrupt {
+            row["verification"] = json!({"state": "failed"});
+        }
+        row
+    }
+}
+
+/// Gives a guest a fault. Returns whether the guest can have it.
+pub(super) fn inject(guest: &mut Guest, name: &str, faults: &mut Faults) -> bool {
+    let is_vm = guest.kind == "qemu";
+    match name {
+        "backup-corrupt" | "backup-unfinished" | "backup-of-other-type" => {
+            let backup = BadBackup {
+                is_of_vm: is_vm != (name == "backup-of-other-type"),
+                is_corrupt: name == "backup-corrupt",
+                is_unfinished: name == "backup-unfinished",
+            };
+            faults.bad_backups.insert(guest.id, backup);
+        }
+        "snapshot-with-memory" if is_vm => {
+            for snapshot in &mut guest.snapshots {
+                snapshot.vmstate = true;
+            }
+        }
+        _ if !is_vm || guest.since.is_none() => return false,
+        "hibernated" => (guest.since, guest.frozen, guest.lock) = (None, None, Some("suspended")),
+        _ => match QMP_STATES.into_iter().find(|state| *state == name) {
+            Some(state) => guest.frozen = Some(state),
+            None => return false,
+        },
+    }
+    true
+}

@@ -1,0 +1,74 @@
+//! The API request for each guest action, the privileges it needs and the state it leads to.
+
+use reqwest::Method;
+
+use crate::redbutton::model::guest_action::{GuestAction, snapshot_name};
+
+/// Privileges of which any one is enough. The first is named if all are missing.
+type AnyOf = &'static [&'static str];
+
+const POWER: AnyOf = &["VM.PowerMgmt"];
+const SNAPSHOT: AnyOf = &["VM.Snapshot"];
+const ROLLBACK: AnyOf = &["VM.Snapshot", "VM.Snapshot.Rollback"];
+
+/// The snapshot that an action acts on, as the host lists it now.
+#[derive(Default)]
+pub(super) struct LiveSnapshot {
+    pub name: String,
+    /// It includes the VM's memory, so a rollback starts the VM by itself.
+    pub has_memory: bool,
+}
+
+/// A request to the API.
+pub(super) struct PveCall {
+    pub method: Method,
+    /// Below the guest's own path.
+    pub path: String,
+    pub form: Vec<(&'static str, String)>,
+    /// Needed on the guest's path, each of them.
+    pub privileges: Vec<AnyOf>,
+    /// The guest's status once the action is done, if the action sets it.
+    pub end_status: Option<&'static str>,
+}
+
+/// The request for an action. A rollback stops a guest that `is_powered_on`, and starts it again.
+pub(super) fn call(action: GuestAction, snapshot: &LiveSnapshot, is_powered_on: bool) -> PveCall {
+    let post = |path: String, privilege: AnyOf| PveCall {
+        method: Method::POST,
+        path,
+        form: Vec::new(),
+        privileges: vec![privilege],
+        end_status: None,
+    };
+    let power = |word: &str, status: &'static str| PveCall {
+        end_status: Some(status),
+        ..post(format!("status/{word}"), POWER)
+    };
+    let name = &snapshot.name;
+    match action {
+        GuestAction::Start => power("start", "running"),
+        GuestAction::Resume => power("resume", "running"),
+        GuestAction::Reboot => power("reboot", "running"),
+        GuestAction::Shutdown => power("shutdown", "stopped"),
+        GuestAction::Stop => power("stop", "stopped"),
+        GuestAction::TakeSnapshot(second) => PveCall {
+            form: vec![("snapname", snapshot_name(second))],
+            ..post("snapshot".into(), SNAPSHOT)
+        },
+        GuestAction::Rollback(_) => {
+            let mut call = post(format!("snapshot/{name}/rollback"), ROLLBACK);
+            if is_powered_on {
+                call.form.push(("start", "1".into()));
+            }
+            if is_powered_on || snapshot.has_memory {
+                call.privileges.push(POWER);
+                call.end_status = Some("running");
+            }
+            call
+        }
+        GuestAction::DeleteSnapshot(_) => PveCall {
+            method: Method::DELETE,
+            ..post(format!("snapshot/{name}"), SNAPSHOT)
+        },
+    }
+}

@@ -1,0 +1,196 @@
+//! The impact of an action on a Proxmox VE guest.
+
+use crate::{
+    domain::{Guest, GuestBackup, GuestState, Snapshot, Time},
+    inventory::Inventory,
+    redbutton::{Fact, Plan, Unsaved, Weight, model::guest_action::GuestAction},
+};
+
+/// An action on one guest.
+pub(in crate::redbutton::planner) struct GuestChange<'a> {
+    pub guest: &'a Guest,
+    pub action: GuestAction,
+    /// The existing snapshot that it acts on.
+    pub snapshot: Option<&'a Snapshot>,
+    /// A rollback asks for the guest to be started.
+    pub start: bool,
+}
+
+impl GuestChange<'_> {
+    /// The name of that snapshot; empty if there is none.
+    pub fn snapshot_name(&self) -> &str {
+        self.snapshot.map_or("", |snapshot| &snapshot.name)
+    }
+
+    /// Whether it powers the guest off, for good or for a moment.
+    fn powers_off(&self) -> bool {
+        match self.action {
+            GuestAction::Shutdown | GuestAction::Stop | GuestAction::Reboot => true,
+            GuestAction::Rollback(_) => self.guest.state().is_powered_on(),
+            GuestAction::Start
+            | GuestAction::Resume
+            | GuestAction::TakeSnapshot(_)
+            | GuestAction::DeleteSnapshot(_) => false,
+        }
+    }
+}
+
+/// The time since a moment, in the unit that suits it.
+pub(in crate::redbutton::planner) fn age(since: Time, now: Time) -> String {
+    let span = now.duration_since(since);
+    match span.as_hours() {
+        0 => format!("{} min", span.as_mins()),
+        hours @ 1..=72 => format!("{hours} h"),
+        hours => format!("{} days", hours / 24),
+    }
+}
+
+/// Adds the impact of a change to its plan.
+pub(in crate::redbutton::planner) fn add_impact(
+    plan: &mut Plan,
+    inventory: &Inventory,
+    change: &GuestChange<'_>,
+    now: Time,
+) {
+    let (guest, action) = (change.guest, change.action);
+    plan.impact.push(direct_effect(change, now));
+    if let GuestAction::Rollback(_) = action {
+        plan.impact.extend(power_after_rollback(change));
+        if !matches!(guest.backup_status(), GuestBackup::Usable(_)) {
+            plan.require_override(Unsaved::Lost);
+        }
+    }
+    if action == GuestAction::Stop && guest.state() == GuestState::IoError {
+        let text =
+            "it is frozen by a disk error: fixing its storage and unpausing it loses nothing";
+        plan.fact(Weight::Caution, text);
+    }
+    if change.powers_off() && guest.state() == GuestState::Running {
+        lost_services(plan, inventory, guest);
+    }
+    if !guest.ha.is_empty() {
+        let text = format!("high availability ({}) may act against it", guest.ha);
+        plan.fact(Weight::Caution, text);
+    }
+    if action == GuestAction::Shutdown && guest.onboot == Some(true) {
+        let fact = Fact::new(Weight::Plain, "it starts again with its host");
+        plan.impact
+            .push(fact.of_several("start again with their host"));
+    }
+    if change.powers_off() || change.snapshot.is_some() {
+        plan.impact.push(backup(guest, now));
+    }
+}
+
+/// What the action does to the guest itself.
+fn direct_effect(change: &GuestChange<'_>, now: Time) -> Fact {
+    let (guest, state) = (change.guest.title(), change.guest.state());
+    let snapshot = change.snapshot_name();
+    let taken = change.snapshot.and_then(|snapshot| snapshot.at);
+    let age = age(taken.unwrap_or(now), now);
+    let (weight, text, plural) = match change.action {
+        GuestAction::Rollback(_) => (
+            Weight::Loss,
+            format!("everything that {guest} wrote in the {age} since {snapshot} is lost"),
+            "lose everything that they wrote since",
+        ),
+        GuestAction::DeleteSnapshot(_) => (
+            Weight::Loss,
+            format!("{guest} cannot go back to {snapshot} ({age} ago) any more"),
+            "cannot go back there any more",
+        ),
+        GuestAction::Stop => (
+            Weight::Loss,
+            format!("{guest} is cut off as by a power failure: what is not on its disk is lost"),
+            "are cut off as by a power failure: what is not on their disks is lost",
+        ),
+        GuestAction::Shutdown => (
+            Weight::Caution,
+            format!("{guest} is down until somebody starts it"),
+            "are down until somebody starts them",
+        ),
+        GuestAction::Reboot => (
+            Weight::Caution,
+            format!("{guest} goes down and boots again"),
+            "go down and boot again",
+        ),
+        GuestAction::Start if state == GuestState::Hibernated => (
+            Weight::Plain,
+            format!("{guest} continues from the memory saved when it was hibernated"),
+            "continue from their saved memory",
+        ),
+        GuestAction::Start => (Weight::Plain, format!("{guest} boots"), "boot"),
+        GuestAction::Resume if state == GuestState::IoError => (
+            Weight::Caution,
+            format!(
+                "{guest} retries the failed disk request, and freezes again if its storage is still full or unreachable"
+            ),
+            "retry the failed disk request, and freeze again if it fails",
+        ),
+        GuestAction::Resume => (
+            Weight::Plain,
+            format!("{guest} continues where it was paused"),
+            "continue where they were paused",
+        ),
+        GuestAction::TakeSnapshot(_) => (
+            Weight::Plain,
+            format!("the snapshot grows with every change in {guest} until it is deleted"),
+            "keep a snapshot that grows with every change until it is deleted",
+        ),
+    };
+    Fact::new(weight, text).of_several(plural)
+}
+
+/// How a rollback changes the guest's power state; `None` if it stays stopped.
+fn power_after_rollback(change: &GuestChange<'_>) -> Option<Fact> {
+    let has_memory = change.snapshot.is_some_and(|snapshot| snapshot.with_memory);
+    let steps = match (change.powers_off(), change.start) {
+        (true, _) if has_memory => {
+            "powered off, rolled back and resumed from the snapshot's memory"
+        }
+        (false, _) if has_memory => "rolled back and started from the snapshot's memory",
+        (true, true) => "powered off, rolled back and started again",
+        (true, false) => "powered off, rolled back and left stopped",
+        (false, true) => "rolled back and started",
+        (false, false) => return None,
+    };
+    let text = format!("{} is {steps}", change.guest.title());
+    Some(Fact::new(Weight::Caution, text).of_several(format!("are {steps}")))
+}
+
+/// The addresses that stop responding while the guest is down.
+fn lost_services(plan: &mut Plan, inventory: &Inventory, guest: &Guest) {
+    for address in guest.addresses.as_deref().unwrap_or_default() {
+        let mut probes = inventory.probes.iter();
+        let probe = probes.find(|probe| probe.target.split(':').next() == Some(&**address));
+        let fact = match probe {
+            Some(probe) => {
+                let name = &probe.name;
+                let text = format!("{address} stops answering; the probe {name} watches it");
+                Fact::new(Weight::Caution, text).of_several("stop answering, and probes watch them")
+            }
+            None => Fact::new(Weight::Plain, format!("{address} stops answering"))
+                .of_several("stop answering"),
+        };
+        plan.impact.push(fact);
+    }
+    plan.fact(
+        Weight::Unknown,
+        "who needs its services is not known to the console",
+    );
+}
+
+/// Whether the guest can be restored.
+fn backup(guest: &Guest, now: Time) -> Fact {
+    match guest.backup_status() {
+        GuestBackup::Usable(at) => {
+            let text = format!("its last backup is {} old", age(at, now));
+            Fact::new(Weight::Plain, text).of_several("have a backup")
+        }
+        GuestBackup::Missing(defect) => {
+            let text = format!("it has {}", GuestBackup::describe_missing(defect));
+            Fact::new(Weight::Caution, text).of_several("have no usable backup")
+        }
+        GuestBackup::Unknown => Fact::new(Weight::Unknown, "the backups could not be read"),
+    }
+}
