@@ -3,7 +3,9 @@
 //! They are kept among an object's annotations, under keys that no annotation can have, and only where
 //! they differ from the default. The public methods of [`Labels`](super::Labels) do not show them.
 
-use super::{EndpointSlice, Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume, Workload};
+use super::{
+    ConfigObject, EndpointSlice, Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume, Workload,
+};
 
 /// The first character of every reserved key. It sorts before all that an annotation may contain.
 pub(crate) const EXTRA_MARK: char = '\0';
@@ -25,6 +27,12 @@ pub(crate) enum Extra {
     RequestedAddress,
     /// Present where a CSI volume names a Secret for staging or publishing.
     MountSecret,
+    /// Present where a StatefulSet has `persistentVolumeClaimRetentionPolicy.whenDeleted: Delete`.
+    DeletesPvcs,
+    /// A StatefulSet's `spec.ordinals.start`.
+    FirstOrdinal,
+    /// The Velero resource policy in a ConfigMap, as JSON.
+    ResourcePolicy,
     /// The names of an EndpointSlice's ports, each followed by a comma: a name may be empty.
     SlicePorts,
     /// A NetworkPolicy's rules, one a line: `in` or `out`, the number of its peers, and each port as
@@ -47,6 +55,9 @@ impl Extra {
             Self::LocalTraffic => "\0localTraffic",
             Self::RequestedAddress => "\0loadBalancerIP",
             Self::MountSecret => "\0mountSecret",
+            Self::DeletesPvcs => "\0deletesPvcs",
+            Self::FirstOrdinal => "\0firstOrdinal",
+            Self::ResourcePolicy => "\0resourcePolicy",
             Self::SlicePorts => "\0slicePorts",
             Self::PolicyRules => "\0policyRules",
             Self::ReplicasWriter => "\0replicasWriter",
@@ -132,7 +143,26 @@ pub(crate) struct FieldWriter<'a> {
     pub at: Option<Time>,
 }
 
+impl ConfigObject {
+    /// The Velero resource policy that it holds, as JSON. Known only from dumps.
+    pub(crate) fn resource_policy(&self) -> Option<&str> {
+        self.meta.extra(Extra::ResourcePolicy)
+    }
+}
+
 impl Workload {
+    /// Whether deleting this StatefulSet deletes its PVCs.
+    pub(crate) fn deletes_pvcs(&self) -> bool {
+        self.meta.extra(Extra::DeletesPvcs).is_some()
+    }
+
+    /// The ordinals of a StatefulSet's pods at a number of replicas.
+    pub(crate) fn ordinals(&self, replicas: i32) -> std::ops::Range<i32> {
+        let start = self.meta.extra(Extra::FirstOrdinal);
+        let start: i32 = start.and_then(|start| start.parse().ok()).unwrap_or(0);
+        start..start.saturating_add(replicas)
+    }
+
     /// Who last wrote `spec.replicas` and `spec.template`. Not known of ReplicaSets.
     pub(crate) fn writers(&self) -> impl Iterator<Item = FieldWriter<'_>> {
         let fields = [

@@ -3,7 +3,8 @@
 use std::{ops::Deref, sync::Arc};
 
 use super::{
-    Condition, HasMeta, Key, List, Meta, Moment, PodSpec, Quantity, Text, Time, VolumeSource,
+    Condition, HasMeta, Key, List, Meta, Moment, PodSpec, PodVolume, Quantity, Text, Time,
+    VolumeSource,
 };
 
 /// A pod.
@@ -42,19 +43,21 @@ impl HasMeta for Pod {
 impl Pod {
     /// Its claims, those that are made for its generic ephemeral volumes included.
     pub fn claims(&self) -> impl Iterator<Item = Key> {
-        self.spec.volumes.iter().filter_map(|volume| {
-            let name = match &volume.source {
-                VolumeSource::Claim { name, .. } => name.clone(),
-                VolumeSource::Ephemeral { .. } => {
-                    format!("{}-{}", self.meta.key.name, volume.name).into()
-                }
-                _ => return None,
-            };
-            Some(Key {
-                namespace: self.meta.key.namespace.clone(),
-                name,
-            })
-        })
+        let volumes = self.spec.volumes.iter();
+        volumes.filter_map(|volume| self.claim_of(volume))
+    }
+
+    /// The PVC behind one of its volumes.
+    pub(crate) fn claim_of(&self, volume: &PodVolume) -> Option<Key> {
+        let name = match &volume.source {
+            VolumeSource::Claim { name, .. } => name.clone(),
+            VolumeSource::Ephemeral { .. } => {
+                format!("{}-{}", self.meta.key.name, volume.name).into()
+            }
+            _ => return None,
+        };
+        let namespace = self.meta.key.namespace.clone();
+        Some(Key { namespace, name })
     }
 
     /// Whether it belongs to its node and stays when that is drained: static pods and those of DaemonSets.

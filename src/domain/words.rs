@@ -1,5 +1,6 @@
 //! Amounts as people read them: one way for every line that speaks of one.
 
+use super::Time;
 /// Bytes with a binary unit and at most three digits that matter.
 #[allow(clippy::cast_precision_loss)] // for people
 #[must_use]
@@ -37,6 +38,16 @@ pub fn told<S: AsRef<str>>(names: &[S], most: usize) -> String {
     }
 }
 
+/// How long ago something was.
+pub(crate) fn ago(at: Time, now: Time) -> String {
+    let minutes = now.duration_since(at).as_mins().max(0);
+    match minutes {
+        0..120 => format!("{minutes} min ago"),
+        120..2880 => format!("{} h ago", minutes / 60),
+        _ => format!("{} days ago", minutes / 1440),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -45,5 +56,12 @@ mod tests {
     fn long_lists_of_names_end_with_their_number() {
         assert_eq!(told(&["a", "b", "c", "d"], 3), "a, b, c and 1 more");
         assert_eq!(told(&["a", "b"], 3), "a, b");
+    }
+
+    #[test]
+    fn times_read_well() {
+        let at = |second| Time::from_second(second).unwrap();
+        assert_eq!(ago(at(0), at(3600)), "60 min ago");
+        assert_eq!(ago(at(0), at(86_400 * 3)), "3 days ago");
     }
 }

@@ -67,7 +67,8 @@ pub(crate) fn job(inventory: &Inventory, job: &Job) -> bool {
 }
 
 /// Endings of the kinds whose objects each record one run.
-const RUNS: [&str; 13] = [
+const RUNS: [&str; 14] = [
+    "DataUpload",
     "Backup",
     "Restore",
     "Run",
@@ -104,7 +105,8 @@ pub(crate) fn later_runs<'a>(
 
 /// What the runs of one series have in common.
 fn series(meta: &Meta) -> Option<&str> {
-    const LABELS: [&str; 6] = [
+    const LABELS: [&str; 7] = [
+        "velero.io/pvc-uid",
         "velero.io/schedule-name",
         "tekton.dev/pipeline",
         "tekton.dev/task",

@@ -19,6 +19,18 @@ impl Inventory {
         }
     }
 
+    /// Whether a kind outside [`Kind::ALL`] is an operator's, as far as known, and not Kubernetes' own.
+    pub(crate) fn is_operator_kind(&self, kind: &str) -> bool {
+        let record = self.custom(KIND_RECORD).and_then(|all| all.find("", kind));
+        let object = self.custom(kind).and_then(|table| table.iter().next());
+        let group = record
+            .and_then(|record| ApiKind::from_record(record))
+            .map(|known| known.group);
+        let group = group.or_else(|| Some(group_of(&object?.api_version).to_owned()));
+        Kind::parse(kind).is_none()
+            && group.is_none_or(|group| group.contains('.') && !group.ends_with(".k8s.io"))
+    }
+
     /// The kinds that the server has and that were not read, or only in part, each with the reason.
     pub(crate) fn unread_kinds(&self) -> Vec<(Text, String)> {
         let unread = |kind: &Kind| Some((kind.as_str().into(), self.why_unread(*kind)?));

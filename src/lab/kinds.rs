@@ -410,6 +410,15 @@ pub const KINDS: &[Served] = &[
         &["status"],
     ),
     kind("velero.io", "v1", "backups", "Backup", &[], true, &[]),
+    kind(
+        "velero.io",
+        "v1",
+        "podvolumebackups",
+        "PodVolumeBackup",
+        &[],
+        true,
+        &[],
+    ),
     kind("velero.io", "v1", "schedules", "Schedule", &[], true, &[]),
     kind(
         "velero.io",

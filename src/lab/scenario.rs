@@ -4,6 +4,7 @@
 mod everyday;
 mod house;
 mod platform;
+mod velero;
 
 use jiff::{Span, Timestamp};
 use serde_json::{Value, json};
@@ -28,6 +29,7 @@ pub fn build(world: &World, wanted: &[String]) {
     everyday::build(world, long, now);
     house::build(world, long, now);
     age(world, now);
+    velero::build(world, long, now);
     let onset = ago(Span::new().minutes(ONSET));
     latecomers(world, onset);
     git(world, long);

@@ -135,6 +135,8 @@ pub(super) struct Derived {
     pub classes: Vec<capacity::ClassUse>,
     /// How many claims no backup covers; `None` where backups are not known.
     pub unprotected: Option<usize>,
+    /// How many PVCs have a backup that is only likely, or unknown.
+    pub(super) unproven: usize,
     version: Option<u64>,
     at: Option<Time>,
 }
@@ -285,9 +287,9 @@ impl App {
                 capacity::cluster(&self.inventory, &self.profile, &self.derived.blades);
             self.derived.troubles = troubles(&self.inventory, &self.profile, self.now);
             self.derived.classes = capacity::classes(&self.inventory, &self.profile);
-            self.derived.unprotected =
-                capacity::unprotected(&self.inventory, &self.profile, self.now)
-                    .map(|claims| claims.len());
+            let gaps = capacity::backup_gaps(&self.inventory, &self.profile, self.now);
+            self.derived.unprotected = gaps.as_ref().map(|gaps| gaps.without.len());
+            self.derived.unproven = gaps.map_or(0, |gaps| gaps.unproven.len());
             self.derived.version = Some(version);
             self.derived.at = Some(self.now);
             self.derived.made += 1;

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::app_detail::Details;
 use crate::{
-    domain::{Condition, DiffLine, Event, Object, ObjectRef, Text, Time},
+    domain::{Condition, DiffLine, Event, Object, ObjectRef, Profile, Text, Time},
     insight::{capacity::Level, policy::Finding},
     inventory::Inventory,
     tui::{text::age, views::state_at},
@@ -122,8 +122,8 @@ impl Detail {
     }
 
     /// Folds the branch under the cursor or around it, or opens it.
-    pub(super) fn fold(&mut self, inventory: &Inventory, now: Time) {
-        let lines = self.lines(inventory, now);
+    pub(super) fn fold(&mut self, inventory: &Inventory, profile: &Profile, now: Time) {
+        let lines = self.lines(inventory, profile, now);
         // what is around a line stands above it, and less deep
         let inside = match lines.get(self.cursor) {
             Some(DetailLine::Tree { depth, below, .. }) => depth + usize::from(below.is_some()),
@@ -151,10 +151,16 @@ impl Detail {
     }
 
     /// Its lines, from what is known now.
-    pub(super) fn lines(&self, inventory: &Inventory, now: Time) -> Vec<DetailLine> {
+    pub(super) fn lines(
+        &self,
+        inventory: &Inventory,
+        profile: &Profile,
+        now: Time,
+    ) -> Vec<DetailLine> {
         let mut lines = Lines {
             out: Vec::new(),
             inventory,
+            profile,
             now,
         };
         if let Some(finding) = &self.finding {
@@ -182,6 +188,7 @@ impl Detail {
 pub(super) struct Lines<'a> {
     pub(super) out: Vec<DetailLine>,
     pub(super) inventory: &'a Inventory,
+    pub(super) profile: &'a Profile,
     pub(super) now: Time,
 }
 

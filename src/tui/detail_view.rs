@@ -45,7 +45,7 @@ fn draw_in(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail, fo
     let two = area.width >= TWO;
     let column = if two { inner.width / 2 } else { inner.width };
     detail.wide = column >= PAIRS;
-    let lines = detail.lines(&app.inventory, app.now);
+    let lines = detail.lines(&app.inventory, &app.profile, app.now);
     detail.cursor = detail.cursor.min(lines.len().saturating_sub(1));
     if !two {
         let rows = rows(&app.theme, &lines, 0..lines.len(), usize::from(inner.width));

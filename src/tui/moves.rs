@@ -41,7 +41,7 @@ fn remember(app: &mut App, screen: &Screen) {
 pub(super) fn go(app: &mut App, by: isize) {
     let page = app.page;
     let lines = match app.stack.last() {
-        Some(Screen::Detail(detail)) => detail.lines(&app.inventory, app.now).len(),
+        Some(Screen::Detail(detail)) => detail.lines(&app.inventory, &app.profile, app.now).len(),
         _ => 0,
     };
     match app.stack.last_mut() {
@@ -129,7 +129,7 @@ pub(super) fn current(app: &App) -> Option<ObjectRef> {
         None => panes::selected(app),
         Some(Screen::Table(table)) => table.object(),
         Some(Screen::Detail(detail)) => {
-            let lines = detail.lines(&app.inventory, app.now);
+            let lines = detail.lines(&app.inventory, &app.profile, app.now);
             Some(
                 lines
                     .get(detail.cursor)

@@ -35,7 +35,7 @@ pub(super) fn sort(app: &mut App, reverse: bool) {
 /// Marks the row of a table, or folds the branch of a tree.
 pub(super) fn mark(app: &mut App) {
     match app.stack.last_mut() {
-        Some(Screen::Detail(detail)) => detail.fold(&app.inventory, app.now),
+        Some(Screen::Detail(detail)) => detail.fold(&app.inventory, &app.profile, app.now),
         Some(Screen::Table(table)) => table.mark(),
         _ => {}
     }

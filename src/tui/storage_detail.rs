@@ -2,12 +2,15 @@
 
 use super::{
     detail::Lines,
-    text::{age, bytes},
+    text::bytes,
     views::{claim_level, claim_word},
 };
 use crate::{
     domain::{Claim, Key, Quantity, StorageClass, Volume, short_modes},
-    insight::{backup, capacity::Level},
+    insight::{
+        backup::{BackupStatus, Backups, Coverage},
+        capacity::Level,
+    },
 };
 
 impl Lines<'_> {
@@ -70,15 +73,17 @@ impl Lines<'_> {
         self.conditions(&claim.conditions);
     }
 
-    /// What a backup could bring back.
+    /// Whether the PVC's data is in a backup, and the evidence.
     fn last_backup(&mut self, claim: &Claim) {
-        match backup::last(self.inventory, claim, self.now) {
-            None => {}
-            Some(None) => self.field_at("last backup", "none", Level::Warning),
-            Some(Some((at, name))) => self.field(
-                "last backup",
-                format!("{} ago, {name}", age(Some(at), self.now)),
-            ),
+        if claim.volume.is_empty() {
+            return;
+        }
+        let backups = Backups::new(self.inventory, self.profile.backup_max_age_days, self.now);
+        let Coverage { status, reason, .. } = backups.check(claim);
+        let text = format!("{}: {reason}", status.as_str());
+        match status {
+            BackupStatus::Proven => self.field("backup", text),
+            _ => self.field_at("backup", text, Level::Warning),
         }
     }
 

@@ -125,7 +125,7 @@ pub(super) fn copy(app: &mut App) -> Vec<Effect> {
         Some(Screen::Text(view)) => view.lines.get(view.hit().unwrap_or(view.offset)).cloned(),
         Some(Screen::Guide(guide)) => guide.next_command(),
         Some(Screen::Detail(detail)) => {
-            let lines = detail.lines(&app.inventory, app.now);
+            let lines = detail.lines(&app.inventory, &app.profile, app.now);
             let value = lines.get(detail.cursor).and_then(DetailLine::copied);
             value.or_else(|| Some(detail.object.key.to_string()))
         }

@@ -16,8 +16,9 @@ use crate::{
     redbutton::{
         Refusal, Shut,
         command::{
-            Cleared, Judgement, Verdict, as_plan, clear, is_asked, judge_line, learnable,
-            objection, runs_freely, typed_for,
+            Cleared, Judgement, UNCHECKED_DATA, Verdict, as_plan, clear, is_asked, judge_line,
+            learnable, may_delete_unlisted_pvcs, objection, runs_freely, scales_stateful_set,
+            typed_for,
         },
     },
 };
@@ -101,11 +102,13 @@ pub(super) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         reason::ask(app, Some(Then::Command(line.to_owned())));
         return Vec::new();
     }
-    if !is_asked(&judgement) {
+    let known = as_plan(&judgement, &app.inventory, &app.profile, app.now);
+    // an approval does not cover the loss of data
+    let deletes_data =
+        scales_stateful_set(&judgement) && matches!(&known, Some(Ok(plan)) if plan.deletes_data());
+    if !is_asked(&judgement) && !deletes_data {
         return run_unasked(app, &judgement);
     }
-    let now = app.now;
-    let known = as_plan(&judgement, &app.inventory, &app.profile, now);
     let aside = match known {
         Some(Ok(plan)) => {
             let plan = app.rules.applied_to(plan);
@@ -117,7 +120,8 @@ pub(super) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         }
         Some(Err(why)) => why.to_string(),
         None if judgement.verdict == Verdict::Allowed => String::new(),
-        None => "its damage is not worked out: it runs as typed".into(),
+        None if may_delete_unlisted_pvcs(&judgement) => UNCHECKED_DATA.into(),
+        None => "its impact is not known: it runs as typed".into(),
     };
     let pattern = learnable(line, &app.registry);
     app.modal = Some(Modal::Command(Box::new(CommandAsk {

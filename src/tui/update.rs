@@ -126,8 +126,9 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
 /// Opens the menu of what can be done to the marked rows, or to the object under the cursor.
 fn change(app: &mut App) {
     if let Some(Screen::Detail(detail)) = app.stack.last()
-        && let Some(DetailLine::Past(id, ..)) =
-            detail.lines(&app.inventory, app.now).get(detail.cursor)
+        && let Some(DetailLine::Past(id, ..)) = detail
+            .lines(&app.inventory, &app.profile, app.now)
+            .get(detail.cursor)
     {
         let (id, object) = (*id, detail.object.clone());
         return menu::open_past(app, object, id);

@@ -6,10 +6,10 @@ mod systems;
 use super::{collect::Report, page::Page, print::title};
 use crate::{
     cli::capacity::{Stand, blade_grid, class_grid, loss_lines, mark},
-    domain::{Key, Profile, Time},
+    domain::{Key, Profile, Time, counted},
     insight::{
         Level,
-        capacity::{Blade, Share, unprotected},
+        capacity::{Blade, Share, backup_gaps},
         incidents::{Severity, Survey},
     },
     inventory::Inventory,
@@ -183,15 +183,19 @@ fn storage(page: &mut Page, of: &Overview<'_>) {
         );
         page.put("p", level.as_str(), &text);
     }
-    let open = unprotected(of.inventory, of.profile, of.now).unwrap_or_default();
-    if !open.is_empty() {
+    let gaps = backup_gaps(of.inventory, of.profile, of.now).unwrap_or_default();
+    let groups = [
+        (gaps.without, "without a backup"),
+        (gaps.unproven, "whose backup is not proven"),
+    ];
+    for (pvcs, title) in groups.into_iter().filter(|(pvcs, _)| !pvcs.is_empty()) {
         page.open("details", "");
         page.put(
             "summary",
             "",
-            &format!("{} PVCs without a backup", open.len()),
+            &format!("{} {title}", counted(pvcs.len(), "PVC")),
         );
-        let names: Vec<String> = open.iter().map(ToString::to_string).collect();
+        let names: Vec<String> = pvcs.iter().map(ToString::to_string).collect();
         page.list("ul", &names);
         page.close("details");
     }

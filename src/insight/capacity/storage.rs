@@ -1,8 +1,8 @@
 //! Storage classes: what hangs on them, and which claims no backup covers.
 
 use crate::{
-    domain::{Claim, Custom, Key, Kind, Profile, Quantity, StorageClass, Text, Time},
-    insight::backup,
+    domain::{Claim, Key, Kind, Profile, Quantity, StorageClass, Text, Time},
+    insight::backup::{BackupStatus, Backups},
     inventory::Inventory,
 };
 
@@ -105,36 +105,45 @@ fn said_by_driver(inventory: &Inventory, class: &str, given: u64) -> Option<(u64
     Some((given, given + free.value().unsigned_abs()))
 }
 
-/// Bound claims that no backup covers, or only one that is too old to count. `None` where the
-/// cluster's backups are not known.
+/// Bound PVCs whose data is in no backup that is recent enough. `None` where the cluster has no Backups,
+/// or they were not read.
 #[must_use]
 pub fn unprotected(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Vec<Key>> {
+    backup_gaps(inventory, profile, now).map(|gaps| gaps.without)
+}
+
+/// The bound PVCs that have no proven backup.
+#[derive(Debug, Default)]
+pub(crate) struct BackupGaps {
+    /// Their data is in no backup.
+    pub without: Vec<Key>,
+    /// Their backup is likely or unknown.
+    pub unproven: Vec<Key>,
+}
+
+/// Checks the backup of every bound PVC. `None` as for [`unprotected`].
+pub(crate) fn backup_gaps(
+    inventory: &Inventory,
+    profile: &Profile,
+    now: Time,
+) -> Option<BackupGaps> {
     inventory.custom(Kind::Backup.as_str())?;
-    let oldest = i64::from(profile.backup_max_age_days);
-    let young = |one: &&Custom| {
-        backup::ended(one).is_some_and(|at| now.duration_since(at).as_hours() / 24 <= oldest)
-    };
-    let recent: Vec<&Custom> = backup::all(inventory).filter(young).collect();
-    let mut out = Vec::new();
-    let mut here: (Option<&Text>, Vec<&Custom>) = (None, Vec::new());
-    for claim in inventory.claims.iter().filter(|one| &*one.phase == "Bound") {
-        let own = claim.meta.namespace();
-        // claims come in the order of their namespaces
-        if here.0 != Some(own) {
-            let of_it = |one: &&&Custom| backup::names_namespace(one, own);
-            here = (Some(own), recent.iter().filter(of_it).copied().collect());
-        }
-        if !here.1.iter().any(|one| backup::is_good(one, claim, now)) {
-            out.push(claim.meta.key.clone());
+    let backups = Backups::new(inventory, profile.backup_max_age_days, now);
+    let mut gaps = BackupGaps::default();
+    for pvc in inventory.claims.iter().filter(|pvc| &*pvc.phase == "Bound") {
+        match backups.check(pvc).status {
+            BackupStatus::Proven => {}
+            BackupStatus::Likely | BackupStatus::Unknown => {
+                gaps.unproven.push(pvc.meta.key.clone())
+            }
+            BackupStatus::None => gaps.without.push(pvc.meta.key.clone()),
         }
     }
-    Some(out)
+    Some(gaps)
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
     use crate::domain::{Object, StorageCapacity, VolumeUsage};
 
@@ -199,32 +208,5 @@ mod tests {
             Some((5, 500 * gib)),
             "a share of one file system tells of all of it"
         );
-    }
-
-    #[test]
-    fn claims_without_a_backup_are_counted_where_backups_are_known() {
-        let mut inventory = inventory();
-        let now: Time = "2026-11-24T03:00:00Z".parse().unwrap();
-        let profile = Profile {
-            backup_max_age_days: 7,
-            ..Profile::default()
-        };
-        assert_eq!(unprotected(&inventory, &profile, now), None);
-        let mut backup = Custom {
-            kind: "Backup".into(),
-            api_version: "velero.io/v1".into(),
-            body: json!({
-                "spec": {"includedNamespaces": ["media"]},
-                "status": {"phase": "Completed", "completionTimestamp": "2026-11-23T02:00:00Z"},
-            }),
-            ..Custom::default()
-        };
-        backup.meta.key = Key::new("velero", "nightly");
-        inventory.put(Object::Custom(backup.into()));
-        let open = vec![Key::new("other", "db")];
-        assert_eq!(unprotected(&inventory, &profile, now), Some(open));
-        let later: Time = "2026-12-24T03:00:00Z".parse().unwrap();
-        let all = unprotected(&inventory, &profile, later);
-        assert_eq!(all.map(|claims| claims.len()), Some(2));
     }
 }

@@ -5,10 +5,10 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::{
     Extras,
     load::{Load, loads},
+    wildcard::globs,
 };
 use crate::{
     domain::{App, Claim, Custom, HasMeta, Profile, Text, Time},
-    insight::backup::globs,
     inventory::{Inventory, Table},
 };
 

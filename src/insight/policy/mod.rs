@@ -18,6 +18,7 @@ mod rules;
 mod score;
 mod software;
 mod suppress;
+mod wildcard;
 mod words;
 
 use std::collections::BTreeMap;

@@ -2,9 +2,8 @@
 
 use jiff::{civil::Date, tz::TimeZone};
 
-use super::{Finding, Place, Severity, Suppressed, build::bare};
+use super::{Finding, Place, Severity, Suppressed, build::bare, wildcard::globs};
 use crate::domain::{Kind, ObjectRef, Time};
-use crate::insight::backup::globs;
 
 /// A decision to accept findings.
 #[derive(Clone, Debug, PartialEq, Eq)]

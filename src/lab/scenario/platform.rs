@@ -1,6 +1,6 @@
-//! What was there before any workload: blades, OpenShift itself, storage, backups.
+//! What was there before any workload: blades, OpenShift itself and storage.
 
-use jiff::{Span, Timestamp};
+use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::super::{
@@ -24,7 +24,6 @@ pub(super) fn build(world: &World, at: Timestamp) {
     classes(world, at);
     local_storage(world, at);
     library(world, at);
-    backups(world, at);
 }
 
 fn blades(world: &World, at: Timestamp) {
@@ -176,25 +175,4 @@ fn library(world: &World, at: Timestamp) {
     library["metadata"]["labels"] = json!({"velero.io/exclude-from-backup": "true"});
     library["status"] = json!({"phase": "Bound", "accessModes": ["ReadWriteMany"], "capacity": {"storage": "11Ti"}});
     put(world, library, at);
-}
-
-fn backups(world: &World, at: Timestamp) {
-    put(
-        world,
-        json!({"kind": "BackupStorageLocation", "metadata": {"namespace": "openshift-adp", "name": "default"}, "spec": {"provider": "aws", "objectStorage": {"bucket": "velero", "prefix": "ossus"}}, "status": {"phase": "Available"}}),
-        at,
-    );
-    let now = Timestamp::now();
-    for (name, namespaces, hours) in [
-        ("nightly-media", ["media", "immich"], 11),
-        ("nightly-apps", ["nautobot", "keycloak"], 10),
-    ] {
-        let begun = now.checked_sub(Span::new().hours(hours)).unwrap_or(now);
-        let ended = begun.checked_add(Span::new().minutes(14)).unwrap_or(begun);
-        put(
-            world,
-            json!({"kind": "Backup", "metadata": {"namespace": "openshift-adp", "name": name}, "spec": {"includedNamespaces": namespaces, "defaultVolumesToFsBackup": true}, "status": {"phase": "Completed", "completionTimestamp": stamp(ended), "startTimestamp": stamp(begun)}}),
-            begun,
-        );
-    }
 }

@@ -1,6 +1,6 @@
 //! The gate for typed commands.
 
-use super::{Judgement, Verdict};
+use super::{Judgement, Verdict, to_plan::unplanned};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
@@ -102,7 +102,9 @@ impl Cleared {
 /// What has to be typed before a command runs; empty where nothing has to be.
 #[must_use]
 pub fn typed_for(judgement: &Judgement) -> String {
-    if judgement.verdict == Verdict::Destructive {
+    if unplanned::may_delete_unlisted_pvcs(judgement) {
+        unplanned::OVERRIDE.to_owned()
+    } else if judgement.verdict == Verdict::Destructive {
         judgement
             .matched
             .rsplit(' ')

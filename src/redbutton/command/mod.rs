@@ -21,6 +21,9 @@ pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
 pub use pipeline::pipeline;
 pub use to_plan::as_plan;
+pub(crate) use to_plan::unplanned::{
+    UNCHECKED_DATA, may_delete_unlisted_pvcs, scales_stateful_set,
+};
 pub use verdict::{Judgement, Part, Verdict};
 
 /// Whether a name is that of a tool whose verbs are known.

@@ -47,7 +47,12 @@ pub(in crate::redbutton) fn together(all: &[ObjectImpact]) -> Vec<Fact> {
     }
     groups
         .into_iter()
-        .map(|(first, members)| Fact::new(first.weight, said(first, &members, all.len())))
+        .map(|(first, members)| {
+            let mut merged = Fact::new(first.weight, said(first, &members, all.len()));
+            let volumes = members.iter().flat_map(|(_, fact)| &fact.volumes);
+            merged.volumes.extend(volumes.cloned());
+            merged
+        })
         .collect()
 }
 

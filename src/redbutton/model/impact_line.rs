@@ -1,4 +1,6 @@
-//! What is known of what a change does: a line each.
+//! The lines that describe the impact of a change.
+
+use crate::{domain::Key, insight::backup::Coverage};
 
 /// How a fact of the impact weighs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,6 +36,15 @@ pub struct Fact {
     pub(in crate::redbutton) is_whole: bool,
     /// Where its manifests are, for a fact about Git.
     pub(in crate::redbutton) place: String,
+    /// The PVCs whose backup this line reports.
+    pub(super) volumes: Vec<DeletedPvc>,
+}
+
+/// A PVC that a change deletes, and whether its data is in a backup.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct DeletedPvc {
+    pub pvc: Key,
+    pub backup: Coverage,
 }
 
 impl Fact {
@@ -46,6 +57,7 @@ impl Fact {
             several: String::new(),
             is_whole: false,
             place: String::new(),
+            volumes: Vec::new(),
         }
     }
 
@@ -63,6 +75,12 @@ impl Fact {
             place: place.into(),
             ..self.of_several(words)
         }
+    }
+
+    /// Marks it as the line that reports the backup of a PVC.
+    pub(in crate::redbutton) fn with_volume(mut self, volume: DeletedPvc) -> Self {
+        self.volumes.push(volume);
+        self
     }
 
     /// It is about the whole change, however many objects that is done to.

@@ -2,7 +2,10 @@
 
 use std::collections::HashSet;
 
-use super::batch::{self, ObjectImpact};
+use super::{
+    batch::{self, ObjectImpact},
+    impact_line::DeletedPvc,
+};
 use crate::redbutton::{AppPart, Fact, Fate, Target, Tier, Verb, Weight};
 
 /// What becomes of data that no backup has. Without a backup nothing is deleted, unless it is
@@ -111,6 +114,16 @@ impl Plan {
     /// Data without a backup are among those that are reached.
     pub(in crate::redbutton) fn require_override(&mut self, unsaved: Unsaved) {
         self.unsaved = self.unsaved.max(unsaved);
+    }
+
+    /// Whether it deletes a PVC, or may delete one that was not read.
+    pub(crate) fn deletes_data(&self) -> bool {
+        self.unsaved > Unsaved::Nothing || self.deleted_pvcs().next().is_some()
+    }
+
+    /// The PVCs that it deletes.
+    pub(crate) fn deleted_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
+        self.impact.iter().flat_map(|fact| &fact.volumes)
     }
 
     /// Whether it is done to all of its objects at once. What loses something is done to one after the

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::{
     domain::{Object, ObjectRef, Volume},
-    redbutton::{DryRun, Refusal},
+    redbutton::DryRun,
 };
 
 /// What something is done to, as it was when the plan was made.
@@ -41,6 +41,11 @@ impl Target {
         format!("{} uid {}", self.object.short(), self.uid)
     }
 
+    /// Whether its UID and resourceVersion are known, so that they can be preconditions.
+    pub(in crate::redbutton) const fn is_identified(&self) -> bool {
+        !self.uid.is_empty() && !self.version.is_empty()
+    }
+
     /// Refuses what is found in its place where that is another object of its name.
     pub(super) fn check_identity(&self, found: &Value) -> Result<(), DryRun> {
         if found["metadata"]["uid"] == self.uid {
@@ -62,19 +67,13 @@ impl Target {
 }
 
 /// An object as a target.
-///
-/// # Errors
-/// [`Refusal::Unidentified`] where its version is not known.
-pub(in crate::redbutton) fn target(object: &Object) -> Result<Target, Refusal> {
+pub(in crate::redbutton) fn target(object: &Object) -> Target {
     let meta = object.meta();
-    if meta.uid.is_empty() || meta.resource_version.is_empty() {
-        return Err(Refusal::Unidentified(object.reference()));
-    }
     let mut target = Target::new(object.reference(), &*meta.uid, &*meta.resource_version);
     if let Object::Volume(volume) = object {
         target.called = called(volume);
     }
-    Ok(target)
+    target
 }
 
 /// What a volume is called where it has to be typed: as its claim, else the last part of a name that a

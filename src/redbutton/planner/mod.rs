@@ -12,14 +12,15 @@ pub(super) mod proxmox;
 use std::collections::BTreeSet;
 
 use crate::{
-    domain::{AppResource, Key, Kind, Object, ObjectRef, Profile, Time},
+    domain::{AppResource, Custom, Key, Kind, Object, ObjectRef, Profile, Time},
+    insight::backup::Backups,
     inventory::Inventory,
     redbutton::{
         Plan, Refusal, Target, Verb,
         model::{batch::ObjectImpact, target::target},
     },
 };
-use impact::ImpactContext;
+use impact::{ImpactContext, ownership::Deletion};
 use no_op::refusal_if_no_op;
 
 /// Makes a plan for one or several objects.
@@ -53,22 +54,77 @@ pub fn plan_part(
 ) -> Result<Plan, Refusal> {
     let found = objects.iter().map(|object| found(inventory, verb, object));
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
+    let plan = build(inventory, profile, verb, &found, resources, now)?;
+    match plan.targets.iter().find(|target| !target.is_identified()) {
+        Some(target) => Err(Refusal::Unidentified(target.object.clone())),
+        None => Ok(plan),
+    }
+}
+
+/// Makes the plan of a typed command. The command runs as typed, so its targets need no UID, and an
+/// object whose kind was not read can still be followed to the PVCs that it owns.
+pub(in crate::redbutton) fn plan_typed(
+    inventory: &Inventory,
+    profile: &Profile,
+    verb: Verb,
+    objects: &[ObjectRef],
+    now: Time,
+) -> Result<Plan, Refusal> {
+    let found = objects
+        .iter()
+        .map(|object| match found(inventory, verb, object) {
+            Err(Refusal::Gone(_)) if verb.takes_away() && !inventory.is_listed(&object.kind) => {
+                Ok(placeholder(object))
+            }
+            found => found,
+        });
+    let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
+    build(inventory, profile, verb, &found, &[], now)
+}
+
+/// Stands in for an object that was not read.
+fn placeholder(object: &ObjectRef) -> Object {
+    let mut custom = Custom {
+        kind: object.kind.clone(),
+        ..Custom::default()
+    };
+    custom.meta.key = object.key.clone();
+    Object::Custom(custom.into())
+}
+
+fn build(
+    inventory: &Inventory,
+    profile: &Profile,
+    verb: Verb,
+    found: &[Object],
+    resources: &[AppResource],
+    now: Time,
+) -> Result<Plan, Refusal> {
     if found.is_empty() {
         return Err(Refusal::Nothing);
     }
     let mut out = Plan::new(verb, inventory.identity.context.to_string());
     out.apps.resources = resources.to_vec();
     let taken: BTreeSet<&Key> = found.iter().map(|one| &one.meta().key).collect();
+    let deleted = found
+        .iter()
+        .filter(|object| impact::deletes_dependents(verb, object));
+    let deletion = Deletion::of(
+        inventory,
+        &deleted.map(Object::reference).collect::<Vec<_>>(),
+    );
     let cx = ImpactContext {
         inventory,
         profile,
-        now,
         taken: &taken,
+        backups: &Backups::new(inventory, profile.backup_max_age_days, now),
+        dependent_pvcs: &deletion.pvcs().collect::<Vec<_>>(),
+        deletion: &deletion,
     };
     let on_openshift = !inventory.identity.openshift.is_empty();
     let mut own = Vec::with_capacity(found.len());
-    for one in &found {
-        let target = target(one)?;
+    for one in found {
+        let target = target(one);
         argocd::take_in(&mut out, one)?;
         let of_app = match one {
             Object::App(app) => argocd::command(verb, app, resources),

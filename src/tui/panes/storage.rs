@@ -4,7 +4,7 @@ use ratatui::{style::Style, text::Span};
 
 use super::{Pane, PaneLine, column, spread, tally, titled, whole};
 use crate::{
-    domain::{Claim, Kind, ObjectRef, Time, VolumeUsage},
+    domain::{Claim, Kind, ObjectRef, Time, VolumeUsage, counted},
     insight::capacity::{ClassUse, Level},
     tui::{
         app::App,
@@ -258,18 +258,20 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
     PaneLine::about(spread(left, right, width), Kind::Claim.at(&usage.claim))
 }
 
-/// The newest backup, and how many claims none covers.
+/// The newest backup, and how many PVCs have none or no proven one.
 fn backups(app: &App, width: usize) -> Option<PaneLine> {
     let theme = &app.theme;
     let backups = app.inventory.custom("Backup")?;
-    let missing = app.derived.unprotected.filter(|count| *count > 0);
-    let missing = missing.map_or_else(Vec::new, |count| {
-        let word = if count == 1 { "claim" } else { "claims" };
-        vec![Span::styled(
-            format!("▲ {count} {word} without"),
-            theme.warning(),
-        )]
-    });
+    let missing = match (app.derived.unprotected.unwrap_or(0), app.derived.unproven) {
+        (0, 0) => None,
+        (0, unproven) => Some(format!("? {} unproven", counted(unproven, "PVC"))),
+        (without, 0) => Some(format!("▲ {} without", counted(without, "PVC"))),
+        (without, unproven) => Some(format!(
+            "▲ {} without, {unproven} unproven",
+            counted(without, "PVC")
+        )),
+    };
+    let missing = Vec::from_iter(missing.map(|text| Span::styled(text, theme.warning())));
     let Some(newest) = backups
         .iter()
         .max_by_key(|backup| backup.meta.created.time())

@@ -11,10 +11,11 @@ use super::super::{
     claims::{is_used, of_databases, wants},
     estate::Estate,
     patch::patch,
+    wildcard::globs,
 };
 use crate::{
     domain::{Backend, Claim, Kind, Text, Volume, VolumeUsage, bytes},
-    insight::backup::{self, globs},
+    insight::backup::{BackupStatus, Backups},
 };
 
 const BACKUP_LABEL: &str = "velero.io/backup";
@@ -24,6 +25,11 @@ pub(super) const BACKUP_AGE: u32 = 7;
 pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
     let databases = of_databases(of);
+    let days = match of.profile.backup_max_age_days {
+        0 => BACKUP_AGE,
+        days => days,
+    };
+    let backups = Backups::new(of.inventory, days, of.now);
     for claim in of.of(&of.inventory.claims) {
         let is_database = databases.binary_search(&claim.meta.key).is_ok();
         let class = of.class_of(claim);
@@ -36,7 +42,7 @@ pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
             );
         }
         found.extend(shared_on_local(of, claim, &class));
-        found.extend(backed_up(of, claim, is_database));
+        found.extend(backed_up(of, &backups, claim, is_database));
         found.extend(unused(of, claim));
     }
     let volumes = of.inventory.volumes.iter().filter(|volume| {
@@ -105,10 +111,15 @@ fn shared_on_local(of: &Estate<'_>, claim: &Claim, class: &str) -> Option<Findin
     ))
 }
 
-fn backed_up(of: &Estate<'_>, claim: &Claim, is_database: bool) -> Option<Finding> {
+fn backed_up(
+    of: &Estate<'_>,
+    backups: &Backups<'_>,
+    claim: &Claim,
+    is_database: bool,
+) -> Option<Finding> {
     let key = &claim.meta.key;
     if claim.meta.labels.is(BACKUP_LABEL, "true") {
-        return no_backup(of, claim);
+        return no_backup(of, backups, claim);
     }
     let place = format!("{}/{}", key.namespace, key.name);
     let critical = of
@@ -130,32 +141,15 @@ fn backed_up(of: &Estate<'_>, claim: &Claim, is_database: bool) -> Option<Findin
     )
 }
 
-fn no_backup(of: &Estate<'_>, claim: &Claim) -> Option<Finding> {
-    let namespace = &claim.meta.key.namespace;
-    let last = backup::all(of.inventory)
-        .filter(|one| backup::phase(one) == "Completed" && backup::names_namespace(one, namespace))
-        .filter_map(|one| Some((backup::ended(one)?, &one.meta.key.name)))
-        .max();
-    let days = match of.profile.backup_max_age_days {
-        0 => BACKUP_AGE,
-        days => days,
+fn no_backup(of: &Estate<'_>, backups: &Backups<'_>, claim: &Claim) -> Option<Finding> {
+    let backup = backups.check(claim);
+    let severity = match backup.status {
+        BackupStatus::Proven | BackupStatus::Likely => return None,
+        BackupStatus::Unknown => Severity::Medium,
+        BackupStatus::None => Severity::High,
     };
-    let oldest = SignedDuration::from_hours(24 * i64::from(days));
-    let (at, words) = match last {
-        Some((ended, _)) if of.now.duration_since(ended) <= oldest => return None,
-        Some((ended, name)) => (
-            format!("Backup {name}"),
-            format!(
-                "the last completed one of {namespace}, on {}",
-                ended.strftime("%Y-%m-%d")
-            ),
-        ),
-        None => (
-            "Backup".to_owned(),
-            format!("none of {namespace} was completed"),
-        ),
-    };
-    Some(of_claim(of, "storage-no-recent-backup", Severity::High, claim).saw(at, words))
+    let evidence = format!("{}: {}", backup.status.as_str(), backup.reason);
+    Some(of_claim(of, "storage-no-recent-backup", severity, claim).saw("Backup", evidence))
 }
 
 fn unused(of: &Estate<'_>, claim: &Claim) -> Option<Finding> {

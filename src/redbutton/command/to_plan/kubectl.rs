@@ -1,10 +1,12 @@
 //! Typed commands of `oc`, `kubectl` and `virtctl` that do what the console does too.
 
+use std::collections::BTreeSet;
+
 use super::kubectl_args::{DROPS_SCRATCH, FORCE, SPARES_SETS, Typed};
 use crate::{
-    domain::{Kind, ObjectRef, Profile, Time, counted},
+    domain::{ObjectRef, Profile, Time, counted},
     inventory::Inventory,
-    redbutton::{Plan, Refusal, Verb, Weight, plan},
+    redbutton::{Plan, Refusal, Verb, Weight, planner::plan_typed},
 };
 
 /// The plan of a line; nothing where the console has no such change, or a flag may make another of it.
@@ -26,16 +28,13 @@ pub(super) fn plan_of(
     if verb == Verb::Drain
         && let Some(why) = refused(&typed, inventory, first)
     {
-        let text = format!("it only closes the blade, and is refused then: {why}");
+        let text = format!("it only cordons the node, and then fails: {why}");
         facts = vec![(Weight::Caution, text)];
         verb = Verb::Cordon;
     }
-    let kind = Kind::parse(&first.kind)?;
-    if typed.sweeps() && !inventory.freshness(kind).is_complete() {
-        let text = format!(
-            "whether there are more: {} is not known as of now",
-            kind.as_str()
-        );
+    let kinds: BTreeSet<&str> = objects.iter().map(|object| &*object.kind).collect();
+    for kind in kinds.into_iter().filter(|kind| !inventory.is_listed(kind)) {
+        let text = format!("objects of kind {kind} were not read, or their list is out of date");
         facts.push((Weight::Unknown, text));
     }
     let planned = plan_rest(inventory, profile, verb, objects, now);
@@ -58,7 +57,7 @@ fn plan_rest(
 ) -> Result<Plan, Refusal> {
     let mut aside: Vec<Refusal> = Vec::new();
     loop {
-        let refusal = match plan(inventory, profile, verb, &objects, now) {
+        let refusal = match plan_typed(inventory, profile, verb, &objects, now) {
             Ok(mut plan) => {
                 for refusal in aside {
                     plan.fact(Weight::Caution, refusal.to_string());
@@ -81,7 +80,9 @@ fn plan_rest(
 /// What `--force` makes worse.
 const fn of_force(verb: Verb) -> &'static str {
     match verb {
-        Verb::Drain => "--force: pods without a controller go too, and nobody makes them anew",
+        Verb::Drain => {
+            "--force: pods without a controller are deleted too, and will not be recreated"
+        }
         Verb::Stop | Verb::RestartMachine => {
             "--force: the guest is cut off as by a power failure: what is not on its disk is lost"
         }

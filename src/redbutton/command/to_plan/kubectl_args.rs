@@ -1,10 +1,10 @@
 //! A typed command of `oc`, `kubectl` or `virtctl` taken apart: what it does, and to what.
 
-use super::selector::selector;
+use super::{resources::Scope, selector::selector};
 use crate::{
-    domain::{Kind, Object, ObjectRef, Selector},
+    domain::{Kind, ObjectRef, Selector},
     inventory::Inventory,
-    redbutton::Verb,
+    redbutton::{Verb, planner::impact::ownership::deletes_resources},
 };
 
 /// Switches that change nothing of what a command is done to, or that are looked at here.
@@ -25,8 +25,17 @@ pub(super) const FORCE: &str = "--force";
 pub(super) const SPARES_SETS: &str = "--ignore-daemonsets";
 pub(super) const DROPS_SCRATCH: &str = "--delete-emptydir-data";
 
-/// Argo CD deletes what an application manages only where this begins one of its finalizers.
-const CASCADES: &str = "resources-finalizer.argocd.argoproj.io";
+/// Flags with a value that do not change which objects a command affects.
+const NEUTRAL: [&str; 8] = [
+    "--grace-period",
+    "--timeout",
+    "--request-timeout",
+    "--output",
+    "-o",
+    "-v",
+    "--current-replicas",
+    "--resource-version",
+];
 
 /// A command taken apart.
 #[derive(Default)]
@@ -47,7 +56,7 @@ impl Typed {
     pub(in crate::redbutton::command) fn read(line: &[String]) -> Option<Self> {
         let (tool, rest) = line.split_first()?;
         let mut typed = Self {
-            tool: tool.clone(),
+            tool: tool.rsplit('/').next()?.to_owned(),
             ..Self::default()
         };
         let mut rest = rest.iter();
@@ -57,6 +66,15 @@ impl Typed {
                 continue;
             }
             let (flag, value) = match word.split_once('=') {
+                // `-nmedia`, `-lapp=web`
+                _ if ["-n", "-l", "-o"]
+                    .iter()
+                    .any(|short| word.starts_with(short))
+                    && word.len() > 2 =>
+                {
+                    let (flag, value) = word.split_at(2);
+                    (flag, Some(value.trim_start_matches('=').to_owned()))
+                }
                 Some((flag, value)) => (flag, Some(value.to_owned())),
                 None => (word.as_str(), None),
             };
@@ -74,7 +92,7 @@ impl Typed {
                 "--cascade" => {
                     typed.is_alone = matches!(value.as_deref(), Some("orphan" | "false"));
                 }
-                "--grace-period" | "--timeout" => drop(value.or_else(|| rest.next().cloned())?),
+                flag if NEUTRAL.contains(&flag) => drop(value.or_else(|| rest.next().cloned())?),
                 flag if SWITCHES.contains(&flag) => {
                     if value.is_none_or(|value| value != "false") {
                         typed.switches.push(flag.to_owned());
@@ -99,15 +117,15 @@ impl Typed {
         let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
         match (self.tool.as_str(), words.as_slice()) {
             ("oc" | "kubectl", ["delete", rest @ ..]) => {
-                let (kind, objects) = self.objects(rest, inventory)?;
-                Some((self.removal(kind, &objects, inventory)?, objects))
+                let objects = self.scope().objects(rest, inventory)?;
+                Some((self.removal(&objects, inventory), objects))
             }
             ("oc" | "kubectl", ["scale", rest @ ..]) => Some((
                 Verb::Scale(self.replicas?),
-                self.objects(rest, inventory)?.1,
+                self.scope().objects(rest, inventory)?,
             )),
             ("oc" | "kubectl", ["rollout", "restart", rest @ ..]) => {
-                Some((Verb::Restart, self.objects(rest, inventory)?.1))
+                Some((Verb::Restart, self.scope().objects(rest, inventory)?))
             }
             ("oc", ["adm", verb, node]) | ("kubectl", [verb, node]) => {
                 let verb = match *verb {
@@ -127,93 +145,45 @@ impl Typed {
                     "migrate" => Verb::Migrate,
                     _ => return None,
                 };
-                Some((verb, vec![self.object(Kind::Vm, name, inventory)]))
+                Some((
+                    verb,
+                    vec![self.scope().object(Kind::Vm.as_str(), name, inventory)],
+                ))
             }
             _ => None,
         }
     }
 
-    /// What a deletion is for objects of a kind.
-    fn removal(&self, kind: Kind, objects: &[ObjectRef], inventory: &Inventory) -> Option<Verb> {
+    /// The action that deletes these objects.
+    fn removal(&self, objects: &[ObjectRef], inventory: &Inventory) -> Verb {
         let cascades = |object: &ObjectRef| {
-            let app = inventory.object(object);
-            let finalizers = app.as_ref().map(|app| &app.meta().finalizers);
-            let mut finalizers = finalizers.into_iter().flat_map(|all| all.iter());
-            finalizers.any(|one| one.starts_with(CASCADES))
+            inventory
+                .object(object)
+                .is_some_and(|app| deletes_resources(app.meta()))
         };
-        Some(match kind {
-            Kind::Pod => Verb::DeletePod,
-            Kind::Claim => Verb::DeleteClaim,
-            Kind::Volume => Verb::DeleteVolume,
-            Kind::Job => Verb::DeleteJob,
-            Kind::Namespace => Verb::Delete { alone: false },
-            Kind::App => Verb::Delete {
+        let kind = objects.first().map(|object| &object.kind);
+        let only_kind = kind.filter(|kind| objects.iter().all(|object| object.kind == **kind));
+        match only_kind.and_then(|kind| Kind::parse(kind)) {
+            Some(Kind::Claim) => Verb::DeleteClaim,
+            Some(Kind::Volume) => Verb::DeleteVolume,
+            Some(Kind::Namespace) => Verb::Delete { alone: false },
+            Some(Kind::App) => Verb::Delete {
                 alone: !objects.iter().any(cascades),
             },
-            Kind::Vm | Kind::Deployment | Kind::StatefulSet | Kind::DaemonSet => Verb::Delete {
+            Some(Kind::Pod) => Verb::DeletePod,
+            Some(Kind::Job) if !self.is_alone => Verb::DeleteJob,
+            _ => Verb::Delete {
                 alone: self.is_alone,
             },
-            _ => return None,
-        })
+        }
     }
 
-    /// `KIND NAME…` or `KIND/NAME…`, all of one kind; `KIND` alone with a selector or `--all`.
-    fn objects(&self, words: &[&str], inventory: &Inventory) -> Option<(Kind, Vec<ObjectRef>)> {
-        let (first, names) = words.split_first()?;
-        let named: Vec<(Kind, &str)> = match kind_of(first) {
-            Some(kind) if names.is_empty() => {
-                return self.sweeps().then(|| (kind, self.swept(kind, inventory)));
-            }
-            Some(kind) => names.iter().map(|name| (kind, *name)).collect(),
-            None => {
-                let pairs = words.iter().map(|word| word.split_once('/'));
-                let known =
-                    pairs.map(|pair| pair.and_then(|(kind, name)| Some((kind_of(kind)?, name))));
-                known.collect::<Option<_>>()?
-            }
-        };
-        let kind = named.first()?.0;
-        let same = named.iter().all(|one| one.0 == kind);
-        let objects = named
-            .iter()
-            .map(|(kind, name)| self.object(*kind, name, inventory));
-        same.then(|| (kind, objects.collect()))
-    }
-
-    /// All of a kind that have the labels, and are not on their way out already.
-    fn swept(&self, kind: Kind, inventory: &Inventory) -> Vec<ObjectRef> {
-        let everywhere = self.has("-A") || self.has("--all-namespaces");
-        let place = self.object(kind, "", inventory).key.namespace;
-        let is_meant = |object: &Object| {
-            let (meta, selector) = (object.meta(), self.selector.as_ref());
-            meta.deleting.is_none() && selector.is_none_or(|one| one.matches(&meta.labels))
-        };
-        let keys = inventory.keys_of(kind).into_iter();
-        keys.filter(|key| everywhere || key.namespace == place)
-            .map(|key| kind.at(&key))
-            .filter(|one| inventory.object(one).as_ref().is_some_and(is_meant))
-            .collect()
-    }
-
-    fn object(&self, kind: Kind, name: &str, inventory: &Inventory) -> ObjectRef {
-        let namespace = match &self.namespace {
-            _ if !kind.resource().namespaced => "",
-            Some(said) => said,
-            None if inventory.identity.namespace.is_empty() => "default",
-            None => &inventory.identity.namespace,
-        };
-        ObjectRef::new(kind.as_str(), namespace, name)
-    }
-}
-
-/// The kind of a word, with those that only the tools know.
-fn kind_of(word: &str) -> Option<Kind> {
-    match word {
-        "apps" => Some(Kind::App),
-        "project" | "projects" => Some(Kind::Namespace),
-        _ => {
-            let mut all = Kind::ALL.iter().copied();
-            Kind::typed(word).or_else(|| all.find(|kind| kind.plural_group() == word))
+    fn scope(&self) -> Scope<'_> {
+        Scope {
+            namespace: self.namespace.as_deref(),
+            all_namespaces: self.has("-A") || self.has("--all-namespaces"),
+            selector: self.selector.as_ref(),
+            sweeps: self.sweeps(),
         }
     }
 }
@@ -282,9 +252,7 @@ mod tests {
             "oc delete pod -l 'app of x'",
             "oc delete -f plex.yaml",
             "oc delete pod a --context other",
-            "oc delete pod/a pvc/b",
             "oc delete pod",
-            "oc delete route x",
             "oc scale deploy/x",
             "helm uninstall plex",
         ] {

@@ -4,7 +4,9 @@ mod argocd;
 mod kubectl;
 mod kubectl_args;
 mod proxmox;
+mod resources;
 mod selector;
+pub(super) mod unplanned;
 
 use super::Judgement;
 use crate::{

@@ -124,6 +124,9 @@ impl KubeWriter {
         if matches!(plan.verb, Verb::Delete { .. }) && !plan.apps.instance.is_empty() {
             return DryRun::None;
         }
+        if plan.runs_as_typed && !plan.targets.iter().all(request::is_addressable) {
+            return DryRun::None;
+        }
         for (nth, target) in plan.targets.iter().enumerate() {
             let call = match self.prepared(plan, nth, target).await {
                 Ok(call) => call,

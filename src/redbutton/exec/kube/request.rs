@@ -84,6 +84,15 @@ pub(super) fn instance_of(machine: &ObjectRef) -> ObjectRef {
     Kind::Vmi.at(&machine.key)
 }
 
+/// Whether a request can name this very object. A typed command may name one that was not read, or one
+/// of a kind whose API version differs between clusters.
+pub(super) fn is_addressable(target: &Target) -> bool {
+    let has_fixed_path = |kind: Kind| {
+        kind.resource().builtin || matches!(kind, Kind::Vm | Kind::DataVolume | Kind::App)
+    };
+    target.is_identified() && Kind::parse(&target.object.kind).is_some_and(has_fixed_path)
+}
+
 /// Path of an object, or of a subresource of it.
 pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String> {
     let resource = Kind::parse(&object.kind)?.resource();

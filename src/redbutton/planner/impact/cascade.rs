@@ -1,93 +1,223 @@
-//! What goes with an object whose deletion was typed: a namespace, a workload, a machine.
+//! The impact of deleting an object: its contents, its pods, and every PVC that depends on it.
 
-use super::{ImpactContext, by_number, names, of_data, vm, workload::silence};
+use super::{
+    ImpactContext, by_number, names, of_data,
+    ownership::{CRD, Cause, Deletion},
+    pvc, vm,
+    workload::silence,
+};
 use crate::{
-    domain::{App, HasMeta, Kind, Namespace, Object, Vm, Workload, WorkloadKind, counted},
-    redbutton::{Fact, Plan, Tier, Unsaved, Weight},
+    domain::{App, Claim, Freshness, Kind, Object, ObjectRef, Vm, Workload, WorkloadKind, counted},
+    redbutton::{Fact, Plan, Tier, Unsaved, Verb, Weight},
 };
 
-/// Adds what goes with an object; `alone` leaves what it has made. Applications are told of with the rest of
-/// Argo CD.
-pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, alone: bool) {
+/// Adds what stops running when an object is deleted. `orphans` leaves its dependents in place.
+pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, orphans: bool) {
     match object {
-        Object::Namespace(one) => of_namespace(plan, cx, one),
-        Object::Workload(_) | Object::Vm(_) if alone => {
-            let text = "what it has made stays, and nobody looks after it any more";
-            plan.fact(Weight::Caution, text);
+        Object::Namespace(namespace) => of_namespace(plan, cx, namespace.meta.name()),
+        Object::App(_) => {}
+        _ if orphans => plan.fact(
+            Weight::Caution,
+            "its dependents are orphaned: they stay, and nothing manages them",
+        ),
+        Object::Workload(workload) => of_workload(plan, cx, workload),
+        Object::Vm(vm) => of_vm(plan, cx, vm),
+        _ => {
+            let text = format!(
+                "{} is deleted, with the objects that it owns",
+                object.reference().short()
+            );
+            plan.impact.push(
+                Fact::new(Weight::Loss, text)
+                    .of_several("are deleted, with the objects that they own"),
+            );
         }
-        Object::Workload(one) => of_workload(plan, cx, one),
-        Object::Vm(vm) => of_machine(plan, cx, vm),
-        _ => {}
     }
 }
 
-/// Everything in it goes: what runs there by name, and each claim with its data.
-fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &Namespace) {
+/// Adds the data that is lost with one of the plan's own targets.
+pub(super) fn of_target(plan: &mut Plan, cx: &ImpactContext<'_>, target: &ObjectRef) {
+    of_root(plan, cx, target);
+    let pvcs = cx
+        .dependent_pvcs
+        .iter()
+        .filter(|(_, cause)| cause.root == *target);
+    for (pvc, cause) in pvcs {
+        of_pvc(plan, cx, pvc, cause);
+    }
+    for (app, _) in cx
+        .deletion
+        .remote_apps()
+        .filter(|(_, cause)| cause.root == *target)
+    {
+        of_remote_app(plan, app);
+    }
+}
+
+/// Adds the data that is lost when a controller deletes these objects of this cluster. Pass all of them
+/// at once: a PVC with several owners is deleted only with the last one.
+pub(super) fn of_deleted(plan: &mut Plan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
+    let deletion = Deletion::of(cx.inventory, objects);
+    let cx = &ImpactContext {
+        deletion: &deletion,
+        ..*cx
+    };
+    for object in objects {
+        of_root(plan, cx, object);
+    }
+    for (pvc, cause) in deletion.pvcs() {
+        of_pvc(plan, cx, pvc, &cause);
+    }
+    for (app, _) in deletion.remote_apps() {
+        of_remote_app(plan, app);
+    }
+}
+
+/// Adds what cannot be followed from a deleted object, and the data of a PV.
+fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let inventory = cx.inventory;
-    let name = &*namespace.meta.key.name;
+    let found = inventory.object(root);
+    let is_operators = inventory.is_operator_kind(&root.kind);
+    let holds_data = match (&found, Kind::parse(&root.kind)) {
+        (Some(Object::Volume(pv)), _)
+            if plan.verb != Verb::DeleteVolume
+                && !matches!(plan.verb, Verb::RemoveFinalizers(_)) =>
+        {
+            return pvc::of_volume(plan, cx, pv);
+        }
+        (Some(Object::Volume(_) | Object::Claim(_)), _) => return,
+        (Some(Object::Workload(workload)), _) => workload.deletes_pvcs(),
+        (None, Some(Kind::Volume)) if !inventory.is_listed(&root.kind) => {
+            return of_unread(plan, "the PV was not read");
+        }
+        (_, Some(kind)) => matches!(
+            kind,
+            Kind::Claim
+                | Kind::Namespace
+                | Kind::StatefulSet
+                | Kind::Vm
+                | Kind::DataVolume
+                | Kind::App
+        ),
+        (_, None) => is_operators || &*root.kind == CRD,
+    };
+    if is_operators && &*root.kind != CRD {
+        let text = format!(
+            "whether the operator of {} also deletes objects that it does not own",
+            root.kind
+        );
+        plan.fact(Weight::Unknown, text);
+    }
+    let namespace = if &*root.kind == Kind::Namespace.as_str() {
+        &root.key.name
+    } else {
+        &root.key.namespace
+    };
+    let are_pvcs_read = match inventory.freshness(Kind::Claim) {
+        Freshness::Partial(namespaces, _) => namespaces.contains(namespace),
+        freshness => freshness.is_complete(),
+    };
+    match (are_pvcs_read, holds_data) {
+        (true, _) => {}
+        (false, true) => of_unread(plan, "PVCs were not read, or their list is out of date"),
+        (false, false) => plan.fact(Weight::Unknown, "whether it owns PVCs: they were not read"),
+    }
+}
+
+fn of_unread(plan: &mut Plan, reason: &str) {
+    plan.require_override(Unsaved::Lost);
+    plan.fact(
+        Weight::Loss,
+        format!("data may be deleted, and its backups are not checked: {reason}"),
+    );
+}
+
+fn of_remote_app(plan: &mut Plan, app: &App) {
+    let name = app.meta.name();
+    of_unread(
+        plan,
+        &format!("Argo CD app {name} is deleted with its resources in another cluster"),
+    );
+}
+
+fn of_pvc(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
+    let key = &pvc.meta.key;
+    if let Some(owner) = &cause.unread_owner {
+        let text = format!(
+            "PVC {key} may be deleted: it depends on {}, whose owners were not read",
+            owner.short()
+        );
+        plan.fact(Weight::Unknown, text);
+    } else if cause.root != Kind::Claim.at(key) && &*cause.root.kind != Kind::Namespace.as_str() {
+        plan.fact(
+            Weight::Loss,
+            format!("PVC {key} is deleted with {}", cause.root.short()),
+        );
+    }
+    of_data(plan, cx, pvc);
+}
+
+fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &str) {
+    let inventory = cx.inventory;
     plan.at_least(Tier::Catastrophe);
-    plan.fact(Weight::Loss, "everything that lives in it goes too");
+    plan.fact(Weight::Loss, "everything in the namespace is deleted");
     let kinds = [
         WorkloadKind::Deployment,
         WorkloadKind::StatefulSet,
         WorkloadKind::DaemonSet,
     ];
-    let workloads = kinds.into_iter().flat_map(|kind| {
-        let there = inventory.workloads(kind).in_namespace(name);
-        there.map(|one| one.meta.key.name.to_string())
-    });
-    let workloads: Vec<String> = workloads.collect();
-    let machines = inventory.vms.in_namespace(name);
-    let machines: Vec<String> = machines.map(|one| one.meta.key.name.to_string()).collect();
-    for (all, word) in [(workloads, "workload"), (machines, "virtual machine")] {
+    let workloads = kinds
+        .into_iter()
+        .flat_map(|kind| inventory.workloads(kind).in_namespace(namespace));
+    let workloads: Vec<String> = workloads
+        .map(|workload| workload.meta.name().to_string())
+        .collect();
+    let vms = inventory.vms.in_namespace(namespace);
+    let vms: Vec<String> = vms.map(|vm| vm.meta.name().to_string()).collect();
+    for (all, noun) in [(workloads, "workload"), (vms, "VM")] {
         if !all.is_empty() {
-            let text = format!("{}: {}", counted(all.len(), word), names(&all));
-            plan.fact(Weight::Loss, text);
+            plan.fact(
+                Weight::Loss,
+                format!("{}: {}", counted(all.len(), noun), names(&all)),
+            );
         }
     }
-    let deploys = |app: &&App| app.resources.iter().any(|one| *one.namespace == *name);
-    let apps = inventory.apps.iter().map(|app| &**app).filter(deploys);
-    let apps: Vec<String> = apps.map(|app| app.meta().key.name.to_string()).collect();
+    let deploys_here = |app: &&App| {
+        app.resources
+            .iter()
+            .any(|resource| *resource.namespace == *namespace)
+    };
+    let apps = inventory.apps.iter().map(|app| &**app).filter(deploys_here);
+    let apps: Vec<String> = apps.map(|app| app.meta.name().to_string()).collect();
     if !apps.is_empty() {
-        let one = "Argo CD app {} deploys here: the claims that it puts back are EMPTY";
-        let several = "Argo CD apps {} deploy here: the claims that they put back are EMPTY";
+        let one = "Argo CD app {} deploys here: the PVCs that it recreates are EMPTY";
+        let several = "Argo CD apps {} deploy here: the PVCs that they recreate are EMPTY";
         plan.fact(Weight::Caution, by_number(&apps, one, several));
-    }
-    if !cx.needs(plan, Kind::Claim, "claims") {
-        plan.require_override(Unsaved::Lost);
-    }
-    for claim in inventory.claims.in_namespace(name) {
-        of_data(plan, cx, claim);
     }
 }
 
 fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
-    let pods = counted(workload.current, "pod");
-    let text = format!("{pods} of it go, and nobody makes them anew");
-    let fact = Fact::new(Weight::Loss, text);
-    plan.impact
-        .push(fact.of_several("lose their pods, and nobody makes them anew"));
+    let text = format!(
+        "deletes {}, which will not be recreated",
+        counted(workload.current, "pod")
+    );
+    plan.impact.push(
+        Fact::new(Weight::Loss, text).of_several("lose their pods, which will not be recreated"),
+    );
     plan.impact.push(silence(cx, workload));
-    if !workload.claim_templates.is_empty() {
-        let text =
-            "whether its claims go with it: their retention policy (whenDeleted) is not read";
-        plan.fact(Weight::Unknown, text);
+    if !workload.claim_templates.is_empty() && !workload.deletes_pvcs() {
+        plan.fact(
+            Weight::Plain,
+            "its retention policy keeps its PVCs (whenDeleted: Retain)",
+        );
     }
 }
 
-/// The disks that a machine made for itself go with it.
-fn of_machine(plan: &mut Plan, cx: &ImpactContext<'_>, vm: &Vm) {
-    let text = "the machine is shut down, and nothing starts it again";
-    let fact = Fact::new(Weight::Loss, text);
+fn of_vm(plan: &mut Plan, cx: &ImpactContext<'_>, vm: &Vm) {
+    let fact = Fact::new(Weight::Loss, "the VM is shut down and deleted");
     plan.impact
-        .push(fact.of_several("are shut down, and nothing starts them again"));
-    if let Some(instance) = cx.inventory.vmis.get(&vm.meta.key) {
-        vm::of_outage(plan, cx, instance);
-    }
-    for disk in &vm.data_volumes {
-        match cx.inventory.claims.find(vm.meta.namespace(), disk) {
-            Some(claim) => of_data(plan, cx, claim),
-            None => plan.fact(Weight::Unknown, format!("what is on disk {disk}")),
-        }
+        .push(fact.of_several("are shut down and deleted"));
+    if let Some(vmi) = cx.inventory.vmis.get(&vm.meta.key) {
+        vm::of_outage(plan, cx, vmi);
     }
 }

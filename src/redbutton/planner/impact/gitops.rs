@@ -73,25 +73,25 @@ fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
             return (Weight::Plain, text);
         }
         (Drift::Size, _) => {
-            "a claim never shrinks, so the app stays OutOfSync until Git has the new size".into()
+            "a PVC cannot shrink, so the app stays OutOfSync until Git has the new size".into()
         }
         (Drift::Gone, Some(true)) => {
             let what = if verb == Verb::DeleteClaim {
-                "an EMPTY claim"
+                "an EMPTY PVC"
             } else {
-                "what went"
+                "the deleted object"
             };
-            format!("self-heal puts back {what} {within}")
+            format!("self-heal recreates {what} {within}")
         }
         (Drift::Field(field) | Drift::Switch(field), Some(true)) => {
             format!("self-heal reverts {field} {within}, if Git names it")
         }
-        (Drift::Gone, Some(false)) => "without self-heal: the next sync puts back what went".into(),
+        (Drift::Gone, Some(false)) => "without self-heal: the next sync recreates it".into(),
         (Drift::Field(field) | Drift::Switch(field), Some(false)) => {
             format!("without self-heal: the next sync reverts {field}, if Git names it")
         }
         (Drift::Gone, None) => {
-            "the app is OutOfSync until somebody syncs, which puts back what went".into()
+            "the app is OutOfSync until somebody syncs, which recreates it".into()
         }
         (Drift::Field(field) | Drift::Switch(field), None) => {
             format!(

@@ -6,6 +6,7 @@ mod backup;
 mod cascade;
 mod gitops;
 mod node;
+pub(in crate::redbutton) mod ownership;
 mod pod;
 pub(super) mod proxmox;
 mod pvc;
@@ -13,28 +14,33 @@ mod terminating_pvc;
 mod vm;
 mod workload;
 
-pub(super) use pvc::of_data;
-
-use std::{collections::BTreeSet, sync::Arc};
-
 use super::no_op;
 use crate::{
     domain::{
-        Freshness, Key, Kind, Labels, Meta, Object, Pod, Profile, Quantity, Service, Time, counted,
-        told,
+        Claim, Freshness, Key, Kind, Labels, Meta, Object, Pod, Profile, Quantity, Service,
+        counted, told,
     },
+    insight::backup::Backups,
     inventory::Inventory,
     redbutton::{Plan, Verb, Weight},
 };
+use ownership::{Cause, Deletion};
+use pvc::of_data;
+
+use std::{collections::BTreeSet, sync::Arc};
 
 /// What a change happens in.
 #[derive(Clone, Copy)]
 pub(super) struct ImpactContext<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
-    pub now: Time,
     /// All that it is done to at once.
     pub taken: &'a BTreeSet<&'a Key>,
+    pub backups: &'a Backups<'a>,
+    /// What is deleted, with all dependents.
+    pub deletion: &'a Deletion<'a>,
+    /// The PVCs that are deleted with the plan's targets.
+    pub dependent_pvcs: &'a [(&'a Claim, Cause)],
 }
 
 impl ImpactContext<'_> {
@@ -58,7 +64,7 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
     match object {
         Object::Pod(pod) => pod::of_pod(plan, cx, pod),
         Object::Claim(one) if matches!(plan.verb, Verb::Expand(_)) => {
-            pvc::of_growth(plan, cx, one);
+            pvc::of_expansion(plan, cx, one);
         }
         Object::Claim(one) if plan.verb == Verb::DeleteClaim => pvc::of_claim(plan, cx, one),
         Object::Volume(volume) if plan.verb == Verb::DeleteVolume => {
@@ -76,13 +82,29 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
         _ => {}
     }
     if let Verb::Delete { alone } = plan.verb {
-        cascade::of(plan, cx, object, alone);
+        cascade::of_object(plan, cx, object, alone);
+    }
+    if deletes_dependents(plan.verb, object) {
+        cascade::of_target(plan, cx, &object.reference());
     }
     if !plan.verb.is_of_apps() {
         gitops::of_git(plan, cx, object.kind(), object.meta());
     }
     if let Verb::RemoveFinalizers(which) = plan.verb {
         of_finalizers(plan, cx, object, which);
+    }
+}
+
+/// Whether an action deletes an object together with its dependents. Applications have their own impact.
+pub(super) fn deletes_dependents(verb: Verb, object: &Object) -> bool {
+    match Kind::parse(object.kind()) {
+        Some(Kind::App) => false,
+        // orphaning does not keep their contents
+        Some(Kind::Namespace | Kind::Claim | Kind::Volume) => verb.takes_away(),
+        _ => {
+            verb.takes_away()
+                && (verb != Verb::Delete { alone: true } || object.kind() == ownership::CRD)
+        }
     }
 }
 
@@ -184,26 +206,4 @@ fn cores(cpu: Quantity) -> String {
         return format!("{milli}m");
     }
     format!("{}.{}", milli / 1000, milli.abs() % 1000 / 100)
-}
-
-/// How long ago something was.
-fn ago(at: Time, now: Time) -> String {
-    let minutes = now.duration_since(at).as_mins().max(0);
-    match minutes {
-        0..120 => format!("{minutes} min ago"),
-        120..2880 => format!("{} h ago", minutes / 60),
-        _ => format!("{} days ago", minutes / 1440),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn times_read_well() {
-        let at = |second| Time::from_second(second).unwrap();
-        assert_eq!(ago(at(0), at(3600)), "60 min ago");
-        assert_eq!(ago(at(0), at(86_400 * 3)), "3 days ago");
-    }
 }

@@ -12,7 +12,7 @@ use crate::{
     insight::capacity::{self, Blade},
     inventory::{Change, Inventory, Update},
     redbutton::{
-        Fact, Plan, Verb, Weight,
+        Fact, Plan, Target, Verb, Weight,
         model::{
             batch::{self, ObjectImpact},
             target::target,
@@ -122,7 +122,8 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
         });
     }
     let targets = go.iter().map(|pod| target(&Object::Pod(pod.clone())));
-    plan.evicted.push(targets.flatten().collect());
+    plan.evicted
+        .push(targets.filter(Target::is_identified).collect());
     plan.impact.extend(batch::together(&all));
     plan.fates.extend(all.iter().map(|own| {
         let words: Vec<&str> = own.facts.iter().map(|fact| &*fact.text).collect();

@@ -1,53 +1,54 @@
-//! What is lost with a claim or a volume, and what keeps it.
+//! The impact of deleting or expanding a PVC, and of deleting a PV.
 
 use super::{
-    ImpactContext, ago,
-    backup::{about, backup, tell},
+    ImpactContext,
+    backup::{of_backup, of_unbound, prefix, push},
     counted, names,
 };
 use crate::{
-    domain::{Claim, Custom, Kind, PodSpec, Quantity, Time, Volume, VolumeSource, WorkloadKind},
+    domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind},
     insight::capacity,
     redbutton::{Fact, Plan, Tier, Unsaved, Verb, Weight, model::verb::size},
 };
 
-/// Adds what becomes of a claim that goes.
+/// Adds the impact of deleting a PVC.
 pub(super) fn of_claim(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     users(plan, cx, claim);
-    makers(plan, cx, claim);
-    if !claim.volume.is_empty() {
-        snapshots(plan, cx, claim);
-    }
+    recreators(plan, cx, claim);
     of_data(plan, cx, claim);
 }
 
-/// Adds what becomes of the data of a claim that goes, and whether they could be had back.
-pub(in crate::redbutton) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
-    let about = about(plan.verb, claim);
+/// Adds what happens to the data of a deleted PVC, and whether it is in a backup. Every path that
+/// deletes a PVC ends here.
+pub(super) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+    if plan.deleted_pvcs().any(|known| known.pvc == claim.meta.key) {
+        return;
+    }
     if claim.volume.is_empty() {
-        let text = format!("{about}there is no volume, so no data are lost");
-        return plan.fact(Weight::Plain, text);
+        return of_unbound(plan, claim);
     }
     let volume = cx.inventory.volumes.find("", &claim.volume);
     let reclaim = volume.map_or("", |volume| &volume.reclaim);
-    let data = format!(
-        "{about}{}{} on {}",
+    let (prefix, size, used) = (
+        prefix(plan.verb, claim),
         claim.capacity.bytes(),
         used(plan, cx, claim),
-        claim.volume
     );
-    let (weight, text, common) = match reclaim {
+    let data = format!("{prefix}{size}{used} on {}", claim.volume);
+    let (weight, text, several, unsaved) = match reclaim {
         "Retain" => (
             Weight::Plain,
             format!(
-                "{data} stay (reclaim policy Retain), but a new claim does not find them by itself"
+                "{data} stay (reclaim policy Retain), but a new PVC does not bind to them by itself"
             ),
             "leave their data in the storage (reclaim policy Retain)",
+            Unsaved::Stays,
         ),
         "" => (
             Weight::Unknown,
             format!("{data} may be deleted: the reclaim policy could not be read"),
             "may lose their data: the reclaim policies could not be read",
+            Unsaved::Lost,
         ),
         _ => {
             plan.at_least(Tier::Catastrophe);
@@ -55,18 +56,15 @@ pub(in crate::redbutton) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, cla
                 Weight::Loss,
                 format!("{data} are deleted (reclaim policy {reclaim})"),
                 "lose their data (reclaim policy Delete)",
+                Unsaved::Lost,
             )
         }
     };
-    tell(plan, Fact::new(weight, text), common);
-    let unsaved = match reclaim {
-        "Retain" => Unsaved::Stays,
-        _ => Unsaved::Lost,
-    };
-    backup(plan, cx, claim, unsaved);
+    push(plan, Fact::new(weight, text), several);
+    of_backup(plan, cx, claim, unsaved);
 }
 
-/// Pods that have it mounted, and ended ones, which hold it all the same.
+/// The pods that use it. Finished pods block its deletion too.
 fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     cx.needs(plan, Kind::Pod, "pods");
     let (ended, live): (Vec<_>, Vec<_>) = cx
@@ -83,7 +81,7 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
             .collect();
         names(&all)
     };
-    // Kubernetes keeps a claim only for pods that have a blade
+    // Kubernetes protects a PVC only for pods that are scheduled
     let is_held = live.iter().chain(&ended).any(|pod| pod.node.is_some());
     if !live.is_empty() && !is_held {
         let text = format!(
@@ -91,7 +89,7 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
             counted(live.len(), "pod"),
             named(&live)
         );
-        let fact = Fact::new(Weight::Caution, text).of_several("are waited for by pods");
+        let fact = Fact::new(Weight::Caution, text).of_several("are needed by pending pods");
         plan.impact.push(fact);
     } else if !live.is_empty() {
         let text = format!("in use by {}: {}", counted(live.len(), "pod"), named(&live));
@@ -101,42 +99,42 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     if !ended.is_empty() {
         plan.fact(
             Weight::Caution,
-            format!("held by pods that have ended: {}", named(&ended)),
+            format!("finished pods block its deletion: {}", named(&ended)),
         );
     }
     if live.is_empty() && ended.is_empty() {
         plan.fact(Weight::Plain, "no pod uses it");
-        at_rest(plan, cx, claim);
+        stopped_users(plan, cx, claim);
     } else if is_held && plan.verb == Verb::DeleteClaim {
-        let text = "the claim stays Terminating until no pod uses it any more, and no new one can";
+        let text = "the PVC stays Terminating until no pod uses it, and new pods cannot mount it";
         let fact = Fact::new(Weight::Plain, text);
         plan.impact
-            .push(fact.of_several("stay Terminating until no pod uses them any more"));
+            .push(fact.of_several("stay Terminating until no pod uses them"));
     }
 }
 
-/// What has no pod now, and needs the claim when it runs again.
-fn at_rest(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+/// Workloads and VMs that have no pod now, and need the PVC when they run again.
+fn stopped_users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let (inventory, namespace) = (cx.inventory, claim.meta.namespace());
     let name = &claim.meta.key.name;
     let mounts = |template: &PodSpec| {
         let mut volumes = template.volumes.iter();
         volumes.any(
-            |one| matches!(&one.source, VolumeSource::Claim { name: claim, .. } if claim == name),
+            |item| matches!(&item.source, VolumeSource::Claim { name: claim, .. } if claim == name),
         )
     };
     let kinds = [WorkloadKind::Deployment, WorkloadKind::StatefulSet];
     let workloads = kinds
         .iter()
         .flat_map(|kind| inventory.workloads(*kind).in_namespace(namespace))
-        .filter(|one| mounts(&one.template))
-        .map(|one| one.reference());
+        .filter(|item| mounts(&item.template))
+        .map(|item| item.reference());
     let jobs = inventory.cron_jobs.in_namespace(namespace);
     let jobs = jobs
         .filter(|job| mounts(&job.template))
         .map(|job| Kind::CronJob.at(&job.meta.key));
-    let machines = inventory.vms.in_namespace(namespace);
-    let machines = machines
+    let vms = inventory.vms.in_namespace(namespace);
+    let vms = vms
         .filter(|vm| {
             vm.spec
                 .disks
@@ -144,19 +142,22 @@ fn at_rest(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
                 .any(|disk| disk.source.claim() == Some(name))
         })
         .map(|vm| Kind::Vm.at(&vm.meta.key));
-    for one in workloads.chain(jobs).chain(machines) {
-        let text = format!("{} {} needs it when it runs again", one.kind, one.key.name);
+    for item in workloads.chain(jobs).chain(vms) {
+        let text = format!(
+            "{} {} needs it when it runs again",
+            item.kind, item.key.name
+        );
         plan.fact(Weight::Caution, text);
     }
 }
 
-/// Whoever makes an empty one again.
-fn makers(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+/// The controllers that recreate it empty.
+fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     if let Some(owner) = claim.meta.owners.first() {
         plan.fact(
             Weight::Caution,
             format!(
-                "{} {} owns it and may make an empty one again",
+                "{} {} owns it and may recreate it empty",
                 owner.kind, owner.name
             ),
         );
@@ -169,7 +170,7 @@ fn makers(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
         plan.fact(
             Weight::Caution,
             format!(
-                "StatefulSet {} makes an empty one when its pod starts again",
+                "StatefulSet {} recreates it empty when its pod starts again",
                 set.meta.key.name
             ),
         );
@@ -184,59 +185,17 @@ fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
             format!(" ({} used)", Quantity::whole(used).bytes())
         }
         None => {
-            let about = about(plan.verb, claim);
-            let text = format!("{about}how much of it is used: no running pod reports it");
-            let several = "do not tell how much of them is used";
-            tell(plan, Fact::new(Weight::Unknown, text), several);
+            let prefix = prefix(plan.verb, claim);
+            let text = format!("{prefix}how much of it is used: no running pod reports it");
+            let several = "do not report how much of them is used";
+            push(plan, Fact::new(Weight::Unknown, text), several);
             String::new()
         }
     }
 }
 
-/// Snapshots of it that are ready.
-fn snapshots(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
-    if !cx.needs(plan, Kind::VolumeSnapshot, "volume snapshots") {
-        return;
-    }
-    let taken: Vec<&std::sync::Arc<Custom>> = cx
-        .inventory
-        .custom(Kind::VolumeSnapshot.as_str())
-        .into_iter()
-        .flat_map(|table| table.in_namespace(claim.meta.namespace()))
-        .filter(|one| {
-            one.text("spec.source.persistentVolumeClaimName") == Some(&claim.meta.key.name)
-                && one
-                    .at("status.readyToUse")
-                    .and_then(serde_json::Value::as_bool)
-                    == Some(true)
-        })
-        .collect();
-    let newest = taken
-        .iter()
-        .filter_map(|one| {
-            let at = one.text("status.creationTime")?.parse::<Time>().ok()?;
-            Some((at, &one.meta.key.name))
-        })
-        .max();
-    plan.fact(
-        Weight::Plain,
-        match newest {
-            Some((at, name)) => format!(
-                "{} of the claim, the newest {name} {}",
-                counted(taken.len(), "snapshot"),
-                ago(at, cx.now)
-            ),
-            None => "there is no snapshot of the claim".into(),
-        },
-    );
-    plan.fact(
-        Weight::Unknown,
-        "whether the storage keeps snapshots by itself: it is not asked",
-    );
-}
-
-/// Adds what becomes of a claim that grows.
-pub(super) fn of_growth(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+/// Adds the impact of expanding a PVC.
+pub(super) fn of_expansion(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let wanted = match plan.verb {
         Verb::Expand(gib) => Quantity::whole(i64::from(gib) << 30),
         _ => return,
@@ -244,7 +203,7 @@ pub(super) fn of_growth(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) 
     plan.fact(
         Weight::Caution,
         format!(
-            "{} become {}; a claim never shrinks again",
+            "{} become {}; a PVC cannot shrink again",
             size(claim.capacity),
             size(wanted)
         ),
@@ -253,11 +212,14 @@ pub(super) fn of_growth(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) 
         .class_name()
         .and_then(|name| cx.inventory.classes.find("", name));
     match class.map(|class| class.expandable) {
-        Some(true) => of_room(plan, cx, claim, wanted),
-        Some(false) => plan.fact(Weight::Loss, "its storage class does not let claims grow"),
+        Some(true) => of_free_space(plan, cx, claim, wanted),
+        Some(false) => plan.fact(
+            Weight::Loss,
+            "its StorageClass does not allow volume expansion",
+        ),
         None => plan.fact(
             Weight::Unknown,
-            "whether its storage class lets claims grow",
+            "whether its StorageClass allows volume expansion",
         ),
     }
     if cx.inventory.pods_of_claim(&claim.meta.key).next().is_none() {
@@ -268,14 +230,14 @@ pub(super) fn of_growth(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) 
     }
 }
 
-/// Whether its storage has the room, as far as anything tells.
-fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quantity) {
+/// Whether the storage has enough free space, where that is known.
+fn of_free_space(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quantity) {
     let classes = capacity::classes(cx.inventory, cx.profile);
     let class = classes
         .iter()
-        .find(|one| claim.class_name() == Some(&one.class));
-    let Some((class, (taken, all))) = class.and_then(|one| Some((one, one.fill?))) else {
-        let text = "whether the storage has the room: it is asked when it grows";
+        .find(|item| claim.class_name() == Some(&item.class));
+    let Some((class, (taken, all))) = class.and_then(|item| Some((item, item.fill?))) else {
+        let text = "whether the storage has enough free space";
         return plan.fact(Weight::Unknown, text);
     };
     let amount = |bytes: u64| Quantity::whole(i64::try_from(bytes).unwrap_or(i64::MAX));
@@ -289,7 +251,7 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quant
     }
 }
 
-/// Adds what becomes of a volume that goes.
+/// Adds the impact of deleting a PV.
 pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume) {
     let media = &cx.profile.media;
     let library = volume.backend.nfs().is_some_and(|(server, path)| {
@@ -298,18 +260,18 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
     if library {
         plan.fact(
             Weight::Loss,
-            "this is the media library: its volume object is needed to mount it",
+            "this is the media library: its PV is needed to mount it",
         );
     }
     let size = volume.capacity.bytes();
-    let is_deleted = plan.verb == Verb::DeleteVolume;
+    let is_deleted = !matches!(plan.verb, Verb::RemoveFinalizers(_));
     if !is_deleted {
         let text = format!("{size} may stay in the storage, and nothing points to them any more");
         plan.fact(Weight::Loss, text);
     } else if &*volume.reclaim == "Retain" {
         plan.fact(
             Weight::Plain,
-            format!("{size} in the storage stay (reclaim policy Retain); only the object goes"),
+            format!("{size} in the storage stay (reclaim policy Retain); only the PV is deleted"),
         );
     } else {
         plan.fact(
@@ -320,32 +282,34 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
             ),
         );
     }
-    let Some((key, _)) = &volume.claim else {
-        return plan.fact(Weight::Plain, "no claim is bound to it");
+    let Some((key, uid)) = &volume.claim else {
+        return plan.fact(Weight::Plain, "no PVC is bound to it");
     };
-    let bound = cx.inventory.claims.get(key);
+    // a Released PV still names its old PVC, and a new PVC of that name has other data
+    let bound = cx.inventory.claims.get(key).filter(|claim| {
+        claim.volume == volume.meta.key.name
+            || (claim.volume.is_empty() && (uid.is_empty() || *uid == claim.meta.uid))
+    });
     match bound {
         Some(claim) => {
             let text = if is_deleted {
-                format!(
-                    "the volume stays Terminating until claim {key}, which is bound to it, is gone"
-                )
+                format!("the PV stays Terminating until PVC {key}, which is bound to it, is gone")
             } else {
-                format!("claim {key} is bound to it, and loses it")
+                format!("PVC {key} is bound to it, and loses it")
             };
             plan.fact(Weight::Caution, text);
             users(plan, cx, claim);
             if &*volume.reclaim != "Retain" {
-                backup(plan, cx, claim, Unsaved::Lost);
+                of_backup(plan, cx, claim, Unsaved::Lost);
             }
         }
         None if &*volume.reclaim == "Retain" => {
-            plan.fact(Weight::Plain, format!("its claim {key} is gone"));
+            plan.fact(Weight::Plain, format!("its PVC {key} is gone"));
         }
         None => {
             plan.require_override(Unsaved::Lost);
             let text =
-                format!("no backup: its claim {key} is gone, and backups are found by claims");
+                format!("no backup: its PVC {key} is gone, and backups are looked up by PVC");
             plan.fact(Weight::Loss, text);
         }
     }

@@ -1,19 +1,19 @@
-//! Claims that are marked for deletion: they go with the last pod that uses them, and so do their data.
+//! PVCs that are deleted when a pod ends: Terminating ones that it still uses, and those that it owns.
 
-use super::{ImpactContext, of_data};
+use super::{ImpactContext, cascade, of_data};
 use crate::{
     domain::{Kind, Pod, Text, Workload},
     redbutton::{Plan, Verb, Weight},
 };
 
-/// Adds the claims that go with a pod.
+/// Adds the PVCs that are deleted with a pod.
 pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     let is_own = |one: &Pod| one.meta.key == pod.meta.key;
     let goes = |one: &Pod| cx.taken.contains(&one.meta.key);
     of_last(plan, cx, &is_own, &goes);
 }
 
-/// Adds the claims that go with the pods of a blade.
+/// Adds the PVCs that are deleted with the pods of a node.
 pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Text) {
     let is_own = |pod: &Pod| pod.node.as_ref() == Some(node) && !pod.stays_with_node();
     let goes = |pod: &Pod| {
@@ -23,7 +23,7 @@ pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Text) {
     of_last(plan, cx, &is_own, &goes);
 }
 
-/// Adds the claims that go with the pods of a workload, or that no new pod of it can use.
+/// Adds the PVCs that are deleted with the pods of a workload, or that its new pods cannot mount.
 pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
     let itself = workload.reference();
     let is_own = |pod: &Pod| cx.inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
@@ -31,49 +31,85 @@ pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wo
     match plan.verb {
         Verb::Scale(0) | Verb::Delete { alone: false } => of_last(plan, cx, &is_own, &is_own),
         Verb::Scale(left) if is_set => {
-            let goes = |pod: &Pod| is_own(pod) && number(pod).is_some_and(|nth| nth >= left);
+            let goes = |pod: &Pod| {
+                is_own(pod)
+                    && number(pod).is_some_and(|nth| !workload.ordinals(left).contains(&nth))
+            };
             of_last(plan, cx, &goes, &goes);
         }
         Verb::Restart if is_set || &*workload.strategy == "Recreate" => {
             of_last(plan, cx, &is_own, &is_own);
         }
-        Verb::Restart => of_stuck(plan, cx, &is_own),
+        Verb::Restart => {
+            of_owned(plan, cx, &is_own);
+            of_stuck(plan, cx, &is_own);
+        }
+        // the controller chooses which pods to remove
+        Verb::Scale(left) if left < workload.desired => of_owned(plan, cx, &is_own),
         _ => {}
     }
 }
 
-/// The number that a StatefulSet gave to a pod.
+/// The ordinal of a StatefulSet's pod.
 fn number(pod: &Pod) -> Option<i32> {
     let (_, number) = pod.meta.key.name.rsplit_once('-')?;
     number.parse().ok()
 }
 
-/// Adds the claims that nothing holds any more when these pods are gone. `is_own` are those of the object that
-/// the change is done to, `goes` those of all its objects.
+/// Adds the PVCs that are deleted when these pods are gone. `is_own` selects the pods of one target,
+/// `goes` those of all targets.
 fn of_last(
     plan: &mut Plan,
     cx: &ImpactContext<'_>,
     is_own: &dyn Fn(&Pod) -> bool,
     goes: &dyn Fn(&Pod) -> bool,
 ) {
-    let claims = cx.inventory.claims.iter();
-    for claim in claims.filter(|claim| claim.meta.deleting.is_some()) {
-        let holders = || {
-            let pods = cx.inventory.pods_of_claim(&claim.meta.key);
+    of_owned(plan, cx, is_own);
+    for pvc in cx
+        .inventory
+        .claims
+        .iter()
+        .filter(|pvc| pvc.meta.deleting.is_some())
+    {
+        let users = || {
+            let pods = cx.inventory.pods_of_claim(&pvc.meta.key);
             pods.filter(|pod| pod.node.is_some() && pod.meta.deleting.is_none())
         };
-        if !holders().any(|pod| is_own(pod)) || !holders().all(|pod| goes(pod)) {
-            continue;
+        if users().any(|pod| is_own(pod)) && users().all(|pod| goes(pod)) {
+            let text = format!(
+                "PVC {} is Terminating, and is deleted with its last pod",
+                pvc.meta.key
+            );
+            plan.fact(Weight::Loss, text);
+            of_data(plan, cx, pvc);
         }
-        let name = &claim.meta.key.name;
-        let text = format!("claim {name} is marked for deletion, and goes with its last pod");
-        plan.fact(Weight::Loss, text);
-        of_data(plan, cx, claim);
     }
 }
 
-/// Where the old pods stay until new ones are ready, a claim that is marked for deletion stays too, and holds
-/// the rollout up.
+/// Adds the PVCs that these pods own, such as those of generic ephemeral volumes.
+fn of_owned(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
+    // deleting a pod or its owner is covered by `cascade`
+    if plan.verb.takes_away() {
+        return;
+    }
+    let owners = cx.inventory.claims.iter().flat_map(|pvc| {
+        let pods = pvc
+            .meta
+            .owners
+            .iter()
+            .filter(|owner| &*owner.kind == Kind::Pod.as_str());
+        pods.filter_map(|owner| cx.inventory.pods.find(pvc.meta.namespace(), &owner.name))
+    });
+    let pods: Vec<_> = owners
+        .filter(|pod| is_own(pod))
+        .map(|pod| Kind::Pod.at(&pod.meta.key))
+        .collect();
+    if !pods.is_empty() {
+        cascade::of_deleted(plan, cx, &pods);
+    }
+}
+
+/// In a rolling update the old pods keep a Terminating PVC, which then blocks the new pods.
 fn of_stuck(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
     let claims = cx.inventory.claims.iter();
     for claim in claims.filter(|claim| claim.meta.deleting.is_some()) {
@@ -81,7 +117,7 @@ fn of_stuck(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bo
         if pods.any(|pod| is_own(pod)) {
             let name = &claim.meta.key.name;
             let text = format!(
-                "claim {name} is marked for deletion: no new pod can use it, and the rollout hangs"
+                "PVC {name} is Terminating: new pods cannot mount it, and the rollout hangs"
             );
             plan.fact(Weight::Caution, text);
         }

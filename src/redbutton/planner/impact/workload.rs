@@ -7,7 +7,7 @@ use super::{
 use crate::{
     domain::{CronJob, Freshness, Job, Kind, Quantity, Workload},
     insight::capacity,
-    redbutton::{Fact, Plan, Verb, Weight},
+    redbutton::{Fact, Plan, Unsaved, Verb, Weight},
 };
 
 /// Adds what becomes of a workload.
@@ -19,13 +19,13 @@ pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wo
     }
     terminating_pvc::of_workload(plan, cx, workload);
     autoscaler::of_scalers(plan, cx, workload);
-    cx.needs(plan, Kind::DisruptionBudget, "disruption budgets");
+    cx.needs(plan, Kind::DisruptionBudget, "PDBs");
     for budget in budgets(cx, workload.meta.namespace(), &workload.template_labels) {
         if budget.allowed < 1 {
             plan.fact(
                 Weight::Caution,
                 format!(
-                    "disruption budget {} lets no pod go now ({} of {} are healthy), but this does not ask it",
+                    "PDB {} allows no disruption now ({} of {} are healthy), but this action bypasses it",
                     budget.meta.key.name, budget.healthy, budget.expected
                 ),
             );
@@ -37,7 +37,7 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
     let strategy = &*workload.strategy;
     let (weight, text, common) = match strategy {
         "OnDelete" => {
-            let stay = "until somebody deletes them (strategy OnDelete)";
+            let stay = "until they are deleted (strategy OnDelete)";
             let text = format!("its pods stay as they are {stay}");
             (
                 Weight::Caution,
@@ -46,7 +46,7 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
             )
         }
         "Recreate" => {
-            let gap = "before new ones start (strategy Recreate): none answers meanwhile";
+            let gap = "before new ones start (strategy Recreate): no pod serves requests meanwhile";
             let text = format!("its pods end {gap}");
             (Weight::Caution, text, format!("end all their pods {gap}"))
         }
@@ -68,7 +68,7 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
     if one && workload.kind.kind() == Kind::StatefulSet {
         plan.fact(
             Weight::Caution,
-            "it is a single pod: none answers meanwhile",
+            "it is a single pod: no pod serves requests meanwhile",
         );
     }
 }
@@ -99,35 +99,42 @@ fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replic
     }
 }
 
-/// Who answers nobody any more without the pods of a workload.
+/// The Services that lose their endpoints without the pods of a workload.
 pub(super) fn silence(cx: &ImpactContext<'_>, workload: &Workload) -> Fact {
     let behind = services(cx, workload.meta.namespace(), &workload.template_labels);
     let whose = if behind.is_empty() {
-        "nothing of it answers any more".to_owned()
+        "none of its pods is left".to_owned()
     } else {
         by_number(
             &behind,
-            "service {} answers nobody",
-            "services {} answer nobody",
+            "Service {} has no endpoints left",
+            "Services {} have no endpoints left",
         )
     };
-    Fact::new(Weight::Loss, whose).of_several("answer nobody any more")
+    Fact::new(Weight::Loss, whose).of_several("have no pods left")
 }
 
-/// What becomes of the claims of a StatefulSet's pods that go.
+/// The PVCs of the pods that scaling down a StatefulSet removes.
 fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
     if !set.drops_claims {
-        return plan.fact(Weight::Plain, "the highest numbers go; their claims stay");
+        return plan.fact(
+            Weight::Plain,
+            "the pods with the highest ordinals are removed; their PVCs stay",
+        );
     }
-    plan.fact(
-        Weight::Loss,
-        "the highest numbers go, and their claims are deleted (whenScaled: Delete)",
+    let text = "the pods with the highest ordinals are removed, and their PVCs are deleted (whenScaled: Delete)";
+    plan.fact(Weight::Loss, text);
+    if !cx.needs(plan, Kind::Claim, "PVCs") {
+        plan.require_override(Unsaved::Lost);
+    }
+    let (before, after) = (
+        set.ordinals(set.desired.max(set.current)),
+        set.ordinals(replicas),
     );
-    cx.needs(plan, Kind::Claim, "claims");
-    let claims = cx.inventory.claims.in_namespace(set.meta.namespace());
-    let goes = |name: &str| set.number_of_claim(name).is_some_and(|one| one >= replicas);
-    for claim in claims.filter(|claim| goes(&claim.meta.key.name)) {
-        of_data(plan, cx, claim);
+    let is_removed = |ordinal: i32| before.contains(&ordinal) && !after.contains(&ordinal);
+    let pvcs = cx.inventory.claims.in_namespace(set.meta.namespace());
+    for pvc in pvcs.filter(|pvc| set.number_of_claim(pvc.meta.name()).is_some_and(is_removed)) {
+        of_data(plan, cx, pvc);
     }
 }
 
@@ -209,26 +216,26 @@ pub(super) fn of_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &Job) {
     if job.active > 0 {
         plan.fact(
             Weight::Loss,
-            format!(
-                "what {} has not finished is cut off",
-                said(Kind::Job, &job.meta)
-            ),
+            format!("{} is interrupted", said(Kind::Job, &job.meta)),
         );
     }
     if pods.is_empty() {
-        plan.fact(Weight::Plain, "no pod of it is there");
+        plan.fact(Weight::Plain, "it has no pods");
     } else {
-        let text = format!("its pods and their logs go with it: {}", names(&pods));
+        let text = format!("its pods and their logs are deleted: {}", names(&pods));
         plan.fact(Weight::Caution, text);
     }
     match job.meta.controller() {
         Some(owner) => plan.fact(
             Weight::Plain,
             format!(
-                "{} {} makes the next one by its schedule",
+                "{} {} creates the next Job on schedule",
                 owner.kind, owner.name
             ),
         ),
-        None => plan.fact(Weight::Plain, "nobody makes it anew: it has no controller"),
+        None => plan.fact(
+            Weight::Plain,
+            "it will not be recreated: it has no controller",
+        ),
     }
 }

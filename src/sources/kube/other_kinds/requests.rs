@@ -34,6 +34,10 @@ impl Limit {
                 objects: 20_000,
                 bytes: 8 << 20,
             },
+            false if selection::is_backup_record(kind) => Self {
+                objects: 10_000,
+                bytes: 12 << 20,
+            },
             false => Self {
                 objects: 2_000,
                 bytes: 1 << 20,

@@ -11,6 +11,9 @@ const ESSENTIAL: [&str; 5] = [
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
 ];
 
+/// Velero's records of copied volumes. They prove a backup, and have no status subresource.
+const BACKUP_RECORDS: [&str; 2] = ["datauploads.velero.io", "podvolumebackups.velero.io"];
+
 /// Kubernetes' own groups, beside those without a dot.
 const BUILT_IN: [&str; 17] = [
     "admissionregistration.k8s.io",
@@ -75,6 +78,11 @@ pub(super) fn is_essential(kind: &ApiKind) -> bool {
     is_among(kind, &ESSENTIAL)
 }
 
+/// Whether its objects record that Velero copied a volume. There is one per volume and Backup.
+pub(super) fn is_backup_record(kind: &ApiKind) -> bool {
+    is_among(kind, &BACKUP_RECORDS)
+}
+
 /// Whether nothing but the metadata of its objects is read.
 pub(super) fn is_metadata_only(kind: &ApiKind) -> bool {
     &*kind.name == "ServiceAccount" || is_among(kind, &CREDENTIALS)
@@ -95,7 +103,7 @@ pub(super) fn first_state(kind: &ApiKind) -> ReadState {
         return ReadState::Core;
     } else if !kind.listable {
         "it cannot be listed"
-    } else if is_essential(kind) {
+    } else if is_essential(kind) || is_backup_record(kind) {
         return ReadState::Loading;
     } else if is_among(kind, &CREDENTIALS) {
         "it may hold secrets"
@@ -122,6 +130,7 @@ mod tests {
             ("ServiceAccount", "", false, true),
             ("Backup.longhorn.io", "longhorn.io", true, true),
             ("Backup", "velero.io", true, false),
+            ("PodVolumeBackup", "velero.io", false, true),
             ("ServiceMonitor", "monitoring.coreos.com", false, false),
             (
                 "CustomResourceDefinition",

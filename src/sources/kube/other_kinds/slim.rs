@@ -13,6 +13,10 @@ const LARGEST_PART: usize = 8 << 10;
 /// Fields that are of no use to diagnosis, at any depth: certificates, and Helm values as text.
 const UNUSED: [&str; 3] = ["caBundle", "valuesContent", "openAPIV3Schema"];
 
+/// The fields that are kept of a PodVolumeBackup or DataUpload, of which there can be thousands.
+const RECORD_SPEC: [&str; 4] = ["pod", "volume", "sourceNamespace", "sourcePVC"];
+const RECORD_STATUS: [&str; 3] = ["phase", "message", "completionTimestamp"];
+
 /// Masks what may be a secret in an object of any kind.
 pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Value) {
     // the items of a list, and partial objects, do not say what they are
@@ -30,6 +34,10 @@ pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Val
 /// Makes an object fit to be kept.
 pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
     drop_unused(object);
+    if selection::is_backup_record(kind) {
+        keep_only(object.get_mut("spec"), &RECORD_SPEC);
+        keep_only(object.get_mut("status"), &RECORD_STATUS);
+    }
     if let Some(spec) = object.get_mut("spec").and_then(Value::as_object_mut) {
         // Helm values hold anything under any name
         spec.shift_remove("values");
@@ -40,6 +48,12 @@ pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
         }
     }
     without_secrets(kind, object);
+}
+
+fn keep_only(part: Option<&mut Value>, names: &[&str]) {
+    if let Some(fields) = part.and_then(Value::as_object_mut) {
+        fields.retain(|name, _| names.contains(&name.as_str()));
+    }
 }
 
 fn drop_unused(value: &mut Value) {

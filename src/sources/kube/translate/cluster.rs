@@ -1,7 +1,7 @@
 //! Namespaces, quotas, limit ranges, names of configuration objects.
 
 use super::{Translator, meta::conditions, wire};
-use crate::domain::{ConfigObject, LimitItem, LimitRange, Namespace, Quota};
+use crate::domain::{ConfigObject, Extra, LimitItem, LimitRange, Namespace, Quota};
 
 impl Translator {
     pub(crate) fn namespace(&mut self, wire: wire::Namespace) -> Namespace {
@@ -54,7 +54,7 @@ impl Translator {
         }
     }
 
-    /// A ConfigMap or Secret from a dump: its keys, never its values.
+    /// A ConfigMap or Secret from a dump: its keys, and no value but a Velero resource policy.
     pub(crate) fn keyed_object(&mut self, wire: wire::Keyed) -> ConfigObject {
         let keys = wire
             .data
@@ -62,10 +62,12 @@ impl Translator {
             .chain(wire.binary_data.keys())
             .chain(wire.string_data.keys());
         let keys = keys.map(|key| self.strings.text(key)).collect();
+        let policy = wire.data.values().find_map(|value| value.0.as_deref());
+        let extras = self.extras([(Extra::ResourcePolicy, policy.unwrap_or_default())]);
         ConfigObject {
             keys: Some(keys),
             kind: self.text(&wire.kind),
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
         }
     }
 }

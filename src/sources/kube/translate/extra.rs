@@ -33,6 +33,19 @@ impl Translator {
         ])
     }
 
+    pub(super) fn stateful_set_extras(&mut self, spec: &wire::StatefulSetSpec) -> Extras {
+        let retention = spec.claim_retention.as_ref();
+        let deletes_pvcs = retention.is_some_and(|policy| policy.when_deleted == "Delete");
+        let start = spec
+            .ordinals
+            .as_ref()
+            .map(|ordinals| ordinals.start.to_string());
+        self.extras([
+            (Extra::DeletesPvcs, flag(deletes_pvcs)),
+            (Extra::FirstOrdinal, &start.unwrap_or_default()),
+        ])
+    }
+
     pub(super) fn service_extras(&mut self, spec: &wire::ServiceSpec) -> Extras {
         let is_local = spec.external_traffic_policy == "Local";
         self.extras([

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, de::IgnoredAny};
 
-use super::{Translator, moment, wire};
+use super::{Translator, extra::Extras, moment, wire};
 use crate::domain::{Extra, Meta, Time};
 
 #[derive(Deserialize)]
@@ -20,7 +20,11 @@ struct SpecFields {
 }
 
 impl Translator {
-    pub(super) fn managed_meta(&mut self, wire: Option<wire::ManagedMeta>) -> Meta {
+    pub(super) fn managed_meta(
+        &mut self,
+        wire: Option<wire::ManagedMeta>,
+        mut extras: Extras,
+    ) -> Meta {
         let wire = wire.unwrap_or_default();
         let entries = wire.managed_fields.iter();
         let owners: Vec<_> = entries
@@ -39,7 +43,7 @@ impl Translator {
                 format!("{} {}", time.unwrap_or_default(), entry.manager)
             })
         };
-        let extras = self.extras([
+        let writers = self.extras([
             (
                 Extra::ReplicasWriter,
                 &last(|fields| fields.replicas.is_some()),
@@ -49,6 +53,7 @@ impl Translator {
                 &last(|fields| fields.template.is_some()),
             ),
         ]);
+        extras.extend(writers);
         self.meta_with(Some(wire.meta), extras)
     }
 }

@@ -29,7 +29,7 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
-        let meta = self.managed_meta(wire.metadata);
+        let meta = self.managed_meta(wire.metadata, Vec::new());
         Workload {
             kind: WorkloadKind::Deployment,
             desired: spec.replicas.unwrap_or(1),
@@ -78,6 +78,7 @@ impl Translator {
     pub(crate) fn stateful_set(&mut self, wire: wire::StatefulSet) -> Workload {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
+        let extras = self.stateful_set_extras(&spec);
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
         let claim_templates = spec
             .volume_claim_templates
@@ -89,7 +90,7 @@ impl Translator {
             })
             .collect();
         Workload {
-            meta: self.managed_meta(wire.metadata),
+            meta: self.managed_meta(wire.metadata, extras),
             kind: WorkloadKind::StatefulSet,
             desired: spec.replicas.unwrap_or(1),
             current: status.replicas,
@@ -122,7 +123,7 @@ impl Translator {
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
         Workload {
-            meta: self.managed_meta(wire.metadata),
+            meta: self.managed_meta(wire.metadata, Vec::new()),
             kind: WorkloadKind::DaemonSet,
             desired: status.desired_number_scheduled,
             current: status.current_number_scheduled,

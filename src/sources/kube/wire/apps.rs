@@ -178,11 +178,24 @@ pub(crate) struct StatefulSetSpec {
     #[serde(rename = "persistentVolumeClaimRetentionPolicy")]
     #[prost(message, optional, tag = "10")]
     pub claim_retention: Option<ClaimRetention>,
+    #[prost(message, optional, tag = "11")]
+    pub ordinals: Option<Ordinals>,
+}
+
+#[derive(Clone, PartialEq, Message, Deserialize)]
+#[serde(default)]
+pub(crate) struct Ordinals {
+    #[serde(deserialize_with = "null")]
+    #[prost(int32, tag = "1")]
+    pub start: i32,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
 pub(crate) struct ClaimRetention {
+    #[serde(rename = "whenDeleted", deserialize_with = "null")]
+    #[prost(string, tag = "1")]
+    pub when_deleted: String,
     #[serde(rename = "whenScaled", deserialize_with = "null")]
     #[prost(string, tag = "2")]
     pub when_scaled: String,

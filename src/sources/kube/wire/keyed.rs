@@ -1,12 +1,13 @@
-//! ConfigMaps and Secrets as dumps hold them: names of keys only.
+//! ConfigMaps and Secrets as dumps hold them: names of keys, and Velero resource policies.
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, de::IgnoredAny};
+use serde::{Deserialize, Deserializer, de::IgnoredAny};
+use serde_json::Value;
 
 use super::{ObjectMeta, null};
 
-/// A ConfigMap or Secret; the values are skipped while reading and are never held.
+/// A ConfigMap or Secret; other values are skipped while reading and are never held.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Keyed {
@@ -14,9 +15,23 @@ pub(crate) struct Keyed {
     #[serde(rename = "type", deserialize_with = "null")]
     pub kind: String,
     #[serde(deserialize_with = "null")]
-    pub data: BTreeMap<String, IgnoredAny>,
+    pub data: BTreeMap<String, DataValue>,
     #[serde(rename = "binaryData", deserialize_with = "null")]
     pub binary_data: BTreeMap<String, IgnoredAny>,
     #[serde(rename = "stringData", deserialize_with = "null")]
     pub string_data: BTreeMap<String, IgnoredAny>,
+}
+
+/// A value of `data`: a Velero resource policy as JSON, or nothing. A Secret's base64 is never one.
+pub(crate) struct DataValue(pub Option<String>);
+
+impl<'de> Deserialize<'de> for DataValue {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        const POLICIES: &str = "volumePolicies";
+        let value = Value::deserialize(deserializer)?;
+        let text = value.as_str().filter(|text| text.contains(POLICIES));
+        let document = text.and_then(|text| serde_yaml::from_str::<Value>(text).ok());
+        let policy = document.filter(|document| document[POLICIES].is_array());
+        Ok(Self(policy.map(|policy| policy.to_string())))
+    }
 }

@@ -1,0 +1,414 @@
+//! Weighs records, Velero's rules, expiry and the storage location into one answer per PVC.
+
+use jiff::SignedDuration;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{
+    all, began, ended, expired,
+    filters::Filters,
+    method::{Method, method, unread_pv},
+    objects, phase,
+    records::{Record, RecordKind, Records, label_value},
+    volume_policy::{PolicyError, VolumePolicies},
+};
+use crate::{
+    domain::{Backend, Claim, Custom, Freshness, Key, Kind, Text, Time, ago},
+    inventory::Inventory,
+};
+
+/// How sure it is that a PVC's data is in a backup, worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum BackupStatus {
+    /// No backup has the data.
+    None,
+    /// Something that decides it could not be read or reached.
+    Unknown,
+    /// Velero's rules select the data, but the proof could not be read.
+    Likely,
+    /// A finished, unexpired copy of this very PVC is in an available location.
+    Proven,
+}
+
+impl BackupStatus {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::None => "none",
+            Self::Unknown => "unknown",
+            Self::Likely => "likely",
+            Self::Proven => "proven",
+        }
+    }
+}
+
+/// The answer for one PVC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Coverage {
+    pub status: BackupStatus,
+    /// The evidence, as a sentence.
+    pub reason: String,
+    /// The time and name of the Backup or snapshot that the answer is about.
+    pub source: Option<(Time, Text)>,
+}
+
+impl Coverage {
+    pub fn new(status: BackupStatus, reason: impl Into<String>) -> Self {
+        Self {
+            status,
+            reason: reason.into(),
+            source: None,
+        }
+    }
+}
+
+/// A status with its reason, which is worded to follow a Backup's name.
+type Finding = (BackupStatus, String);
+
+/// A Backup with its spec parsed.
+struct Backup<'a> {
+    object: &'a Custom,
+    /// Its name as records have it.
+    label: String,
+    filters: Filters,
+    policies: Result<VolumePolicies, PolicyError>,
+}
+
+/// The backups and snapshots of a cluster, indexed so that many PVCs can be checked.
+pub(crate) struct Backups<'a> {
+    inventory: &'a Inventory,
+    now: Time,
+    max_age_days: u32,
+    /// Newest first.
+    backups: Vec<Backup<'a>>,
+    records: Records<'a>,
+}
+
+impl<'a> Backups<'a> {
+    /// Copies older than `max_age_days` do not count. Zero means no limit.
+    pub fn new(inventory: &'a Inventory, max_age_days: u32, now: Time) -> Self {
+        let parse = |object: &'a Custom| Backup {
+            object,
+            label: label_value(object.meta.name()),
+            filters: Filters::of(object),
+            policies: VolumePolicies::of(object, inventory),
+        };
+        let mut backups: Vec<Backup<'a>> = all(inventory).map(parse).collect();
+        backups.sort_by_cached_key(|backup| std::cmp::Reverse(began(backup.object)));
+        Self {
+            inventory,
+            now,
+            max_age_days,
+            backups,
+            records: Records::of(inventory),
+        }
+    }
+
+    /// Whether the data of a PVC is in a backup.
+    pub fn check(&self, pvc: &Claim) -> Coverage {
+        self.check_after(pvc, &|_| false)
+    }
+
+    /// The same after a change that deletes the VolumeSnapshots for which `is_deleted` is true.
+    pub fn check_after(&self, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Coverage {
+        let backups = self
+            .of_namespace(pvc)
+            .map(|backup| self.in_backup(backup, pvc, is_deleted));
+        let mut best: Option<Coverage> = None;
+        for coverage in backups.chain(self.snapshots(pvc, is_deleted)) {
+            let coverage = self.limit_age(coverage);
+            if coverage.status == BackupStatus::Proven {
+                return coverage;
+            }
+            if best
+                .as_ref()
+                .is_none_or(|best| coverage.status > best.status)
+            {
+                best = Some(coverage);
+            }
+        }
+        let fallback = self.without_backups(pvc);
+        best.filter(|best| best.status >= fallback.status)
+            .unwrap_or(fallback)
+    }
+
+    /// The newest Backup of the PVC's namespace, if it did not complete.
+    pub fn newest_incomplete(&self, pvc: &Claim) -> Option<&'a Custom> {
+        let newest = self.of_namespace(pvc).next()?.object;
+        (!matches!(phase(newest), "Completed" | "")).then_some(newest)
+    }
+
+    fn of_namespace<'s>(&'s self, pvc: &'s Claim) -> impl Iterator<Item = &'s Backup<'a>> {
+        let backups = self.backups.iter();
+        backups.filter(|backup| backup.filters.includes_namespace(pvc.meta.namespace()))
+    }
+
+    /// The answer where no Backup and no snapshot concerns the PVC.
+    fn without_backups(&self, pvc: &Claim) -> Coverage {
+        use BackupStatus::{None, Unknown};
+        let namespace = pvc.meta.namespace();
+        match self.inventory.freshness(Kind::Backup) {
+            Freshness::Live(_) => Coverage::new(
+                None,
+                format!("no Velero backup includes namespace {namespace}"),
+            ),
+            Freshness::NotInstalled => Coverage::new(
+                None,
+                "Velero is not installed; other backup tools are not checked",
+            ),
+            Freshness::Forbidden(_) => {
+                Coverage::new(Unknown, "forbidden: cannot list Velero backups")
+            }
+            Freshness::Stale { .. } => {
+                Coverage::new(Unknown, "the list of Velero backups is out of date")
+            }
+            Freshness::Partial(..) => {
+                Coverage::new(Unknown, "Velero backups were read only in some namespaces")
+            }
+            Freshness::Waiting | Freshness::Loading(..) => {
+                Coverage::new(Unknown, "Velero backups are still loading")
+            }
+            Freshness::NotConfigured | Freshness::Unreachable { .. } => {
+                Coverage::new(Unknown, "Velero backups were not read")
+            }
+        }
+    }
+
+    fn limit_age(&self, mut coverage: Coverage) -> Coverage {
+        let days = self.max_age_days;
+        let limit = SignedDuration::from_hours(24 * i64::from(days));
+        if let Some((at, name)) = &coverage.source
+            && coverage.status > BackupStatus::None
+            && days > 0
+            && self.now.duration_since(*at) > limit
+        {
+            coverage.status = BackupStatus::None;
+            coverage.reason = format!(
+                "{name} was taken {}, and the profile accepts at most {days} days",
+                ago(*at, self.now)
+            );
+        }
+        coverage
+    }
+
+    /// The snapshots that belong to no known Backup, newest first.
+    fn snapshots(
+        &self,
+        pvc: &Claim,
+        is_deleted: &dyn Fn(&Key) -> bool,
+    ) -> impl Iterator<Item = Coverage> + use<> {
+        let is_known = |name: &String| self.backups.iter().any(|backup| backup.label == *name);
+        let records = self.records.of_pvc(pvc).iter();
+        let standalone = records.filter(|(backup, record)| {
+            record.kind.is_snapshot() && !backup.as_ref().is_some_and(is_known)
+        });
+        let is_stale = matches!(
+            self.inventory.freshness(Kind::VolumeSnapshot),
+            Freshness::Stale { .. }
+        );
+        let mut all: Vec<Coverage> = standalone
+            .map(|(_, record)| {
+                let (status, state) = match (defect(*record, pvc, is_deleted), record.taken()) {
+                    (Some(defect), _) => (BackupStatus::None, defect),
+                    (None, _) if is_stale => (
+                        BackupStatus::Unknown,
+                        "was ready before the connection broke".into(),
+                    ),
+                    (None, None) => (
+                        BackupStatus::Unknown,
+                        "is ready, but its age is not known".into(),
+                    ),
+                    (None, Some(at)) => (
+                        BackupStatus::Proven,
+                        format!(
+                            "({}) is ready, in the same storage as the volume",
+                            ago(at, self.now)
+                        ),
+                    ),
+                };
+                let source = record
+                    .taken()
+                    .map(|at| (at, record.object.meta.name().clone()));
+                Coverage {
+                    status,
+                    reason: format!("{} {state}", record.title()),
+                    source,
+                }
+            })
+            .collect();
+        all.sort_by(|a, b| b.source.cmp(&a.source));
+        all.into_iter()
+    }
+
+    fn in_backup(
+        &self,
+        backup: &Backup<'_>,
+        pvc: &Claim,
+        is_deleted: &dyn Fn(&Key) -> bool,
+    ) -> Coverage {
+        let object = backup.object;
+        let (mut status, mut reason) = match unusable(object, self.now) {
+            Some(reason) => (BackupStatus::None, reason),
+            None => self
+                .by_records(backup, pvc, is_deleted)
+                .unwrap_or_else(|| self.by_rules(backup, pvc)),
+        };
+        if status >= BackupStatus::Likely
+            && let Some((limit, doubt)) = self.doubt(object)
+        {
+            status = status.min(limit);
+            reason = format!("{reason}; {doubt}");
+        }
+        let name = object.meta.name();
+        let taken = ended(object).or_else(|| began(object));
+        let when = taken
+            .map(|at| format!(" ({})", ago(at, self.now)))
+            .unwrap_or_default();
+        Coverage {
+            status,
+            reason: format!("Velero backup {name}{when} {reason}"),
+            source: taken.map(|at| (at, name.clone())),
+        }
+    }
+
+    /// What the Backup's own records of this PVC say, if it has any.
+    fn by_records(
+        &self,
+        backup: &Backup<'_>,
+        pvc: &Claim,
+        is_deleted: &dyn Fn(&Key) -> bool,
+    ) -> Option<Finding> {
+        let records = self.records.of_pvc(pvc).iter();
+        let own = records.filter(|(name, _)| name.as_ref() == Some(&backup.label));
+        let findings = own.map(|(_, record)| match defect(*record, pvc, is_deleted) {
+            Some(defect) => (
+                BackupStatus::None,
+                format!("lacks the data: {} {defect}", record.title()),
+            ),
+            None => (
+                BackupStatus::Proven,
+                format!("has the data: {}", record.title()),
+            ),
+        });
+        findings.max()
+    }
+
+    /// What Velero's rules say about a PVC of which the Backup has no record.
+    fn by_rules(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
+        let finding = match method(self.inventory, &backup.filters, &backup.policies, pvc) {
+            Method::Skipped(reason) => (BackupStatus::None, reason),
+            Method::Unknown(reason) => (BackupStatus::Unknown, reason),
+            Method::Snapshot => self.by_snapshot_counts(backup, pvc),
+            Method::FileSystem(_)
+                if self
+                    .inventory
+                    .is_listed(RecordKind::PodVolumeBackup.as_str()) =>
+            {
+                (
+                    BackupStatus::None,
+                    "selects the PVC for file system backup, but has no PodVolumeBackup of it"
+                        .into(),
+                )
+            }
+            Method::FileSystem(pod) => (
+                BackupStatus::Likely,
+                format!(
+                    "selects the files through pod {pod}, but no PodVolumeBackup could be read"
+                ),
+            ),
+        };
+        if finding.0 == BackupStatus::Likely && phase(backup.object) != "Completed" {
+            let reason = "is PartiallyFailed, and no record shows whether this PVC was copied";
+            return (BackupStatus::Unknown, reason.into());
+        }
+        finding
+    }
+
+    /// Velero removes its VolumeSnapshots after a backup, so often only the counts in its status are left.
+    fn by_snapshot_counts(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
+        let none = |reason: &str| (BackupStatus::None, reason.to_owned());
+        let status_count = |field: &str| {
+            let count = backup.object.body["status"][field].as_u64().unwrap_or(0);
+            usize::try_from(count).unwrap_or(usize::MAX)
+        };
+        let recorded = |kind| self.records.count(&backup.label, kind);
+        let moves_data = backup.object.at("spec.snapshotMoveData") == Some(&Value::Bool(true));
+        let native = status_count("volumeSnapshotsCompleted");
+        let mut csi = status_count("csiVolumeSnapshotsCompleted");
+        if moves_data {
+            csi = csi.max(status_count("backupItemOperationsCompleted"));
+        }
+        if native == 0 && csi == 0 {
+            return none(
+                "has only the manifest: it took no volume snapshot and copied no files of the PVC",
+            );
+        }
+        let Some(pv) = self.inventory.volumes.find("", &pvc.volume) else {
+            return (BackupStatus::Unknown, unread_pv(pvc));
+        };
+        let are_all_of_others = match moves_data {
+            true => recorded(RecordKind::DataUpload) > 0,
+            false => {
+                recorded(RecordKind::VolumeSnapshot)
+                    .max(recorded(RecordKind::VolumeSnapshotContent))
+                    >= csi
+            }
+        };
+        match pv.backend {
+            Backend::Nfs(..) | Backend::Local(_) | Backend::HostPath(_) => none("cannot snapshot the PV, which is no CSI volume, and copied none of its files"),
+            Backend::Other if native == 0 => none("took only CSI snapshots, and the PV is no CSI volume"),
+            Backend::Csi { .. } if native == 0 && are_all_of_others => none("has snapshots only of other PVCs"),
+            Backend::Csi { .. } | Backend::Other => (BackupStatus::Likely, "took volume snapshots and selects the PVC, but no record of its snapshot could be read".into()),
+        }
+    }
+
+    /// What keeps a Backup that has the data from being proven, and the best status that is left.
+    fn doubt(&self, backup: &Custom) -> Option<Finding> {
+        let is_stale = |kind| matches!(self.inventory.freshness(kind), Freshness::Stale { .. });
+        if is_stale(Kind::Backup) || is_stale(Kind::BackupLocation) {
+            return Some((
+                BackupStatus::Unknown,
+                "that was before the connection broke".into(),
+            ));
+        }
+        let named = backup
+            .text("spec.storageLocation")
+            .filter(|name| !name.is_empty());
+        let name = named.unwrap_or("default");
+        let locations = objects(self.inventory, Kind::BackupLocation.as_str());
+        let mut locations =
+            locations.filter(|location| location.meta.namespace() == backup.meta.namespace());
+        let location = locations.find(|location| {
+            &**location.meta.name() == name
+                || (named.is_none() && location.at("spec.default") == Some(&Value::Bool(true)))
+        });
+        let (status, state) = match location.map(phase) {
+            Some("Available") => return None,
+            Some("") => (BackupStatus::Likely, "has not been validated".into()),
+            Some(phase) => (BackupStatus::Unknown, format!("is {phase}")),
+            None if self.inventory.is_listed(Kind::BackupLocation.as_str()) => {
+                (BackupStatus::Unknown, "does not exist".into())
+            }
+            None => (BackupStatus::Likely, "was not read".into()),
+        };
+        Some((status, format!("its storage location {name} {state}")))
+    }
+}
+
+/// Why nothing can be restored from a Backup.
+fn unusable(backup: &Custom, now: Time) -> Option<String> {
+    match phase(backup) {
+        _ if backup.meta.deleting.is_some() => Some("is being deleted".into()),
+        _ if expired(backup, now) => Some("has expired".into()),
+        "Completed" | "PartiallyFailed" => None,
+        "" => Some("has not started".into()),
+        phase => Some(format!("is {phase}")),
+    }
+}
+
+fn defect(record: Record<'_>, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Option<String> {
+    let is_lost = || record.deleted_with().is_some_and(|key| is_deleted(&key));
+    record
+        .defect(pvc)
+        .or_else(|| is_lost().then(|| "is deleted by this change too".into()))
+}

@@ -1,0 +1,262 @@
+//! The objects that record a copy of one PVC: PodVolumeBackups, DataUploads and CSI snapshots.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+use super::{objects, time};
+use crate::{
+    domain::{Backend, Claim, Custom, Key, Time},
+    inventory::Inventory,
+};
+
+/// The kind of a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum RecordKind {
+    PodVolumeBackup,
+    DataUpload,
+    VolumeSnapshot,
+    VolumeSnapshotContent,
+}
+
+impl RecordKind {
+    const ALL: [Self; 4] = [
+        Self::PodVolumeBackup,
+        Self::DataUpload,
+        Self::VolumeSnapshot,
+        Self::VolumeSnapshotContent,
+    ];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::PodVolumeBackup => "PodVolumeBackup",
+            Self::DataUpload => "DataUpload",
+            Self::VolumeSnapshot => "VolumeSnapshot",
+            Self::VolumeSnapshotContent => "VolumeSnapshotContent",
+        }
+    }
+
+    pub const fn is_snapshot(self) -> bool {
+        matches!(self, Self::VolumeSnapshot | Self::VolumeSnapshotContent)
+    }
+}
+
+/// One attempt to copy a PVC.
+#[derive(Clone, Copy)]
+pub(super) struct Record<'a> {
+    pub kind: RecordKind,
+    pub object: &'a Custom,
+}
+
+impl<'a> Record<'a> {
+    /// Its kind and name.
+    pub fn title(self) -> String {
+        format!("{} {}", self.kind.as_str(), self.object.meta.name())
+    }
+
+    /// The name of its Backup, in the form of [`label_value`].
+    pub fn backup(self) -> Option<String> {
+        let meta = &self.object.meta;
+        let owner = meta.owners.iter().find(|owner| &*owner.kind == "Backup");
+        let name = owner
+            .map(|owner| &owner.name)
+            .or_else(|| meta.labels.get("velero.io/backup-name"));
+        name.map(|name| &**name)
+            .or_else(|| self.object.text("spec.tags.backup"))
+            .map(label_value)
+    }
+
+    /// When the data was copied.
+    pub fn taken(self) -> Option<Time> {
+        let nanos = self
+            .object
+            .at("status.creationTime")
+            .and_then(Value::as_i64);
+        nanos
+            .and_then(|nanos| Time::from_nanosecond(nanos.into()).ok())
+            .or_else(|| time(self.object, "status.creationTime"))
+            .or_else(|| time(self.object, "status.completionTimestamp"))
+            .or(self.object.meta.created.time())
+    }
+
+    /// The VolumeSnapshot whose deletion also deletes the copy.
+    pub fn deleted_with(self) -> Option<Key> {
+        match self.kind {
+            RecordKind::VolumeSnapshot => Some(self.object.meta.key.clone()),
+            RecordKind::VolumeSnapshotContent
+                if self.object.text("spec.deletionPolicy") != Some("Retain") =>
+            {
+                self.key(
+                    "spec.volumeSnapshotRef.namespace",
+                    "spec.volumeSnapshotRef.name",
+                )
+            }
+            RecordKind::VolumeSnapshotContent
+            | RecordKind::PodVolumeBackup
+            | RecordKind::DataUpload => None,
+        }
+    }
+
+    /// Why it does not hold the data of this PVC, worded to follow [`Self::title`].
+    pub fn defect(self, pvc: &Claim) -> Option<String> {
+        let text = |path| self.object.text(path).unwrap_or_default();
+        let is_of_earlier_pvc = match self.pvc_uid() {
+            Some(uid) if !pvc.meta.uid.is_empty() => uid != &*pvc.meta.uid,
+            _ => self
+                .taken()
+                .zip(pvc.meta.created.time())
+                .is_some_and(|(taken, created)| taken < created),
+        };
+        if is_of_earlier_pvc {
+            return Some("is of an earlier PVC with the same name".into());
+        }
+        if self.object.meta.deleting.is_some() {
+            return Some("is being deleted".into());
+        }
+        if self.kind.is_snapshot() {
+            let is_ready = self.object.at("status.readyToUse") == Some(&Value::Bool(true));
+            return (!is_ready).then(|| "is not ready to use".into());
+        }
+        match text("status.phase") {
+            "Completed" if text("status.message").contains("volume was empty") => {
+                Some("found the volume empty and stored nothing".into())
+            }
+            "Completed" => None,
+            "" => Some("has not started".into()),
+            phase => Some(format!("is {phase}")),
+        }
+    }
+
+    fn pvc_uid(self) -> Option<&'a str> {
+        let label = self.object.meta.labels.get("velero.io/pvc-uid");
+        label
+            .map(|uid| &**uid)
+            .or_else(|| self.object.text("spec.tags.pvc-uid"))
+    }
+
+    fn key(self, namespace: &str, name: &str) -> Option<Key> {
+        Some(Key::new(
+            self.object.text(namespace)?,
+            self.object.text(name)?,
+        ))
+    }
+
+    /// The PVC that it names. `by_id` finds a PVC by its UID or by its CSI volume handle.
+    fn pvc(self, inventory: &Inventory, by_id: &HashMap<&str, &Key>) -> Option<Key> {
+        let find = |id: &str| by_id.get(id).map(|key| (*key).clone());
+        self.pvc_uid().and_then(find).or_else(|| match self.kind {
+            RecordKind::PodVolumeBackup => self.pvc_of_pod_volume(inventory),
+            RecordKind::DataUpload => self.key("spec.sourceNamespace", "spec.sourcePVC"),
+            RecordKind::VolumeSnapshot => {
+                let name = self.object.text("spec.source.persistentVolumeClaimName")?;
+                Some(Key::new(self.object.meta.namespace(), name))
+            }
+            RecordKind::VolumeSnapshotContent => {
+                find(self.object.text("spec.source.volumeHandle")?)
+            }
+        })
+    }
+
+    /// The PVC by its annotation. Velero sets none for a generic ephemeral volume, so the pod is asked.
+    fn pvc_of_pod_volume(self, inventory: &Inventory) -> Option<Key> {
+        let namespace = self.object.text("spec.pod.namespace")?;
+        if let Some(name) = self.object.meta.annotations.get("velero.io/pvc-name") {
+            return Some(Key::new(namespace, name));
+        }
+        let pod = inventory
+            .pods
+            .find(namespace, self.object.text("spec.pod.name")?)?;
+        if self
+            .object
+            .text("spec.pod.uid")
+            .is_some_and(|uid| uid != &*pod.meta.uid)
+        {
+            return None;
+        }
+        let name = self.object.text("spec.volume")?;
+        pod.claim_of(
+            pod.spec
+                .volumes
+                .iter()
+                .find(|volume| &*volume.name == name)?,
+        )
+    }
+}
+
+/// All records of a cluster.
+#[derive(Default)]
+pub(super) struct Records<'a> {
+    by_pvc: HashMap<Key, Vec<(Option<String>, Record<'a>)>>,
+    per_backup: HashMap<String, HashMap<RecordKind, usize>>,
+}
+
+impl<'a> Records<'a> {
+    pub fn of(inventory: &'a Inventory) -> Self {
+        let by_id = pvcs_by_id(inventory);
+        let mut records = Self::default();
+        for kind in RecordKind::ALL {
+            for object in objects(inventory, kind.as_str()) {
+                let record = Record { kind, object };
+                let backup = record.backup();
+                if let Some(backup) = backup.clone() {
+                    *records
+                        .per_backup
+                        .entry(backup)
+                        .or_default()
+                        .entry(kind)
+                        .or_default() += 1;
+                }
+                if let Some(pvc) = record.pvc(inventory, &by_id) {
+                    records
+                        .by_pvc
+                        .entry(pvc)
+                        .or_default()
+                        .push((backup, record));
+                }
+            }
+        }
+        records
+    }
+
+    /// The records that name a PVC, each with the name of its Backup.
+    pub fn of_pvc(&self, pvc: &Claim) -> &[(Option<String>, Record<'a>)] {
+        self.by_pvc.get(&pvc.meta.key).map_or(&[], Vec::as_slice)
+    }
+
+    /// How many records of a kind a Backup has, of whatever PVC.
+    pub fn count(&self, backup: &str, kind: RecordKind) -> usize {
+        let counts = self.per_backup.get(backup);
+        counts
+            .and_then(|counts| counts.get(&kind))
+            .copied()
+            .unwrap_or(0)
+    }
+}
+
+fn pvcs_by_id(inventory: &Inventory) -> HashMap<&str, &Key> {
+    let mut by_id = HashMap::new();
+    for pvc in inventory.claims.iter() {
+        by_id.insert(&*pvc.meta.uid, &pvc.meta.key);
+        let backend = inventory
+            .volumes
+            .find("", &pvc.volume)
+            .map(|pv| &pv.backend);
+        if let Some(Backend::Csi { handle, .. }) = backend {
+            by_id.insert(&**handle, &pvc.meta.key);
+        }
+    }
+    by_id.remove("");
+    by_id
+}
+
+/// A Backup's name as Velero writes it into labels: a long one is cut and ends in part of its hash.
+pub(super) fn label_value(name: &str) -> String {
+    const LONGEST: usize = 63;
+    const HASH_BYTES: usize = 3;
+    if name.len() <= LONGEST {
+        return name.to_owned();
+    }
+    let start: String = name.chars().take(LONGEST - 2 * HASH_BYTES).collect();
+    start + &hex::encode(&Sha256::digest(name)[..HASH_BYTES])
+}

@@ -1,0 +1,189 @@
+//! Resolves the resource arguments of a kubectl command to objects.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    domain::{
+        ApiKind, Freshness, Key, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind,
+        group_of,
+    },
+    inventory::Inventory,
+    redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
+};
+
+/// The kinds of the category `all` that can lead to a PVC or to downtime. Their dependents follow them.
+const ALL: [Kind; 9] = [
+    Kind::Deployment,
+    Kind::StatefulSet,
+    Kind::DaemonSet,
+    Kind::CronJob,
+    Kind::Job,
+    Kind::Pod,
+    Kind::Service,
+    Kind::Vm,
+    Kind::DataVolume,
+];
+
+/// The flags that say where a command looks for objects.
+pub(super) struct Scope<'a> {
+    pub namespace: Option<&'a str>,
+    pub all_namespaces: bool,
+    pub selector: Option<&'a Selector>,
+    /// `--all` or a selector stands in place of names.
+    pub sweeps: bool,
+}
+
+impl Scope<'_> {
+    /// Reads `KIND[,KIND…] NAME…`, `KIND/NAME…`, or kinds alone with a selector or `--all`.
+    pub fn objects(&self, words: &[&str], inventory: &Inventory) -> Option<Vec<ObjectRef>> {
+        let (first, names) = words.split_first()?;
+        let pairs: Vec<(&str, &str)> = if first.contains('/') {
+            words
+                .iter()
+                .map(|word| word.split_once('/'))
+                .collect::<Option<_>>()?
+        } else if names.is_empty() {
+            let kinds = first
+                .split(',')
+                .flat_map(|word| kinds(word, EVERY_NAME, inventory));
+            return self.sweeps.then(|| {
+                kinds
+                    .flat_map(|kind| self.swept(&kind, inventory))
+                    .collect()
+            });
+        } else {
+            first
+                .split(',')
+                .flat_map(|word| names.iter().map(move |name| (word, *name)))
+                .collect()
+        };
+        let objects = pairs.into_iter().flat_map(|(word, name)| {
+            let kinds = kinds(word, name, inventory).into_iter();
+            kinds.map(move |kind| self.object(&kind, name, inventory))
+        });
+        Some(objects.collect())
+    }
+
+    /// An object by name, in the command's namespace unless its kind is cluster-scoped.
+    pub fn object(&self, kind: &str, name: &str, inventory: &Inventory) -> ObjectRef {
+        let namespace = match self.namespace {
+            _ if is_cluster_scoped(kind, inventory) => "",
+            Some(namespace) => namespace,
+            None if inventory.identity.namespace.is_empty() => "default",
+            None => &inventory.identity.namespace,
+        };
+        ObjectRef::new(kind, namespace, name)
+    }
+
+    /// The objects of a kind that the selector matches and that are not being deleted already.
+    fn swept(&self, kind: &str, inventory: &Inventory) -> Vec<ObjectRef> {
+        let every = self.object(kind, EVERY_NAME, inventory);
+        let keys: Vec<Key> = match (Kind::parse(kind), inventory.custom(kind)) {
+            (Some(kind), _) => inventory.keys_of(kind),
+            (None, table) => table
+                .into_iter()
+                .flat_map(|table| table.keys())
+                .cloned()
+                .collect(),
+        };
+        let is_installed = Kind::parse(kind)
+            .is_none_or(|kind| *inventory.freshness(kind) != Freshness::NotInstalled);
+        if keys.is_empty() && is_installed && !inventory.is_listed(kind) {
+            return vec![if self.all_namespaces {
+                ObjectRef::new(kind, "", EVERY_NAME)
+            } else {
+                every
+            }];
+        }
+        let is_selected = |meta: &Meta| {
+            meta.deleting.is_none()
+                && self
+                    .selector
+                    .is_none_or(|selector| selector.matches(&meta.labels))
+        };
+        keys.iter()
+            .filter(|key| self.all_namespaces || key.namespace == every.key.namespace)
+            .map(|key| ObjectRef::new(kind, &key.namespace, &key.name))
+            .filter(|object| {
+                inventory
+                    .object(object)
+                    .is_some_and(|found| is_selected(found.meta()))
+            })
+            .collect()
+    }
+}
+
+/// The kinds that a word may stand for. Without discovery, owner references are the only source of kinds.
+fn kinds(word: &str, name: &str, inventory: &Inventory) -> Vec<Text> {
+    let alias = match word.to_lowercase().as_str() {
+        "all" => {
+            let with_objects = ALL
+                .into_iter()
+                .filter(|kind| *kind == Kind::StatefulSet || !inventory.keys_of(*kind).is_empty());
+            return with_objects.map(|kind| kind.as_str().into()).collect();
+        }
+        "apps" => Some(Kind::App.as_str()),
+        "project" | "projects" => Some(Kind::Namespace.as_str()),
+        _ if ApiKind::guessed(CRD, "apiextensions.k8s.io").is_called(word) || word == "crds" => {
+            Some(CRD)
+        }
+        _ => None,
+    };
+    let known = alias.map_or_else(|| inventory.kinds_called(word), |kind| vec![kind.into()]);
+    if !known.is_empty() {
+        return known;
+    }
+    let kinds_of_owners = |is_meant: &dyn Fn(&Owner) -> bool| -> BTreeSet<Text> {
+        owners(inventory)
+            .filter(|owner| is_meant(owner))
+            .map(|owner| owner.kind.clone())
+            .collect()
+    };
+    let mut guessed = kinds_of_owners(&|owner| {
+        ApiKind::guessed(&owner.kind, group_of(&owner.api_version)).is_called(word)
+    });
+    if guessed.is_empty() {
+        // the word may be a short name, which only discovery knows
+        guessed = kinds_of_owners(&|owner| &*owner.name == name);
+    }
+    if guessed.is_empty() {
+        vec![word.into()]
+    } else {
+        guessed.into_iter().collect()
+    }
+}
+
+/// The owner references to kinds outside [`Kind`] on the usual paths to a PVC.
+fn owners(inventory: &Inventory) -> impl Iterator<Item = &Owner> {
+    let pvcs = inventory.claims.iter().map(|pvc| &pvc.meta);
+    let sets = inventory
+        .workloads(WorkloadKind::StatefulSet)
+        .iter()
+        .map(|set| &set.meta);
+    let vms = inventory.vms.iter().map(|vm| &vm.meta);
+    let namespaces = inventory.namespaces.iter().map(|namespace| &namespace.meta);
+    let apps = inventory.apps.iter().map(|app| &app.meta);
+    let others = inventory.custom_objects().map(|object| &object.meta);
+    let all = pvcs
+        .chain(sets)
+        .chain(vms)
+        .chain(namespaces)
+        .chain(apps)
+        .chain(others);
+    all.flat_map(|meta| meta.owners.iter())
+        .filter(|owner| Kind::parse(&owner.kind).is_none())
+}
+
+fn is_cluster_scoped(kind: &str, inventory: &Inventory) -> bool {
+    if let Some(kind) = Kind::parse(kind) {
+        return !kind.resource().namespaced;
+    }
+    if let Some(object) = inventory.custom(kind).and_then(|table| table.iter().next()) {
+        return object.meta.namespace().is_empty();
+    }
+    let is_discovered_so = !inventory.is_dump()
+        && inventory
+            .discovered_kinds()
+            .any(|(known, _)| &*known.name == kind && !known.namespaced);
+    kind == CRD || is_discovered_so
+}

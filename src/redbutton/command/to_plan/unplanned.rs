@@ -1,0 +1,100 @@
+//! Typed commands that may delete PVCs, but whose objects cannot be worked out in advance.
+
+use super::{as_plan, kubectl_args::Typed};
+use crate::{
+    domain::{Kind, Profile, Time},
+    inventory::Inventory,
+    redbutton::{
+        Verb,
+        command::{Judgement, Verdict},
+    },
+};
+
+/// The words that confirm such a command.
+pub(in crate::redbutton::command) const OVERRIDE: &str = "delete without a backup";
+/// What its dialog says.
+pub(crate) const UNCHECKED_DATA: &str =
+    "it may delete PVCs, and neither they nor their backups can be checked for this command";
+
+/// Whether a command may delete PVCs that no plan can list, as `kubectl delete -f`, `helm uninstall` or a
+/// deletion inside a shell line. It then needs the typed override.
+pub(crate) fn may_delete_unlisted_pvcs(judgement: &Judgement) -> bool {
+    let mut parts = judgement
+        .parts
+        .iter()
+        .filter(|part| part.verdict == Verdict::Destructive);
+    parts.any(|part| may_delete_pvcs(&part.command))
+        && as_plan(
+            judgement,
+            &Inventory::new(),
+            &Profile::default(),
+            Time::UNIX_EPOCH,
+        )
+        .is_none()
+}
+
+/// Whether a command scales a StatefulSet. That can delete PVCs, so it is planned even where it is approved.
+pub(crate) fn scales_stateful_set(judgement: &Judgement) -> bool {
+    let typed = shlex::split(&judgement.line).and_then(|words| Typed::read(&words));
+    let meaning = typed.and_then(|typed| typed.meaning(&Inventory::new()));
+    meaning.is_some_and(|(verb, objects)| {
+        matches!(verb, Verb::Scale(_))
+            && objects
+                .iter()
+                .any(|object| &*object.kind == Kind::StatefulSet.as_str())
+    })
+}
+
+fn may_delete_pvcs(command: &str) -> bool {
+    let words: Vec<&str> = command
+        .split_whitespace()
+        .map(|word| word.trim_matches(['\'', '"']))
+        .collect();
+    let has = |wanted: &str| {
+        words
+            .iter()
+            .any(|word| word.split('=').next() == Some(wanted))
+    };
+    let runs = |tool: &str| {
+        words
+            .iter()
+            .any(|word| word.rsplit('/').next() == Some(tool))
+    };
+    if runs("kubectl") || runs("oc") {
+        let after_delete = words.iter().skip_while(|word| **word != "delete").skip(1);
+        let arguments: Vec<&str> = after_delete.copied().collect();
+        has("--prune")
+            || (has("replace") && has("--force"))
+            || (has("delete") && !names_only_stateless_kinds(&arguments))
+    } else if runs("helm") {
+        ["uninstall", "delete", "del", "un"].into_iter().any(has)
+    } else {
+        runs("argocd")
+            && (has("app") || has("appset"))
+            && ["delete", "delete-resource", "--prune"]
+                .into_iter()
+                .any(has)
+    }
+}
+
+/// Whether the arguments of `delete` begin with kinds that hold no data, and name no others.
+fn names_only_stateless_kinds(arguments: &[&str]) -> bool {
+    let is_stateless = |word: &str| {
+        Kind::typed(word).is_some_and(|kind| {
+            (kind.resource().builtin || kind == Kind::Route)
+                && !matches!(
+                    kind,
+                    Kind::Claim | Kind::Volume | Kind::Namespace | Kind::StatefulSet
+                )
+        })
+    };
+    let mut resources = arguments
+        .iter()
+        .filter(|word| !word.starts_with('-') && !word.contains('='));
+    let first = arguments.first().and_then(|first| first.split('/').next());
+    first.is_some_and(|kinds| kinds.split(',').all(is_stateless))
+        && resources.all(|word| {
+            word.split_once('/')
+                .is_none_or(|(kind, _)| is_stateless(kind))
+        })
+}

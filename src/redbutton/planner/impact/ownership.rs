@@ -1,0 +1,252 @@
+//! Predicts what else is deleted with a set of objects.
+//!
+//! It follows owner references as the garbage collector does, the contents of namespaces and CRDs, and
+//! the resources of Argo CD Applications that have the cascade finalizer.
+
+use std::{
+    cell::RefCell,
+    collections::{HashMap, HashSet},
+};
+
+use crate::{
+    domain::{
+        ApiKind, App, Claim, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
+        group_of,
+    },
+    inventory::Inventory,
+};
+
+/// A name that stands for every object of a kind that could not be listed.
+pub(in crate::redbutton) const EVERY_NAME: &str = "*";
+pub(in crate::redbutton) const CRD: &str = "CustomResourceDefinition";
+const APP_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
+
+/// Why an object is deleted.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton::planner) struct Cause {
+    /// The explicitly deleted object that it depends on.
+    pub root: ObjectRef,
+    /// An owner that was not read. The object is deleted only if that one depends on the root.
+    pub unread_owner: Option<ObjectRef>,
+}
+
+/// The state of one owner after the deletion.
+enum OwnerState {
+    Deleted(Cause),
+    Stays,
+    /// It does not exist any more.
+    Dangling,
+    Unread(ObjectRef),
+}
+
+/// The deletion of some objects, with their dependents.
+pub(in crate::redbutton::planner) struct Deletion<'a> {
+    inventory: &'a Inventory,
+    roots: HashSet<ObjectRef>,
+    /// The roots of kinds outside [`Kind`], such as CRDs and operators' resources.
+    other_roots: Vec<ObjectRef>,
+    causes: RefCell<HashMap<ObjectRef, Option<Cause>>>,
+}
+
+impl<'a> Deletion<'a> {
+    pub fn of(inventory: &'a Inventory, roots: &[ObjectRef]) -> Self {
+        let others = roots
+            .iter()
+            .filter(|root| Kind::parse(&root.kind).is_none());
+        Self {
+            inventory,
+            roots: roots.iter().cloned().collect(),
+            other_roots: others.cloned().collect(),
+            causes: RefCell::default(),
+        }
+    }
+
+    /// The PVCs that are deleted.
+    pub fn pvcs(&self) -> impl Iterator<Item = (&'a Claim, Cause)> {
+        let pvcs = self
+            .inventory
+            .claims
+            .iter()
+            .filter(|_| !self.roots.is_empty());
+        pvcs.filter_map(|pvc| Some((&**pvc, self.cause(&Kind::Claim.at(&pvc.meta.key))?)))
+    }
+
+    /// The Applications that are deleted with their resources in another cluster.
+    pub(super) fn remote_apps(&self) -> impl Iterator<Item = (&'a App, Cause)> {
+        let remote = self
+            .inventory
+            .apps
+            .iter()
+            .filter(|app| !app.deploys_beside_itself());
+        remote.filter_map(|app| Some((&**app, self.app_cause(app)?)))
+    }
+
+    /// Whether a VolumeSnapshot is deleted.
+    pub(super) fn includes_snapshot(&self, key: &Key) -> bool {
+        self.cause(&Kind::VolumeSnapshot.at(key)).is_some()
+    }
+
+    fn cause(&self, object: &ObjectRef) -> Option<Cause> {
+        if let Some(known) = self.causes.borrow().get(object) {
+            return known.clone();
+        }
+        // ends a cycle, such as an Application that manages itself
+        self.causes.borrow_mut().insert(object.clone(), None);
+        let cause = self.find_cause(object);
+        self.causes
+            .borrow_mut()
+            .insert(object.clone(), cause.clone());
+        cause
+    }
+
+    fn find_cause(&self, object: &ObjectRef) -> Option<Cause> {
+        let namespace = &object.key.namespace;
+        let by_namespace = || {
+            let container = ObjectRef::new(Kind::Namespace.as_str(), "", namespace);
+            (!namespace.is_empty()).then(|| self.cause(&container))?
+        };
+        self.as_root(object).or_else(by_namespace).or_else(|| {
+            let found = self.inventory.object(object);
+            let meta = found.as_ref().map(Object::meta);
+            let by_owners = match meta.filter(|meta| !meta.owners.is_empty()) {
+                Some(meta) => self.by_owners(meta),
+                None => self
+                    .implied_owner(object)
+                    .and_then(|owner| self.cause(&owner)),
+            };
+            by_owners.or_else(|| self.by_app(&object.kind, meta?))
+        })
+    }
+
+    fn as_root(&self, object: &ObjectRef) -> Option<Cause> {
+        let every = |namespace: &str| ObjectRef::new(&object.kind, namespace, EVERY_NAME);
+        let forms = [object.clone(), every(&object.key.namespace), every("")];
+        let root = forms.into_iter().find(|form| self.roots.contains(form))?;
+        Some(Cause {
+            root,
+            unread_owner: None,
+        })
+    }
+
+    /// The garbage collector deletes an object once none of its owners is left.
+    fn by_owners(&self, meta: &Meta) -> Option<Cause> {
+        let (mut cause, mut unread) = (None, None);
+        for owner in meta.owners.iter() {
+            match self.owner_state(owner, meta.namespace()) {
+                OwnerState::Stays => return None,
+                OwnerState::Deleted(own) => cause = cause.or(Some(own)),
+                OwnerState::Unread(owner) => unread = Some(owner),
+                OwnerState::Dangling => {}
+            }
+        }
+        cause.or_else(|| {
+            let unread_owner = Some(unread?);
+            let may_own = |root: &&ObjectRef| {
+                root.key.namespace == *meta.namespace()
+                    && self.inventory.is_operator_kind(&root.kind)
+            };
+            let root = self.other_roots.iter().find(may_own)?.clone();
+            Some(Cause { root, unread_owner })
+        })
+    }
+
+    fn owner_state(&self, owner: &Owner, namespace: &str) -> OwnerState {
+        // a reference does not say whether the owner is namespaced
+        let places = [namespace, ""].map(|place| ObjectRef::new(&owner.kind, place, &owner.name));
+        let found = places.iter().find_map(|place| self.inventory.object(place));
+        let by_crd = || self.by_crd(&owner.kind, group_of(&owner.api_version));
+        match found {
+            Some(found) if is_other_uid(&found.meta().uid, &owner.uid) => OwnerState::Dangling,
+            Some(found) => self
+                .cause(&found.reference())
+                .or_else(by_crd)
+                .map_or(OwnerState::Stays, OwnerState::Deleted),
+            None => match places
+                .iter()
+                .find_map(|place| self.cause(place))
+                .or_else(by_crd)
+            {
+                Some(cause) => OwnerState::Deleted(cause),
+                None if self.inventory.is_listed(&owner.kind) => OwnerState::Dangling,
+                None => OwnerState::Unread(places[0].clone()),
+            },
+        }
+    }
+
+    /// Deleting a CRD deletes all objects of its kind.
+    fn by_crd(&self, kind: &str, group: &str) -> Option<Cause> {
+        let mut crds = self
+            .other_roots
+            .iter()
+            .filter(|root| &*root.kind == CRD)
+            .peekable();
+        crds.peek()?;
+        let mut discovered = self.inventory.discovered_kinds().map(|(known, _)| known);
+        let known = discovered.find(|known| &*known.name == kind);
+        let name = known
+            .unwrap_or_else(|| ApiKind::guessed(kind, group))
+            .plural_group();
+        let root = crds
+            .find(|crd| [&*name, EVERY_NAME].contains(&&*crd.key.name))?
+            .clone();
+        Some(Cause {
+            root,
+            unread_owner: None,
+        })
+    }
+
+    /// The owner that a controller is about to set, or that the inventory cannot show.
+    fn implied_owner(&self, object: &ObjectRef) -> Option<ObjectRef> {
+        let Key { namespace, name } = &object.key;
+        let vm_of_template = || {
+            let mut vms = self.inventory.vms.in_namespace(namespace);
+            vms.find(|vm| vm.data_volumes.contains(name))
+                .map(|vm| Kind::Vm.at(&vm.meta.key))
+        };
+        match Kind::parse(&object.kind)? {
+            Kind::DataVolume => vm_of_template(),
+            Kind::Claim => {
+                let sets = self.inventory.workloads(WorkloadKind::StatefulSet);
+                let mut sets = sets
+                    .in_namespace(namespace)
+                    .filter(|set| set.deletes_pvcs());
+                let set = sets.find(|set| {
+                    set.number_of_claim(name)
+                        .is_some_and(|ordinal| set.ordinals(set.desired).contains(&ordinal))
+                });
+                set.map(|set| set.reference()).or_else(vm_of_template)
+            }
+            _ => None,
+        }
+    }
+
+    fn by_app(&self, kind: &str, meta: &Meta) -> Option<Cause> {
+        let options = meta.annotations.get("argocd.argoproj.io/sync-options");
+        if options.is_some_and(|options| {
+            options
+                .split(',')
+                .any(|option| option.trim() == "Delete=false")
+        }) {
+            return None;
+        }
+        let apps = self.inventory.apps_managing(kind, meta);
+        apps.into_iter()
+            .filter(|app| app.deploys_beside_itself())
+            .find_map(|app| self.app_cause(app))
+    }
+
+    fn app_cause(&self, app: &App) -> Option<Cause> {
+        deletes_resources(&app.meta).then(|| self.cause(&Kind::App.at(&app.meta.key)))?
+    }
+}
+
+/// Whether deleting an Application deletes what it manages.
+pub(in crate::redbutton) fn deletes_resources(app: &Meta) -> bool {
+    app.finalizers
+        .iter()
+        .any(|finalizer| finalizer.starts_with(APP_FINALIZER))
+}
+
+fn is_other_uid(a: &Text, b: &Text) -> bool {
+    !a.is_empty() && !b.is_empty() && a != b
+}
