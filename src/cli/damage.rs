@@ -8,10 +8,14 @@ use std::{
 
 use super::{Ctx, gather::gather};
 use crate::{
+    domain::Kind,
     inventory::Inventory,
     redbutton::{
         Fact, Plan, Refusal, Rules, Target, Weight,
-        command::{Judgement, Verdict, as_plan, typed_for},
+        command::{
+            Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs,
+            scales_stateful_set, typed_for,
+        },
     },
     tui::clean,
 };
@@ -46,13 +50,23 @@ pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Resul
         aside: aside.into(),
     };
     let known = |inventory: &Inventory| as_plan(judgement, inventory, &ctx.profile, ctx.now());
-    if known(&Inventory::new()).is_none() {
-        return Ok(unknown(""));
-    }
+    let Some(unread) = known(&Inventory::new()) else {
+        return Ok(unknown(if may_delete_unlisted_pvcs(judgement) {
+            UNCHECKED_DATA
+        } else {
+            ""
+        }));
+    };
     complain!("redbutton: reading the cluster to work out the damage …");
     let Ok(scene) = gather(ctx).await else {
-        let why = "the cluster could not be read, so its damage is not known";
-        return Ok(unknown(why));
+        let plan = unread
+            .ok()
+            .filter(Plan::deletes_data)
+            .map(|plan| rules.applied_to(plan));
+        return Ok(Damage {
+            plan,
+            ..unknown("the cluster could not be read, so the impact is not known")
+        });
     };
     Ok(match known(&scene.inventory) {
         Some(Ok(plan)) => Damage {
@@ -129,14 +143,7 @@ fn tell(judgement: &Judgement, damage: &Damage) {
         return;
     };
     for fact in &plan.impact {
-        let head = match fact.weight {
-            Weight::Loss => "Impact:  ✖",
-            Weight::Caution => "Impact:  ▲",
-            Weight::Plain => "Impact:  ·",
-            Weight::Unknown => "Unknown: ?",
-            Weight::Git => "Git way:",
-        };
-        complain!("{head} {}", clean(&fact.text));
+        complain!("{} {}", marker(fact.weight), clean(&fact.text));
     }
     complain!(
         "Scope:   context={}, {}",
@@ -144,4 +151,29 @@ fn tell(judgement: &Judgement, damage: &Damage) {
         clean(&plan.scope)
     );
     complain!("Tier:    {}", plan.tier.as_str());
+}
+
+/// The start of an impact line.
+pub(super) const fn marker(weight: Weight) -> &'static str {
+    match weight {
+        Weight::Loss => "Impact:  ✖",
+        Weight::Caution => "Impact:  ▲",
+        Weight::Plain => "Impact:  ·",
+        Weight::Unknown => "Unknown: ?",
+        Weight::Git => "Git way:",
+    }
+}
+
+/// Whether a command scales a StatefulSet down and so deletes PVCs. An approval does not cover that.
+pub(super) async fn scale_deletes_data(ctx: &Ctx, judgement: &Judgement) -> bool {
+    if !scales_stateful_set(judgement) {
+        return false;
+    }
+    let Ok(scene) = gather(ctx).await else {
+        return true;
+    };
+    match as_plan(judgement, &scene.inventory, &ctx.profile, scene.now) {
+        Some(Ok(plan)) => plan.deletes_data(),
+        _ => !scene.inventory.is_listed(Kind::StatefulSet.as_str()),
+    }
 }

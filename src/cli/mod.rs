@@ -15,6 +15,7 @@ mod damage;
 mod diagnose;
 mod doctor;
 mod exit;
+mod explain;
 mod form;
 mod gather;
 mod grid;

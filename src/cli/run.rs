@@ -10,6 +10,7 @@ use clap::{Args, ValueEnum};
 use super::{
     Ctx, Exit, child,
     damage::{self, Answer, confirm},
+    explain::{Impact, print_json, print_text},
     journal,
 };
 use crate::{
@@ -25,10 +26,13 @@ use crate::{
 /// Options of `run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// Only judge, run nothing; the exit code is 0 whatever the verdict
+    /// Print the verdict and run nothing; the exit code is 0 whatever the verdict
     #[arg(long)]
     explain: bool,
-    /// Form of the judgement
+    /// With --explain: also print the impact and the backup of each PVC that would be deleted
+    #[arg(long, requires = "explain")]
+    impact: bool,
+    /// Output format of --explain
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
     /// After it was allowed, approve this pattern from now on
@@ -107,8 +111,7 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     };
     let judgement = judge(&args.words, &registry);
     if args.explain {
-        explain(args, &judgement);
-        return Exit::Healthy;
+        return explain(args, ctx, &judgement).await;
     }
     let sees = match child::sees(ctx, None) {
         Ok(sees) => sees,
@@ -138,7 +141,7 @@ async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result
         complain!("redbutton: read-only: {line} is not run ({why})");
         return Err(Exit::Critical);
     }
-    if !is_asked(judgement) {
+    if !is_asked(judgement) && !damage::scale_deletes_data(ctx, judgement).await {
         return Ok(Answer::default());
     }
     if !at_terminal() {
@@ -169,25 +172,18 @@ async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result
     Ok(damage.answered(&typed))
 }
 
-fn explain(args: &RunArgs, judgement: &Judgement) {
+async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
+    let (impact, exit) = if args.impact {
+        let (impact, exit) = Impact::read(ctx, judgement).await;
+        (Some(impact), exit)
+    } else {
+        (None, Exit::Healthy)
+    };
     match args.output {
-        Form::Json => match serde_json::to_string_pretty(judgement) {
-            Ok(text) => say!("{text}"),
-            Err(why) => complain!("redbutton: {why}"),
-        },
-        Form::Text => {
-            let (verdict, tier) = (judgement.verdict.as_str(), judgement.tier.as_str());
-            say!("{verdict} ({tier}): {}", crate::tui::clean(&judgement.why));
-            for part in &judgement.parts {
-                let (verdict, tier) = (part.verdict.as_str(), part.tier.as_str());
-                let (command, why) = (
-                    crate::tui::clean(&part.command),
-                    crate::tui::clean(&part.why),
-                );
-                say!("  {verdict} ({tier}): {command} — {why}");
-            }
-        }
+        Form::Json => print_json(judgement, impact.as_ref()),
+        Form::Text => print_text(judgement, impact.as_ref()),
     }
+    exit
 }
 
 /// Writes a pattern into the user's list of approved commands.
