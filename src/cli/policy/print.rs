@@ -44,14 +44,15 @@ fn counts(judgement: &Judgement) -> String {
     parts.join(", ")
 }
 
-/// Open findings in groups of one rule and severity, worst first.
+/// Open findings in groups of one rule, severity and fix, worst first.
 fn groups(judgement: &Judgement) -> Vec<Vec<&Finding>> {
+    fn key(finding: &Finding) -> (&str, Severity, &str) {
+        (&finding.id, finding.severity, &finding.fix.summary)
+    }
     let mut groups: Vec<Vec<&Finding>> = Vec::new();
     for finding in judgement.open() {
         match groups.last_mut() {
-            Some(group) if group[0].id == finding.id && group[0].severity == finding.severity => {
-                group.push(finding);
-            }
+            Some(group) if key(group[0]) == key(finding) => group.push(finding),
             _ => groups.push(vec![finding]),
         }
     }
