@@ -11,28 +11,28 @@ use crate::{
 #[derive(Debug)]
 pub struct Cleared(LetBy);
 
-/// What let it through.
+/// The gate that allowed a command.
 #[derive(Debug)]
 enum LetBy {
-    /// The gate of typed commands, in this context, for this reason.
+    /// The gate for typed commands, with the context and the reason.
     Glass {
         judgement: Box<Judgement>,
         context: String,
         reason: String,
     },
-    /// The gate of every other change.
+    /// The gate for plans.
     Plan(Box<Confirmed>),
 }
 
 impl From<Confirmed> for Cleared {
-    /// The command of a plan that passed the gate of every other change, which is used up by that.
+    /// The command of a confirmed plan, which it consumes.
     fn from(confirmed: Confirmed) -> Self {
         Self(LetBy::Plan(Box::new(confirmed)))
     }
 }
 
 impl Cleared {
-    /// What runs.
+    /// The command line.
     #[must_use]
     pub fn line(&self) -> &str {
         match &self.0 {
@@ -41,7 +41,7 @@ impl Cleared {
         }
     }
 
-    /// The context that it was let through for.
+    /// The context that it was allowed for.
     #[must_use]
     pub fn context(&self) -> &str {
         match &self.0 {
@@ -50,13 +50,13 @@ impl Cleared {
         }
     }
 
-    /// It needs a shell to run.
+    /// Whether it needs a shell.
     #[must_use]
     pub fn needs_shell(&self) -> bool {
         matches!(&self.0, LetBy::Glass { judgement, .. } if judgement.shell)
     }
 
-    /// It may change something, and is written down.
+    /// Whether it may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         match &self.0 {
@@ -81,7 +81,7 @@ impl Cleared {
         }
     }
 
-    /// What is written down before it runs.
+    /// The journal record that is written before it runs.
     #[must_use]
     pub fn intent(&self, who: &str, id: &str, at: Time) -> Record {
         match &self.0 {
@@ -99,7 +99,7 @@ impl Cleared {
     }
 }
 
-/// What has to be typed before a command runs; empty where nothing has to be.
+/// The word to type to confirm a command; empty if none is needed.
 #[must_use]
 pub fn typed_for(judgement: &Judgement) -> String {
     if unplanned::may_delete_unlisted_pvcs(judgement) {
@@ -116,20 +116,21 @@ pub fn typed_for(judgement: &Judgement) -> String {
     }
 }
 
-/// Whether a command is asked about before it runs: not where every part is approved, and no shell takes it
-/// apart. What changes something still needs the open glass in the console.
+/// Whether a command needs a confirmation. It does not if every part is approved and no shell
+/// interprets it. In the console, a change still needs the open glass.
 #[must_use]
 pub fn is_asked(judgement: &Judgement) -> bool {
     judgement.verdict != Verdict::Allowed || judgement.is_interpreted()
 }
 
-/// Whether a command runs whatever the glass: it only looks, and no shell takes it apart.
+/// Whether a command runs without the glass in the console: it is read-only, and no shell
+/// interprets it.
 #[must_use]
 pub fn runs_freely(judgement: &Judgement) -> bool {
     judgement.verdict == Verdict::Allowed && !judgement.is_recorded()
 }
 
-/// Why the gate would stay shut now for a command.
+/// Why the gate would refuse a command now.
 #[must_use]
 pub fn objection(
     judgement: &Judgement,
@@ -148,11 +149,11 @@ pub fn objection(
     (typed != wanted).then_some(Shut::Typed(wanted))
 }
 
-/// Lets a command through: at once where it only looks, else with the glass open for the context and
-/// the deciding word typed.
+/// Allows a command: at once if it is read-only, otherwise if the glass is open for the context and
+/// the confirmation word was typed.
 ///
 /// # Errors
-/// Why not.
+/// Why it is refused.
 pub fn clear(
     judgement: &Judgement,
     glass: &Glass,

@@ -1,11 +1,11 @@
-//! Which pattern would approve a command from now on.
+//! The pattern that would approve a command from now on.
 
 use super::{Verdict, catalog::tool, judge_line};
 use crate::journal::Registry;
 
-/// The pattern to add to the list of approved commands for this command and those of the same verb.
-/// Nothing for what loses something, for more than one command, for what has no verb or is not
-/// understood, and for what the list says is always asked for.
+/// The pattern to add to the approved list for this command's verb. `None` for a destructive or
+/// unknown command, for several commands, and for one that the list marks as always needing a
+/// confirmation.
 #[must_use]
 pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
     let judgement = judge_line(line, registry);

@@ -1,9 +1,9 @@
-//! Typed commands: what a shell line would do, judged before it runs.
+//! Classifies typed commands before they run.
 //!
-//! A line is taken apart into simple commands ([`lex`]) and walked through ([`walk`]); each is
-//! stripped of what only wraps it (`sudo`, `timeout`, `ssh HOST`, `sh -c`, …) and held against what is
-//! known of its tool (`assets/commands`). What cannot be understood is asked; a verb or flag that
-//! loses something is destructive whatever surrounds it.
+//! [`lex`] splits a line into simple commands. [`judge_line`] strips the wrappers from each
+//! (`sudo`, `timeout`, `ssh HOST`, `sh -c`, …) and looks its tool up in the catalog
+//! (`assets/commands`). A command that cannot be understood needs a confirmation. A destructive
+//! verb or flag stays destructive inside any wrapper.
 
 mod catalog;
 mod classify;
@@ -26,7 +26,7 @@ pub(crate) use to_plan::unplanned::{
 };
 pub use verdict::{Judgement, Part, Verdict};
 
-/// Whether a name is that of a tool whose verbs are known.
+/// Whether a tool is in the catalog.
 #[must_use]
 pub fn is_known_tool(name: &str) -> bool {
     catalog::tool::tool(name).is_some()

@@ -1,12 +1,12 @@
-//! Lines that are no more than commands joined by pipes. A shell lays the pipes, but it gets every word in
-//! quotes and so has nothing to interpret: what runs is what was judged.
+//! Plain pipelines. A shell connects the commands, but every word is quoted, so what runs is
+//! exactly what was classified.
 
 use super::{Simple, Word, classify::strip_syntax, lex};
 
-/// Programs that make commands of what comes through the pipe, which nobody has seen.
+/// Programs that build commands from their input, which the classifier cannot see.
 const FED: [&str; 2] = ["xargs", "parallel"];
 
-/// The line with every word in quotes, where it is such a line.
+/// The line with every word quoted, if it is a plain pipeline.
 #[must_use]
 pub fn pipeline(text: &str) -> Option<String> {
     let line = lex(text);
@@ -27,7 +27,7 @@ pub fn pipeline(text: &str) -> Option<String> {
     Some(stages.join(" | "))
 }
 
-/// Whether it means the same in quotes, and its words are all that it will be given.
+/// Whether quoting leaves a command's meaning unchanged, and nothing adds arguments to it.
 fn is_literal(simple: &Simple) -> bool {
     let is_open = |word: &Word| {
         word.dynamic

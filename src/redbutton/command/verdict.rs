@@ -1,18 +1,18 @@
-//! What may be done with a command, and why.
+//! Verdicts on commands.
 
 use serde::Serialize;
 
 use crate::redbutton::Tier;
 
-/// What may be done with a command, mildest first.
+/// The verdict on a command, mildest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// Runs without a question.
     Allowed,
-    /// Is asked for.
+    /// Needs a confirmation.
     Ask,
-    /// Is asked for in the Red Button modal.
+    /// Needs a typed confirmation, and can never be approved.
     Destructive,
 }
 
@@ -28,42 +28,42 @@ impl Verdict {
     }
 }
 
-/// The judgement of one simple command.
+/// The verdict on one simple command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Part {
     /// Its words.
     pub command: String,
-    /// What may be done.
+    /// The verdict.
     pub verdict: Verdict,
     /// Risk.
     pub tier: Tier,
-    /// Why.
+    /// The reason for it.
     pub why: String,
-    /// Entry of the registry, verb or flag that decided; may be empty.
+    /// The approved pattern, verb or flag that decided; may be empty.
     pub matched: String,
-    /// It is asked for even where the whole tool is approved.
+    /// It needs a confirmation even if the whole tool is approved.
     #[serde(skip)]
     pub firm: bool,
 }
 
 impl Part {
-    /// Asked for even where the whole tool is approved.
+    /// Makes it need a confirmation even if the whole tool is approved.
     pub(super) fn firm(self) -> Self {
         Self { firm: true, ..self }
     }
 }
 
-/// The judgement of a whole command line: that of its worst part.
+/// The verdict on a command line: that of its worst part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Judgement {
     /// The line, as one would type it.
     #[serde(skip)]
     pub line: String,
-    /// What may be done.
+    /// The verdict.
     pub verdict: Verdict,
     /// Risk.
     pub tier: Tier,
-    /// Why.
+    /// The reason for it.
     pub why: String,
     /// What decided; may be empty.
     pub matched: String,
@@ -72,19 +72,19 @@ pub struct Judgement {
     /// It needs a shell to run.
     #[serde(skip)]
     pub shell: bool,
-    /// It needs one only to lay pipes between commands whose words are all known.
+    /// It needs a shell only to connect literal commands with pipes.
     #[serde(skip)]
     pub only_pipes: bool,
 }
 
 impl Judgement {
-    /// It may change something, and is written down.
+    /// Whether it may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         self.tier > Tier::Observe || self.is_interpreted()
     }
 
-    /// A shell makes of it what it thinks best, which may not be what was judged.
+    /// Whether a shell expands it, so that what runs may differ from what was classified.
     #[must_use]
     pub const fn is_interpreted(&self) -> bool {
         self.shell && !self.only_pipes
@@ -133,7 +133,7 @@ pub(super) fn part(
     }
 }
 
-/// It only looks.
+/// A read-only command.
 pub(super) fn allowed(command: &str, matched: &str) -> Part {
     part(
         command,
@@ -144,12 +144,12 @@ pub(super) fn allowed(command: &str, matched: &str) -> Part {
     )
 }
 
-/// It changes something, or cannot be understood.
+/// A command that changes something, or cannot be understood.
 pub(super) fn asked(command: &str, why: &str, matched: &str) -> Part {
     part(command, Verdict::Ask, Tier::Disrupt, why, matched)
 }
 
-/// It loses something.
+/// A destructive command.
 pub(super) fn destructive(command: &str, matched: &str) -> Part {
     let why = format!("`{matched}` loses something");
     part(command, Verdict::Destructive, Tier::Destroy, why, matched)

@@ -1,18 +1,18 @@
-//! Flags as they are typed, held against those of the table.
+//! Matches typed flags against the flags in the catalog.
 
-/// A flag with what stands behind it.
+/// A flag and the word after it.
 #[derive(Clone, Copy, Debug)]
 pub struct Flag<'w> {
     /// As it is typed: `--force`, `-fdx`, `--dry-run=client`.
     pub text: &'w str,
-    /// The word behind it.
+    /// The next word.
     pub next: Option<&'w str>,
-    /// The word behind it is its value.
+    /// The next word is its value.
     pub takes: bool,
 }
 
 impl<'w> Flag<'w> {
-    /// What stands before `=`.
+    /// The text before `=`.
     #[must_use]
     pub fn name(&self) -> &'w str {
         self.text.split('=').next().unwrap_or(self.text)
@@ -35,8 +35,8 @@ impl<'w> Flag<'w> {
             .filter(|rest| !rest.starts_with('-'))
     }
 
-    /// Whether it may be the wanted one (`--force`, `-o delete`), as dangers are found: a letter
-    /// counts wherever it stands in a bundle.
+    /// Whether it may be the wanted flag (`--force`, `-o delete`). Used for dangerous flags, so a
+    /// letter counts anywhere in a bundle.
     #[must_use]
     pub fn may_be(&self, wanted: &str, bundles: bool) -> bool {
         let (name, value) = apart(wanted);
@@ -47,7 +47,7 @@ impl<'w> Flag<'w> {
                 (self.name() == name && self.value() == Some(value))
                     || joined.is_some_and(|(all, c)| all.ends_with(&format!("{c}{value}")))
             }
-            // `--force=false` is no force, nor is `--remove 0`
+            // `--force=false` and `--remove 0` turn the flag off
             None if self.name() == name => self.value().is_none_or(|value| !is_off(value)),
             None => {
                 bundles
@@ -58,8 +58,8 @@ impl<'w> Flag<'w> {
         }
     }
 
-    /// Whether it is the wanted one beyond doubt, as looks are found: a letter may be a value of the
-    /// letters before it, and is then no flag.
+    /// Whether it is certainly the wanted flag. Used for read-only flags, so a letter does not
+    /// count if it may be the value of an earlier one.
     #[must_use]
     pub fn is_surely(&self, wanted: &str, bundles: bool, takes: impl Fn(&str) -> bool) -> bool {
         let (name, value) = apart(wanted);
@@ -80,14 +80,14 @@ impl<'w> Flag<'w> {
         }
     }
 
-    /// Its value, or the word behind it, says no.
+    /// Whether its value, or the next word, turns it off.
     #[must_use]
     pub fn is_off(&self) -> bool {
         let said = self.joined_value().or(self.next);
         said.is_some_and(is_off)
     }
 
-    /// Its value says yes, or how a dry run is to be done; no value says yes.
+    /// Whether it has no value, a true value, or a dry-run mode.
     #[must_use]
     pub fn is_on(&self) -> bool {
         const ON: [&str; 6] = ["true", "1", "yes", "on", "client", "server"];
@@ -100,7 +100,7 @@ impl<'w> Flag<'w> {
     }
 }
 
-/// `-o delete` of the table: a flag and the value it must have.
+/// Splits a catalog entry such as `-o delete` into the flag and its required value.
 fn apart(wanted: &str) -> (&str, Option<&str>) {
     match wanted.split_once(' ') {
         Some((name, value)) => (name, Some(value)),

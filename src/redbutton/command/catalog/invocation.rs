@@ -1,4 +1,4 @@
-//! A tool's command line, taken apart by what is known of the tool.
+//! Parses the command line of a tool in the catalog.
 
 use super::{flags::Flag, lexicon, tool::Tool};
 use crate::redbutton::{Tier, command::Word};
@@ -7,13 +7,13 @@ use crate::redbutton::{Tier, command::Word};
 pub(in crate::redbutton::command) struct Call<'w> {
     /// The tool's name.
     pub name: &'w str,
-    /// What is known of it.
+    /// Its catalog entry.
     pub tool: &'static Tool,
     /// The verb: the longest one that is known, else the first word.
     pub verb: String,
     /// The tier of the verb, where it is known.
     known: Option<Tier>,
-    /// Words that are no flags and no values of flags.
+    /// Positional arguments.
     pub words: Vec<&'w str>,
     /// Flags.
     pub flags: Vec<Flag<'w>>,
@@ -50,13 +50,13 @@ impl<'w> Call<'w> {
         }
     }
 
-    /// Whether nothing is known of the verb.
+    /// Whether the verb is unknown.
     pub(in crate::redbutton::command) fn is_unclear(&self) -> bool {
         let nothing = self.known.is_none() && self.tool.default.is_none() && !self.words.is_empty();
         self.hidden || nothing
     }
 
-    /// Nothing follows the verb but flags that say where, and `most` words.
+    /// Whether only flags that take a value, and at most `most` words, follow the verb.
     pub(super) fn stands_alone(&self, most: usize) -> bool {
         self.words.len() <= self.verb.split(' ').count() + most
             && self
@@ -65,7 +65,7 @@ impl<'w> Call<'w> {
                 .all(|flag| self.tool.takes_value(self.name, &self.verb, flag.name()))
     }
 
-    /// The verb only looks where so little follows it.
+    /// Whether the verb is read-only with these few arguments.
     fn only_looks(&self) -> bool {
         let mut alone = self.tool.alone.iter();
         alone.any(|entry| match entry.strip_suffix(":1") {
@@ -74,9 +74,9 @@ impl<'w> Call<'w> {
         })
     }
 
-    /// A flag that makes a look of it all; the last one counts: `--dry-run --dry-run=false`.
+    /// The dry-run flag, if any. The last one counts: `--dry-run --dry-run=false`.
     pub(in crate::redbutton::command) fn dry(&self) -> Option<&'w str> {
-        // a verb nobody knows may take the flag for something else
+        // an unknown verb may give the flag another meaning
         let known = self.known.is_some()
             || self.tool.default.is_some()
             || self.words.is_empty()
@@ -128,7 +128,7 @@ impl<'w> Call<'w> {
         }
     }
 
-    /// A flag raises what the verb does.
+    /// Whether a flag makes the call change something.
     pub(in crate::redbutton::command) fn has_changing_flag(&self) -> bool {
         self.flags
             .iter()
@@ -140,7 +140,7 @@ impl<'w> Call<'w> {
         self.flags.iter().any(|flag| wanted.contains(&flag.text))
     }
 
-    /// The help is asked for: `help VERB`, `--help`, or `-h` where that is the same.
+    /// Whether it asks for help: `help VERB`, `--help`, or `-h` if the tool accepts that.
     pub(in crate::redbutton::command) fn shows_help(&self) -> bool {
         let verbs = self.tool.default.is_none();
         let help = |flag: &Flag| {
@@ -153,7 +153,7 @@ impl<'w> Call<'w> {
         version || told || (last && (verbs || only))
     }
 
-    /// A flag of a look that writes what it saw into a file.
+    /// The flag with which a read-only call writes its output to a file.
     pub(in crate::redbutton::command) fn written(&self) -> Option<&'w str> {
         let writes = &lexicon().words.writes;
         let nowhere = |value: &str| matches!(value, "-" | "/dev/null" | "/dev/stdout");
@@ -165,7 +165,7 @@ impl<'w> Call<'w> {
     }
 }
 
-/// Words that are no flags (nor values of flags), and the flags.
+/// Splits arguments into positional ones and flags.
 fn apart<'w>(tool: &Tool, name: &str, arguments: &'w [Word]) -> (Vec<&'w Word>, Vec<Flag<'w>>) {
     let (mut positional, mut flags) = (Vec::<&Word>::new(), Vec::new());
     let mut rest = arguments.iter();

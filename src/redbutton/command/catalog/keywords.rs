@@ -1,15 +1,15 @@
-//! Words that tell what a command does, whatever tool they belong to.
+//! Keywords that show what a command does, for any tool.
 
 use super::lexicon;
 use crate::redbutton::command::Word;
 
-/// What the first telling word among some says.
+/// The meaning of the first keyword in a command.
 pub(in crate::redbutton::command) enum Telling {
-    /// It loses something.
+    /// It is destructive.
     Destroys(String),
-    /// It only looks.
+    /// It is read-only.
     Reads(String),
-    /// It changes something, or no word tells.
+    /// It changes something, or there is no keyword.
     Unclear,
 }
 
@@ -17,13 +17,13 @@ fn among(list: &[String], text: &str) -> bool {
     list.iter().any(|one| one == text)
 }
 
-/// Whether a text is a destructive verb, or a compound that has one where its verb stands.
+/// Whether a word is a destructive verb, or a compound whose verb is one.
 fn destroys(text: &str) -> bool {
     let verbs = &lexicon().words.destroy;
     among(verbs, text) || compound_verb(text).is_some_and(|verb| among(verbs, verb))
 }
 
-/// `terminate-instances`, `purge_queue`, `db:drop`: the verb comes first, or behind what it is done to.
+/// The verb of a compound: first in `terminate-instances` and `purge_queue`, last in `db:drop`.
 fn compound_verb(text: &str) -> Option<&str> {
     match text.split_once(':') {
         Some((_, action)) if action.starts_with('/') => None,
@@ -70,7 +70,7 @@ pub(in crate::redbutton::command) fn name(name: &str) -> Option<String> {
     destroys.then(|| name.to_owned())
 }
 
-/// What the first of the words says that says something: nouns come before verbs.
+/// Classifies the first keyword. Nouns before it are skipped.
 pub(in crate::redbutton::command) fn first(words: &[&str]) -> Telling {
     let known = &lexicon().words;
     for text in words.iter().map(|word| word.to_lowercase()) {

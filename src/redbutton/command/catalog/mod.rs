@@ -1,4 +1,4 @@
-//! What is known of tools and languages, as the files of `assets/commands` have it.
+//! The catalog of tools and languages, loaded from `assets/commands`.
 
 pub(super) mod flags;
 pub(super) mod invocation;
@@ -13,7 +13,7 @@ use serde::Deserialize;
 
 use tool::Tool;
 
-/// The files, one after the other as `build.rs` packed them: each is a family of tools.
+/// The catalog's files, concatenated and compressed by `build.rs`.
 const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/commands.toml.gz"));
 
 /// The text of the files.
@@ -24,36 +24,36 @@ fn text() -> std::io::Result<String> {
 }
 
 static LEXICON: LazyLock<Lexicon> = LazyLock::new(|| {
-    // the files are part of the program; a test reads them
+    // the files are compiled in, and a test checks that they parse
     toml::from_str(&text().unwrap_or_default()).unwrap_or_default()
 });
 
-/// All that is known.
+/// The bundled catalog.
 pub(super) fn lexicon() -> &'static Lexicon {
     &LEXICON
 }
 
-/// All that is known, as the files have it.
+/// The contents of `assets/commands`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Lexicon {
     /// Verbs of any tool.
     pub words: Words,
-    /// Variables that decide what is run.
+    /// Environment variables that affect what is run.
     pub steering: Steering,
-    /// Flags with values of tools that carry a command to another place.
+    /// Flags of tools that run a command elsewhere.
     pub carriers: Carriers,
-    /// Statements of SQL.
+    /// SQL keywords.
     pub sql: Sql,
-    /// Commands of Redis.
+    /// Redis commands.
     pub redis: Redis,
-    /// Calls of MongoDB's shell.
+    /// MongoDB shell methods.
     pub mongo: Mongo,
     /// Harmless Python.
     pub python: Python,
-    /// Programs whose arguments are a program of their language.
+    /// Interpreters and database clients.
     pub interpreters: Interpreters,
-    /// Commands around commands.
+    /// Commands that run another command.
     pub wrapper: Vec<Wrapper>,
     /// Tools that mostly read.
     pub reading: Vec<Reading>,
@@ -61,97 +61,97 @@ pub(super) struct Lexicon {
     pub tool: Vec<Tool>,
 }
 
-/// Verbs whatever tool they belong to.
+/// Verbs that mean the same for any tool.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Words {
-    /// They lose something.
+    /// Destructive verbs.
     pub destroy: Vec<String>,
-    /// They change something.
+    /// Verbs that change something.
     pub change: Vec<String>,
-    /// They only look.
+    /// Read-only verbs.
     pub read: Vec<String>,
-    /// Flags with which a look writes what it saw into a file.
+    /// Flags that write a read-only command's output to a file.
     pub writes: Vec<String>,
 }
 
-/// Variables of the environment.
+/// Environment variables that affect what is run.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Steering {
-    /// Names of programs, of start-up files, of places where programs are looked for.
+    /// Variables that name a program, a startup file or a search path.
     pub names: Vec<String>,
-    /// How such names begin.
+    /// Prefixes of such variables.
     pub starts: Vec<String>,
-    /// How the names of those end whose value is a program.
+    /// Suffixes of variables whose value is a program.
     pub ends: Vec<String>,
-    /// Names that begin so and are harmless.
+    /// Harmless variables that have one of the prefixes.
     pub plain: Vec<String>,
-    /// Pagers and editors that do nothing of their own.
+    /// Harmless pagers and editors.
     pub plain_programs: Vec<String>,
 }
 
-/// Flags that take a value, of tools that carry a command.
+/// Flags that take a value, for tools that run a command elsewhere.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Carriers {
-    /// Into a pod, a container, a guest.
+    /// For running it in a pod, a container or a guest.
     pub exec: Vec<String>,
-    /// Into a new container.
+    /// For running it in a new container.
     pub run: Vec<String>,
-    /// To another machine.
+    /// For running it on another host.
     pub ssh: Vec<String>,
-    /// Options of ssh that run a program here.
+    /// ssh options that run a local program.
     pub ssh_programs: Vec<String>,
-    /// Modules of Ansible that only look.
+    /// Read-only Ansible modules.
     pub ansible_reads: Vec<String>,
 }
 
-/// Words of SQL.
+/// SQL keywords.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Sql {
-    /// Keywords that lose something.
+    /// Destructive keywords.
     pub loses: Vec<String>,
-    /// Words that change something inside a query.
+    /// Keywords that make a query write.
     pub writes: Vec<String>,
-    /// Beginnings of functions that do.
+    /// Prefixes of functions that write.
     pub write_starts: Vec<String>,
-    /// First words of statements that only look, whatever follows.
+    /// First words of statements that are always read-only.
     pub shows: Vec<String>,
     /// First words of queries.
     pub queries: Vec<String>,
-    /// Commands of the client itself that only look.
+    /// Read-only client commands.
     pub client: Vec<String>,
 }
 
-/// Commands of Redis.
+/// Redis commands.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Redis {
     /// Flags that take a value.
     pub values: Vec<String>,
-    /// They lose something.
+    /// Destructive commands.
     pub loses: Vec<String>,
-    /// They only look.
+    /// Read-only commands.
     pub reads: Vec<String>,
-    /// Those with a verb behind them.
+    /// Commands that have subcommands.
     pub groups: Vec<String>,
-    /// Verbs of groups that lose something.
+    /// Destructive subcommands.
     pub group_loses: Vec<String>,
-    /// Verbs of groups that only look.
+    /// Read-only subcommands.
     pub group_reads: Vec<String>,
-    /// Flags that only look.
+    /// Read-only flags.
     pub read_flags: Vec<String>,
 }
 
-/// Calls of MongoDB's shell.
+/// MongoDB shell methods.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Mongo {
-    /// Beginnings of calls that lose something.
+    /// Prefixes of destructive methods.
     pub loses: Vec<String>,
-    /// Calls that only look.
+    /// Read-only methods.
     pub reads: Vec<String>,
 }
 
@@ -165,19 +165,19 @@ pub(super) struct Python {
     pub names: Vec<String>,
 }
 
-/// Programs whose arguments are a program of their language.
+/// Programs that take source code as an argument.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Interpreters {
     /// Their names.
     pub names: Vec<String>,
-    /// Clients of databases.
+    /// Database clients.
     pub clients: Vec<String>,
-    /// Pieces of programs that lose something.
+    /// Code fragments that are destructive.
     pub loses: Vec<String>,
 }
 
-/// How a wrapper takes its own arguments before the command it runs.
+/// The arguments that a wrapper takes before the command it runs.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Wrapper {
@@ -185,15 +185,15 @@ pub(super) struct Wrapper {
     pub names: Vec<String>,
     /// Flags that take the next word.
     pub values: Vec<String>,
-    /// Words of its own before the command (a time, a host, a folder).
+    /// Its positional arguments before the command: a duration, a host, a directory.
     pub own: usize,
-    /// It takes a whole line as one word too.
+    /// It also accepts a whole shell line as one argument.
     pub line: bool,
-    /// An option nobody expected may have taken the place of the command.
+    /// An unknown option's value may be mistaken for the command.
     pub unsure: bool,
     /// Harmless without a command.
     pub idle: bool,
-    /// Flags with which it runs nothing and only shows something.
+    /// Flags with which it runs nothing.
     pub looks: Vec<String>,
 }
 
@@ -205,11 +205,11 @@ pub(super) struct Reading {
     pub names: Vec<String>,
     /// Letters of short flags that write or run something.
     pub letters: String,
-    /// Long flags that do.
+    /// Long flags that write or run something.
     pub long: Vec<String>,
     /// Flags that take the next word as their value.
     pub values: Vec<String>,
-    /// How many words it may be given before it changes something; any number if left out.
+    /// The most positional arguments with which it is still read-only; unlimited if absent.
     pub most: Option<usize>,
 }
 

@@ -1,9 +1,10 @@
-//! How much is lost: all of a kind, a namespace, a volume, a cluster.
+//! The scope of a destructive call: one object, or all of a kind, a namespace, a volume or a
+//! cluster.
 
 use super::invocation::Call;
 use crate::redbutton::Tier;
 
-/// Kinds whose loss takes much more with it.
+/// Kinds whose deletion removes many other objects.
 const LARGE: [&str; 17] = [
     "ns",
     "namespace",
@@ -40,7 +41,7 @@ const DEVICES: [&str; 12] = [
     "nvme",
 ];
 
-/// The tier of a call that loses something.
+/// The tier of a destructive call.
 pub(in crate::redbutton::command) fn magnitude(call: &Call) -> Tier {
     let much = match call.name {
         "oc" | "kubectl" | "k" | "kubecolor" => {
@@ -57,7 +58,7 @@ pub(in crate::redbutton::command) fn magnitude(call: &Call) -> Tier {
     }
 }
 
-/// The kind behind the verb, of `ns`, `ns/x` or `nodes.v1`.
+/// The kind after the verb, in `ns`, `ns/x` or `nodes.v1`.
 fn kind<'w>(call: &Call<'w>) -> &'w str {
     let first = call.words.get(call.verb.split(' ').count());
     first

@@ -1,4 +1,4 @@
-//! What the verbs and flags of known tools do.
+//! A catalog entry: the verbs and flags of one tool.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -13,23 +13,23 @@ use crate::redbutton::Tier;
 pub struct Tool {
     /// Names.
     pub names: Vec<String>,
-    /// Tier where no verb says more; `None` where an unknown verb is not understood.
+    /// The tier of a verb that is not listed; `None` if such a verb is unknown.
     pub default: Option<Tier>,
     /// Short flags may be joined, as `-fd`.
     pub bundles: bool,
-    /// Flags that take the next word as their value; `verb:-f` only behind that verb.
+    /// Flags that take the next word as their value; `verb:-f` applies only to that verb.
     pub values: Vec<String>,
     /// Tier where there is no verb at all.
     pub bare: Option<Tier>,
-    /// Verbs that only look when nothing follows them; with `:1` behind them, when one word does.
+    /// Verbs that are read-only without arguments; with the suffix `:1`, also with one.
     pub alone: Vec<String>,
-    /// Verbs that take no flag for a dry run.
+    /// Verbs that have no dry run.
     pub never_dry: Vec<String>,
-    /// Long flags may be cut short, as `--delet`.
+    /// Long flags may be abbreviated, as in `--delet`.
     pub abbreviates: bool,
     /// `-h` is help, as `--help` is.
     pub short_help: bool,
-    /// What its nudges do, to be read after their name; empty: they change something.
+    /// A description of its nudges, to follow their name; may be empty.
     pub nudges: String,
     observe: Vec<String>,
     nudge: Vec<String>,
@@ -72,7 +72,7 @@ impl Tool {
         })
     }
 
-    /// Whether a call of these words is asked for even where all of the tool is approved.
+    /// Whether this call needs a confirmation even if the whole tool is approved.
     #[must_use]
     pub fn is_firm(&self, words: &[&str]) -> bool {
         let call = words.join(" ");
@@ -82,14 +82,14 @@ impl Tool {
         })
     }
 
-    /// Whether a flag takes the next word as its value, behind a verb.
+    /// Whether a flag takes the next word as its value for this verb.
     #[must_use]
     pub fn takes_value(&self, name: &str, verb: &str, flag: &str) -> bool {
         let mut bound = bound_to(&self.values, name, verb);
         bound.any(|wanted| wanted == flag)
     }
 
-    /// Whether a flag takes back one that eases: `--dry-run=false`, `--no-dry-run`.
+    /// Whether a flag cancels a dry-run or read-only flag: `--dry-run=false`, `--no-dry-run`.
     #[must_use]
     pub fn takes_back(&self, flag: &Flag) -> bool {
         let easing = self.observe_flags.iter().chain(&self.dry_flags);
@@ -101,7 +101,7 @@ impl Tool {
         })
     }
 
-    /// Whether a flag makes a look of whatever the verb and other flags do.
+    /// Whether a flag makes the call a dry run, whatever its other flags.
     #[must_use]
     pub fn is_dry(&self, name: &str, verb: &str, flag: &Flag) -> bool {
         let takes = |short: &str| self.takes_value(name, verb, short);
@@ -111,7 +111,7 @@ impl Tool {
         })
     }
 
-    /// Whether a flag for a dry run is taken by every verb of a tool.
+    /// Whether every verb of the tool has a dry run.
     #[must_use]
     pub fn dries_all(&self, name: &str) -> bool {
         let mut bound = self
@@ -121,7 +121,7 @@ impl Tool {
         bound.any(|(tool, _)| tool == name)
     }
 
-    /// The tier that a flag gives, with the verb or the tool's name it may be bound to.
+    /// The tier that a flag implies for this tool name and verb.
     #[must_use]
     pub fn flag(&self, name: &str, verb: &str, flag: &Flag) -> Option<Tier> {
         let danger = |list: &[String]| {
@@ -143,8 +143,7 @@ impl Tool {
     }
 }
 
-/// The flags of a list that count for a tool and a verb: `verb:-f` only behind that verb, `tool:-f`
-/// only for that one of the names.
+/// The flags in a list that apply: `verb:-f` only to that verb, `tool:-f` only to that tool name.
 fn bound_to<'t>(list: &'t [String], name: &str, verb: &str) -> impl Iterator<Item = &'t str> {
     let first = verb.split(' ').next().unwrap_or_default();
     list.iter()
@@ -154,7 +153,7 @@ fn bound_to<'t>(list: &'t [String], name: &str, verb: &str) -> impl Iterator<Ite
         })
 }
 
-/// `--delet` for `--delete`; two letters may mean anything.
+/// Whether `name` abbreviates `wanted`, as `--delet` does `--delete`. Two letters are too few.
 fn cuts(name: &str, wanted: &str) -> bool {
     name.len() > 4 && name.starts_with("--") && wanted.starts_with(name)
 }

@@ -1,4 +1,5 @@
-//! Tools whose arguments have a language of their own: SQL, HTTP, refspecs, scripts.
+//! Dispatches to the rules for tools with their own argument language: SQL, HTTP, refspecs,
+//! scripts.
 
 use super::{git, scripts};
 use crate::redbutton::command::{
@@ -7,7 +8,7 @@ use crate::redbutton::command::{
     verdict::{Part, allowed},
 };
 
-/// Judges a tool that has its own rules; `None` leaves it to the table.
+/// Classifies a tool that has its own rules; `None` leaves it to the catalog.
 pub(in crate::redbutton::command) fn judge(
     name: &str,
     arguments: &[Word],

@@ -1,4 +1,4 @@
-//! Variables set in front of a command: some decide what is run.
+//! Environment assignments before a command, some of which affect what is run.
 
 use super::{Walk, texts};
 use crate::redbutton::{
@@ -14,7 +14,7 @@ fn steers(name: &str, value: &str) -> bool {
     let known = &lexicon().steering;
     let among = |list: &[String], text: &str| list.iter().any(|one| one == text);
     if name == "LESS" {
-        // `+` starts a command of the pager
+        // `+` starts a pager command
         return value.contains('+');
     }
     if known.ends.iter().any(|end| name.ends_with(end)) {
@@ -24,11 +24,11 @@ fn steers(name: &str, value: &str) -> bool {
         && (among(&known.names, name) || known.starts.iter().any(|start| name.starts_with(start)))
 }
 
-/// Flags that only say where to look and how to show it.
+/// Flags that only select objects or format output.
 const PLAIN_FLAGS: [&str; 10] = ["-n", "-A", "-l", "-o", "-v", "-q", "-w", "-e", "-E", "-it"];
 
-/// Whether a text has a flag, `+BRANCH` or `:BRANCH` in it: used without quotes it is one for the command
-/// there, which was judged without it.
+/// Whether a text contains a flag, `+BRANCH` or `:BRANCH`. Expanded without quotes, it becomes an
+/// argument that the classifier did not see.
 fn hides_flag(text: &str) -> bool {
     let mut pieces = text.split_whitespace();
     pieces.any(|piece| {
@@ -39,8 +39,7 @@ fn hides_flag(text: &str) -> bool {
     })
 }
 
-/// Asks for an array's index with a substitution in it: these commands of the shell evaluate it even where
-/// quotes keep it from being seen.
+/// Reports a substitution in an array index. These builtins evaluate it even inside quotes.
 pub(super) fn index(walk: &mut Walk, name: &str, words: &[Word]) {
     const EVALUATE: [&str; 10] = [
         "[", "[[", "test", "declare", "typeset", "local", "export", "read", "printf", "unset",
@@ -55,7 +54,7 @@ pub(super) fn index(walk: &mut Walk, name: &str, words: &[Word]) {
     }
 }
 
-/// Asks for a substitution that gives a flag away: `$(echo --force)`.
+/// Reports a substitution that produces a flag: `$(echo --force)`.
 pub(super) fn spoken(walk: &mut Walk, inner: &str) {
     let said = inner.trim_start().split_once(char::is_whitespace);
     let speaks = said.filter(|(program, _)| matches!(*program, "echo" | "printf"));
@@ -65,7 +64,7 @@ pub(super) fn spoken(walk: &mut Walk, inner: &str) {
     }
 }
 
-/// Asks for the assignments among `words` that decide what is run; a command in a value is judged.
+/// Reports the assignments that affect what is run, and classifies commands in their values.
 pub(super) fn assignments(walk: &mut Walk, words: &[Word]) {
     for word in words {
         let Some((name, value)) = word.text.split_once('=') else {

@@ -1,4 +1,4 @@
-//! `find`: it lists files, unless an action does more.
+//! `find`, which is read-only unless it has an action.
 
 use super::{Walk, joined};
 use crate::redbutton::command::{

@@ -1,4 +1,4 @@
-//! Git: settings that run a program, refspecs that delete or force, and changes that are thrown away.
+//! Git: settings that run a program, refspecs that delete or force, and discarded changes.
 
 use super::{Walk, after_flags, joined, texts};
 use crate::redbutton::{
@@ -13,7 +13,7 @@ use crate::redbutton::{
 /// Flags before the verb that take the next word.
 const VALUES: [&str; 4] = ["-C", "-c", "--git-dir", "--work-tree"];
 
-/// Judges what git is told to run: by a setting, in each submodule, at each step of a bisection.
+/// Classifies the commands that git runs: from a setting, in each submodule, or during a bisection.
 pub(in crate::redbutton::command) fn programs(walk: &mut Walk, words: &[Word]) {
     let arguments = &words[1..];
     if let Some(part) = configured(arguments, &joined(words)) {
@@ -45,7 +45,7 @@ fn configured(arguments: &[Word], command: &str) -> Option<Part> {
         "pull.",
         "fetch.",
     ];
-    // an address of this kind is a command
+    // an `ext::` URL is a command
     if let Some(address) = texts(arguments).find(|text| text.starts_with("ext::")) {
         return Some(asked(command, "the address runs a program", address).firm());
     }
@@ -63,7 +63,7 @@ fn configured(arguments: &[Word], command: &str) -> Option<Part> {
             _ => continue,
         };
         if !PLAIN.iter().any(|plain| key.starts_with(plain)) {
-            // no approval of the verb behind it covers a program of one's own
+            // approving the git verb does not approve this program
             let asked = asked(command, "a setting may run a program", &key).firm();
             return Some(Part {
                 tier: Tier::Destroy,
@@ -74,10 +74,10 @@ fn configured(arguments: &[Word], command: &str) -> Option<Part> {
     None
 }
 
-/// Refspecs that delete or force, which no flag shows.
+/// Classifies refspecs that delete or force without a flag.
 pub(in crate::redbutton::command) fn push(arguments: &[Word], command: &str) -> Option<Part> {
     let at = texts(arguments).position(|text| text == "push")?;
-    // a verb of its own, not a value: only flags with their values may stand before it
+    // `push` must be the verb: only flags and their values may precede it
     let mut before = texts(&arguments[..at]);
     while let Some(text) = before.next() {
         if VALUES.contains(&text) {
@@ -91,11 +91,11 @@ pub(in crate::redbutton::command) fn push(arguments: &[Word], command: &str) -> 
         .map(|text| destructive(command, text))
 }
 
-/// What the table of verbs does not know of git.
+/// Corrects the catalog's verdict on a git call.
 pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
     let command = found.command.clone();
     if call.dry().is_some() {
-        // the far side's program is run in a dry run all the same
+        // a dry run still runs the remote program
         let program = ["--receive-pack", "--exec", "--upload-pack"];
         let named = call
             .flags
@@ -148,7 +148,7 @@ fn names_something(call: &Call) -> bool {
     call.words.len() > 1 && !call.flags.iter().any(|flag| LISTS.contains(&flag.name()))
 }
 
-/// `git checkout -- FILE`: what was changed in it and not committed is gone.
+/// `git checkout -- FILE` discards uncommitted changes.
 fn throws_away(call: &Call, command: &str) -> bool {
     call.words.contains(&".") || command.contains(" -- ")
 }

@@ -1,4 +1,5 @@
-//! A line is walked through: every simple command in it, and every command inside a command.
+//! The recursive classifier. It visits every simple command in a line, and every command nested in
+//! one.
 
 mod dispatch;
 mod env_prefix;
@@ -27,10 +28,10 @@ use super::{
 use crate::{journal::Registry, redbutton::Tier};
 use variables::Values;
 
-/// Wrappers within wrappers are followed so deep.
+/// The maximum nesting of wrappers and substitutions.
 const DEEPEST: usize = 8;
 
-/// Judges a shell line.
+/// Classifies a shell line.
 #[must_use]
 pub fn judge_line(text: &str, registry: &Registry) -> Judgement {
     let line = lex(text);
@@ -42,7 +43,7 @@ pub fn judge_line(text: &str, registry: &Registry) -> Judgement {
     }
 }
 
-/// Judges the words of one command.
+/// Classifies one command, given as its arguments.
 #[must_use]
 pub fn judge_words(words: &[String], registry: &Registry) -> Judgement {
     let quoted = |word: &String| Word {
@@ -60,7 +61,7 @@ pub fn judge_words(words: &[String], registry: &Registry) -> Judgement {
     Judgement::of(line.unwrap_or_else(|_| plain()), walk.parts, false)
 }
 
-/// What a program of another language hands to a shell: as bad as it looks, and never allowed.
+/// Classifies a line that a script passes to a shell. The result is never `Allowed`.
 pub(super) fn handed_on(text: &str, command: &str, why: &str, matched: &str) -> Part {
     let found = judge_line(text, &Registry::default());
     if found.verdict == Verdict::Destructive {
@@ -70,7 +71,7 @@ pub(super) fn handed_on(text: &str, command: &str, why: &str, matched: &str) -> 
     }
 }
 
-/// The way through a line: what was found so far, and how deep it is.
+/// The state of one classification: the verdicts so far and the nesting depth.
 pub(super) struct Walk<'r> {
     registry: &'r Registry,
     parts: Vec<Part>,
@@ -88,7 +89,7 @@ impl<'r> Walk<'r> {
         }
     }
 
-    /// Notes what was found.
+    /// Adds a verdict.
     pub(super) fn say(&mut self, part: Part) {
         self.parts.push(part);
     }
@@ -98,7 +99,7 @@ impl<'r> Walk<'r> {
         self.parts.len()
     }
 
-    /// The worst that was found since a mark.
+    /// The worst verdict since a mark.
     pub(super) fn worst_since(&self, mark: usize) -> Option<Verdict> {
         self.parts
             .get(mark..)?
@@ -112,12 +113,12 @@ impl<'r> Walk<'r> {
         self.parts.last()
     }
 
-    /// Judges a shell line inside this one.
+    /// Classifies a nested shell line.
     pub(super) fn text(&mut self, text: &str) {
         self.deeper(|walk| walk.line(&lex(text)));
     }
 
-    /// Judges the words of a command inside this one.
+    /// Classifies a nested command.
     pub(super) fn words(&mut self, words: &[Word]) {
         let simple = Simple {
             words: words.to_vec(),
@@ -126,7 +127,7 @@ impl<'r> Walk<'r> {
         self.deeper(|walk| walk.command(&simple));
     }
 
-    /// What the words of a command would be judged, without that being noted.
+    /// The verdict that a command would get, without adding it.
     pub(super) fn would(&mut self, words: &[Word]) -> Option<Verdict> {
         let mark = self.mark();
         self.words(words);
@@ -162,8 +163,8 @@ impl<'r> Walk<'r> {
         }
     }
 
-    /// Judges a command with the values that its variables have by now. Only what is destructive then counts:
-    /// another value may have come in between.
+    /// Classifies a command with its variables expanded. Only a destructive verdict is kept,
+    /// because a variable may have changed since.
     fn is_destructive_with_values(&mut self, simple: &Simple) -> bool {
         let Some(words) = self.values.put_into(&simple.words) else {
             return false;
@@ -209,7 +210,7 @@ impl<'r> Walk<'r> {
         self.say(found);
     }
 
-    /// The program is only known at run time; what stands after it may still be plain enough.
+    /// Classifies a command whose program is only known at run time, by its arguments.
     fn hidden(&mut self, words: &[Word]) {
         let command = joined(words);
         let first = &words[0].text;
@@ -227,7 +228,7 @@ impl<'r> Walk<'r> {
         }
     }
 
-    /// A redirection into a file asks; into a device it is destructive.
+    /// A redirection to a file needs a confirmation; one to a device is destructive.
     fn redirects(&mut self, simple: &Simple) {
         for one in simple.redirects.iter().filter(|one| one.writes) {
             let target = one.target.text.as_str();
@@ -253,13 +254,14 @@ impl<'r> Walk<'r> {
     }
 }
 
-/// A variable or substitution where the program's name should be, or `{rm,-rf,x}`.
+/// Whether the program name is a variable, a substitution or a brace expansion such as
+/// `{rm,-rf,x}`.
 fn is_hidden(first: &Word) -> bool {
     let braces = first.text.starts_with('{') && first.text.contains(',');
     braces || (first.dynamic && !matches!(first.text.as_str(), "[" | "[["))
 }
 
-/// Takes variables and shell grammar off the front of a command.
+/// Skips assignments and reserved words at the start of a command.
 pub(super) fn strip_syntax(words: &[Word]) -> &[Word] {
     let is_name = |name: &str| {
         !name.is_empty()
@@ -277,7 +279,7 @@ pub(super) fn strip_syntax(words: &[Word]) -> &[Word] {
     &words[own.count()..]
 }
 
-/// The name of a program without its folder.
+/// A program's name without its directory.
 pub(super) fn base_name(text: &str) -> &str {
     text.rsplit(['/', '\\']).next().unwrap_or(text)
 }
@@ -304,7 +306,7 @@ fn takes_next<S: AsRef<str>>(values: &[S], text: &str) -> bool {
     letters.is_ascii() && first.is_some_and(|at| at + 1 == letters.len())
 }
 
-/// Takes flags and their values off the front; short flags may be joined: `-iu NAME`.
+/// Skips leading flags and their values. Short flags may be bundled: `-iu NAME`.
 pub(super) fn after_flags<'w, S: AsRef<str>>(values: &[S], words: &'w [Word]) -> &'w [Word] {
     let mut rest = words;
     while let Some(first) = rest.first() {

@@ -1,4 +1,4 @@
-//! What a tool is known for and the table of verbs does not say.
+//! Per-tool corrections that the catalog cannot express.
 
 use super::{git, kubernetes};
 use crate::redbutton::command::{
@@ -7,7 +7,7 @@ use crate::redbutton::command::{
     verdict::{Part, Verdict, allowed, asked, destructive},
 };
 
-/// The judgement of the table, corrected by what the tool is known for.
+/// Corrects the catalog's verdict on a call.
 pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
     match call.name {
         "rsync" => rsync(call, found),
@@ -44,7 +44,7 @@ fn shows(flag: &Flag) -> bool {
     flag.name() == "-c" && flag.value().is_some_and(|text| text.starts_with("show "))
 }
 
-/// The far side's shell and program are run in a dry run all the same.
+/// A dry run still runs the remote shell and the remote program.
 fn rsync(call: &Call, found: Part) -> Part {
     let plain = |value: &str| {
         let mut words = value.split_whitespace();

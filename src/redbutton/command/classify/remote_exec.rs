@@ -1,4 +1,4 @@
-//! Tools that carry a command to another place: a pod, a guest, a new container, another machine.
+//! Tools that run a command elsewhere: in a pod, a guest or a new container, or on another host.
 
 use super::{Walk, after_flags, joined, texts};
 use crate::redbutton::{
@@ -10,10 +10,10 @@ use crate::redbutton::{
     },
 };
 
-/// `oc exec POD -- CMD` and its like: the command inside is judged.
+/// Classifies the command in `oc exec POD -- CMD` and the like.
 pub(super) fn inside(walk: &mut Walk, name: &str, words: &[Word]) -> bool {
     let values = &lexicon().carriers.exec;
-    // before the verb stand the flags of the whole tool
+    // the tool's global flags precede the verb
     let own = tool::tool(name).map_or(values, |tool| &tool.values);
     let before = after_flags(own, &words[1..]);
     let Some((verb, mut rest)) = carrying_verb(before).or_else(|| gathering(before)) else {
@@ -54,14 +54,14 @@ pub(super) fn inside(walk: &mut Walk, name: &str, words: &[Word]) -> bool {
     true
 }
 
-/// `oc observe … --delete PROGRAM`: programs beside the one behind the dashes.
+/// `oc observe … --delete PROGRAM` runs programs besides the one after `--`.
 fn observer(rest: &[Word]) -> Option<&str> {
     let own = texts(rest).take_while(|text| *text != "--");
     let mut flags = own.map(|text| text.split('=').next().unwrap_or(text));
     flags.find(|flag| matches!(*flag, "--delete" | "-d" | "--names"))
 }
 
-/// `docker run --help`, `kubectl run … --dry-run=client -- CMD`: the table judges such a call.
+/// `docker run --help` and `kubectl run … --dry-run=client -- CMD` are left to the catalog.
 fn runs_nothing(name: &str, arguments: &[Word], rest: &[Word]) -> bool {
     let own = texts(arguments).position(|text| text == "--");
     let own = &arguments[..own.unwrap_or(arguments.len())];
@@ -70,7 +70,7 @@ fn runs_nothing(name: &str, arguments: &[Word], rest: &[Word]) -> bool {
     help || tool::tool(name).is_some_and(dry)
 }
 
-/// `k3s kubectl get pods`, `minikube kubectl -- get pods`: a client that comes with a cluster.
+/// Classifies a bundled client: `k3s kubectl get pods`, `minikube kubectl -- get pods`.
 pub(super) fn client_of(walk: &mut Walk, arguments: &[Word]) -> bool {
     let rest = after_flags(&["-p", "--profile"], arguments);
     let Some((client, after)) = rest.split_first() else {
@@ -89,7 +89,7 @@ pub(super) fn client_of(walk: &mut Walk, arguments: &[Word]) -> bool {
     true
 }
 
-/// `tmux new -d LINE`, `tmux send-keys LINE Enter`: a shell in a window gets the line.
+/// `tmux new -d LINE` and `tmux send-keys LINE Enter` pass the line to a shell.
 pub(super) fn in_a_window(walk: &mut Walk, arguments: &[Word]) {
     const RUN: [&str; 10] = [
         "new",
@@ -112,7 +112,7 @@ pub(super) fn in_a_window(walk: &mut Walk, arguments: &[Word]) {
     }
 }
 
-/// The verb, if it is one that carries a command, and what follows it.
+/// The verb, if it runs a command, and its arguments.
 fn carrying_verb(before: &[Word]) -> Option<(&str, &[Word])> {
     let (first, rest) = before.split_first()?;
     let verb = first.text.as_str();
@@ -133,7 +133,7 @@ fn carrying_verb(before: &[Word]) -> Option<(&str, &[Word])> {
     .then_some((verb, rest))
 }
 
-/// `adm must-gather -- CMD`: without a command of its own it only gathers.
+/// `adm must-gather -- CMD`. Without a command it is read-only.
 fn gathering(before: &[Word]) -> Option<(&str, &[Word])> {
     let [group, verb, rest @ ..] = before else {
         return None;
@@ -142,7 +142,7 @@ fn gathering(before: &[Word]) -> Option<(&str, &[Word])> {
     (gathers && texts(rest).any(|text| text == "--")).then_some((verb.text.as_str(), rest))
 }
 
-/// The command behind `--`, or behind the flags and the pod's name.
+/// The command after `--`, or after the flags and the pod's name.
 fn in_place(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
     let values = &lexicon().carriers.exec;
     if verb == "unshare" || name == "toolbox" {
@@ -163,7 +163,7 @@ fn in_place(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
     after_flags(values, after.get(1..).unwrap_or_default()).to_vec()
 }
 
-/// The command of a new container: behind the flags and the image, with its entry point before it.
+/// The command of a new container: its entry point, then the words after the image.
 fn in_container(rest: &[Word]) -> Vec<Word> {
     let after = after_flags(&lexicon().carriers.run, rest);
     let own = &rest[..rest.len() - after.len()];
@@ -177,13 +177,13 @@ fn in_container(rest: &[Word]) -> Vec<Word> {
         .collect()
 }
 
-/// The word behind one of the flags.
+/// The word after one of the flags.
 fn flag_value<'w>(words: &'w [Word], flags: &[&str]) -> Option<&'w str> {
     let at = texts(words).position(|text| flags.contains(&text))?;
     words.get(at + 1).map(|word| word.text.as_str())
 }
 
-/// `ssh [options] HOST COMMAND…`: the words are joined and read by the far shell.
+/// `ssh [options] HOST COMMAND…` joins the words and passes them to the remote shell.
 pub(super) fn remote(walk: &mut Walk, arguments: &[Word]) {
     let values = &lexicon().carriers.ssh;
     let rest = after_flags(values, arguments);
@@ -203,7 +203,7 @@ pub(super) fn remote(walk: &mut Walk, arguments: &[Word]) {
     }
     let mark = walk.mark();
     walk.text(&joined(after_host));
-    // reading on another machine is still a step outside of what the list approves
+    // ssh itself is allowed only if the remote command is
     let verdict = if walk.worst_since(mark) == Some(Verdict::Allowed) {
         Verdict::Allowed
     } else {
@@ -218,7 +218,7 @@ pub(super) fn remote(walk: &mut Walk, arguments: &[Word]) {
     ));
 }
 
-/// Options of ssh that run a program on this machine, read a file of such options, or write a log.
+/// Reports ssh options that run a local program, read an option file or write a log.
 fn options(walk: &mut Walk, own: &[Word]) {
     for (at, text) in texts(own).enumerate() {
         let next = own.get(at + 1).map_or("", |word| word.text.as_str());
@@ -283,7 +283,7 @@ pub(super) fn ansible(walk: &mut Walk, arguments: &[Word]) {
     }
 }
 
-/// The command of a module that takes it freely: `chdir=/x rm -rf y`, `cmd='rm -rf y'`.
+/// The command in a module's free-form arguments: `chdir=/x rm -rf y`, `cmd='rm -rf y'`.
 fn free_form(text: &str) -> String {
     const KEYS: [&str; 6] = [
         "chdir=",

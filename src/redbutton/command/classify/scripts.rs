@@ -1,4 +1,4 @@
-//! Tools that carry a script: sed, awk, interpreters.
+//! Tools that run a script: sed, awk and interpreters.
 
 use super::{handed_on, texts};
 use crate::redbutton::command::{
@@ -26,7 +26,7 @@ pub(super) fn sed(arguments: &[Word], command: &str) -> Part {
     }
 }
 
-/// A script of sed that writes a file or runs a program.
+/// Whether a sed script writes a file or runs a program.
 fn does_more(script: &str) -> bool {
     let tail = script
         .rsplit(['/', '|', '#', ','])
@@ -68,7 +68,7 @@ pub(super) fn awk(arguments: &[Word], command: &str) -> Part {
     }
 }
 
-/// A program in an interpreter's language: asked, unless a call in it plainly loses something.
+/// Inline code needs a confirmation, and is destructive if it contains a destructive call.
 pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
     if let [only] = arguments
         && matches!(only.text.as_str(), "--version" | "-V" | "--help")
@@ -91,7 +91,7 @@ pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
     {
         return destructive(command, word);
     }
-    // `os.system("rm -rf /x")`: what is in quotes may be for a shell
+    // a string literal may be a shell line: `os.system("rm -rf /x")`
     let worst = literals(&text)
         .into_iter()
         .map(|spoken| handed_on(spoken, command, "runs a program of its own", name))
@@ -99,7 +99,7 @@ pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
     worst.unwrap_or_else(|| asked(command, "runs a program of its own", name))
 }
 
-/// The texts between quotes of one kind.
+/// The string literals in a program.
 fn literals(program: &str) -> Vec<&str> {
     let of = |quote: char| program.split(quote).skip(1).step_by(2);
     of('"').chain(of('\'')).collect()
@@ -120,7 +120,8 @@ pub(super) fn in_place(arguments: &[Word], command: &str) -> Part {
     }
 }
 
-/// `/x/w FILE`, `1e CMD`, `s/a/b/w FILE`: the letter stands after an address or a slash, and a blank after it.
+/// Matches `/x/w FILE`, `1e CMD` and `s/a/b/w FILE`: the letter follows an address or a slash and
+/// precedes a space.
 fn writes_at_address(script: &str) -> bool {
     let chars: Vec<char> = script.chars().collect();
     chars.windows(3).any(|three| {
@@ -133,7 +134,7 @@ fn writes_at_address(script: &str) -> bool {
     })
 }
 
-/// `print … > FILE` or `print … | CMD` in a program of awk.
+/// Whether an awk program has `print … > FILE` or `print … | CMD`.
 fn redirects(program: &str) -> bool {
     program.split("print").skip(1).any(|after| {
         let until = after.find([';', '}', '\n']).unwrap_or(after.len());

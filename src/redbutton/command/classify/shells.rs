@@ -1,4 +1,4 @@
-//! Shells with a text to run, and words of the shell's own language.
+//! Shells and shell builtins that run commands.
 
 use super::{Walk, after_flags, env_prefix, joined, texts};
 use crate::redbutton::{
@@ -23,7 +23,7 @@ pub(in crate::redbutton::command) fn shell(
         && simple.input.is_none()
         && !matches!(name, "su" | "runuser" | "script")
     {
-        // the script is read for mistakes and not run
+        // `-n` only checks the syntax
         return walk.say(allowed(name, "-n"));
     }
     if let Some(input) = &simple.input {
@@ -48,7 +48,8 @@ pub(in crate::redbutton::command) fn shell(
     walk.say(asked(name, why, name));
 }
 
-/// The text of `-c`: the first word behind it that is no flag, as in `bash -c -o pipefail -- TEXT`.
+/// The argument of `-c`: the first word after it that is not a flag, as in `bash -c -o pipefail --
+/// TEXT`.
 fn command_text(arguments: &[Word]) -> Option<&Word> {
     let at = texts(arguments).position(|text| {
         text == "--command"
@@ -60,7 +61,7 @@ fn command_text(arguments: &[Word]) -> Option<&Word> {
     after_flags(&["-o", "-O"], rest).first()
 }
 
-/// `at TIME`: what it reads is run later. `at -l` and `at -c` look, `at -r` takes a job away.
+/// `at TIME` runs its input later. `at -l` and `at -c` are read-only; `at -r` deletes a job.
 pub(super) fn later(walk: &mut Walk, name: &str, arguments: &[Word], simple: &Simple) {
     match texts(arguments).next() {
         Some(flag @ ("-l" | "-c")) => return walk.say(allowed(name, flag)),
@@ -84,7 +85,7 @@ pub(super) fn runuser(walk: &mut Walk, arguments: &[Word], simple: &Simple) {
     }
 }
 
-/// Words of the shell's own language that carry commands, or steer what is run.
+/// Classifies a builtin or reserved word that runs commands or affects what is run.
 pub(super) fn grammar(walk: &mut Walk, name: &str, arguments: &[Word]) -> bool {
     match name {
         "eval" => {

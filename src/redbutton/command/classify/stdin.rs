@@ -1,4 +1,4 @@
-//! Programs that read what the line itself feeds them: shells, clients of databases, interpreters.
+//! Programs that run their standard input: shells, database clients and interpreters.
 
 use super::{Walk, base_name, dispatch};
 use crate::redbutton::command::{Simple, Word, catalog::lexicon, tools::db, verdict::Part};
@@ -7,7 +7,7 @@ const SHELLS: [&str; 9] = [
     "sh", "bash", "zsh", "dash", "ash", "ksh", "su", "at", "batch",
 ];
 
-/// A wrapped shell or client reads what the line feeds it.
+/// Classifies the input of a wrapped shell or client.
 pub(super) fn inside(walk: &mut Walk, words: &[Word], simple: &Simple) {
     let Some(input) = &simple.input else { return };
     let carries = base_name(&words[0].text) == "ssh";
@@ -26,7 +26,7 @@ pub(super) fn inside(walk: &mut Walk, words: &[Word], simple: &Simple) {
     }
 }
 
-/// A client of a database or a program's interpreter that is given `input` to read.
+/// Classifies the input of a database client or an interpreter.
 pub(super) fn fed(name: &str, given: &[Word], input: &str) -> Option<Part> {
     let known = &lexicon().interpreters;
     if !known

@@ -1,4 +1,4 @@
-//! A command whose tool is named plainly: what is known of the tool, and what the registry approves.
+//! Classifies one command by its tool's catalog entry and the approved list.
 
 use super::{dispatch, joined, overrides};
 use crate::{
@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// Judges a command by its tool.
+/// Classifies a command by its tool.
 pub(in crate::redbutton::command) fn judge(
     name: &str,
     words: &[Word],
@@ -67,7 +67,7 @@ fn by_table(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: 
     overrides::adjust(&call, found)
 }
 
-/// A verb that is not known of a tool that is: its first telling word decides.
+/// Classifies an unknown verb of a known tool by its first keyword.
 fn guess(call: &Call, command: &str, matched: &str) -> Part {
     let first = &call.words[..call.words.len().min(4)];
     match keywords::first(first) {
@@ -79,7 +79,7 @@ fn guess(call: &Call, command: &str, matched: &str) -> Part {
     }
 }
 
-/// A tool nobody knows: its first words, long flags and its name may still tell.
+/// Classifies an unknown tool by its first arguments, its long flags and its name.
 fn unknown(name: &str, arguments: &[Word], command: &str) -> Part {
     let first: Vec<Word> = arguments
         .iter()
@@ -96,7 +96,7 @@ fn unknown(name: &str, arguments: &[Word], command: &str) -> Part {
     }
 }
 
-/// What the registry says of a part that is not destructive.
+/// Applies the approved list. It never changes a destructive verdict.
 fn settle(found: Part, name: &str, words: &[Word], registry: &Registry) -> Part {
     if found.verdict == Verdict::Destructive {
         return found;
@@ -107,7 +107,7 @@ fn settle(found: Part, name: &str, words: &[Word], registry: &Registry) -> Part 
         return found;
     };
     let asks = found.verdict == Verdict::Ask;
-    // what is only known at run time may be another verb than the entry means
+    // a word that is expanded at run time may not be the approved verb
     let hidden = words.get(1).is_some_and(|word| word.dynamic);
     let whole_tool = entry.split(' ').nth(1) == Some("*");
     let approved = match approval {

@@ -1,17 +1,17 @@
-//! Variables that a line gives a plain value before it uses them: `x=rm; $x -rf dir`.
+//! Variables that a line assigns a literal value and then uses: `x=rm; $x -rf dir`.
 
 use super::strip_syntax;
 use crate::redbutton::command::Word;
 
-/// Commands of the shell that assign what stands behind them.
+/// Builtins whose arguments are assignments.
 const ASSIGN: [&str; 5] = ["export", "declare", "typeset", "local", "readonly"];
 
-/// The values that were given so far, the latest last.
+/// The assignments so far, oldest first.
 #[derive(Default)]
 pub(super) struct Values(Vec<(String, String)>);
 
 impl Values {
-    /// Notes what a command assigns that does nothing else.
+    /// Records the assignments of a command that does nothing else.
     pub(super) fn note(&mut self, words: &[Word]) {
         let assigned = match strip_syntax(words) {
             [] => words,
@@ -19,7 +19,7 @@ impl Values {
             _ => return,
         };
         for word in assigned.iter().filter(|word| !word.dynamic) {
-            // a `$` in a value stands for itself
+            // a `$` in a value is literal
             if let Some((name, value)) = word.text.split_once('=')
                 && !value.contains('$')
             {
@@ -28,7 +28,7 @@ impl Values {
         }
     }
 
-    /// The words of a command with the values put in; nothing where none of them is used.
+    /// A command with its variables expanded; `None` if it uses none of them.
     pub(super) fn put_into(&self, words: &[Word]) -> Option<Vec<Word>> {
         let mut is_used = false;
         let mut out = Vec::with_capacity(words.len());
@@ -62,7 +62,7 @@ impl Values {
     }
 }
 
-/// Puts a value in place of a variable, and not of one whose name only begins like it.
+/// Replaces a variable by its value, but not a longer name with the same prefix.
 fn put_in(text: &str, variable: &str, value: &str) -> String {
     let mut pieces = text.split(variable);
     let mut out = pieces.next().unwrap_or_default().to_owned();

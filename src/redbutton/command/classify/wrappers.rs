@@ -1,4 +1,4 @@
-//! Commands around commands: `sudo`, `timeout`, `xargs`, `sh -c`, `eval`, `watch`.
+//! Wrappers, which run another command: `sudo`, `timeout`, `xargs`, `sh -c`, `eval`, `watch`.
 
 use super::{
     Walk, after_flags, env_prefix, find, git, joined, remote_exec, shells, strip_syntax, texts,
@@ -13,7 +13,7 @@ use crate::redbutton::{
     },
 };
 
-/// If the command only wraps another one, judges that one and says so.
+/// Classifies the wrapped command. Returns whether the command is only a wrapper.
 pub(in crate::redbutton::command) fn unwrap(
     walk: &mut Walk,
     name: &str,
@@ -40,7 +40,7 @@ pub(in crate::redbutton::command) fn unwrap(
         "ssh" | "mosh" | "autossh" => remote_exec::remote(walk, arguments),
         "find" | "gfind" => find::find(walk, words),
         "ansible" => remote_exec::ansible(walk, arguments),
-        // these two do something of their own as well, which the table judges
+        // these two also have verbs of their own, which the catalog classifies
         "git" => {
             git::programs(walk, words);
             return false;
@@ -124,7 +124,7 @@ fn only_shows(wrapper: &Wrapper, name: &str, arguments: &[Word]) -> bool {
         {
             process.chars().all(|c| c.is_ascii_digit())
         }
-        // what follows is only looked for in the list of what is allowed
+        // `sudo -l CMD` only checks whether CMD is permitted
         _ if name == "sudo" => {
             let flags =
                 &arguments[..arguments.len() - after_flags(&wrapper.values, arguments).len()];
@@ -134,7 +134,7 @@ fn only_shows(wrapper: &Wrapper, name: &str, arguments: &[Word]) -> bool {
     }
 }
 
-/// `env -S TEXT`: a text that becomes words.
+/// The argument of `env -S`, which is split into words.
 fn split_string(arguments: &[Word]) -> Option<&str> {
     let joined = texts(arguments).find_map(|text| {
         text.strip_prefix("--split-string=")

@@ -1,4 +1,4 @@
-//! `xargs`: the command that it runs has more words than the line shows.
+//! `xargs`, which adds arguments that the line does not show.
 
 use super::{Walk, joined, texts};
 use crate::redbutton::command::{
@@ -6,10 +6,10 @@ use crate::redbutton::command::{
     verdict::{Verdict, asked},
 };
 
-/// Stands for input that is not known: where this word would change the verdict, the input is no mere name.
+/// A placeholder for unknown input. If it changes the verdict, the input can choose the verb.
 const WORST: &str = "delete";
 
-/// Judges `command` with the words that xargs would put in; `own` are the flags of xargs.
+/// Classifies `command` with the arguments that xargs adds. `own` are the flags of xargs.
 pub(super) fn completed(walk: &mut Walk, own: &[Word], command: &[Word], input: Option<&str>) {
     let with = |input: &str| -> Vec<Word> {
         match mark(own) {
@@ -36,7 +36,7 @@ pub(super) fn completed(walk: &mut Walk, own: &[Word], command: &[Word], input: 
     }
 }
 
-/// The text in whose place the input is put, where it is not put at the end.
+/// The replacement string of `-I`, if the input is not appended.
 fn mark(own: &[Word]) -> Option<&str> {
     let mut flags = texts(own);
     while let Some(flag) = flags.next() {

@@ -1,11 +1,11 @@
-//! `$((1 << 30))` and `((i++))`: sums, which run nothing.
+//! Arithmetic expressions, such as `$((1 << 30))` and `((i++))`, which run nothing.
 
 use super::Lexer;
 use crate::redbutton::command::catalog::tool;
 
 impl Lexer {
-    /// Steps over `((…))` where it begins here and is a sum beyond doubt. What may be a command inside
-    /// a command is left to be read as one.
+    /// Skips `((…))` if it starts here and is certainly arithmetic. Anything that may be a nested
+    /// subshell is left to be parsed as one.
     pub(super) fn skips_arithmetic(&mut self) -> bool {
         if self.peek(0) != Some('(') || self.peek(1) != Some('(') {
             return false;
@@ -33,7 +33,7 @@ impl Lexer {
     }
 }
 
-/// Names, numbers and operators, in an order that no command has.
+/// Whether a text consists of names, numbers and operators in an order that no command has.
 fn is_sum(text: &str) -> bool {
     let letters = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '$' | '{' | '}');
     let operators = |c: char| "+-*/%<>=!&|^~?:,()".contains(c);
@@ -41,15 +41,14 @@ fn is_sum(text: &str) -> bool {
     if !text.chars().all(known) || text.contains("$(") || !text.contains(operators) {
         return false;
     }
-    // a plain shell knows no `((…))`, and runs what stands in it
+    // a POSIX shell has no `((…))` and runs its content
     if text
         .split(|c| !letters(c))
         .any(|name| tool::tool(name).is_some())
     {
         return false;
     }
-    // `rm -rf /x` would be a sum as well: between words there is an operator with the same room
-    // on both sides
+    // `rm -rf /x` is valid arithmetic too, so require spaces on both sides of an operator
     let words: Vec<&str> = text.split_whitespace().collect();
     words.windows(2).all(|pair| {
         let whole = |word: &str| word.chars().all(operators);

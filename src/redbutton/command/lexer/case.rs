@@ -1,20 +1,20 @@
-//! `case WORD in PATTERN) COMMANDS;; … esac`: patterns are told from commands.
+//! `case WORD in PATTERN) COMMANDS;; … esac`: separates patterns from commands.
 
 use super::{Lexer, Word};
 
-/// Words of the shell's own grammar that stand before a command.
+/// Reserved words that may precede a command.
 const SYNTAX: [&str; 14] = [
     "if", "then", "else", "elif", "fi", "do", "done", "while", "until", "!", "{", "}", "time",
     "esac",
 ];
 
-/// Whether a word is one of the shell's own grammar.
+/// Whether a word is such a reserved word.
 pub(in crate::redbutton::command) fn is_syntax(word: &Word) -> bool {
     !word.quoted && SYNTAX.contains(&word.text.as_str())
 }
 
 impl Lexer {
-    /// A word has ended: it may begin or end a choice.
+    /// Checks whether the word that just ended opens or closes a `case`.
     pub(super) fn choice_word(&mut self) {
         let is = |word: &Word, text: &str| !word.quoted && word.text == text;
         match self.simple.words.as_slice() {

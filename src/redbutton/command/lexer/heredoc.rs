@@ -1,4 +1,4 @@
-//! What a command is given to read, where the line itself holds it.
+//! Standard input that the line itself contains: here-documents and `echo … |`.
 
 use super::{Lexer, Line, Simple, lex};
 
@@ -8,13 +8,14 @@ pub(super) struct HereDocument {
     pub(super) command: usize,
     /// The word that ends it.
     end: String,
-    /// Nothing in it is expanded.
+    /// Its body is not expanded.
     literal: bool,
-    /// Tabs are taken off its lines.
+    /// Leading tabs are stripped (`<<-`).
     tabs: bool,
 }
 
-/// What is echoed, or read from a here-document by `cat`, is what the next command of the pipeline reads.
+/// Makes the output of `echo`, or of `cat` with a here-document, the input of the next command in
+/// the pipeline.
 pub(super) fn hand_on(commands: &mut [Simple]) {
     for at in 1..commands.len() {
         if commands[at].piped && commands[at].input.is_none() {
@@ -38,7 +39,7 @@ fn said(before: &Simple) -> Option<String> {
     }
 }
 
-/// A text in which only substitutions count, as in the body of a here-document.
+/// Parses a text in which only substitutions are run, such as the body of a here-document.
 fn lex_quoted(body: &str) -> Line {
     lex(&format!("\"{}\"", body.replace('"', "\\\"")))
 }

@@ -1,4 +1,4 @@
-//! A shell line taken apart into simple commands, as far as that can be done without running it.
+//! Splits a shell line into simple commands without running it.
 
 mod arithmetic;
 mod case;
@@ -11,16 +11,16 @@ use heredoc::HereDocument;
 /// A word of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Word {
-    /// Its text with quotes taken off; what is expanded at run time stays as it is written.
+    /// Its text without quotes. Expansions stay as written.
     pub text: String,
-    /// It holds a variable, a substitution or a glob: what it will be is not known.
+    /// It contains a variable, a substitution or a glob, so its value is unknown.
     pub dynamic: bool,
     /// Some part of it was quoted.
     pub quoted: bool,
 }
 
 impl Word {
-    /// A word that is what it is.
+    /// A literal word.
     #[must_use]
     pub fn plain(text: &str) -> Self {
         Self {
@@ -30,7 +30,7 @@ impl Word {
     }
 }
 
-/// Where output goes.
+/// A redirection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Redirect {
     /// Writes (else reads).
@@ -39,7 +39,7 @@ pub struct Redirect {
     pub target: Word,
 }
 
-/// One simple command with what surrounds it.
+/// A simple command with its redirections and input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Simple {
     /// Words.
@@ -48,7 +48,7 @@ pub struct Simple {
     pub redirects: Vec<Redirect>,
     /// It reads the output of the command before it.
     pub piped: bool,
-    /// Text it is given to read, where the line itself holds it: a here-document, or an `echo` before it.
+    /// Its standard input, if the line contains that: a here-document, or an `echo` before it.
     pub input: Option<String>,
 }
 
@@ -59,7 +59,7 @@ pub struct Line {
     pub commands: Vec<Simple>,
     /// Texts of `$(…)`, backquotes and `<(…)`.
     pub nested: Vec<String>,
-    /// It was understood whole: quotes and brackets close.
+    /// It was parsed completely: all quotes and brackets are closed.
     pub whole: bool,
     /// It has more of the shell's syntax than plain pipes: other operators, redirections, expansions.
     pub shell: bool,
@@ -67,7 +67,7 @@ pub struct Line {
     pub pipes: usize,
 }
 
-/// Takes a shell line apart. Never fails: what cannot be understood clears [`Line::whole`].
+/// Parses a shell line. Never fails: a syntax error clears [`Line::whole`].
 #[must_use]
 pub fn lex(text: &str) -> Line {
     let mut lexer = Lexer {
@@ -102,15 +102,15 @@ struct Lexer {
     open: bool,
     /// The next word is the target of a redirection; whether it writes.
     redirect: Option<bool>,
-    /// The next word is text to read.
+    /// The next word is a here-string.
     here_string: bool,
-    /// Here-documents whose bodies follow at the next line: index of the command, tabs are taken off.
+    /// Here-documents whose bodies start on the next line.
     here_documents: Vec<HereDocument>,
-    /// Round brackets that are open.
+    /// Open parentheses.
     brackets: usize,
-    /// `case … in` whose `esac` is still to come.
+    /// `case` statements that are still open.
     choices: usize,
-    /// A pattern of a `case` is read: its words are no command.
+    /// The current words are a `case` pattern, not a command.
     pattern: bool,
 }
 
@@ -188,7 +188,7 @@ impl Lexer {
     fn end_command(&mut self, piped_next: bool) {
         self.end_word();
         if self.pattern && !self.simple.words.is_empty() {
-            // no bracket closed the pattern: its words may be a command after all
+            // the pattern was never closed, so its words may be a command
             self.pattern = false;
             self.line.whole = false;
         }

@@ -1,4 +1,4 @@
-//! Quotes, escapes and substitutions: what a word is made of.
+//! Quotes, escapes and substitutions.
 
 use super::Lexer;
 
@@ -105,7 +105,7 @@ impl Lexer {
         }
     }
 
-    /// ANSI-C quoting: `$'\x72\155'` spells its letters.
+    /// ANSI-C quoting, as in `$'\x72\155'`.
     fn spelled(&mut self) {
         self.open = true;
         self.word.quoted = true;
@@ -194,7 +194,7 @@ impl Lexer {
         self.line.nested.push(inner);
     }
 
-    /// The text up to the bracket that closes, quotes and inner brackets skipped.
+    /// The text up to the matching closing parenthesis.
     pub(super) fn until_close(&mut self) -> String {
         let start = self.at;
         let mut depth = 1;

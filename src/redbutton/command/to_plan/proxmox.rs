@@ -1,4 +1,4 @@
-//! Typed commands of Proxmox VE that do what the console does too.
+//! Maps typed `pct`, `qm` and `pvesh` commands to plans.
 
 use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Time},
@@ -6,7 +6,7 @@ use crate::{
     redbutton::{Plan, Refusal, Verb, command::Judgement, planner::proxmox::plan},
 };
 
-/// What a command does to a guest, in the words of `pct` and `qm`.
+/// A command on a guest, with the subcommand as `pct` and `qm` name it.
 #[derive(Debug, PartialEq, Eq)]
 struct Deed<'l> {
     kind: GuestKind,
@@ -16,7 +16,7 @@ struct Deed<'l> {
     snapshot: &'l str,
 }
 
-/// The words of a line that is one command of Proxmox VE, typed on its host or sent there by `ssh`.
+/// The arguments of a line that is a single Proxmox VE command, run locally or through `ssh`.
 pub(in crate::redbutton::command) fn words(judgement: &Judgement) -> Option<Vec<String>> {
     let mut parts = judgement.parts.iter().filter(|part| part.command != "ssh");
     let (Some(part), None) = (parts.next(), parts.next()) else {
@@ -26,7 +26,7 @@ pub(in crate::redbutton::command) fn words(judgement: &Judgement) -> Option<Vec<
     matches!(words.first()?.as_str(), "pct" | "qm" | "pvesh").then_some(words)
 }
 
-/// The plan of such a command; nothing where the console has no such change.
+/// The plan for such a command; `None` if the console has no equivalent action.
 pub(super) fn plan_of(
     line: &[String],
     inventory: &Inventory,
@@ -43,7 +43,7 @@ pub(super) fn plan_of(
     });
     let (host, guest) = match (meant.next(), meant.next()) {
         (Some(one), None) => one,
-        // which of the installations it runs on is not known
+        // several installations have a guest with this ID
         (Some(_), Some(_)) => return None,
         (None, _) => return Some(Err(Refusal::Unseen(format!("guest {}", deed.id)))),
     };
@@ -64,7 +64,7 @@ fn asks_to_start(line: &[&str]) -> bool {
 }
 
 impl Deed<'_> {
-    /// The same as the console does it to a guest, which knows its snapshots by their time.
+    /// The equivalent action, which identifies a snapshot by its time.
     fn verb(&self, guest: &Guest) -> Option<Result<Verb, Refusal>> {
         let back: fn(i64) -> Verb = match self.word {
             "start" => return Some(Ok(Verb::Start)),

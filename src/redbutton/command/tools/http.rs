@@ -1,4 +1,4 @@
-//! Clients of HTTP: the method decides.
+//! HTTP clients, classified by the method.
 
 use crate::redbutton::command::{
     Word,
@@ -6,15 +6,15 @@ use crate::redbutton::command::{
     verdict::{Part, allowed, asked, destructive},
 };
 
-/// What a call of curl asks for.
+/// The request that a curl command makes.
 #[derive(Default)]
 struct Request {
     method: String,
-    /// A later request on the same line hides none before it.
+    /// Any request on the line is a DELETE.
     deletes: bool,
     /// It sends a form or a file.
     sends: bool,
-    /// It has data, which `-G` makes part of the address.
+    /// It has data, which `-G` moves into the URL.
     data: bool,
     asks: bool,
     writes: bool,
@@ -26,7 +26,7 @@ impl Request {
         self.deletes |= matches!(self.method.as_str(), "DELETE" | "PURGE");
     }
 
-    /// A long flag; long flags may be cut short.
+    /// Reads a long flag, which may be abbreviated.
     fn long(&mut self, flag: &str, value: &str) {
         match flag {
             "--get" => self.asks = true,
@@ -163,7 +163,7 @@ pub(in crate::redbutton::command) fn api(arguments: &[Word], command: &str) -> O
     if upper.contains("MUTATION") && (upper.contains("DELETE") || upper.contains("REMOVE")) {
         return Some(destructive(command, "mutation"));
     }
-    // a query that stands there in full
+    // a GraphQL query that is written out in the line
     let query = list.get(1) == Some(&"graphql")
         && !upper.contains("MUTATION")
         && !upper.contains("=@")

@@ -1,4 +1,4 @@
-//! Packed files, keys and processes: a letter decides.
+//! Archivers, openssl, kill and tee.
 
 use crate::redbutton::command::{
     Word,
@@ -35,7 +35,7 @@ pub(in crate::redbutton::command) fn openssl(arguments: &[Word], command: &str) 
         "errstr",
         "speed",
     ];
-    // they make something new unless they are told to only show it
+    // these create a key or a request unless they only print
     const SHOWS: [&str; 8] = ["req", "rsa", "ec", "pkey", "pkcs12", "pkcs7", "ocsp", "dsa"];
     let list: Vec<&str> = texts(arguments).collect();
     let writes = [
@@ -56,7 +56,7 @@ pub(in crate::redbutton::command) fn openssl(arguments: &[Word], command: &str) 
     }
 }
 
-/// `kill -l` and `kill -0` only look; `kill -9` leaves a process no time to save anything.
+/// `kill -l` and `kill -0` are read-only; `kill -9` leaves a process no time to save anything.
 pub(in crate::redbutton::command) fn kill(arguments: &[Word], command: &str) -> Part {
     let list: Vec<String> = texts(arguments).map(str::to_uppercase).collect();
     let first = list.first().map(String::as_str).unwrap_or_default();
@@ -85,7 +85,7 @@ pub(in crate::redbutton::command) fn kill(arguments: &[Word], command: &str) -> 
     }
 }
 
-/// `tee` without a file only shows.
+/// `tee` without a file is read-only.
 pub(in crate::redbutton::command) fn tee(arguments: &[Word], command: &str) -> Option<Part> {
     let shows = texts(arguments).all(|word| {
         word.starts_with('-')

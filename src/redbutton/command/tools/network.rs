@@ -1,4 +1,4 @@
-//! Tools of networks: connections, and objects with an action behind them.
+//! Network tools: `nc`, `ip` and `nmcli`.
 
 use crate::redbutton::command::{
     Word,
@@ -6,7 +6,7 @@ use crate::redbutton::command::{
     verdict::{Part, allowed, asked, destructive},
 };
 
-/// `nc -z HOST PORT` only looks whether somebody answers.
+/// `nc -z HOST PORT` only checks whether the port is open.
 pub(in crate::redbutton::command) fn connect(
     name: &str,
     arguments: &[Word],
@@ -54,7 +54,7 @@ const LOOKS: [&str; 10] = [
     "hostname",
 ];
 
-/// Takes flags off the front: these tools join no letters.
+/// Skips leading flags. These tools do not bundle short flags.
 fn after_own_flags(arguments: &[Word]) -> &[Word] {
     let mut rest = arguments;
     while let Some(first) = rest.first().filter(|word| word.text.starts_with('-')) {
@@ -64,7 +64,7 @@ fn after_own_flags(arguments: &[Word]) -> &[Word] {
     rest
 }
 
-/// `ip` and `nmcli` take any beginning of an object or an action.
+/// `ip` and `nmcli` accept any prefix of an object or an action.
 pub(in crate::redbutton::command) fn objects(
     name: &str,
     arguments: &[Word],
@@ -81,7 +81,7 @@ pub(in crate::redbutton::command) fn objects(
     };
     let short = |full: &str, least: usize| action.len() >= least && full.starts_with(action);
     let shown = format!("{name} {object} {action}");
-    // of a link, `s` is `set`
+    // for a link, `s` means `set`
     let least = if matches!(object, "l" | "li" | "lin" | "link") {
         2
     } else {
@@ -92,7 +92,7 @@ pub(in crate::redbutton::command) fn objects(
         || action == "l"
         || object.starts_with("mon")
         || (name == "ip" && action == "dev");
-    // `nmcli general hostname NAME` sets it; `ip link set eno1 down` takes it away
+    // `nmcli general hostname NAME` sets the name; `ip link set eno1 down` disables the link
     let sets = action == "hostname" && rest.len() > 2;
     let downs = short("set", 1) && rest.iter().skip(2).any(|word| word.text == "down");
     Some(

@@ -6,14 +6,14 @@ use crate::redbutton::command::{
     verdict::{Part, allowed},
 };
 
-/// Words of the language that do nothing by themselves.
+/// Harmless Python keywords.
 const KEYWORDS: [&str; 24] = [
     "and", "as", "break", "continue", "def", "elif", "else", "except", "for", "from", "if",
     "import", "in", "is", "lambda", "not", "or", "pass", "return", "try", "while", "None", "True",
     "False",
 ];
 
-/// Allows a program of known harmless names only; `None` where there is any other.
+/// Allows a program that uses only known harmless names; `None` for any other.
 pub(in crate::redbutton::command) fn quiet(arguments: &[Word], command: &str) -> Option<Part> {
     // what follows the program are its own arguments
     let [flag, program, ..] = arguments else {
@@ -28,7 +28,7 @@ fn is_quiet(program: &str) -> bool {
     if without_literals(program, &mut code).is_none() {
         return false;
     }
-    // decorators and names with two underscores reach everything
+    // decorators and dunder names can reach anything
     if code.contains("__") || code.contains('@') {
         return false;
     }
@@ -36,7 +36,7 @@ fn is_quiet(program: &str) -> bool {
     let mut imported = code.split(['\n', ';']).filter(imports).flat_map(names);
     imported.all(|name| is_known(name.text))
         && names(&code).iter().all(|name| {
-            // a variable of its own is neither called nor reached by a dot
+            // an unknown name is a plain variable unless it is called or is an attribute
             is_known(name.text) || !(name.reaches || is_reserved(name.text))
         })
 }
@@ -47,7 +47,7 @@ fn is_known(name: &str) -> bool {
     KEYWORDS.contains(&name) || all.any(|one| one == name)
 }
 
-/// Names of the language through which anything can be run.
+/// Names through which arbitrary code can be run.
 fn is_reserved(name: &str) -> bool {
     const REACH: [&str; 17] = [
         "exec",
@@ -74,7 +74,7 @@ fn is_reserved(name: &str) -> bool {
 /// A name in a program.
 struct Name<'c> {
     text: &'c str,
-    /// It is called, or belongs to what stands before a dot.
+    /// It is called, or is an attribute.
     reaches: bool,
 }
 
@@ -99,8 +99,8 @@ fn names(code: &str) -> Vec<Name<'_>> {
     found
 }
 
-/// Takes string literals out; what stands in the braces of `f"{…}"` is code. `None` where one does
-/// not close.
+/// Removes string literals but keeps the expressions of f-strings. `None` if a literal is not
+/// closed.
 fn without_literals(program: &str, code: &mut String) -> Option<()> {
     let mut rest = program.chars();
     while let Some(c) = rest.next() {

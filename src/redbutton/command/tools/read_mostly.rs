@@ -1,4 +1,4 @@
-//! Tools that mostly read: the letters and the number of words with which they do more.
+//! Tools that are read-only except with certain flags or arguments.
 
 use crate::redbutton::command::{
     Word,
@@ -7,7 +7,7 @@ use crate::redbutton::command::{
     verdict::{Part, asked, destructive},
 };
 
-/// What a reading tool changes all the same; `None` where nothing.
+/// Classifies such a tool if it changes something; otherwise `None`.
 pub(in crate::redbutton::command) fn judge(
     name: &str,
     arguments: &[Word],
@@ -24,7 +24,7 @@ pub(in crate::redbutton::command) fn judge(
     if name == "route" && texts(arguments).any(loses) {
         return Some(destructive(command, "route del"));
     }
-    // the value of `date -d` or of `xxd -l` is no word of its own
+    // the value of `date -d` or `xxd -l` is not a positional argument
     let takes = |flag: &str| tool.values.iter().any(|one| one == flag);
     let before = std::iter::once("").chain(texts(arguments));
     let plain = texts(arguments)

@@ -1,4 +1,4 @@
-//! Tools of disks and storage servers whose verb is not the first word.
+//! Disk and storage tools whose verb is not the first argument.
 
 use crate::redbutton::{
     Tier,
@@ -72,7 +72,7 @@ pub(in crate::redbutton::command) fn parted(arguments: &[Word], command: &str) -
     seen.then(|| allowed(command, "parted print"))
 }
 
-/// `wipefs DEVICE` lists signatures; a letter wipes them.
+/// `wipefs DEVICE` lists signatures; with `-a`, `-f` or `-o` it wipes them.
 pub(in crate::redbutton::command) fn wipefs(arguments: &[Word], command: &str) -> Option<Part> {
     let wipes = texts(arguments).any(|word| {
         matches!(word, "--all" | "--offset" | "--force")
@@ -81,7 +81,7 @@ pub(in crate::redbutton::command) fn wipefs(arguments: &[Word], command: &str) -
     (!wipes).then(|| allowed(command, "wipefs"))
 }
 
-/// `dd` without a file to write to reads.
+/// `dd` without an output file is read-only.
 pub(in crate::redbutton::command) fn dd(arguments: &[Word], command: &str) -> Option<Part> {
     let mut targets = texts(arguments).filter_map(|word| word.strip_prefix("of="));
     let known = arguments.iter().all(|word| !word.dynamic);
@@ -89,7 +89,7 @@ pub(in crate::redbutton::command) fn dd(arguments: &[Word], command: &str) -> Op
     (known && reads && !arguments.is_empty()).then(|| allowed(command, "dd"))
 }
 
-/// A size with a dash before it takes room away: `-L -5G`, `-L-5G`, `--size=-5G`.
+/// Whether a size is negative: `-L -5G`, `-L-5G`, `--size=-5G`.
 pub(super) fn lessens(arguments: &[Word]) -> bool {
     let takes_away = |text: &str| {
         let mut letters = text.chars();
@@ -103,7 +103,7 @@ pub(super) fn lessens(arguments: &[Word]) -> bool {
     })
 }
 
-/// A tool that makes things larger or smaller.
+/// Shrinking a volume is destructive.
 pub(in crate::redbutton::command) fn resize(
     name: &str,
     arguments: &[Word],
@@ -114,7 +114,7 @@ pub(in crate::redbutton::command) fn resize(
     (resizes && !dry && lessens(arguments)).then(|| destructive(command, "-"))
 }
 
-/// A test of speed that writes over a device.
+/// A benchmark that writes to a device is destructive.
 pub(in crate::redbutton::command) fn fio(arguments: &[Word], command: &str) -> Option<Part> {
     let text = texts(arguments).collect::<Vec<_>>().join(" ");
     let device = text.contains("/dev/") && !text.contains("/dev/shm/");
@@ -124,7 +124,7 @@ pub(in crate::redbutton::command) fn fio(arguments: &[Word], command: &str) -> O
     (device && writes).then(|| over_device(command))
 }
 
-/// `mount` without a place lists; `-t` and `-l` only say what.
+/// `mount` without a mount point only lists; `-t` and `-l` filter and format the list.
 pub(in crate::redbutton::command) fn mount(arguments: &[Word], command: &str) -> Option<Part> {
     let mut rest = texts(arguments);
     while let Some(text) = rest.next() {
@@ -139,7 +139,7 @@ pub(in crate::redbutton::command) fn mount(arguments: &[Word], command: &str) ->
     Some(allowed(command, "mount"))
 }
 
-/// A device that is written over; reading from one is what `cp` may do to a file.
+/// Whether a path is a device that the tool would overwrite.
 pub(in crate::redbutton::command) fn is_device(word: &str, name: &str) -> bool {
     let harmless = match word {
         "/dev/null" | "/dev/stdout" | "/dev/stderr" | "/dev/tty" => true,
@@ -149,7 +149,7 @@ pub(in crate::redbutton::command) fn is_device(word: &str, name: &str) -> bool {
     word.starts_with("/dev/") && !harmless
 }
 
-/// What is written over a device.
+/// The verdict on overwriting a device.
 pub(in crate::redbutton::command) fn over_device(command: &str) -> Part {
     let why = "writes over a device";
     part(

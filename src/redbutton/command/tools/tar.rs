@@ -1,4 +1,4 @@
-//! `tar`: the mode decides, and where the archive goes.
+//! `tar`, classified by its mode and its archive file.
 
 use crate::redbutton::command::{
     Word,
@@ -15,7 +15,7 @@ struct Archive<'w> {
     to_stdout: bool,
     loses: Option<&'w str>,
     runs: Option<&'w str>,
-    /// A flag that is not known, or a second thing that is written.
+    /// It has an unknown flag, or writes a second file.
     unclear: bool,
 }
 
@@ -37,7 +37,7 @@ impl<'w> Archive<'w> {
         archive
     }
 
-    /// Letters; one with a value takes the rest of the word, or the next word. Without a dash all
+    /// Reads short flags. A value is the rest of the word or the next word. Without a dash, all
     /// letters come first and their values follow.
     fn short(&mut self, text: &'w str, dash: bool, rest: &mut impl Iterator<Item = &'w str>) {
         let letters = text.trim_start_matches('-');
@@ -92,7 +92,7 @@ impl<'w> Archive<'w> {
             | "--concatenate"
             | "--catenate"
             | "--test-label" => self.unclear = true,
-            // those that take a value must not give it away as a mode
+            // skip the value, so that it is not read as a mode
             "--directory" | "--exclude" | "--exclude-from" | "--files-from" | "--owner"
             | "--group" | "--mtime" | "--transform" | "--newer" | "--sort" | "--format"
             | "--strip-components" | "--warning" => {
@@ -100,7 +100,7 @@ impl<'w> Archive<'w> {
                     rest.next();
                 }
             }
-            // long flags may be cut short
+            // long flags may be abbreviated
             _ => {
                 let loses = ["--remove-files", "--delete", "--recursive-unlink"];
                 if name.len() > 4 && loses.iter().any(|full| full.starts_with(name)) {
@@ -132,7 +132,7 @@ fn is_harmless(name: &str) -> bool {
     HARMLESS.contains(&name)
 }
 
-/// Listing, comparing, and what goes to the screen or the next command only look.
+/// Listing, comparing and writing to standard output are read-only.
 pub(in crate::redbutton::command) fn tar(arguments: &[Word], command: &str) -> Part {
     let archive = Archive::read(arguments);
     if let Some(flag) = archive.loses {
@@ -149,7 +149,7 @@ pub(in crate::redbutton::command) fn tar(arguments: &[Word], command: &str) -> P
             .is_none_or(|file| matches!(file, "-" | "/dev/null")),
         _ => false,
     };
-    // without a file, the one that the surroundings name, or a tape
+    // without `-f`, tar writes to `$TAPE` or a tape drive
     let named = archive.modes != ['c'] || archive.file.is_some();
     if looks && named && !archive.unclear {
         allowed(command, "tar")

@@ -1,4 +1,4 @@
-//! Clients of databases: the language they carry decides.
+//! Database clients, classified by the statements they run.
 
 mod mongo;
 mod redis;

@@ -1,4 +1,4 @@
-//! MongoDB's shell: the calls in the text decide.
+//! The MongoDB shell, classified by the methods it calls.
 
 use crate::redbutton::command::{
     Word,
@@ -7,7 +7,7 @@ use crate::redbutton::command::{
     verdict::{Part, allowed, asked, destructive},
 };
 
-/// A shell of MongoDB with its arguments.
+/// Classifies a call of the MongoDB shell.
 pub fn mongo(arguments: &[Word], command: &str) -> Part {
     let text = texts(arguments)
         .collect::<Vec<_>>()
@@ -41,7 +41,7 @@ pub fn mongo(arguments: &[Word], command: &str) -> Part {
     }
 }
 
-/// The names that stand before a bracket.
+/// The names of the functions that a text calls.
 fn calls(text: &str) -> Vec<&str> {
     let ends = text.match_indices('(').map(|(at, _)| text[..at].trim_end());
     ends.map(|before| {

@@ -1,4 +1,4 @@
-//! Redis: the command is the first word, or the first two.
+//! Redis clients, classified by the command and its subcommand.
 
 use crate::redbutton::command::{
     Word,
@@ -7,7 +7,7 @@ use crate::redbutton::command::{
     verdict::{Part, allowed, asked, destructive},
 };
 
-/// A client of Redis with its arguments.
+/// Classifies a call of a Redis client.
 pub fn redis(arguments: &[Word], command: &str) -> Part {
     let known = &lexicon().redis;
     let among = |list: &[String], word: &str| list.iter().any(|one| one == word);
@@ -34,7 +34,7 @@ pub fn redis(arguments: &[Word], command: &str) -> Part {
     }
 }
 
-/// No command: a flag may look, or run a script.
+/// Classifies a call without a command, by its flags.
 fn session(arguments: &[Word], command: &str) -> Part {
     let looks = &lexicon().redis.read_flags;
     if texts(arguments).any(|word| word.starts_with("--eval")) {

@@ -1,4 +1,4 @@
-//! SQL: the first word of each statement decides, and words that change something inside a query.
+//! SQL clients, classified by each statement's first word and by keywords that write.
 
 use crate::redbutton::{
     Tier,
@@ -10,7 +10,7 @@ use crate::redbutton::{
     },
 };
 
-/// A client of SQL with its arguments.
+/// Classifies a call of an SQL client.
 pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
     let given = match name {
         "sqlite3" => sqlite(arguments),
@@ -35,7 +35,7 @@ pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
         .unwrap_or_else(|| asked(command, "opens a database", ""))
 }
 
-/// What a client is told to run.
+/// The SQL that a client is given.
 #[derive(Default)]
 struct Given<'w> {
     texts: Vec<&'w str>,
@@ -43,9 +43,9 @@ struct Given<'w> {
     file: Option<&'w str>,
 }
 
-/// `-c TEXT`, `-Atc TEXT`, `--command=TEXT`; a word with blanks counts as well.
+/// Reads `-c TEXT`, `-Atc TEXT`, `--command=TEXT`, and any argument that contains a space.
 fn statements<'w>(name: &str, arguments: &'w [Word]) -> Given<'w> {
-    // the letter of the statement, and those that take a value of their own
+    // the flags that take a statement, and those that take another value
     let (own, values) = match name {
         "mysql" | "mariadb" => ("e", "uhPDSp"),
         "psql" => ("c", "dhpUvFPRTfoL"),
@@ -138,7 +138,7 @@ fn one_statement(statement: &str, command: &str) -> Part {
     if shows && !calls_client(statement) {
         return allowed(command, first);
     }
-    // a plan that is told is not carried out, but for one that is timed
+    // EXPLAIN runs the statement only with ANALYZE
     let runs = tokens
         .iter()
         .any(|one| matches!(*one, "analyze" | "analyse"));
@@ -175,7 +175,7 @@ fn one_statement(statement: &str, command: &str) -> Part {
     }
 }
 
-/// Names that stand before a bracket.
+/// The names of the functions that a statement calls.
 fn called(statement: &str) -> impl Iterator<Item = &str> {
     let heads = statement.split('(').map(str::trim_end);
     heads.filter_map(|head| {
@@ -184,21 +184,22 @@ fn called(statement: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// `drop_chunks`, `public.truncate_tables`: a function of two words that begins with a destructive one.
+/// Whether a function's name starts with a destructive verb: `drop_chunks`,
+/// `public.truncate_tables`.
 fn loses_by_name(function: &str) -> bool {
     let name = function.rsplit('.').next().unwrap_or(function);
     name.split_once('_')
         .is_some_and(|(verb, _)| lexicon().words.destroy.iter().any(|one| one == verb))
 }
 
-/// Commands of the client itself (`\\dt`, `.tables`) that only look.
+/// Whether a word is a read-only client command, such as `\\dt` or `.tables`.
 fn looks(word: &str) -> bool {
     let client = &lexicon().sql.client;
     let describes = |rest: &str| rest.starts_with('d') && rest.chars().all(char::is_alphabetic);
     word.strip_prefix('\\').is_some_and(describes) || client.iter().any(|one| one == word)
 }
 
-/// A line begins with a command of the client that does more.
+/// Whether a line has a client command that is not read-only.
 fn calls_client(statement: &str) -> bool {
     statement
         .lines()
@@ -209,8 +210,8 @@ fn calls_client(statement: &str) -> bool {
         .any(|word| !looks(word.trim_end_matches(['+', ';'])))
 }
 
-/// `select $$text$$`: in a query alone, a text in dollars is a literal. `None` where there is anything
-/// else that may hide a quote.
+/// Removes the dollar-quoted literals of a single `select`. `None` if anything else could hide a
+/// quote.
 fn without_dollars(text: &str) -> Option<String> {
     let first = text.split_whitespace().next()?.to_lowercase();
     let hides = ["--", "/*", "\\", "'", "\""]
@@ -223,9 +224,9 @@ fn without_dollars(text: &str) -> Option<String> {
     (plain && first == "select").then(|| outside().copied().collect::<Vec<_>>().join(" '' "))
 }
 
-/// Takes string literals, quoted names and comments out of SQL, so that words in them are no verbs.
-/// Servers differ in whether a backslash hides a quote, and whether two dashes need a blank behind
-/// them to begin a comment: all readings are given, one after the other.
+/// Removes string literals, quoted names and comments, so that their words are not read as
+/// keywords. Servers differ in whether a backslash escapes a quote and whether `--` needs a space
+/// after it, so the result contains every reading.
 fn bare_sql(text: &str) -> String {
     let readings = [(false, false), (true, false), (false, true), (true, true)];
     let read = readings.map(|(backslash, dashes)| bare(text, backslash, dashes));
@@ -253,7 +254,7 @@ fn bare(text: &str, backslash: bool, dashes: bool) -> String {
                     at += 1;
                 }
             }
-            // some servers run what stands in such a comment
+            // some servers run the content of `/*! … */`
             '/' if next == Some('*') && chars.get(at + 2) != Some(&'!') => {
                 let end = (at + 2..chars.len())
                     .find(|end| chars[*end] == '*' && chars.get(end + 1) == Some(&'/'));
