@@ -14,6 +14,7 @@ mod pipeline;
 mod to_plan;
 mod tools;
 mod verdict;
+mod words;
 
 pub use classify::{judge_line, judge_words};
 pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};

@@ -1,7 +1,7 @@
 //! Plain pipelines. A shell connects the commands, but every word is quoted, so what runs is
 //! exactly what was classified.
 
-use super::{Simple, Word, classify::strip_syntax, lex};
+use super::{Simple, Word, lex, words::strip_syntax};
 
 /// Programs that build commands from their input, which the classifier cannot see.
 const FED: [&str; 2] = ["xargs", "parallel"];

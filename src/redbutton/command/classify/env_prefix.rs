@@ -1,12 +1,13 @@
 //! Environment assignments before a command, some of which affect what is run.
 
-use super::{Walk, texts};
+use super::Walk;
 use crate::redbutton::{
     Tier,
     command::{
         Word,
         catalog::lexicon,
         verdict::{Verdict, part},
+        words::texts,
     },
 };
 

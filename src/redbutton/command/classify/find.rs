@@ -1,9 +1,10 @@
 //! `find`, which is read-only unless it has an action.
 
-use super::{Walk, joined};
+use super::Walk;
 use crate::redbutton::command::{
     Word,
     verdict::{allowed, asked, destructive},
+    words::joined,
 };
 
 /// `find … -delete`, `-exec CMD ;`, `-fprint FILE`.

@@ -1,12 +1,13 @@
 //! Git: settings that run a program, refspecs that delete or force, and discarded changes.
 
-use super::{Walk, after_flags, joined, texts};
+use super::Walk;
 use crate::redbutton::{
     Tier,
     command::{
         Word,
         catalog::invocation::Call,
         verdict::{Part, Verdict, asked, destructive},
+        words::{after_flags, joined, texts},
     },
 };
 

@@ -2,10 +2,7 @@
 //!
 //! A [`Hazard`] deletes nothing by itself, but is destructive even where the whole tool is approved.
 
-use super::{
-    base_name, joined,
-    manifest::{self, Assignment},
-};
+use super::manifest::{self, Assignment};
 use crate::redbutton::{
     Tier,
     command::{
@@ -17,6 +14,7 @@ use crate::redbutton::{
             tool,
         },
         verdict::{Part, Verdict, asked, destructive, part},
+        words::{base_name, joined},
     },
 };
 

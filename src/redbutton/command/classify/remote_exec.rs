@@ -1,12 +1,13 @@
 //! Tools that run a command elsewhere: in a pod, a guest or a new container, or on another host.
 
-use super::{Walk, after_flags, joined, texts};
+use super::Walk;
 use crate::redbutton::{
     Tier,
     command::{
         Word,
         catalog::{invocation::Call, lexicon, tool},
         verdict::{Verdict, allowed, asked, destructive, part},
+        words::{after_flags, joined, texts},
     },
 };
 

@@ -1,10 +1,11 @@
 //! Tools that run a script: sed, awk and interpreters.
 
-use super::{handed_on, texts};
+use super::handed_on;
 use crate::redbutton::command::{
     Word,
     catalog::lexicon,
     verdict::{Part, Verdict, allowed, asked, destructive},
+    words::texts,
 };
 
 pub(super) fn sed(arguments: &[Word], command: &str) -> Part {

@@ -1,11 +1,12 @@
 //! Shells and shell builtins that run commands.
 
-use super::{Walk, after_flags, env_prefix, joined, texts};
+use super::{Walk, env_prefix};
 use crate::redbutton::{
     Tier,
     command::{
         Simple, Word,
         verdict::{Verdict, allowed, asked, destructive, part},
+        words::{after_flags, joined, texts},
     },
 };
 

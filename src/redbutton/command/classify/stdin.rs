@@ -1,7 +1,9 @@
 //! Programs that run their standard input: shells, database clients and interpreters.
 
-use super::{Walk, base_name, dispatch};
-use crate::redbutton::command::{Simple, Word, catalog::lexicon, tools::db, verdict::Part};
+use super::{Walk, dispatch};
+use crate::redbutton::command::{
+    Simple, Word, catalog::lexicon, tools::db, verdict::Part, words::base_name,
+};
 
 const SHELLS: [&str; 9] = [
     "sh", "bash", "zsh", "dash", "ash", "ksh", "su", "at", "batch",

@@ -1,6 +1,6 @@
 //! Classifies one command by its tool's catalog entry and the approved list.
 
-use super::{dispatch, joined, overrides};
+use super::{dispatch, overrides};
 use crate::{
     journal::{Approval, Registry},
     redbutton::{
@@ -14,6 +14,7 @@ use crate::{
                 tool,
             },
             verdict::{Part, Verdict, allowed, asked, destructive, part},
+            words::joined,
         },
     },
 };

@@ -1,7 +1,6 @@
 //! Variables that a line assigns a literal value and then uses: `x=rm; $x -rf dir`.
 
-use super::strip_syntax;
-use crate::redbutton::command::Word;
+use crate::redbutton::command::{Word, words::strip_syntax};
 
 /// Builtins whose arguments are assignments.
 const ASSIGN: [&str; 5] = ["export", "declare", "typeset", "local", "readonly"];

@@ -1,15 +1,13 @@
 //! Wrappers, which run another command: `sudo`, `timeout`, `xargs`, `sh -c`, `eval`, `watch`.
 
-use super::{
-    Walk, after_flags, env_prefix, find, git, joined, remote_exec, shells, strip_syntax, texts,
-    xargs,
-};
+use super::{Walk, env_prefix, find, git, remote_exec, shells, xargs};
 use crate::redbutton::{
     Tier,
     command::{
         Simple, Word,
         catalog::{Wrapper, lexicon},
         verdict::{Verdict, allowed, asked, part},
+        words::{after_flags, joined, strip_syntax, texts},
     },
 };
 

@@ -1,9 +1,10 @@
 //! `xargs`, which adds arguments that the line does not show.
 
-use super::{Walk, joined, texts};
+use super::Walk;
 use crate::redbutton::command::{
     Word,
     verdict::{Verdict, asked},
+    words::{joined, texts},
 };
 
 /// A placeholder for unknown input. If it changes the verdict, the input can choose the verb.

@@ -2,8 +2,8 @@
 
 use crate::redbutton::command::{
     Word,
-    classify::texts,
     verdict::{Part, allowed, asked, destructive},
+    words::texts,
 };
 
 /// The request that a curl command makes.

@@ -2,8 +2,8 @@
 
 use crate::redbutton::command::{
     Word,
-    classify::texts,
     verdict::{Part, allowed, asked, destructive},
+    words::texts,
 };
 
 /// `unzip -l`, `gzip -t`: listing and testing write nothing.

@@ -2,8 +2,8 @@
 
 use crate::redbutton::command::{
     Word,
-    classify::texts,
     verdict::{Part, allowed, asked, destructive},
+    words::texts,
 };
 
 /// `nc -z HOST PORT` only checks whether the port is open.

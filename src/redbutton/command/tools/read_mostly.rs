@@ -3,8 +3,8 @@
 use crate::redbutton::command::{
     Word,
     catalog::{Reading, lexicon},
-    classify::texts,
     verdict::{Part, asked, destructive},
+    words::texts,
 };
 
 /// Classifies such a tool if it changes something; otherwise `None`.

@@ -5,8 +5,8 @@ use crate::redbutton::{
     command::{
         Word,
         catalog::lexicon,
-        classify::texts,
         verdict::{Part, allowed, asked, destructive, part},
+        words::texts,
     },
 };
 

@@ -2,8 +2,8 @@
 
 use crate::redbutton::command::{
     Word,
-    classify::texts,
     verdict::{Part, allowed, asked, destructive},
+    words::texts,
 };
 
 /// What tar does with an archive.

@@ -3,8 +3,8 @@
 use crate::redbutton::command::{
     Word,
     catalog::lexicon,
-    classify::texts,
     verdict::{Part, allowed, asked, destructive},
+    words::texts,
 };
 
 /// Classifies a call of a Redis client.

@@ -5,8 +5,9 @@ use crate::redbutton::{
     command::{
         Word,
         catalog::lexicon,
-        classify::{handed_on, texts},
+        classify::handed_on,
         verdict::{Part, allowed, asked, destructive},
+        words::texts,
     },
 };
 
