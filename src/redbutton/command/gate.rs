@@ -9,11 +9,11 @@ use crate::{
 
 /// A command that may run. Only [`clear`] and a confirmed plan make one, and running it consumes it.
 #[derive(Debug)]
-pub struct Cleared(LetBy);
+pub struct Cleared(AllowedBy);
 
 /// The gate that allowed a command.
 #[derive(Debug)]
-enum LetBy {
+enum AllowedBy {
     /// The gate for typed commands, with the context and the reason.
     Glass {
         judgement: Box<Judgement>,
@@ -27,7 +27,7 @@ enum LetBy {
 impl From<Confirmed> for Cleared {
     /// The command of a confirmed plan, which it consumes.
     fn from(confirmed: Confirmed) -> Self {
-        Self(LetBy::Plan(Box::new(confirmed)))
+        Self(AllowedBy::Plan(Box::new(confirmed)))
     }
 }
 
@@ -36,8 +36,10 @@ impl Cleared {
     #[must_use]
     pub fn line(&self) -> &str {
         match &self.0 {
-            LetBy::Glass { judgement, .. } => &judgement.line,
-            LetBy::Plan(confirmed) => confirmed.plan().commands.first().map_or("", String::as_str),
+            AllowedBy::Glass { judgement, .. } => &judgement.line,
+            AllowedBy::Plan(confirmed) => {
+                confirmed.plan().commands.first().map_or("", String::as_str)
+            }
         }
     }
 
@@ -45,39 +47,39 @@ impl Cleared {
     #[must_use]
     pub fn context(&self) -> &str {
         match &self.0 {
-            LetBy::Glass { context, .. } => context,
-            LetBy::Plan(confirmed) => &confirmed.plan().context,
+            AllowedBy::Glass { context, .. } => context,
+            AllowedBy::Plan(confirmed) => &confirmed.plan().context,
         }
     }
 
     /// Whether it needs a shell.
     #[must_use]
     pub fn needs_shell(&self) -> bool {
-        matches!(&self.0, LetBy::Glass { judgement, .. } if judgement.shell)
+        matches!(&self.0, AllowedBy::Glass { judgement, .. } if judgement.shell)
     }
 
     /// Whether it may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         match &self.0 {
-            LetBy::Glass { judgement, .. } => judgement.is_recorded(),
-            LetBy::Plan(_) => true,
+            AllowedBy::Glass { judgement, .. } => judgement.is_recorded(),
+            AllowedBy::Plan(_) => true,
         }
     }
 
     /// Its risk.
     pub(crate) fn tier(&self) -> Tier {
         match &self.0 {
-            LetBy::Glass { judgement, .. } => judgement.tier,
-            LetBy::Plan(confirmed) => confirmed.plan().tier,
+            AllowedBy::Glass { judgement, .. } => judgement.tier,
+            AllowedBy::Plan(confirmed) => confirmed.plan().tier,
         }
     }
 
     /// Why the glass was broken; empty if the command did not need it.
     pub(crate) fn reason(&self) -> &str {
         match &self.0 {
-            LetBy::Glass { reason, .. } => reason,
-            LetBy::Plan(confirmed) => confirmed.reason(),
+            AllowedBy::Glass { reason, .. } => reason,
+            AllowedBy::Plan(confirmed) => confirmed.reason(),
         }
     }
 
@@ -85,8 +87,8 @@ impl Cleared {
     #[must_use]
     pub fn intent(&self, who: &str, id: &str, at: Time) -> Record {
         match &self.0 {
-            LetBy::Plan(confirmed) => audit::intent(confirmed, who, id),
-            LetBy::Glass {
+            AllowedBy::Plan(confirmed) => audit::intent(confirmed, who, id),
+            AllowedBy::Glass {
                 context, reason, ..
             } => Record {
                 who: who.into(),
@@ -169,7 +171,7 @@ pub fn clear(
     } else {
         glass.reason()
     };
-    Ok(Cleared(LetBy::Glass {
+    Ok(Cleared(AllowedBy::Glass {
         judgement: Box::new(judgement.clone()),
         context: context.into(),
         reason: reason.into(),
@@ -182,7 +184,7 @@ mod tests {
     use crate::{journal::Registry, redbutton::command::judge_line};
 
     #[test]
-    fn looking_is_free_and_everything_else_needs_the_glass() {
+    fn only_read_only_commands_run_without_the_glass() {
         let now = Time::from_second(10).unwrap();
         let registry = Registry::bundled("seed-lab");
         let try_line = |line: &str, glass: &Glass, typed: &str| {

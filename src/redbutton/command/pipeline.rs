@@ -4,7 +4,7 @@
 use super::{Simple, Word, lex, words::strip_syntax};
 
 /// Programs that build commands from their input, which the classifier cannot see.
-const FED: [&str; 2] = ["xargs", "parallel"];
+const COMMAND_BUILDERS: [&str; 2] = ["xargs", "parallel"];
 
 /// The line with every word quoted, if it is a plain pipeline.
 #[must_use]
@@ -32,7 +32,7 @@ fn is_literal(simple: &Simple) -> bool {
     let is_open = |word: &Word| {
         word.dynamic
             || word.text.starts_with('~')
-            || FED.iter().any(|tool| word.text.contains(tool))
+            || COMMAND_BUILDERS.iter().any(|tool| word.text.contains(tool))
     };
     strip_syntax(&simple.words).len() == simple.words.len() && !simple.words.iter().any(is_open)
 }

@@ -39,7 +39,7 @@ impl<'w> Flag<'w> {
     /// letter counts anywhere in a bundle.
     #[must_use]
     pub fn may_be(&self, wanted: &str, bundles: bool) -> bool {
-        let (name, value) = apart(wanted);
+        let (name, value) = split_entry(wanted);
         match value {
             // `-odelete` as well
             Some(value) => {
@@ -61,8 +61,8 @@ impl<'w> Flag<'w> {
     /// Whether it is certainly the wanted flag. Used for read-only flags, so a letter does not
     /// count if it may be the value of an earlier one.
     #[must_use]
-    pub fn is_surely(&self, wanted: &str, bundles: bool, takes: impl Fn(&str) -> bool) -> bool {
-        let (name, value) = apart(wanted);
+    pub fn is_certainly(&self, wanted: &str, bundles: bool, takes: impl Fn(&str) -> bool) -> bool {
+        let (name, value) = split_entry(wanted);
         match value {
             Some(value) => self.name() == name && self.value() == Some(value),
             None if self.name() == name => !self.is_off(),
@@ -83,8 +83,8 @@ impl<'w> Flag<'w> {
     /// Whether its value, or the next word, turns it off.
     #[must_use]
     pub fn is_off(&self) -> bool {
-        let said = self.joined_value().or(self.next);
-        said.is_some_and(is_off)
+        let value = self.joined_value().or(self.next);
+        value.is_some_and(is_off)
     }
 
     /// Whether it has no value, a true value, or a dry-run mode.
@@ -101,7 +101,7 @@ impl<'w> Flag<'w> {
 }
 
 /// Splits a catalog entry such as `-o delete` into the flag and its required value.
-fn apart(wanted: &str) -> (&str, Option<&str>) {
+fn split_entry(wanted: &str) -> (&str, Option<&str>) {
     match wanted.split_once(' ') {
         Some((name, value)) => (name, Some(value)),
         None => (wanted, None),
@@ -135,16 +135,16 @@ mod tests {
     }
 
     #[test]
-    fn a_look_is_told_from_a_value() {
+    fn a_read_only_flag_is_not_confused_with_a_value() {
         let takes = |name: &str| name == "-S";
-        let sure = |text: &str| flag(text, None).is_surely("-t", true, takes);
+        let sure = |text: &str| flag(text, None).is_certainly("-t", true, takes);
         assert!(sure("-t") && sure("-ft") && sure("-vtf"));
         assert!(!sure("-St") && !sure("-Stag=t") && !sure("--test") && !sure("-f"));
-        assert!(!flag("-ft", None).is_surely("-t", false, takes));
+        assert!(!flag("-ft", None).is_certainly("-t", false, takes));
     }
 
     #[test]
-    fn a_look_can_be_taken_back() {
+    fn a_dry_run_can_be_cancelled() {
         assert!(flag("--dry-run", None).is_on());
         assert!(flag("--dry-run=client", None).is_on());
         assert!(flag("--dry-run", Some("tank")).is_on());
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_danger_is_found_wherever_its_letter_stands() {
+    fn a_dangerous_letter_is_found_anywhere_in_a_bundle() {
         assert!(flag("-Fduv", None).may_be("-F", true));
         assert!(!flag("-Fduv", None).may_be("-F", false));
         assert!(!flag("--force=false", None).may_be("--force", false));

@@ -1,6 +1,6 @@
 //! Parses the command line of a tool in the catalog.
 
-use super::{flags::Flag, lexicon, tool::Tool};
+use super::{catalog, flags::Flag, tool::Tool};
 use crate::redbutton::{Tier, command::Word};
 
 /// One call of a known tool.
@@ -27,7 +27,7 @@ impl<'w> Call<'w> {
         name: &'w str,
         arguments: &'w [Word],
     ) -> Self {
-        let (positional, flags) = apart(tool, name, arguments);
+        let (positional, flags) = split_arguments(tool, name, arguments);
         let words: Vec<&str> = positional.iter().map(|word| word.text.as_str()).collect();
         let (verb, known) = match tool.verb(&words) {
             Some((verb, tier)) => (verb, Some(tier)),
@@ -66,7 +66,7 @@ impl<'w> Call<'w> {
     }
 
     /// Whether the verb is read-only with these few arguments.
-    fn only_looks(&self) -> bool {
+    fn is_read_only_form(&self) -> bool {
         let mut alone = self.tool.alone.iter();
         alone.any(|entry| match entry.strip_suffix(":1") {
             Some(verb) => verb == self.verb && self.stands_alone(1),
@@ -80,7 +80,7 @@ impl<'w> Call<'w> {
         let known = self.known.is_some()
             || self.tool.default.is_some()
             || self.words.is_empty()
-            || self.tool.dries_all(self.name);
+            || self.tool.always_has_dry_run(self.name);
         if !known || self.hidden || self.tool.never_dry.contains(&self.verb) {
             return None;
         }
@@ -88,7 +88,7 @@ impl<'w> Call<'w> {
             if self.tool.is_dry(self.name, &self.verb, flag) {
                 Some(flag.text)
             } else {
-                found.filter(|_| !self.tool.takes_back(flag))
+                found.filter(|_| !self.tool.cancels_dry_run(flag))
             }
         })
     }
@@ -99,17 +99,17 @@ impl<'w> Call<'w> {
             return (Tier::Observe, flag.to_owned());
         }
         let bare = self.tool.bare.filter(|_| self.words.is_empty());
-        let alone = self.only_looks();
+        let alone = self.is_read_only_form();
         let mut tier = match self.known {
             _ if alone => Tier::Observe,
             Some(tier) => tier,
             None => bare.or(self.tool.default).unwrap_or(Tier::Disrupt),
         };
         let mut matched = [self.name, &self.verb].join(" ").trim_end().to_owned();
-        let (mut eased, mut changes) = (false, false);
+        let (mut has_read_only_flag, mut changes) = (false, false);
         for flag in &self.flags {
             match self.tool.flag(self.name, &self.verb, flag) {
-                Some(Tier::Observe) => eased = true,
+                Some(Tier::Observe) => has_read_only_flag = true,
                 Some(found) => {
                     changes = true;
                     if found > tier {
@@ -118,10 +118,10 @@ impl<'w> Call<'w> {
                     }
                 }
                 // the last one counts: `--dry-run --dry-run=false`
-                None => eased &= !self.tool.takes_back(flag),
+                None => has_read_only_flag &= !self.tool.cancels_dry_run(flag),
             }
         }
-        if eased && !changes {
+        if has_read_only_flag && !changes {
             (Tier::Observe, matched)
         } else {
             (tier, matched)
@@ -149,16 +149,16 @@ impl<'w> Call<'w> {
         let last = self.flags.last().is_some_and(help);
         let only = self.words.is_empty() && self.flags.len() == 1;
         let version = only && self.flags[0].text == "--version";
-        let told = verbs && self.words.first() == Some(&"help");
-        version || told || (last && (verbs || only))
+        let has_help_verb = verbs && self.words.first() == Some(&"help");
+        version || has_help_verb || (last && (verbs || only))
     }
 
     /// The flag with which a read-only call writes its output to a file.
     pub(in crate::redbutton::command) fn written(&self) -> Option<&'w str> {
-        let writes = &lexicon().words.writes;
+        let writes = &catalog().words.writes;
         let nowhere = |value: &str| matches!(value, "-" | "/dev/null" | "/dev/stdout");
         let written = self.flags.iter().find(|flag| {
-            writes.iter().any(|one| one == flag.name())
+            writes.iter().any(|item| item == flag.name())
                 && !flag.value().or(flag.next).is_some_and(nowhere)
         });
         written.map(|flag| flag.text)
@@ -166,7 +166,11 @@ impl<'w> Call<'w> {
 }
 
 /// Splits arguments into positional ones and flags.
-fn apart<'w>(tool: &Tool, name: &str, arguments: &'w [Word]) -> (Vec<&'w Word>, Vec<Flag<'w>>) {
+fn split_arguments<'w>(
+    tool: &Tool,
+    name: &str,
+    arguments: &'w [Word],
+) -> (Vec<&'w Word>, Vec<Flag<'w>>) {
     let (mut positional, mut flags) = (Vec::<&Word>::new(), Vec::new());
     let mut rest = arguments.iter();
     while let Some(word) = rest.next() {

@@ -1,10 +1,10 @@
 //! Keywords that show what a command does, for any tool.
 
-use super::lexicon;
+use super::catalog;
 use crate::redbutton::command::Word;
 
 /// The meaning of the first keyword in a command.
-pub(in crate::redbutton::command) enum Telling {
+pub(in crate::redbutton::command) enum Keyword {
     /// It is destructive.
     Destroys(String),
     /// It is read-only.
@@ -13,14 +13,14 @@ pub(in crate::redbutton::command) enum Telling {
     Unclear,
 }
 
-fn among(list: &[String], text: &str) -> bool {
-    list.iter().any(|one| one == text)
+fn is_listed(list: &[String], text: &str) -> bool {
+    list.iter().any(|item| item == text)
 }
 
 /// Whether a word is a destructive verb, or a compound whose verb is one.
 fn destroys(text: &str) -> bool {
-    let verbs = &lexicon().words.destroy;
-    among(verbs, text) || compound_verb(text).is_some_and(|verb| among(verbs, verb))
+    let verbs = &catalog().words.destroy;
+    is_listed(verbs, text) || compound_verb(text).is_some_and(|verb| is_listed(verbs, verb))
 }
 
 /// The verb of a compound: first in `terminate-instances` and `purge_queue`, last in `db:drop`.
@@ -44,7 +44,7 @@ pub(in crate::redbutton::command) fn word(words: &[Word]) -> Option<String> {
 pub(in crate::redbutton::command) fn piece(text: &str) -> Option<String> {
     text.to_lowercase()
         .split(|c: char| !c.is_alphanumeric())
-        .find(|piece| among(&lexicon().words.destroy, piece))
+        .find(|piece| is_listed(&catalog().words.destroy, piece))
         .map(str::to_owned)
 }
 
@@ -57,7 +57,7 @@ pub(in crate::redbutton::command) fn flag(arguments: &[Word]) -> Option<String> 
         .find(|text| {
             let bare = text.trim_start_matches('-').split('=').next();
             let bare = bare.unwrap_or_default().to_lowercase();
-            bare == "force" || among(&lexicon().words.destroy, &bare)
+            bare == "force" || is_listed(&catalog().words.destroy, &bare)
         })
         .map(str::to_owned)
 }
@@ -66,24 +66,24 @@ pub(in crate::redbutton::command) fn flag(arguments: &[Word]) -> Option<String> 
 pub(in crate::redbutton::command) fn name(name: &str) -> Option<String> {
     let destroys = name
         .split(['-', '_', '.'])
-        .any(|piece| among(&lexicon().words.destroy, piece));
+        .any(|piece| is_listed(&catalog().words.destroy, piece));
     destroys.then(|| name.to_owned())
 }
 
 /// Classifies the first keyword. Nouns before it are skipped.
-pub(in crate::redbutton::command) fn first(words: &[&str]) -> Telling {
-    let known = &lexicon().words;
+pub(in crate::redbutton::command) fn first(words: &[&str]) -> Keyword {
+    let known = &catalog().words;
     for text in words.iter().map(|word| word.to_lowercase()) {
         let verb = compound_verb(&text).unwrap_or(&text);
         if destroys(&text) {
-            return Telling::Destroys(text);
+            return Keyword::Destroys(text);
         }
-        if among(&known.change, &text) || among(&known.change, verb) {
-            return Telling::Unclear;
+        if is_listed(&known.change, &text) || is_listed(&known.change, verb) {
+            return Keyword::Unclear;
         }
-        if among(&known.read, &text) || among(&known.read, verb) {
-            return Telling::Reads(text);
+        if is_listed(&known.read, &text) || is_listed(&known.read, verb) {
+            return Keyword::Reads(text);
         }
     }
-    Telling::Unclear
+    Keyword::Unclear
 }

@@ -23,26 +23,26 @@ fn text() -> std::io::Result<String> {
     Ok(text)
 }
 
-static LEXICON: LazyLock<Lexicon> = LazyLock::new(|| {
+static CATALOG: LazyLock<Catalog> = LazyLock::new(|| {
     // the files are compiled in, and a test checks that they parse
     toml::from_str(&text().unwrap_or_default()).unwrap_or_default()
 });
 
 /// The bundled catalog.
-pub(super) fn lexicon() -> &'static Lexicon {
-    &LEXICON
+pub(super) fn catalog() -> &'static Catalog {
+    &CATALOG
 }
 
 /// The contents of `assets/commands`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-pub(super) struct Lexicon {
+pub(super) struct Catalog {
     /// Verbs of any tool.
     pub words: Words,
     /// Environment variables that affect what is run.
-    pub steering: Steering,
+    pub env_vars: EnvVars,
     /// Flags of tools that run a command elsewhere.
-    pub carriers: Carriers,
+    pub remote_exec: RemoteExec,
     /// SQL keywords.
     pub sql: Sql,
     /// Redis commands.
@@ -78,7 +78,7 @@ pub(super) struct Words {
 /// Environment variables that affect what is run.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-pub(super) struct Steering {
+pub(super) struct EnvVars {
     /// Variables that name a program, a startup file or a search path.
     pub names: Vec<String>,
     /// Prefixes of such variables.
@@ -94,7 +94,7 @@ pub(super) struct Steering {
 /// Flags that take a value, for tools that run a command elsewhere.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-pub(super) struct Carriers {
+pub(super) struct RemoteExec {
     /// For running it in a pod, a container or a guest.
     pub exec: Vec<String>,
     /// For running it in a new container.
@@ -112,7 +112,7 @@ pub(super) struct Carriers {
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Sql {
     /// Destructive keywords.
-    pub loses: Vec<String>,
+    pub destroys: Vec<String>,
     /// Keywords that make a query write.
     pub writes: Vec<String>,
     /// Prefixes of functions that write.
@@ -132,13 +132,13 @@ pub(super) struct Redis {
     /// Flags that take a value.
     pub values: Vec<String>,
     /// Destructive commands.
-    pub loses: Vec<String>,
+    pub destroys: Vec<String>,
     /// Read-only commands.
     pub reads: Vec<String>,
     /// Commands that have subcommands.
     pub groups: Vec<String>,
     /// Destructive subcommands.
-    pub group_loses: Vec<String>,
+    pub group_destroys: Vec<String>,
     /// Read-only subcommands.
     pub group_reads: Vec<String>,
     /// Read-only flags.
@@ -150,7 +150,7 @@ pub(super) struct Redis {
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Mongo {
     /// Prefixes of destructive methods.
-    pub loses: Vec<String>,
+    pub destroys: Vec<String>,
     /// Read-only methods.
     pub reads: Vec<String>,
 }
@@ -174,7 +174,7 @@ pub(super) struct Interpreters {
     /// Database clients.
     pub clients: Vec<String>,
     /// Code fragments that are destructive.
-    pub loses: Vec<String>,
+    pub destroys: Vec<String>,
 }
 
 /// The arguments that a wrapper takes before the command it runs.
@@ -194,7 +194,7 @@ pub(super) struct Wrapper {
     /// Harmless without a command.
     pub idle: bool,
     /// Flags with which it runs nothing.
-    pub looks: Vec<String>,
+    pub read_only: Vec<String>,
 }
 
 /// A tool that mostly reads.
@@ -219,7 +219,7 @@ mod tests {
 
     #[test]
     fn the_files_are_read() {
-        let file: Lexicon = toml::from_str(&text().unwrap()).unwrap();
+        let file: Catalog = toml::from_str(&text().unwrap()).unwrap();
         assert!(file.tool.len() > 50 && file.wrapper.len() > 5);
     }
 }

@@ -42,8 +42,8 @@ const DEVICES: [&str; 12] = [
 ];
 
 /// The tier of a destructive call.
-pub(in crate::redbutton::command) fn magnitude(call: &Call) -> Tier {
-    let much = match call.name {
+pub(in crate::redbutton::command) fn destructive_tier(call: &Call) -> Tier {
+    let is_wide = match call.name {
         "oc" | "kubectl" | "k" | "kubecolor" => {
             call.has(&["--all", "-A", "--all-namespaces", "--all=true"])
                 || LARGE.contains(&kind(call))
@@ -51,7 +51,7 @@ pub(in crate::redbutton::command) fn magnitude(call: &Call) -> Tier {
         "terraform" | "tofu" | "terragrunt" => call.verb == "destroy",
         name => DEVICES.contains(&name) || name.starts_with("mkfs"),
     };
-    if much {
+    if is_wide {
         Tier::Catastrophe
     } else {
         Tier::Destroy

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use serde::Deserialize;
 
-use super::{flags::Flag, lexicon};
+use super::{catalog, flags::Flag};
 use crate::redbutton::Tier;
 
 /// One tool, or several that are used alike.
@@ -44,7 +44,7 @@ pub struct Tool {
 
 static BY_NAME: LazyLock<BTreeMap<&str, &Tool>> = LazyLock::new(|| {
     let named = |tool: &'static Tool| tool.names.iter().map(move |name| (name.as_str(), tool));
-    lexicon().tool.iter().flat_map(named).collect()
+    catalog().tool.iter().flat_map(named).collect()
 });
 
 /// The tool of this name.
@@ -76,8 +76,8 @@ impl Tool {
     #[must_use]
     pub fn is_firm(&self, words: &[&str]) -> bool {
         let call = words.join(" ");
-        self.firm.iter().any(|one| {
-            call.strip_prefix(one.as_str())
+        self.firm.iter().any(|item| {
+            call.strip_prefix(item.as_str())
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
         })
     }
@@ -91,9 +91,9 @@ impl Tool {
 
     /// Whether a flag cancels a dry-run or read-only flag: `--dry-run=false`, `--no-dry-run`.
     #[must_use]
-    pub fn takes_back(&self, flag: &Flag) -> bool {
-        let easing = self.observe_flags.iter().chain(&self.dry_flags);
-        let mut names = easing.filter_map(|entry| entry.rsplit(':').next());
+    pub fn cancels_dry_run(&self, flag: &Flag) -> bool {
+        let read_only_flags = self.observe_flags.iter().chain(&self.dry_flags);
+        let mut names = read_only_flags.filter_map(|entry| entry.rsplit(':').next());
         let negated = flag.text.strip_prefix("--no-").unwrap_or_default();
         names.any(|name| {
             (flag.name() == name && flag.is_off())
@@ -107,13 +107,13 @@ impl Tool {
         let takes = |short: &str| self.takes_value(name, verb, short);
         let mut bound = bound_to(&self.dry_flags, name, verb);
         bound.any(|wanted| {
-            flag.is_surely(wanted, self.bundles, takes) && (wanted.contains(' ') || flag.is_on())
+            flag.is_certainly(wanted, self.bundles, takes) && (wanted.contains(' ') || flag.is_on())
         })
     }
 
     /// Whether every verb of the tool has a dry run.
     #[must_use]
-    pub fn dries_all(&self, name: &str) -> bool {
+    pub fn always_has_dry_run(&self, name: &str) -> bool {
         let mut bound = self
             .dry_flags
             .iter()
@@ -126,16 +126,17 @@ impl Tool {
     pub fn flag(&self, name: &str, verb: &str, flag: &Flag) -> Option<Tier> {
         let danger = |list: &[String]| {
             bound_to(list, name, verb).any(|wanted| {
-                flag.may_be(wanted, self.bundles) || (self.abbreviates && cuts(flag.name(), wanted))
+                flag.may_be(wanted, self.bundles)
+                    || (self.abbreviates && is_abbreviation(flag.name(), wanted))
             })
         };
         let takes = |short: &str| self.takes_value(name, verb, short);
-        let mut looks = bound_to(&self.observe_flags, name, verb);
+        let mut read_only = bound_to(&self.observe_flags, name, verb);
         if danger(&self.destroy_flags) {
             Some(Tier::Destroy)
         } else if danger(&self.disrupt_flags) {
             Some(Tier::Disrupt)
-        } else if looks.any(|wanted| flag.is_surely(wanted, self.bundles, takes)) {
+        } else if read_only.any(|wanted| flag.is_certainly(wanted, self.bundles, takes)) {
             Some(Tier::Observe)
         } else {
             None
@@ -154,7 +155,7 @@ fn bound_to<'t>(list: &'t [String], name: &str, verb: &str) -> impl Iterator<Ite
 }
 
 /// Whether `name` abbreviates `wanted`, as `--delet` does `--delete`. Two letters are too few.
-fn cuts(name: &str, wanted: &str) -> bool {
+fn is_abbreviation(name: &str, wanted: &str) -> bool {
     name.len() > 4 && name.starts_with("--") && wanted.starts_with(name)
 }
 
@@ -164,7 +165,7 @@ mod tests {
 
     #[test]
     fn no_tool_is_described_twice_and_no_verb_has_two_tiers() {
-        let file = lexicon();
+        let file = catalog();
         let mut names = std::collections::BTreeSet::new();
         for tool in &file.tool {
             for name in &tool.names {

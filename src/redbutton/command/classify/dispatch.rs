@@ -26,7 +26,7 @@ pub(in crate::redbutton::command) fn judge(
         "sed" | "gsed" => Some(scripts::sed(arguments, command)),
         "awk" | "gawk" | "mawk" | "nawk" => Some(scripts::awk(arguments, command)),
         "yq" => Some(scripts::in_place(arguments, command)),
-        "python" | "python3" => python::quiet(arguments, command)
+        "python" | "python3" => python::print_only(arguments, command)
             .or_else(|| Some(scripts::script(name, arguments, command))),
         "perl" | "ruby" | "node" | "php" | "lua" => Some(scripts::script(name, arguments, command)),
         "tar" => Some(tar::tar(arguments, command)),

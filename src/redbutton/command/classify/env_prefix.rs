@@ -1,28 +1,29 @@
 //! Environment assignments before a command, some of which affect what is run.
 
-use super::Walk;
+use super::Classifier;
 use crate::redbutton::{
     Tier,
     command::{
         Word,
-        catalog::lexicon,
+        catalog::catalog,
         verdict::{Verdict, part},
         words::texts,
     },
 };
 
-fn steers(name: &str, value: &str) -> bool {
-    let known = &lexicon().steering;
-    let among = |list: &[String], text: &str| list.iter().any(|one| one == text);
+fn affects_execution(name: &str, value: &str) -> bool {
+    let known = &catalog().env_vars;
+    let is_listed = |list: &[String], text: &str| list.iter().any(|item| item == text);
     if name == "LESS" {
         // `+` starts a pager command
         return value.contains('+');
     }
     if known.ends.iter().any(|end| name.ends_with(end)) {
-        return !among(&known.plain_programs, value);
+        return !is_listed(&known.plain_programs, value);
     }
-    !among(&known.plain, name)
-        && (among(&known.names, name) || known.starts.iter().any(|start| name.starts_with(start)))
+    !is_listed(&known.plain, name)
+        && (is_listed(&known.names, name)
+            || known.starts.iter().any(|start| name.starts_with(start)))
 }
 
 /// Flags that only select objects or format output.
@@ -41,7 +42,7 @@ fn hides_flag(text: &str) -> bool {
 }
 
 /// Reports a substitution in an array index. These builtins evaluate it even inside quotes.
-pub(super) fn index(walk: &mut Walk, name: &str, words: &[Word]) {
+pub(super) fn index(classifier: &mut Classifier, name: &str, words: &[Word]) {
     const EVALUATE: [&str; 10] = [
         "[", "[[", "test", "declare", "typeset", "local", "export", "read", "printf", "unset",
     ];
@@ -51,22 +52,22 @@ pub(super) fn index(walk: &mut Walk, name: &str, words: &[Word]) {
         .filter(|_| EVALUATE.contains(&name))
     {
         let why = "runs what stands in the index";
-        walk.say(part(text, Verdict::Ask, Tier::Disrupt, why, name));
+        classifier.report(part(text, Verdict::Ask, Tier::Disrupt, why, name));
     }
 }
 
 /// Reports a substitution that produces a flag: `$(echo --force)`.
-pub(super) fn spoken(walk: &mut Walk, inner: &str) {
-    let said = inner.trim_start().split_once(char::is_whitespace);
-    let speaks = said.filter(|(program, _)| matches!(*program, "echo" | "printf"));
-    if speaks.is_some_and(|(_, text)| hides_flag(text)) {
+pub(super) fn echoed_flag(classifier: &mut Classifier, inner: &str) {
+    let command = inner.trim_start().split_once(char::is_whitespace);
+    let echo = command.filter(|(program, _)| matches!(*program, "echo" | "printf"));
+    if echo.is_some_and(|(_, text)| hides_flag(text)) {
         let why = "a flag is only put together at run time";
-        walk.say(part(inner, Verdict::Ask, Tier::Disrupt, why, inner));
+        classifier.report(part(inner, Verdict::Ask, Tier::Disrupt, why, inner));
     }
 }
 
 /// Reports the assignments that affect what is run, and classifies commands in their values.
-pub(super) fn assignments(walk: &mut Walk, words: &[Word]) {
+pub(super) fn assignments(classifier: &mut Classifier, words: &[Word]) {
     for word in words {
         let Some((name, value)) = word.text.split_once('=') else {
             continue;
@@ -74,13 +75,13 @@ pub(super) fn assignments(walk: &mut Walk, words: &[Word]) {
         let name = name.trim_end_matches('+');
         if hides_flag(value) {
             let why = format!("`{name}` holds a flag for what comes after");
-            walk.say(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
+            classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
         }
-        if steers(name, value) {
+        if affects_execution(name, value) {
             let why = format!("`{name}` decides what is run");
-            walk.say(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
+            classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
             if value.contains(' ') {
-                walk.text(value);
+                classifier.text(value);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Git: settings that run a program, refspecs that delete or force, and discarded changes.
 
-use super::Walk;
+use super::Classifier;
 use crate::redbutton::{
     Tier,
     command::{
@@ -15,10 +15,10 @@ use crate::redbutton::{
 const VALUES: [&str; 4] = ["-C", "-c", "--git-dir", "--work-tree"];
 
 /// Classifies the commands that git runs: from a setting, in each submodule, or during a bisection.
-pub(in crate::redbutton::command) fn programs(walk: &mut Walk, words: &[Word]) {
+pub(in crate::redbutton::command) fn programs(classifier: &mut Classifier, words: &[Word]) {
     let arguments = &words[1..];
     if let Some(part) = configured(arguments, &joined(words)) {
-        walk.say(part);
+        classifier.report(part);
     }
     if let [group, verb, rest @ ..] = after_flags(&VALUES, arguments)
         && matches!(
@@ -26,7 +26,7 @@ pub(in crate::redbutton::command) fn programs(walk: &mut Walk, words: &[Word]) {
             ("submodule", "foreach") | ("bisect", "run")
         )
     {
-        walk.text(&joined(after_flags::<&str>(&[], rest)));
+        classifier.text(&joined(after_flags::<&str>(&[], rest)));
     }
 }
 
@@ -118,7 +118,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
                 ..found
             }
         }
-        "checkout" if found.verdict == Verdict::Ask && throws_away(call, &command) => {
+        "checkout" if found.verdict == Verdict::Ask && discards_changes(call, &command) => {
             destructive(&command, "checkout --")
         }
         "restore" if !call.has(&["--staged", "-S"]) || call.has(&["--worktree", "-W"]) => {
@@ -150,6 +150,6 @@ fn names_something(call: &Call) -> bool {
 }
 
 /// `git checkout -- FILE` discards uncommitted changes.
-fn throws_away(call: &Call, command: &str) -> bool {
+fn discards_changes(call: &Call, command: &str) -> bool {
     call.words.contains(&".") || command.contains(" -- ")
 }

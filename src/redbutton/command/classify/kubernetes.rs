@@ -10,7 +10,7 @@ use crate::redbutton::{
         catalog::{
             flags::Flag,
             invocation::Call,
-            keywords::{self, Telling},
+            keywords::{self, Keyword},
             tool,
         },
         verdict::{Part, Verdict, asked, destructive, part},
@@ -78,7 +78,7 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
     match group(call) {
         // an unknown subcommand is classified by its words
         "adm" if call.verb == "adm" => match keywords::first(&call.words[1..]) {
-            Telling::Destroys(word) => destructive(command, &word),
+            Keyword::Destroys(word) => destructive(command, &word),
             _ => found,
         },
         "patch" if removes_finalizers(command) => destructive(command, "finalizers"),

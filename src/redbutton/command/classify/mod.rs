@@ -28,17 +28,17 @@ use crate::{journal::Registry, redbutton::Tier};
 use variables::Values;
 
 /// The maximum nesting of wrappers and substitutions.
-const DEEPEST: usize = 8;
+const MAX_DEPTH: usize = 8;
 
 /// Classifies a shell line.
 #[must_use]
 pub fn judge_line(text: &str, registry: &Registry) -> Judgement {
     let line = lex(text);
-    let mut walk = Walk::new(registry);
-    walk.line(&line);
+    let mut classifier = Classifier::new(registry);
+    classifier.line(&line);
     Judgement {
         only_pipes: pipeline(text).is_some(),
-        ..Judgement::of(text.into(), walk.parts, line.shell || line.pipes > 0)
+        ..Judgement::of(text.into(), classifier.parts, line.shell || line.pipes > 0)
     }
 }
 
@@ -53,15 +53,15 @@ pub fn judge_words(words: &[String], registry: &Registry) -> Judgement {
         words: words.iter().map(quoted).collect(),
         ..Simple::default()
     };
-    let mut walk = Walk::new(registry);
-    walk.command(&simple);
+    let mut classifier = Classifier::new(registry);
+    classifier.command(&simple);
     let plain = || words.join(" ");
     let line = shlex::try_join(words.iter().map(String::as_str));
-    Judgement::of(line.unwrap_or_else(|_| plain()), walk.parts, false)
+    Judgement::of(line.unwrap_or_else(|_| plain()), classifier.parts, false)
 }
 
 /// Classifies a line that a script passes to a shell. The result is never `Allowed`.
-pub(super) fn handed_on(text: &str, command: &str, why: &str, matched: &str) -> Part {
+pub(super) fn embedded_shell_line(text: &str, command: &str, why: &str, matched: &str) -> Part {
     let found = judge_line(text, &Registry::default());
     if found.verdict == Verdict::Destructive {
         part(command, found.verdict, found.tier, found.why, found.matched)
@@ -71,14 +71,14 @@ pub(super) fn handed_on(text: &str, command: &str, why: &str, matched: &str) -> 
 }
 
 /// The state of one classification: the verdicts so far and the nesting depth.
-pub(super) struct Walk<'r> {
+pub(super) struct Classifier<'r> {
     registry: &'r Registry,
     parts: Vec<Part>,
     depth: usize,
     values: Values,
 }
 
-impl<'r> Walk<'r> {
+impl<'r> Classifier<'r> {
     fn new(registry: &'r Registry) -> Self {
         Self {
             registry,
@@ -89,7 +89,7 @@ impl<'r> Walk<'r> {
     }
 
     /// Adds a verdict.
-    pub(super) fn say(&mut self, part: Part) {
+    pub(super) fn report(&mut self, part: Part) {
         self.parts.push(part);
     }
 
@@ -114,7 +114,7 @@ impl<'r> Walk<'r> {
 
     /// Classifies a nested shell line.
     pub(super) fn text(&mut self, text: &str) {
-        self.deeper(|walk| walk.line(&lex(text)));
+        self.deeper(|classifier| classifier.line(&lex(text)));
     }
 
     /// Classifies a nested command.
@@ -123,11 +123,11 @@ impl<'r> Walk<'r> {
             words: words.to_vec(),
             ..Simple::default()
         };
-        self.deeper(|walk| walk.command(&simple));
+        self.deeper(|classifier| classifier.command(&simple));
     }
 
     /// The verdict that a command would get, without adding it.
-    pub(super) fn would(&mut self, words: &[Word]) -> Option<Verdict> {
+    pub(super) fn trial_verdict(&mut self, words: &[Word]) -> Option<Verdict> {
         let mark = self.mark();
         self.words(words);
         let verdict = self.worst_since(mark);
@@ -136,8 +136,8 @@ impl<'r> Walk<'r> {
     }
 
     fn deeper(&mut self, step: impl FnOnce(&mut Self)) {
-        if self.depth >= DEEPEST {
-            self.say(asked("", "too many commands inside commands", ""));
+        if self.depth >= MAX_DEPTH {
+            self.report(asked("", "too many commands inside commands", ""));
             return;
         }
         self.depth += 1;
@@ -150,22 +150,22 @@ impl<'r> Walk<'r> {
             if !self.is_destructive_with_values(simple) {
                 self.command(simple);
             }
-            self.values.note(&simple.words);
+            self.values.record(&simple.words);
         }
         self.parts.extend(kubernetes::applied_dry_run(line));
         for inner in &line.nested {
-            env_prefix::spoken(self, inner);
+            env_prefix::echoed_flag(self, inner);
             self.text(inner);
         }
         if !line.whole {
-            self.say(asked("", "the line cannot be understood whole", ""));
+            self.report(asked("", "the line cannot be understood whole", ""));
         }
     }
 
     /// Classifies a command with its variables expanded. Only a destructive verdict is kept,
     /// because a variable may have changed since.
     fn is_destructive_with_values(&mut self, simple: &Simple) -> bool {
-        let Some(words) = self.values.put_into(&simple.words) else {
+        let Some(words) = self.values.expand_words(&simple.words) else {
             return false;
         };
         let mark = self.mark();
@@ -201,12 +201,12 @@ impl<'r> Walk<'r> {
         }
         let mut found = tool::judge(name, words, self.registry);
         if let Some(input) = &simple.input
-            && let Some(fed) = stdin::fed(name, words, input)
-            && (fed.verdict > found.verdict || found.matched.is_empty())
+            && let Some(interpreted) = stdin::interpreted(name, words, input)
+            && (interpreted.verdict > found.verdict || found.matched.is_empty())
         {
-            found = fed;
+            found = interpreted;
         }
-        self.say(found);
+        self.report(found);
     }
 
     /// Classifies a command whose program is only known at run time, by its arguments.
@@ -214,10 +214,10 @@ impl<'r> Walk<'r> {
         let command = joined(words);
         let first = &words[0].text;
         let why = "what is run is only known at run time";
-        self.say(asked(&command, why, first));
+        self.report(asked(&command, why, first));
         if let Some(found) = keywords::word(&words[1..]).or_else(|| keywords::piece(first)) {
             let why = "an argument is a destructive verb";
-            self.say(part(
+            self.report(part(
                 &command,
                 Verdict::Destructive,
                 Tier::Destroy,
@@ -229,17 +229,17 @@ impl<'r> Walk<'r> {
 
     /// A redirection to a file needs a confirmation; one to a device is destructive.
     fn redirects(&mut self, simple: &Simple) {
-        for one in simple.redirects.iter().filter(|one| one.writes) {
-            let target = one.target.text.as_str();
+        for item in simple.redirects.iter().filter(|item| item.writes) {
+            let target = item.target.text.as_str();
             let shown = format!("> {target}");
             match target {
                 "/dev/null" | "/dev/stdout" | "/dev/stderr" | "/dev/tty" => {}
                 _ if target.starts_with("/dev/tcp/") || target.starts_with("/dev/udp/") => {
-                    self.say(asked(&shown, "opens a connection", target));
+                    self.report(asked(&shown, "opens a connection", target));
                 }
                 _ if target.starts_with("/dev/") || target == "/proc/sysrq-trigger" => {
                     let why = "writes over a device";
-                    self.say(part(
+                    self.report(part(
                         &shown,
                         Verdict::Destructive,
                         Tier::Catastrophe,
@@ -247,7 +247,7 @@ impl<'r> Walk<'r> {
                         target,
                     ));
                 }
-                _ => self.say(asked(&shown, "writes into a file", target)),
+                _ => self.report(asked(&shown, "writes into a file", target)),
             }
         }
     }

@@ -28,7 +28,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
                 .iter()
                 .any(|word| storage::is_device(word, call.name)) =>
         {
-            storage::over_device(&found.command)
+            storage::overwrites_device(&found.command)
         }
         "ansible-playbook"
             if found.verdict == Verdict::Ask && found.command.contains("state=absent") =>

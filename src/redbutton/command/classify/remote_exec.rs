@@ -1,30 +1,30 @@
 //! Tools that run a command elsewhere: in a pod, a guest or a new container, or on another host.
 
-use super::Walk;
+use super::Classifier;
 use crate::redbutton::{
     Tier,
     command::{
         Word,
-        catalog::{invocation::Call, lexicon, tool},
+        catalog::{catalog, invocation::Call, tool},
         verdict::{Verdict, allowed, asked, destructive, part},
         words::{after_flags, joined, texts},
     },
 };
 
 /// Classifies the command in `oc exec POD -- CMD` and the like.
-pub(super) fn inside(walk: &mut Walk, name: &str, words: &[Word]) -> bool {
-    let values = &lexicon().carriers.exec;
+pub(super) fn inside(classifier: &mut Classifier, name: &str, words: &[Word]) -> bool {
+    let values = &catalog().remote_exec.exec;
     // the tool's global flags precede the verb
     let own = tool::tool(name).map_or(values, |tool| &tool.values);
     let before = after_flags(own, &words[1..]);
-    let Some((verb, mut rest)) = carrying_verb(before).or_else(|| gathering(before)) else {
+    let Some((verb, mut rest)) = exec_verb(before).or_else(|| must_gather(before)) else {
         return false;
     };
     if runs_nothing(name, &words[1..], rest) {
         return false;
     }
     if let Some(flag) = (verb == "observe").then(|| observer(rest)).flatten() {
-        walk.say(asked(&joined(words), "runs a program of its own", flag));
+        classifier.report(asked(&joined(words), "runs a program of its own", flag));
     }
     if matches!(verb, "compose" | "container" | "guest") {
         let group = after_flags(values, rest);
@@ -34,7 +34,7 @@ pub(super) fn inside(walk: &mut Walk, name: &str, words: &[Word]) -> bool {
         }
     }
     if let Some(text) = flag_value(rest, &["-c", "--command"]).filter(|_| verb == "ssh") {
-        walk.text(text);
+        classifier.text(text);
         return true;
     }
     let starts = verb == "run" || before.get(1).is_some_and(|word| word.text == "run");
@@ -44,13 +44,13 @@ pub(super) fn inside(walk: &mut Walk, name: &str, words: &[Word]) -> bool {
         in_place(name, verb, rest)
     };
     if inner.is_empty() {
-        walk.say(asked(&joined(words), "opens a shell inside", verb));
+        classifier.report(asked(&joined(words), "opens a shell inside", verb));
         return true;
     }
-    let mark = walk.mark();
-    walk.words(&inner);
-    if starts && name != "redbutton" && walk.worst_since(mark) < Some(Verdict::Ask) {
-        walk.say(asked(&joined(words), "starts a container", "run"));
+    let mark = classifier.mark();
+    classifier.words(&inner);
+    if starts && name != "redbutton" && classifier.worst_since(mark) < Some(Verdict::Ask) {
+        classifier.report(asked(&joined(words), "starts a container", "run"));
     }
     true
 }
@@ -72,7 +72,7 @@ fn runs_nothing(name: &str, arguments: &[Word], rest: &[Word]) -> bool {
 }
 
 /// Classifies a bundled client: `k3s kubectl get pods`, `minikube kubectl -- get pods`.
-pub(super) fn client_of(walk: &mut Walk, arguments: &[Word]) -> bool {
+pub(super) fn bundled_client(classifier: &mut Classifier, arguments: &[Word]) -> bool {
     let rest = after_flags(&["-p", "--profile"], arguments);
     let Some((client, after)) = rest.split_first() else {
         return false;
@@ -86,12 +86,12 @@ pub(super) fn client_of(walk: &mut Walk, arguments: &[Word]) -> bool {
     let dashes = after.first().is_some_and(|word| word.text == "--");
     let mut words = vec![client.clone()];
     words.extend_from_slice(&after[usize::from(dashes)..]);
-    walk.words(&words);
+    classifier.words(&words);
     true
 }
 
 /// `tmux new -d LINE` and `tmux send-keys LINE Enter` pass the line to a shell.
-pub(super) fn in_a_window(walk: &mut Walk, arguments: &[Word]) {
+pub(super) fn tmux(classifier: &mut Classifier, arguments: &[Word]) {
     const RUN: [&str; 10] = [
         "new",
         "new-session",
@@ -109,12 +109,12 @@ pub(super) fn in_a_window(walk: &mut Walk, arguments: &[Word]) {
     };
     let line = after_flags(&["-s", "-n", "-t", "-c", "-e", "-x", "-y"], rest);
     if RUN.contains(&verb.text.as_str()) && !line.is_empty() {
-        walk.text(&joined(line));
+        classifier.text(&joined(line));
     }
 }
 
 /// The verb, if it runs a command, and its arguments.
-fn carrying_verb(before: &[Word]) -> Option<(&str, &[Word])> {
+fn exec_verb(before: &[Word]) -> Option<(&str, &[Word])> {
     let (first, rest) = before.split_first()?;
     let verb = first.text.as_str();
     matches!(
@@ -135,7 +135,7 @@ fn carrying_verb(before: &[Word]) -> Option<(&str, &[Word])> {
 }
 
 /// `adm must-gather -- CMD`. Without a command it is read-only.
-fn gathering(before: &[Word]) -> Option<(&str, &[Word])> {
+fn must_gather(before: &[Word]) -> Option<(&str, &[Word])> {
     let [group, verb, rest @ ..] = before else {
         return None;
     };
@@ -145,7 +145,7 @@ fn gathering(before: &[Word]) -> Option<(&str, &[Word])> {
 
 /// The command after `--`, or after the flags and the pod's name.
 fn in_place(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
-    let values = &lexicon().carriers.exec;
+    let values = &catalog().remote_exec.exec;
     if verb == "unshare" || name == "toolbox" {
         return after_flags(values, rest).to_vec();
     }
@@ -166,7 +166,7 @@ fn in_place(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
 
 /// The command of a new container: its entry point, then the words after the image.
 fn in_container(rest: &[Word]) -> Vec<Word> {
-    let after = after_flags(&lexicon().carriers.run, rest);
+    let after = after_flags(&catalog().remote_exec.run, rest);
     let own = &rest[..rest.len() - after.len()];
     let entry = flag_value(own, &["--entrypoint"])
         .or_else(|| texts(own).find_map(|text| text.strip_prefix("--entrypoint=")));
@@ -185,32 +185,32 @@ fn flag_value<'w>(words: &'w [Word], flags: &[&str]) -> Option<&'w str> {
 }
 
 /// `ssh [options] HOST COMMAND…` joins the words and passes them to the remote shell.
-pub(super) fn remote(walk: &mut Walk, arguments: &[Word]) {
-    let values = &lexicon().carriers.ssh;
+pub(super) fn remote(classifier: &mut Classifier, arguments: &[Word]) {
+    let values = &catalog().remote_exec.ssh;
     let rest = after_flags(values, arguments);
     let after_host = after_flags(values, rest.get(1..).unwrap_or_default());
     let own = &arguments[..arguments.len() - after_host.len()];
-    options(walk, own);
+    options(classifier, own);
     if let Some(flag) = texts(own)
         .next()
         .filter(|flag| matches!(*flag, "-G" | "-V" | "-Q"))
     {
-        walk.say(allowed("ssh", flag));
+        classifier.report(allowed("ssh", flag));
         return;
     }
     if after_host.is_empty() {
-        walk.say(asked("ssh", "opens a shell on another machine", "ssh"));
+        classifier.report(asked("ssh", "opens a shell on another machine", "ssh"));
         return;
     }
-    let mark = walk.mark();
-    walk.text(&joined(after_host));
+    let mark = classifier.mark();
+    classifier.text(&joined(after_host));
     // ssh itself is allowed only if the remote command is
-    let verdict = if walk.worst_since(mark) == Some(Verdict::Allowed) {
+    let verdict = if classifier.worst_since(mark) == Some(Verdict::Allowed) {
         Verdict::Allowed
     } else {
         Verdict::Ask
     };
-    walk.say(part(
+    classifier.report(part(
         "ssh",
         verdict,
         Tier::Observe,
@@ -220,7 +220,7 @@ pub(super) fn remote(walk: &mut Walk, arguments: &[Word]) {
 }
 
 /// Reports ssh options that run a local program, read an option file or write a log.
-fn options(walk: &mut Walk, own: &[Word]) {
+fn options(classifier: &mut Classifier, own: &[Word]) {
     for (at, text) in texts(own).enumerate() {
         let next = own.get(at + 1).map_or("", |word| word.text.as_str());
         let option = match text.strip_prefix("-o") {
@@ -228,7 +228,7 @@ fn options(walk: &mut Walk, own: &[Word]) {
             Some(joined) => joined,
             None => {
                 if matches!(text, "-F" | "-E") && next != "/dev/null" {
-                    walk.say(asked(
+                    classifier.report(asked(
                         "ssh",
                         "reads its options from a file, or writes one",
                         text,
@@ -240,46 +240,52 @@ fn options(walk: &mut Walk, own: &[Word]) {
         let Some((key, value)) = option.split_once(['=', ' ']) else {
             continue;
         };
-        let runs = &lexicon().carriers.ssh_programs;
-        if runs.iter().any(|one| one.eq_ignore_ascii_case(key.trim())) && value.trim() != "none" {
-            walk.say(asked(
+        let runs = &catalog().remote_exec.ssh_programs;
+        if runs
+            .iter()
+            .any(|item| item.eq_ignore_ascii_case(key.trim()))
+            && value.trim() != "none"
+        {
+            classifier.report(asked(
                 "ssh",
                 "an option runs a program on this machine",
                 key,
             ));
-            walk.text(value);
+            classifier.text(value);
         }
     }
 }
 
 /// `ansible HOSTS -m MODULE -a ARGUMENTS`.
-pub(super) fn ansible(walk: &mut Walk, arguments: &[Word]) {
-    let looks = ["--list-hosts", "--version", "--help", "-h"];
-    if let Some(flag) = texts(arguments).find(|text| looks.contains(text)) {
-        walk.say(allowed("ansible", flag));
+pub(super) fn ansible(classifier: &mut Classifier, arguments: &[Word]) {
+    let read_only = ["--list-hosts", "--version", "--help", "-h"];
+    if let Some(flag) = texts(arguments).find(|text| read_only.contains(text)) {
+        classifier.report(allowed("ansible", flag));
         return;
     }
     let module = flag_value(arguments, &["-m", "--module-name"]).unwrap_or("command");
     let module = module.rsplit('.').next().unwrap_or(module);
     let text = flag_value(arguments, &["-a", "--args"]).unwrap_or_default();
-    let reads = &lexicon().carriers.ansible_reads;
+    let reads = &catalog().remote_exec.ansible_reads;
     match module {
         "shell" | "command" | "raw" | "script" if !text.is_empty() => {
-            walk.text(&free_form(text));
+            classifier.text(&free_form(text));
         }
         _ if module.ends_with("_info") || module.ends_with("_facts") => {
-            walk.say(allowed("ansible", module));
+            classifier.report(allowed("ansible", module));
         }
         _ if texts(arguments).any(|word| matches!(word, "--check" | "-C")) => {
-            walk.say(allowed("ansible", "--check"));
+            classifier.report(allowed("ansible", "--check"));
         }
-        _ if reads.iter().any(|one| one == module) => walk.say(allowed("ansible", module)),
+        _ if reads.iter().any(|item| item == module) => {
+            classifier.report(allowed("ansible", module))
+        }
         _ if text.contains("state=absent") || text.contains("state=destroyed") => {
-            walk.say(destructive("ansible", "state=absent"));
+            classifier.report(destructive("ansible", "state=absent"));
         }
         _ => {
             let why = format!("module {module} changes something");
-            walk.say(asked("ansible", &why, module));
+            classifier.report(asked("ansible", &why, module));
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Tools that run a script: sed, awk and interpreters.
 
-use super::handed_on;
+use super::embedded_shell_line;
 use crate::redbutton::command::{
     Word,
-    catalog::lexicon,
+    catalog::catalog,
     verdict::{Part, Verdict, allowed, asked, destructive},
     words::texts,
 };
@@ -20,7 +20,7 @@ pub(super) fn sed(arguments: &[Word], command: &str) -> Part {
     });
     if in_place {
         asked(command, "changes a file in place", "-i")
-    } else if from_file || scripts.any(does_more) {
+    } else if from_file || scripts.any(writes_or_runs) {
         asked(command, "the script writes or runs something", "sed")
     } else {
         allowed(command, "sed")
@@ -28,7 +28,7 @@ pub(super) fn sed(arguments: &[Word], command: &str) -> Part {
 }
 
 /// Whether a sed script writes a file or runs a program.
-fn does_more(script: &str) -> bool {
+fn writes_or_runs(script: &str) -> bool {
     let tail = script
         .rsplit(['/', '|', '#', ','])
         .next()
@@ -58,8 +58,8 @@ pub(super) fn awk(arguments: &[Word], command: &str) -> Part {
         "|&",
     ];
     if let Some(what) = runs.iter().find(|piece| text.contains(**piece)) {
-        let spoken = literals(&text).join("; ");
-        return handed_on(&spoken, command, "the script runs something", what);
+        let literal = literals(&text).join("; ");
+        return embedded_shell_line(&literal, command, "the script runs something", what);
     }
     let from_file = texts(arguments).any(|word| word == "-f");
     if from_file || redirects(&text) {
@@ -84,9 +84,9 @@ pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
         return allowed(command, "json.tool");
     }
     let text = texts(arguments).collect::<Vec<_>>().join(" ");
-    if let Some(word) = lexicon()
+    if let Some(word) = catalog()
         .interpreters
-        .loses
+        .destroys
         .iter()
         .find(|word| text.contains(word.as_str()))
     {
@@ -95,7 +95,7 @@ pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
     // a string literal may be a shell line: `os.system("rm -rf /x")`
     let worst = literals(&text)
         .into_iter()
-        .map(|spoken| handed_on(spoken, command, "runs a program of its own", name))
+        .map(|literal| embedded_shell_line(literal, command, "runs a program of its own", name))
         .find(|found| found.verdict == Verdict::Destructive);
     worst.unwrap_or_else(|| asked(command, "runs a program of its own", name))
 }

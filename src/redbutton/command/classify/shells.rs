@@ -1,6 +1,6 @@
 //! Shells and shell builtins that run commands.
 
-use super::{Walk, env_prefix};
+use super::{Classifier, env_prefix};
 use crate::redbutton::{
     Tier,
     command::{
@@ -12,7 +12,7 @@ use crate::redbutton::{
 
 /// `sh -c TEXT`, `su -c TEXT`, `bash FILE`, or a shell that reads a pipe.
 pub(in crate::redbutton::command) fn shell(
-    walk: &mut Walk,
+    classifier: &mut Classifier,
     name: &str,
     arguments: &[Word],
     simple: &Simple,
@@ -25,20 +25,20 @@ pub(in crate::redbutton::command) fn shell(
         && !matches!(name, "su" | "runuser" | "script")
     {
         // `-n` only checks the syntax
-        return walk.say(allowed(name, "-n"));
+        return classifier.report(allowed(name, "-n"));
     }
     if let Some(input) = &simple.input {
-        walk.text(input);
+        classifier.text(input);
     }
     if let Some(word) = command_text(arguments) {
         if word.dynamic {
-            walk.say(asked(name, "what is run is only known at run time", name));
+            classifier.report(asked(name, "what is run is only known at run time", name));
         }
-        walk.text(&word.text);
+        classifier.text(&word.text);
         return;
     }
     if let Some(text) = texts(arguments).find_map(|text| text.strip_prefix("--command=")) {
-        walk.text(text);
+        classifier.text(text);
         return;
     }
     let why = if simple.piped {
@@ -46,7 +46,7 @@ pub(in crate::redbutton::command) fn shell(
     } else {
         "runs a script or opens a shell"
     };
-    walk.say(asked(name, why, name));
+    classifier.report(asked(name, why, name));
 }
 
 /// The argument of `-c`: the first word after it that is not a flag, as in `bash -c -o pipefail --
@@ -63,36 +63,36 @@ fn command_text(arguments: &[Word]) -> Option<&Word> {
 }
 
 /// `at TIME` runs its input later. `at -l` and `at -c` are read-only; `at -r` deletes a job.
-pub(super) fn later(walk: &mut Walk, name: &str, arguments: &[Word], simple: &Simple) {
+pub(super) fn at(classifier: &mut Classifier, name: &str, arguments: &[Word], simple: &Simple) {
     match texts(arguments).next() {
-        Some(flag @ ("-l" | "-c")) => return walk.say(allowed(name, flag)),
-        Some(flag @ ("-r" | "-d")) => return walk.say(destructive(name, flag)),
+        Some(flag @ ("-l" | "-c")) => return classifier.report(allowed(name, flag)),
+        Some(flag @ ("-r" | "-d")) => return classifier.report(destructive(name, flag)),
         _ => {}
     }
     if let Some(input) = &simple.input {
-        walk.text(input);
+        classifier.text(input);
     }
-    walk.say(asked(name, "runs something later", name));
+    classifier.report(asked(name, "runs something later", name));
 }
 
 /// `runuser -u NAME -- CMD`, or as `su`.
-pub(super) fn runuser(walk: &mut Walk, arguments: &[Word], simple: &Simple) {
+pub(super) fn runuser(classifier: &mut Classifier, arguments: &[Word], simple: &Simple) {
     let named = texts(arguments).any(|text| text == "-u" || text.starts_with("--user"));
     if named {
         let values = ["-u", "--user", "-g", "--group", "-G", "--supp-group"];
-        walk.words(after_flags(&values, arguments));
+        classifier.words(after_flags(&values, arguments));
     } else {
-        shell(walk, "runuser", arguments, simple);
+        shell(classifier, "runuser", arguments, simple);
     }
 }
 
 /// Classifies a builtin or reserved word that runs commands or affects what is run.
-pub(super) fn grammar(walk: &mut Walk, name: &str, arguments: &[Word]) -> bool {
+pub(super) fn builtin(classifier: &mut Classifier, name: &str, arguments: &[Word]) -> bool {
     match name {
         "eval" => {
-            walk.text(&joined(arguments));
+            classifier.text(&joined(arguments));
             if arguments.iter().any(|word| word.dynamic) {
-                walk.say(asked(
+                classifier.report(asked(
                     "eval",
                     "what is run is only known at run time",
                     "eval",
@@ -100,18 +100,20 @@ pub(super) fn grammar(walk: &mut Walk, name: &str, arguments: &[Word]) -> bool {
             }
         }
         "for" | "select" if arguments.iter().any(|word| word.text == "in") => {}
-        "function" if arguments.len() > 2 => walk.words(&arguments[1..]),
+        "function" if arguments.len() > 2 => classifier.words(&arguments[1..]),
         "for" | "select" | "case" | "function" => {
-            walk.say(asked(name, "a loop or choice of the shell", name));
+            classifier.report(asked(name, "a loop or choice of the shell", name));
         }
-        "alias" if arguments.iter().any(|word| word.text.contains('=')) => alias(walk, arguments),
+        "alias" if arguments.iter().any(|word| word.text.contains('=')) => {
+            alias(classifier, arguments)
+        }
         "export" | "declare" | "typeset" | "readonly" | "local" => {
-            env_prefix::assignments(walk, arguments);
-            walk.say(allowed(name, name));
+            env_prefix::assignments(classifier, arguments);
+            classifier.report(allowed(name, name));
         }
         "trap" => {
             if let Some(first) = arguments.first() {
-                walk.text(&first.text);
+                classifier.text(&first.text);
             }
         }
         _ => return false,
@@ -119,10 +121,10 @@ pub(super) fn grammar(walk: &mut Walk, name: &str, arguments: &[Word]) -> bool {
     true
 }
 
-fn alias(walk: &mut Walk, arguments: &[Word]) {
+fn alias(classifier: &mut Classifier, arguments: &[Word]) {
     for (_, value) in texts(arguments).filter_map(|text| text.split_once('=')) {
         let why = "gives a command another name";
-        walk.say(part("alias", Verdict::Ask, Tier::Nudge, why, "alias"));
-        walk.text(value);
+        classifier.report(part("alias", Verdict::Ask, Tier::Nudge, why, "alias"));
+        classifier.text(value);
     }
 }

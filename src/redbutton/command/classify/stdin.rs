@@ -1,8 +1,8 @@
 //! Programs that run their standard input: shells, database clients and interpreters.
 
-use super::{Walk, dispatch};
+use super::{Classifier, dispatch};
 use crate::redbutton::command::{
-    Simple, Word, catalog::lexicon, tools::db, verdict::Part, words::base_name,
+    Simple, Word, catalog::catalog, tools::db, verdict::Part, words::base_name,
 };
 
 const SHELLS: [&str; 9] = [
@@ -10,32 +10,32 @@ const SHELLS: [&str; 9] = [
 ];
 
 /// Classifies the input of a wrapped shell or client.
-pub(super) fn inside(walk: &mut Walk, words: &[Word], simple: &Simple) {
+pub(super) fn inside(classifier: &mut Classifier, words: &[Word], simple: &Simple) {
     let Some(input) = &simple.input else { return };
-    let carries = base_name(&words[0].text) == "ssh";
-    if carries
+    let is_ssh = base_name(&words[0].text) == "ssh";
+    if is_ssh
         || words
             .iter()
             .skip(1)
             .any(|word| SHELLS.contains(&base_name(&word.text)))
     {
-        walk.text(input);
+        classifier.text(input);
     }
     for (at, word) in words.iter().enumerate().skip(1) {
-        if let Some(found) = fed(base_name(&word.text), &words[at..], input) {
-            walk.say(found);
+        if let Some(found) = interpreted(base_name(&word.text), &words[at..], input) {
+            classifier.report(found);
         }
     }
 }
 
 /// Classifies the input of a database client or an interpreter.
-pub(super) fn fed(name: &str, given: &[Word], input: &str) -> Option<Part> {
-    let known = &lexicon().interpreters;
+pub(super) fn interpreted(name: &str, given: &[Word], input: &str) -> Option<Part> {
+    let known = &catalog().interpreters;
     if !known
         .names
         .iter()
         .chain(&known.clients)
-        .any(|one| one == name)
+        .any(|item| item == name)
     {
         return None;
     }

@@ -9,8 +9,8 @@ use crate::{
             Word,
             catalog::{
                 invocation::Call,
-                keywords::{self, Telling},
-                scope::magnitude,
+                keywords::{self, Keyword},
+                scope::destructive_tier,
                 tool,
             },
             verdict::{Part, Verdict, allowed, asked, destructive, part},
@@ -29,13 +29,13 @@ pub(in crate::redbutton::command) fn judge(
     let arguments = &words[1..];
     let found =
         dispatch::judge(name, arguments, &command).unwrap_or_else(|| match tool::tool(name) {
-            Some(tool) => by_table(tool, name, arguments, &command),
-            None => unknown(name, arguments, &command),
+            Some(tool) => by_catalog(tool, name, arguments, &command),
+            None => unknown_tool(name, arguments, &command),
         });
-    settle(found, name, words, registry)
+    apply_approvals(found, name, words, registry)
 }
 
-fn by_table(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: &str) -> Part {
+fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: &str) -> Part {
     let call = Call::read(tool, name, arguments);
     if call.shows_help() {
         let why = "shows its help";
@@ -44,7 +44,7 @@ fn by_table(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: 
     let (tier, matched) = call.tier();
     let found = if tier >= Tier::Destroy {
         Part {
-            tier: magnitude(&call).max(tier),
+            tier: destructive_tier(&call).max(tier),
             ..destructive(command, &matched)
         }
     } else if tier == Tier::Observe && !call.hidden {
@@ -53,7 +53,7 @@ fn by_table(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: 
             None => allowed(command, &matched),
         }
     } else if call.is_unclear() {
-        guess(&call, command, &matched)
+        unknown_verb(&call, command, &matched)
     } else {
         let why = match tool.nudges.as_str() {
             nudges if tier == Tier::Nudge && !nudges.is_empty() => format!("`{matched}` {nudges}"),
@@ -69,11 +69,11 @@ fn by_table(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: 
 }
 
 /// Classifies an unknown verb of a known tool by its first keyword.
-fn guess(call: &Call, command: &str, matched: &str) -> Part {
+fn unknown_verb(call: &Call, command: &str, matched: &str) -> Part {
     let first = &call.words[..call.words.len().min(4)];
     match keywords::first(first) {
-        Telling::Destroys(word) => destructive(command, &word),
-        Telling::Reads(word) if !call.hidden && !call.has_changing_flag() => {
+        Keyword::Destroys(word) => destructive(command, &word),
+        Keyword::Reads(word) if !call.hidden && !call.has_changing_flag() => {
             allowed(command, &word)
         }
         _ => asked(command, &format!("`{matched}` is not known"), "").firm(),
@@ -81,24 +81,24 @@ fn guess(call: &Call, command: &str, matched: &str) -> Part {
 }
 
 /// Classifies an unknown tool by its first arguments, its long flags and its name.
-fn unknown(name: &str, arguments: &[Word], command: &str) -> Part {
+fn unknown_tool(name: &str, arguments: &[Word], command: &str) -> Part {
     let first: Vec<Word> = arguments
         .iter()
         .filter(|word| !word.text.starts_with('-'))
         .take(3)
         .cloned()
         .collect();
-    let telling = keywords::word(&first)
+    let keyword = keywords::word(&first)
         .or_else(|| keywords::name(name))
         .or_else(|| keywords::flag(arguments));
-    match telling {
+    match keyword {
         Some(word) => destructive(command, &word),
         None => asked(command, &format!("`{name}` is not known"), ""),
     }
 }
 
 /// Applies the approved list. It never changes a destructive verdict.
-fn settle(found: Part, name: &str, words: &[Word], registry: &Registry) -> Part {
+fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry) -> Part {
     if found.verdict == Verdict::Destructive {
         return found;
     }

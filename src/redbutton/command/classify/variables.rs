@@ -11,7 +11,7 @@ pub(super) struct Values(Vec<(String, String)>);
 
 impl Values {
     /// Records the assignments of a command that does nothing else.
-    pub(super) fn note(&mut self, words: &[Word]) {
+    pub(super) fn record(&mut self, words: &[Word]) {
         let assigned = match strip_syntax(words) {
             [] => words,
             [first, rest @ ..] if ASSIGN.contains(&first.text.as_str()) => rest,
@@ -28,7 +28,7 @@ impl Values {
     }
 
     /// A command with its variables expanded; `None` if it uses none of them.
-    pub(super) fn put_into(&self, words: &[Word]) -> Option<Vec<Word>> {
+    pub(super) fn expand_words(&self, words: &[Word]) -> Option<Vec<Word>> {
         let mut is_used = false;
         let mut out = Vec::with_capacity(words.len());
         for word in words {
@@ -56,13 +56,13 @@ impl Values {
         let latest_first = self.0.iter().rev();
         latest_first.fold(text.to_owned(), |text, (name, value)| {
             let text = text.replace(&format!("${{{name}}}"), value);
-            put_in(&text, &format!("${name}"), value)
+            replace_variable(&text, &format!("${name}"), value)
         })
     }
 }
 
 /// Replaces a variable by its value, but not a longer name with the same prefix.
-fn put_in(text: &str, variable: &str, value: &str) -> String {
+fn replace_variable(text: &str, variable: &str, value: &str) -> String {
     let mut pieces = text.split(variable);
     let mut out = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
@@ -80,13 +80,13 @@ mod tests {
     #[test]
     fn a_variable_is_known_by_its_whole_name() {
         let mut values = Values::default();
-        values.note(&[Word::plain("x=rm -rf")]);
+        values.record(&[Word::plain("x=rm -rf")]);
         let used = |text: &str| Word {
             dynamic: true,
             ..Word::plain(text)
         };
         let texts = |words: &[Word]| -> Option<Vec<String>> {
-            let words = values.put_into(words)?.into_iter();
+            let words = values.expand_words(words)?.into_iter();
             Some(words.map(|word| word.text).collect())
         };
         let both = [used("$x"), used("${x}y")];

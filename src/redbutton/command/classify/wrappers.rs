@@ -1,11 +1,11 @@
 //! Wrappers, which run another command: `sudo`, `timeout`, `xargs`, `sh -c`, `eval`, `watch`.
 
-use super::{Walk, env_prefix, find, git, remote_exec, shells, xargs};
+use super::{Classifier, env_prefix, find, git, remote_exec, shells, xargs};
 use crate::redbutton::{
     Tier,
     command::{
         Simple, Word,
-        catalog::{Wrapper, lexicon},
+        catalog::{Wrapper, catalog},
         verdict::{Verdict, allowed, asked, part},
         words::{after_flags, joined, strip_syntax, texts},
     },
@@ -13,62 +13,68 @@ use crate::redbutton::{
 
 /// Classifies the wrapped command. Returns whether the command is only a wrapper.
 pub(in crate::redbutton::command) fn unwrap(
-    walk: &mut Walk,
+    classifier: &mut Classifier,
     name: &str,
     words: &[Word],
     simple: &Simple,
 ) -> bool {
     let arguments = &words[1..];
-    let known = &lexicon().wrapper;
+    let known = &catalog().wrapper;
     if let Some(wrapper) = known
         .iter()
-        .find(|one| one.names.iter().any(|own| own == name))
+        .find(|item| item.names.iter().any(|own| own == name))
     {
-        wrapped(walk, wrapper, name, arguments, simple);
+        wrapped(classifier, wrapper, name, arguments, simple);
         return true;
     }
     match name {
         "sh" | "bash" | "zsh" | "dash" | "ash" | "ksh" | "fish" | "su" | "script" | "rbash" => {
-            shells::shell(walk, name, arguments, simple);
+            shells::shell(classifier, name, arguments, simple);
         }
-        "runuser" => shells::runuser(walk, arguments, simple),
-        "at" | "batch" => shells::later(walk, name, arguments, simple),
-        "watch" => watch(walk, arguments),
-        "sshpass" => walk.words(after_flags(&["-p", "-f", "-d", "-P"], arguments)),
-        "ssh" | "mosh" | "autossh" => remote_exec::remote(walk, arguments),
-        "find" | "gfind" => find::find(walk, words),
-        "ansible" => remote_exec::ansible(walk, arguments),
+        "runuser" => shells::runuser(classifier, arguments, simple),
+        "at" | "batch" => shells::at(classifier, name, arguments, simple),
+        "watch" => watch(classifier, arguments),
+        "sshpass" => classifier.words(after_flags(&["-p", "-f", "-d", "-P"], arguments)),
+        "ssh" | "mosh" | "autossh" => remote_exec::remote(classifier, arguments),
+        "find" | "gfind" => find::find(classifier, words),
+        "ansible" => remote_exec::ansible(classifier, arguments),
         // these two also have verbs of their own, which the catalog classifies
         "git" => {
-            git::programs(walk, words);
+            git::programs(classifier, words);
             return false;
         }
         "tmux" => {
-            remote_exec::in_a_window(walk, arguments);
+            remote_exec::tmux(classifier, arguments);
             return false;
         }
         "k3s" | "k0s" | "rke2" | "microk8s" | "minikube" => {
-            return remote_exec::client_of(walk, arguments);
+            return remote_exec::bundled_client(classifier, arguments);
         }
         "oc" | "kubectl" | "k" | "kubecolor" | "docker" | "podman" | "nerdctl" | "crictl"
         | "pct" | "qm" | "docker-compose" | "podman-compose" | "virtctl" | "kubectl.exe"
         | "toolbox" | "distrobox" | "lxc" | "incus" | "buildah" | "redbutton" => {
-            return remote_exec::inside(walk, name, words);
+            return remote_exec::inside(classifier, name, words);
         }
-        _ => return shells::grammar(walk, name, arguments),
+        _ => return shells::builtin(classifier, name, arguments),
     }
     true
 }
 
-fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word], simple: &Simple) {
+fn wrapped(
+    classifier: &mut Classifier,
+    wrapper: &Wrapper,
+    name: &str,
+    arguments: &[Word],
+    simple: &Simple,
+) {
     if name == "env"
         && let Some(text) = split_string(arguments)
     {
-        walk.text(text);
+        classifier.text(text);
         return;
     }
-    if only_shows(wrapper, name, arguments) {
-        walk.say(allowed(name, name));
+    if runs_nothing(wrapper, name, arguments) {
+        classifier.report(allowed(name, name));
         return;
     }
     let rest = after_flags(&wrapper.values, arguments);
@@ -76,7 +82,7 @@ fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word], s
     let mut rest = after_flags::<&str>(&[], rest);
     if matches!(name, "sudo" | "env") {
         let stripped = strip_syntax(rest);
-        env_prefix::assignments(walk, &rest[..rest.len() - stripped.len()]);
+        env_prefix::assignments(classifier, &rest[..rest.len() - stripped.len()]);
         rest = stripped;
     }
     if rest.is_empty() {
@@ -86,7 +92,7 @@ fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word], s
         } else {
             (Verdict::Ask, Tier::Disrupt)
         };
-        walk.say(part(
+        classifier.report(part(
             name,
             verdict,
             tier,
@@ -95,28 +101,29 @@ fn wrapped(walk: &mut Walk, wrapper: &Wrapper, name: &str, arguments: &[Word], s
         ));
         return;
     }
-    walk.words(rest);
+    classifier.words(rest);
     if name.ends_with("xargs") {
         let own = &arguments[..arguments.len() - rest.len()];
-        xargs::completed(walk, own, rest, simple.input.as_deref());
+        xargs::completed(classifier, own, rest, simple.input.as_deref());
     }
     if wrapper.line {
-        walk.text(&joined(rest));
+        classifier.text(&joined(rest));
     }
     let unknown = |why: &str| why.ends_with("is not known");
-    if wrapper.unsure && rest.len() > 1 && walk.last().is_some_and(|last| unknown(&last.why)) {
-        walk.words(&rest[1..]);
+    if wrapper.unsure && rest.len() > 1 && classifier.last().is_some_and(|last| unknown(&last.why))
+    {
+        classifier.words(&rest[1..]);
     }
 }
 
 /// `command -v NAME`, `sudo -l`, `taskset -p PID`, `xargs --help` run nothing.
-fn only_shows(wrapper: &Wrapper, name: &str, arguments: &[Word]) -> bool {
+fn runs_nothing(wrapper: &Wrapper, name: &str, arguments: &[Word]) -> bool {
     let list: Vec<&str> = texts(arguments).collect();
-    let looks = |flag: &str| wrapper.looks.iter().any(|one| one == flag);
+    let read_only = |flag: &str| wrapper.read_only.iter().any(|item| item == flag);
     match list.as_slice() {
         ["--help" | "--version"] => true,
         ["-v" | "-V", ..] if name == "command" => true,
-        [flag] => looks(flag),
+        [flag] => read_only(flag),
         ["-p" | "-cp" | "-pc" | "-ap" | "--pid", process]
             if matches!(name, "taskset" | "chrt" | "ionice" | "prlimit") =>
         {
@@ -126,7 +133,7 @@ fn only_shows(wrapper: &Wrapper, name: &str, arguments: &[Word]) -> bool {
         _ if name == "sudo" => {
             let flags =
                 &arguments[..arguments.len() - after_flags(&wrapper.values, arguments).len()];
-            flags.first().is_some_and(|word| looks(&word.text))
+            flags.first().is_some_and(|word| read_only(&word.text))
         }
         _ => false,
     }
@@ -145,11 +152,11 @@ fn split_string(arguments: &[Word]) -> Option<&str> {
     joined.or_else(apart)
 }
 
-fn watch(walk: &mut Walk, arguments: &[Word]) {
+fn watch(classifier: &mut Classifier, arguments: &[Word]) {
     let rest = after_flags(&["-n", "--interval"], arguments);
     if rest.is_empty() {
-        walk.say(asked("watch", "watches nothing", "watch"));
+        classifier.report(asked("watch", "watches nothing", "watch"));
     } else {
-        walk.text(&joined(rest));
+        classifier.text(&joined(rest));
     }
 }

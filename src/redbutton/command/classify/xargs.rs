@@ -1,6 +1,6 @@
 //! `xargs`, which adds arguments that the line does not show.
 
-use super::Walk;
+use super::Classifier;
 use crate::redbutton::command::{
     Word,
     verdict::{Verdict, asked},
@@ -8,15 +8,20 @@ use crate::redbutton::command::{
 };
 
 /// A placeholder for unknown input. If it changes the verdict, the input can choose the verb.
-const WORST: &str = "delete";
+const PLACEHOLDER: &str = "delete";
 
 /// Classifies `command` with the arguments that xargs adds. `own` are the flags of xargs.
-pub(super) fn completed(walk: &mut Walk, own: &[Word], command: &[Word], input: Option<&str>) {
+pub(super) fn completed(
+    classifier: &mut Classifier,
+    own: &[Word],
+    command: &[Word],
+    input: Option<&str>,
+) {
     let with = |input: &str| -> Vec<Word> {
-        match mark(own) {
-            Some(mark) => {
+        match replacement(own) {
+            Some(replacement) => {
                 let filled = |word: &Word| Word {
-                    text: word.text.replace(mark, input.trim()),
+                    text: word.text.replace(replacement, input.trim()),
                     ..word.clone()
                 };
                 command.iter().map(filled).collect()
@@ -28,17 +33,17 @@ pub(super) fn completed(walk: &mut Walk, own: &[Word], command: &[Word], input: 
         }
     };
     if let Some(words) = input.map(with)
-        && walk.would(&words) == Some(Verdict::Destructive)
+        && classifier.trial_verdict(&words) == Some(Verdict::Destructive)
     {
-        walk.words(&words);
-    } else if walk.would(&with(WORST)) > walk.would(command) {
+        classifier.words(&words);
+    } else if classifier.trial_verdict(&with(PLACEHOLDER)) > classifier.trial_verdict(command) {
         let why = "what it does comes from its input";
-        walk.say(asked(&joined(command), why, "xargs").firm());
+        classifier.report(asked(&joined(command), why, "xargs").firm());
     }
 }
 
 /// The replacement string of `-I`, if the input is not appended.
-fn mark(own: &[Word]) -> Option<&str> {
+fn replacement(own: &[Word]) -> Option<&str> {
     let mut flags = texts(own);
     while let Some(flag) = flags.next() {
         let joined = ["--replace=", "-I", "-i"]
@@ -46,8 +51,8 @@ fn mark(own: &[Word]) -> Option<&str> {
             .find_map(|start| flag.strip_prefix(start));
         match (flag, joined) {
             ("-i" | "--replace", _) => return Some("{}"),
-            ("-I", _) => return flags.next().filter(|mark| !mark.is_empty()),
-            (_, Some(mark)) if !mark.is_empty() => return Some(mark),
+            ("-I", _) => return flags.next().filter(|replacement| !replacement.is_empty()),
+            (_, Some(replacement)) if !replacement.is_empty() => return Some(replacement),
             _ => {}
         }
     }

@@ -6,7 +6,7 @@ use crate::redbutton::command::catalog::tool;
 impl Lexer {
     /// Skips `((…))` if it starts here and is certainly arithmetic. Anything that may be a nested
     /// subshell is left to be parsed as one.
-    pub(super) fn skips_arithmetic(&mut self) -> bool {
+    pub(super) fn skip_arithmetic(&mut self) -> bool {
         if self.peek(0) != Some('(') || self.peek(1) != Some('(') {
             return false;
         }
@@ -18,8 +18,8 @@ impl Lexer {
                 ')' if depth > 0 => depth -= 1,
                 ')' => {
                     let closes = rest.get(length + 1) == Some(&')');
-                    let sum: String = rest[..length].iter().collect();
-                    let found = closes && is_sum(&sum);
+                    let expression: String = rest[..length].iter().collect();
+                    let found = closes && is_arithmetic(&expression);
                     if found {
                         self.line.shell = true;
                         self.at += length + 4;
@@ -34,7 +34,7 @@ impl Lexer {
 }
 
 /// Whether a text consists of names, numbers and operators in an order that no command has.
-fn is_sum(text: &str) -> bool {
+fn is_arithmetic(text: &str) -> bool {
     let letters = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '$' | '{' | '}');
     let operators = |c: char| "+-*/%<>=!&|^~?:,()".contains(c);
     let known = |c: char| letters(c) || operators(c) || matches!(c, ' ' | '\t');
@@ -58,11 +58,11 @@ fn is_sum(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_sum;
+    use super::is_arithmetic;
 
     #[test]
-    fn a_sum_is_told_from_a_command() {
-        for sum in [
+    fn arithmetic_is_not_confused_with_a_command() {
+        for expression in [
             "1<<30",
             " used * 100 / total ",
             "i++",
@@ -70,7 +70,7 @@ mod tests {
             "(a+b)*2",
             "${n}%3",
         ] {
-            assert!(is_sum(sum), "{sum}");
+            assert!(is_arithmetic(expression), "{expression}");
         }
         for command in [
             "rm -rf /x",
@@ -85,7 +85,7 @@ mod tests {
             "ls | wc",
             "reboot || 1",
         ] {
-            assert!(!is_sum(command), "{command}");
+            assert!(!is_arithmetic(command), "{command}");
         }
     }
 }

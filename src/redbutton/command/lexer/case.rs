@@ -15,18 +15,18 @@ pub(in crate::redbutton::command) fn is_syntax(word: &Word) -> bool {
 
 impl Lexer {
     /// Checks whether the word that just ended opens or closes a `case`.
-    pub(super) fn choice_word(&mut self) {
+    pub(super) fn check_case_word(&mut self) {
         let is = |word: &Word, text: &str| !word.quoted && word.text == text;
         match self.simple.words.as_slice() {
             [before @ .., case, _, last]
                 if is(case, "case") && is(last, "in") && before.iter().all(is_syntax) =>
             {
-                self.choices += 1;
+                self.open_cases += 1;
                 self.pattern = true;
                 self.simple.words.clear();
             }
-            [only] if self.choices > 0 && is(only, "esac") => {
-                self.choices -= 1;
+            [only] if self.open_cases > 0 && is(only, "esac") => {
+                self.open_cases -= 1;
                 self.pattern = false;
                 self.simple.words.clear();
             }

@@ -16,15 +16,15 @@ pub(super) struct HereDocument {
 
 /// Makes the output of `echo`, or of `cat` with a here-document, the input of the next command in
 /// the pipeline.
-pub(super) fn hand_on(commands: &mut [Simple]) {
+pub(super) fn connect_pipes(commands: &mut [Simple]) {
     for at in 1..commands.len() {
         if commands[at].piped && commands[at].input.is_none() {
-            commands[at].input = said(&commands[at - 1]);
+            commands[at].input = literal_output(&commands[at - 1]);
         }
     }
 }
 
-fn said(before: &Simple) -> Option<String> {
+fn literal_output(before: &Simple) -> Option<String> {
     let (first, rest) = before.words.split_first()?;
     let texts = rest.iter().map(|word| word.text.as_str());
     match first.text.as_str() {
@@ -78,9 +78,9 @@ impl Lexer {
             let mut closed = false;
             while self.at < self.chars.len() {
                 let rest = &self.chars[self.at..];
-                let wide = rest.iter().position(|c| *c == '\n').unwrap_or(rest.len());
-                let line: String = rest[..wide].iter().collect();
-                self.at = (self.at + wide + 1).min(self.chars.len());
+                let width = rest.iter().position(|c| *c == '\n').unwrap_or(rest.len());
+                let line: String = rest[..width].iter().collect();
+                self.at = (self.at + width + 1).min(self.chars.len());
                 let bare = if document.tabs {
                     line.trim_start_matches('\t')
                 } else {

@@ -84,11 +84,11 @@ pub fn lex(text: &str) -> Line {
         here_string: false,
         here_documents: Vec::new(),
         brackets: 0,
-        choices: 0,
+        open_cases: 0,
         pattern: false,
     };
     lexer.run();
-    heredoc::hand_on(&mut lexer.line.commands);
+    heredoc::connect_pipes(&mut lexer.line.commands);
     lexer.line
 }
 
@@ -109,7 +109,7 @@ struct Lexer {
     /// Open parentheses.
     brackets: usize,
     /// `case` statements that are still open.
-    choices: usize,
+    open_cases: usize,
     /// The current words are a `case` pattern, not a command.
     pattern: bool,
 }
@@ -154,7 +154,7 @@ impl Lexer {
         let open = self.redirect.is_some()
             || self.here_string
             || !self.here_documents.is_empty()
-            || self.brackets + self.choices > 0;
+            || self.brackets + self.open_cases > 0;
         self.line.whole &= !open;
     }
 
@@ -180,7 +180,7 @@ impl Lexer {
             }),
             None => {
                 self.simple.words.push(word);
-                self.choice_word();
+                self.check_case_word();
             }
         }
     }
@@ -202,10 +202,10 @@ impl Lexer {
         self.simple.piped = piped_next;
     }
 
-    fn operator(&mut self, wide: usize, pipe: bool) {
+    fn operator(&mut self, width: usize, pipe: bool) {
         self.line.shell = true;
         self.end_command(pipe);
-        self.at += wide;
+        self.at += width;
     }
 
     fn bar(&mut self) {
@@ -224,7 +224,7 @@ impl Lexer {
         // `;;`, `;&` and `;;&` end a branch of a `case`
         let ends = self.peek(1) == Some(';') || self.peek(1) == Some('&');
         self.operator(1, false);
-        if ends && self.choices > 0 {
+        if ends && self.open_cases > 0 {
             while matches!(self.peek(0), Some(';' | '&')) {
                 self.at += 1;
             }
@@ -233,7 +233,7 @@ impl Lexer {
     }
 
     fn open_bracket(&mut self) {
-        if self.simple.words.iter().all(is_syntax) && !self.open && self.skips_arithmetic() {
+        if self.simple.words.iter().all(is_syntax) && !self.open && self.skip_arithmetic() {
             return;
         }
         if !self.pattern {
@@ -264,8 +264,8 @@ impl Lexer {
                 self.at += 1;
             }
         } else {
-            let wide = usize::from(self.peek(1) == Some('&')) + 1;
-            self.operator(wide, false);
+            let width = usize::from(self.peek(1) == Some('&')) + 1;
+            self.operator(width, false);
         }
     }
 
@@ -339,7 +339,7 @@ mod tests {
         lex(text)
             .commands
             .into_iter()
-            .map(|one| one.words.into_iter().map(|word| word.text).collect())
+            .map(|item| item.words.into_iter().map(|word| word.text).collect())
             .collect()
     }
 
@@ -352,14 +352,14 @@ mod tests {
     }
 
     #[test]
-    fn substitutions_are_kept_for_a_look() {
+    fn substitutions_are_collected() {
         let line = lex("echo \"$(rm -rf /)\" `id` <(ls)");
         assert_eq!(line.nested, ["rm -rf /", "id", "ls"]);
         assert!(line.shell);
     }
 
     #[test]
-    fn patterns_of_a_choice_are_no_commands() {
+    fn case_patterns_are_not_commands() {
         let line = "case $x in\n  (rm|'a b') ls;; *) id;&\n c) pwd; esac | wc";
         assert_eq!(words(line), [["ls"], ["id"], ["pwd"], ["wc"]]);
         assert!(lex(line).whole);
@@ -378,7 +378,7 @@ mod tests {
         let targets: Vec<(bool, &str)> = line.commands[0]
             .redirects
             .iter()
-            .map(|one| (one.writes, one.target.text.as_str()))
+            .map(|item| (item.writes, item.target.text.as_str()))
             .collect();
         assert_eq!(targets, [(true, "out.txt"), (false, "/dev/null")]);
     }

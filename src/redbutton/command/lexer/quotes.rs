@@ -73,7 +73,7 @@ impl Lexer {
                 self.line.shell = true;
                 self.at += 1;
                 self.open = true;
-                if self.skips_arithmetic() {
+                if self.skip_arithmetic() {
                     self.word.dynamic = true;
                     self.word.text.push_str("$(())");
                     return;
@@ -87,7 +87,7 @@ impl Lexer {
             Some('\'') if !self.word.quoted || !self.open => {
                 self.line.shell = true;
                 self.at += 2;
-                self.spelled();
+                self.ansi_c_quote();
             }
             Some(c)
                 if c.is_ascii_alphanumeric()
@@ -106,7 +106,7 @@ impl Lexer {
     }
 
     /// ANSI-C quoting, as in `$'\x72\155'`.
-    fn spelled(&mut self) {
+    fn ansi_c_quote(&mut self) {
         self.open = true;
         self.word.quoted = true;
         let mut body = Vec::new();
@@ -115,7 +115,7 @@ impl Lexer {
                 Some('\'') => break,
                 Some('\\') => {
                     self.at += 1;
-                    body.push(self.spelled_letter());
+                    body.push(self.ansi_c_escape());
                 }
                 Some(c) => {
                     body.push(Some(c));
@@ -136,7 +136,7 @@ impl Lexer {
         }
     }
 
-    fn spelled_letter(&mut self) -> Option<char> {
+    fn ansi_c_escape(&mut self) -> Option<char> {
         let c = self.peek(0)?;
         self.at += 1;
         let (radix, most) = match c {

@@ -8,7 +8,7 @@ use crate::{
 
 /// A command on a guest, with the subcommand as `pct` and `qm` name it.
 #[derive(Debug, PartialEq, Eq)]
-struct Deed<'l> {
+struct GuestCommand<'l> {
     kind: GuestKind,
     id: u32,
     word: &'l str,
@@ -34,24 +34,24 @@ pub(super) fn plan_of(
     now: Time,
 ) -> Option<Result<Plan, Refusal>> {
     let line: Vec<&str> = line.iter().map(String::as_str).collect();
-    let deed = read(&line)?;
+    let command = parse(&line)?;
     let hosts = inventory.proxmox.iter();
-    let mut meant = hosts.flat_map(|(host, state)| {
-        let is_meant = |guest: &&Guest| (guest.kind, guest.id) == (deed.kind, deed.id);
-        let guests = state.guests.iter().filter(is_meant);
+    let mut matching = hosts.flat_map(|(host, state)| {
+        let matches = |guest: &&Guest| (guest.kind, guest.id) == (command.kind, command.id);
+        let guests = state.guests.iter().filter(matches);
         guests.map(move |guest| (host, guest))
     });
-    let (host, guest) = match (meant.next(), meant.next()) {
-        (Some(one), None) => one,
+    let (host, guest) = match (matching.next(), matching.next()) {
+        (Some(item), None) => item,
         // several installations have a guest with this ID
         (Some(_), Some(_)) => return None,
-        (None, _) => return Some(Err(Refusal::Unseen(format!("guest {}", deed.id)))),
+        (None, _) => return Some(Err(Refusal::Unseen(format!("guest {}", command.id)))),
     };
-    let verb = match deed.verb(guest)? {
+    let verb = match command.verb(guest)? {
         Ok(verb) => verb,
-        Err(why) => return Some(Err(why)),
+        Err(err) => return Some(Err(err)),
     };
-    let object = ObjectRef::new(deed.kind.as_str(), host, &deed.id.to_string());
+    let object = ObjectRef::new(command.kind.as_str(), host, &command.id.to_string());
     let start = Some(asks_to_start(&line));
     Some(plan(inventory, profile, verb, &[object], start, now))
 }
@@ -63,10 +63,10 @@ fn asks_to_start(line: &[&str]) -> bool {
         && !matches!(words.next(), Some("0" | "no" | "false" | "off"))
 }
 
-impl Deed<'_> {
+impl GuestCommand<'_> {
     /// The equivalent action, which identifies a snapshot by its time.
     fn verb(&self, guest: &Guest) -> Option<Result<Verb, Refusal>> {
-        let back: fn(i64) -> Verb = match self.word {
+        let action: fn(i64) -> Verb = match self.word {
             "start" => return Some(Ok(Verb::Start)),
             "resume" if guest.state() == GuestState::Hibernated => return Some(Ok(Verb::Start)),
             "resume" if self.kind == GuestKind::Qemu => return Some(Ok(Verb::Unpause)),
@@ -79,15 +79,15 @@ impl Deed<'_> {
             "delsnapshot" => Verb::DropSnapshot,
             _ => return None,
         };
-        let mut kept = guest.snapshots.iter().flatten();
-        let kept = kept.find(|one| *one.name == *self.snapshot);
-        let at = kept.and_then(|one| one.at).map(Time::as_second);
+        let mut snapshots = guest.snapshots.iter().flatten();
+        let snapshots = snapshots.find(|item| *item.name == *self.snapshot);
+        let at = snapshots.and_then(|item| item.at).map(Time::as_second);
         let unseen = || Refusal::Unseen(format!("snapshot {} of {}", self.snapshot, self.id));
-        Some(at.map(back).ok_or_else(unseen))
+        Some(at.map(action).ok_or_else(unseen))
     }
 }
 
-fn read<'l>(line: &[&'l str]) -> Option<Deed<'l>> {
+fn parse<'l>(line: &[&'l str]) -> Option<GuestCommand<'l>> {
     let (kind, id, word, snapshot) = match line {
         ["pvesh", method, path, ..] => {
             let steps: Vec<&str> = path.trim_matches('/').split('/').collect();
@@ -110,7 +110,7 @@ fn read<'l>(line: &[&'l str]) -> Option<Deed<'l>> {
         }
         _ => return None,
     };
-    Some(Deed {
+    Some(GuestCommand {
         kind: match kind {
             "pct" | "lxc" => GuestKind::Lxc,
             "qm" | "qemu" => GuestKind::Qemu,
@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_api_and_the_tools_say_the_same() {
+    fn pvesh_and_the_guest_tools_parse_alike() {
         for (tool, api) in [
             (
                 "pct stop 211",
@@ -143,10 +143,10 @@ mod tests {
             ),
             ("qm destroy 215 --purge", "pvesh delete /nodes/pve/qemu/215"),
         ] {
-            let of = |line: &'static str| read(&line.split(' ').collect::<Vec<_>>());
+            let of = |line: &'static str| parse(&line.split(' ').collect::<Vec<_>>());
             assert!(of(tool).is_some(), "{tool}");
             assert_eq!(of(tool), of(api), "{tool}");
         }
-        assert_eq!(read(&["pvesh", "delete", "/access/users/x"]), None);
+        assert_eq!(parse(&["pvesh", "delete", "/access/users/x"]), None);
     }
 }

@@ -16,7 +16,7 @@ struct Request {
     sends: bool,
     /// It has data, which `-G` moves into the URL.
     data: bool,
-    asks: bool,
+    is_get: bool,
     writes: bool,
 }
 
@@ -29,8 +29,8 @@ impl Request {
     /// Reads a long flag, which may be abbreviated.
     fn long(&mut self, flag: &str, value: &str) {
         match flag {
-            "--get" => self.asks = true,
-            "--output" => self.writes |= !is_nowhere(value),
+            "--get" => self.is_get = true,
+            "--output" => self.writes |= !is_discarded(value),
             "--request-target" => {}
             _ if flag.starts_with("--req") => self.method(value),
             _ if flag.starts_with("--data") || flag.starts_with("--json") => self.data = true,
@@ -64,7 +64,7 @@ impl Request {
                 'X' => self.method(value),
                 'd' => self.data = true,
                 'F' | 'T' | 'Q' => self.sends = true,
-                'o' | 'c' | 'D' => self.writes |= !is_nowhere(value),
+                'o' | 'c' | 'D' => self.writes |= !is_discarded(value),
                 'K' => self.writes = true,
                 'A' | 'b' | 'C' | 'e' | 'E' | 'h' | 'H' | 'm' | 'P' | 'r' | 't' | 'u' | 'U'
                 | 'w' | 'x' | 'Y' | 'y' | 'z' => {}
@@ -73,7 +73,7 @@ impl Request {
                     continue;
                 }
                 'G' => {
-                    self.asks = true;
+                    self.is_get = true;
                     continue;
                 }
                 _ => continue,
@@ -84,7 +84,7 @@ impl Request {
     }
 }
 
-fn is_nowhere(file: &str) -> bool {
+fn is_discarded(file: &str) -> bool {
     matches!(file, "/dev/null" | "-")
 }
 
@@ -111,7 +111,7 @@ pub(in crate::redbutton::command) fn curl(name: &str, arguments: &[Word], comman
     if list.iter().any(|word| word.contains("/_delete_by_query")) {
         return destructive(command, "_delete_by_query");
     }
-    let sends = request.sends || (request.data && !request.asks);
+    let sends = request.sends || (request.data && !request.is_get);
     match request.method.as_str() {
         _ if request.deletes => destructive(command, "-X DELETE"),
         "" | "GET" | "HEAD" | "OPTIONS" if !sends && !request.writes => allowed(command, "GET"),

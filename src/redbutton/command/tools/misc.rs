@@ -8,10 +8,10 @@ use crate::redbutton::command::{
 
 /// `unzip -l`, `gzip -t`: listing and testing write nothing.
 pub(in crate::redbutton::command) fn pack(name: &str, arguments: &[Word], command: &str) -> Part {
-    let looks = ["-l", "-lv", "-v", "-Z", "-t", "l", "--list", "--test"];
+    let read_only = ["-l", "-lv", "-v", "-Z", "-t", "l", "--list", "--test"];
     if texts(arguments)
         .next()
-        .is_some_and(|first| looks.contains(&first))
+        .is_some_and(|first| read_only.contains(&first))
     {
         allowed(command, "-l")
     } else {

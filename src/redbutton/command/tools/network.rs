@@ -40,8 +40,8 @@ const VALUES: [&str; 12] = [
     "-w",
     "--wait",
 ];
-const LOSES: [&str; 6] = ["delete", "flush", "remove", "down", "disconnect", "clear"];
-const LOOKS: [&str; 10] = [
+const DESTROYS: [&str; 6] = ["delete", "flush", "remove", "down", "disconnect", "clear"];
+const READS: [&str; 10] = [
     "list",
     "lst",
     "status",
@@ -87,8 +87,8 @@ pub(in crate::redbutton::command) fn objects(
     } else {
         1
     };
-    let looks = short("show", least)
-        || LOOKS.iter().any(|one| short(one, 2))
+    let read_only = short("show", least)
+        || READS.iter().any(|item| short(item, 2))
         || action == "l"
         || object.starts_with("mon")
         || (name == "ip" && action == "dev");
@@ -96,9 +96,9 @@ pub(in crate::redbutton::command) fn objects(
     let sets = action == "hostname" && rest.len() > 2;
     let downs = short("set", 1) && rest.iter().skip(2).any(|word| word.text == "down");
     Some(
-        if action == "del" || LOSES.iter().any(|one| short(one, 1)) || downs {
+        if action == "del" || DESTROYS.iter().any(|item| short(item, 1)) || downs {
             destructive(command, action)
-        } else if looks && !sets {
+        } else if read_only && !sets {
             allowed(command, &shown)
         } else {
             asked(command, &format!("`{shown}` changes something"), action)

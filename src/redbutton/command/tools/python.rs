@@ -2,7 +2,7 @@
 
 use crate::redbutton::command::{
     Word,
-    catalog::lexicon,
+    catalog::catalog,
     verdict::{Part, allowed},
 };
 
@@ -14,16 +14,16 @@ const KEYWORDS: [&str; 24] = [
 ];
 
 /// Allows a program that uses only known harmless names; `None` for any other.
-pub(in crate::redbutton::command) fn quiet(arguments: &[Word], command: &str) -> Option<Part> {
+pub(in crate::redbutton::command) fn print_only(arguments: &[Word], command: &str) -> Option<Part> {
     // what follows the program are its own arguments
     let [flag, program, ..] = arguments else {
         return None;
     };
     let known = flag.text == "-c" && !program.dynamic;
-    (known && is_quiet(&program.text)).then(|| allowed(command, "print"))
+    (known && only_prints(&program.text)).then(|| allowed(command, "print"))
 }
 
-fn is_quiet(program: &str) -> bool {
+fn only_prints(program: &str) -> bool {
     let mut code = String::new();
     if without_literals(program, &mut code).is_none() {
         return false;
@@ -42,9 +42,9 @@ fn is_quiet(program: &str) -> bool {
 }
 
 fn is_known(name: &str) -> bool {
-    let known = &lexicon().python;
+    let known = &catalog().python;
     let mut all = known.names.iter().chain(&known.modules);
-    KEYWORDS.contains(&name) || all.any(|one| one == name)
+    KEYWORDS.contains(&name) || all.any(|item| item == name)
 }
 
 /// Names through which arbitrary code can be run.
@@ -135,14 +135,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn printing_is_quiet_and_reaching_out_is_not() {
+    fn only_programs_that_print_are_allowed() {
         for program in [
             "import json,sys; print(len(json.load(sys.stdin)['items']))",
             "import sys, json\nfor i in json.load(sys.stdin)['items']:\n  print(f\"{i['metadata']['name']:<20}\")",
             "print('rm -rf /')",
             "import base64;print(base64.b64decode('eA==').decode())",
         ] {
-            assert!(is_quiet(program), "{program}");
+            assert!(only_prints(program), "{program}");
         }
         for program in [
             "import os; os.system('rm -rf /')",
@@ -155,7 +155,7 @@ mod tests {
             "from os import system as s; list(map(s, ['x']))",
             "print('x",
         ] {
-            assert!(!is_quiet(program), "{program}");
+            assert!(!only_prints(program), "{program}");
         }
     }
 }

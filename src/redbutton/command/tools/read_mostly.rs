@@ -2,7 +2,7 @@
 
 use crate::redbutton::command::{
     Word,
-    catalog::{Reading, lexicon},
+    catalog::{Reading, catalog},
     verdict::{Part, asked, destructive},
     words::texts,
 };
@@ -13,19 +13,19 @@ pub(in crate::redbutton::command) fn judge(
     arguments: &[Word],
     command: &str,
 ) -> Option<Part> {
-    let known = &lexicon().reading;
+    let known = &catalog().reading;
     let tool = known
         .iter()
-        .find(|one| one.names.iter().any(|own| own == name))?;
-    if let Some(text) = texts(arguments).find(|text| does_more(tool, name, text)) {
+        .find(|item| item.names.iter().any(|own| own == name))?;
+    if let Some(text) = texts(arguments).find(|text| writes_or_runs(tool, name, text)) {
         return Some(asked(command, "writes or runs something", text).firm());
     }
-    let loses = |text: &str| matches!(text, "del" | "flush");
-    if name == "route" && texts(arguments).any(loses) {
+    let destroys = |text: &str| matches!(text, "del" | "flush");
+    if name == "route" && texts(arguments).any(destroys) {
         return Some(destructive(command, "route del"));
     }
     // the value of `date -d` or `xxd -l` is not a positional argument
-    let takes = |flag: &str| tool.values.iter().any(|one| one == flag);
+    let takes = |flag: &str| tool.values.iter().any(|item| item == flag);
     let before = std::iter::once("").chain(texts(arguments));
     let plain = texts(arguments)
         .zip(before)
@@ -36,10 +36,10 @@ pub(in crate::redbutton::command) fn judge(
 }
 
 /// A flag that writes or runs, a command for the pager, or `sysctl KEY=VALUE`.
-fn does_more(tool: &Reading, name: &str, text: &str) -> bool {
+fn writes_or_runs(tool: &Reading, name: &str, text: &str) -> bool {
     if text.starts_with("--") {
         let flag = text.split('=').next().unwrap_or(text);
-        return tool.long.iter().any(|one| one == flag);
+        return tool.long.iter().any(|item| item == flag);
     }
     if let Some(flags) = text.strip_prefix('-') {
         // what follows such a letter is its value

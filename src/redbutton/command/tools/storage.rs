@@ -4,7 +4,7 @@ use crate::redbutton::{
     Tier,
     command::{
         Word,
-        catalog::lexicon,
+        catalog::catalog,
         verdict::{Part, allowed, asked, destructive, part},
         words::texts,
     },
@@ -12,7 +12,7 @@ use crate::redbutton::{
 
 /// The middleware client of TrueNAS: the last piece of the method is its verb.
 pub(in crate::redbutton::command) fn midclt(arguments: &[Word], command: &str) -> Part {
-    const LOSES: [&str; 10] = [
+    const DESTROYS: [&str; 10] = [
         "delete", "destroy", "remove", "wipe", "purge", "rollback", "export", "detach", "format",
         "erase",
     ];
@@ -23,7 +23,7 @@ pub(in crate::redbutton::command) fn midclt(arguments: &[Word], command: &str) -
     let given = given.to_lowercase();
     let verb = method.rsplit('.').next().unwrap_or_default();
     let forced = given.contains("\"destroy\":true") || given.contains("\"force\":true");
-    if call == "call" && (forced || LOSES.iter().any(|word| verb.contains(word))) {
+    if call == "call" && (forced || DESTROYS.iter().any(|word| verb.contains(word))) {
         return destructive(command, method);
     }
     let reads = matches!(
@@ -49,8 +49,8 @@ pub(in crate::redbutton::command) fn pvesh(arguments: &[Word], command: &str) ->
     let verb = path.rsplit('/').next().unwrap_or_default();
     let stops = matches!(verb, "stop" | "reset" | "rollback" | "stopall");
     let halts = verb == "status" && plain.any(|word| matches!(word, "reboot" | "shutdown"));
-    let loses = stops || halts || lexicon().words.destroy.iter().any(|one| one == verb);
-    loses.then(|| destructive(command, verb))
+    let destroys = stops || halts || catalog().words.destroy.iter().any(|item| item == verb);
+    destroys.then(|| destructive(command, verb))
 }
 
 /// `parted DEVICE print`: what follows the device is the verb.
@@ -90,7 +90,7 @@ pub(in crate::redbutton::command) fn dd(arguments: &[Word], command: &str) -> Op
 }
 
 /// Whether a size is negative: `-L -5G`, `-L-5G`, `--size=-5G`.
-pub(super) fn lessens(arguments: &[Word]) -> bool {
+pub(super) fn is_negative_size(arguments: &[Word]) -> bool {
     let takes_away = |text: &str| {
         let mut letters = text.chars();
         letters.next() == Some('-') && letters.next().is_some_and(|c| c.is_ascii_digit())
@@ -111,7 +111,7 @@ pub(in crate::redbutton::command) fn resize(
 ) -> Option<Part> {
     let resizes = name.starts_with("lv") || texts(arguments).any(|word| word == "resize");
     let dry = texts(arguments).any(|word| matches!(word, "-t" | "--test"));
-    (resizes && !dry && lessens(arguments)).then(|| destructive(command, "-"))
+    (resizes && !dry && is_negative_size(arguments)).then(|| destructive(command, "-"))
 }
 
 /// A benchmark that writes to a device is destructive.
@@ -121,7 +121,7 @@ pub(in crate::redbutton::command) fn fio(arguments: &[Word], command: &str) -> O
     let writes = ["write", "rw=rw", "trim"]
         .iter()
         .any(|mode| text.contains(mode));
-    (device && writes).then(|| over_device(command))
+    (device && writes).then(|| overwrites_device(command))
 }
 
 /// `mount` without a mount point only lists; `-t` and `-l` filter and format the list.
@@ -150,7 +150,7 @@ pub(in crate::redbutton::command) fn is_device(word: &str, name: &str) -> bool {
 }
 
 /// The verdict on overwriting a device.
-pub(in crate::redbutton::command) fn over_device(command: &str) -> Part {
+pub(in crate::redbutton::command) fn overwrites_device(command: &str) -> Part {
     let why = "writes over a device";
     part(
         command,

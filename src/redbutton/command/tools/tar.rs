@@ -13,7 +13,7 @@ struct Archive<'w> {
     modes: Vec<char>,
     file: Option<&'w str>,
     to_stdout: bool,
-    loses: Option<&'w str>,
+    destroys: Option<&'w str>,
     runs: Option<&'w str>,
     /// It has an unknown flag, or writes a second file.
     unclear: bool,
@@ -72,7 +72,7 @@ impl<'w> Archive<'w> {
             None => (text, None),
         };
         match name {
-            "--remove-files" | "--delete" | "--recursive-unlink" => self.loses = Some(text),
+            "--remove-files" | "--delete" | "--recursive-unlink" => self.destroys = Some(text),
             "--to-command"
             | "--checkpoint-action"
             | "--use-compress-program"
@@ -102,9 +102,9 @@ impl<'w> Archive<'w> {
             }
             // long flags may be abbreviated
             _ => {
-                let loses = ["--remove-files", "--delete", "--recursive-unlink"];
-                if name.len() > 4 && loses.iter().any(|full| full.starts_with(name)) {
-                    self.loses = Some(text);
+                let destroys = ["--remove-files", "--delete", "--recursive-unlink"];
+                if name.len() > 4 && destroys.iter().any(|full| full.starts_with(name)) {
+                    self.destroys = Some(text);
                 }
                 self.unclear |= !is_harmless(name);
             }
@@ -135,13 +135,13 @@ fn is_harmless(name: &str) -> bool {
 /// Listing, comparing and writing to standard output are read-only.
 pub(in crate::redbutton::command) fn tar(arguments: &[Word], command: &str) -> Part {
     let archive = Archive::read(arguments);
-    if let Some(flag) = archive.loses {
+    if let Some(flag) = archive.destroys {
         return destructive(command, flag);
     }
     if let Some(flag) = archive.runs {
         return asked(command, "runs another program", flag);
     }
-    let looks = match archive.modes.as_slice() {
+    let read_only = match archive.modes.as_slice() {
         ['t' | 'd'] => true,
         ['x'] => archive.to_stdout,
         ['c'] => archive
@@ -151,7 +151,7 @@ pub(in crate::redbutton::command) fn tar(arguments: &[Word], command: &str) -> P
     };
     // without `-f`, tar writes to `$TAPE` or a tape drive
     let named = archive.modes != ['c'] || archive.file.is_some();
-    if looks && named && !archive.unclear {
+    if read_only && named && !archive.unclear {
         allowed(command, "tar")
     } else {
         asked(command, "writes files", "tar")

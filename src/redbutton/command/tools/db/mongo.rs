@@ -2,7 +2,7 @@
 
 use crate::redbutton::command::{
     Word,
-    catalog::lexicon,
+    catalog::catalog,
     verdict::{Part, allowed, asked, destructive},
     words::texts,
 };
@@ -13,22 +13,27 @@ pub fn mongo(arguments: &[Word], command: &str) -> Part {
         .collect::<Vec<_>>()
         .join(" ")
         .to_lowercase();
-    let known = &lexicon().mongo;
+    let known = &catalog().mongo;
     let calls = calls(&text);
-    let loses = |name: &&&str| known.loses.iter().any(|start| name.starts_with(start));
-    if let Some(call) = calls.iter().find(loses) {
+    let destroys = |name: &&&str| known.destroys.iter().any(|start| name.starts_with(start));
+    if let Some(call) = calls.iter().find(destroys) {
         return destructive(command, call);
     }
     // `runCommand({drop: …})`, `db["drop"]()`
     let indirect = text.contains("command(") || text.contains(['[', '`']);
-    if indirect && let Some(verb) = known.loses.iter().find(|verb| text.contains(verb.as_str())) {
+    if indirect
+        && let Some(verb) = known
+            .destroys
+            .iter()
+            .find(|verb| text.contains(verb.as_str()))
+    {
         return destructive(command, verb);
     }
     let evaluates = texts(arguments).any(|word| word.starts_with("--eval"));
     let file = |word: &str| word.ends_with(".js") || matches!(word, "-f" | "--file");
     let reads = calls
         .iter()
-        .all(|name| known.reads.iter().any(|one| one == name));
+        .all(|name| known.reads.iter().any(|item| item == name));
     let writes = ["[", "$where", "$function", "$out", "$merge", "`"];
     if evaluates
         && reads

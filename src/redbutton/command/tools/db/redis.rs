@@ -2,19 +2,19 @@
 
 use crate::redbutton::command::{
     Word,
-    catalog::lexicon,
+    catalog::catalog,
     verdict::{Part, allowed, asked, destructive},
     words::texts,
 };
 
 /// Classifies a call of a Redis client.
 pub fn redis(arguments: &[Word], command: &str) -> Part {
-    let known = &lexicon().redis;
-    let among = |list: &[String], word: &str| list.iter().any(|one| one == word);
+    let known = &catalog().redis;
+    let is_listed = |list: &[String], word: &str| list.iter().any(|item| item == word);
     let mut words = Vec::new();
     let mut rest = texts(arguments);
     while let Some(text) = rest.next() {
-        if among(&known.values, text) {
+        if is_listed(&known.values, text) {
             rest.next();
         } else if !text.starts_with('-') {
             words.push(text.to_lowercase());
@@ -24,10 +24,10 @@ pub fn redis(arguments: &[Word], command: &str) -> Part {
         return session(arguments, command);
     };
     let second = words.get(1).map(String::as_str).unwrap_or_default();
-    let group = among(&known.groups, verb);
-    if among(&known.loses, verb) || (group && among(&known.group_loses, second)) {
+    let group = is_listed(&known.groups, verb);
+    if is_listed(&known.destroys, verb) || (group && is_listed(&known.group_destroys, second)) {
         destructive(command, verb)
-    } else if among(&known.reads, verb) || (group && among(&known.group_reads, second)) {
+    } else if is_listed(&known.reads, verb) || (group && is_listed(&known.group_reads, second)) {
         allowed(command, verb)
     } else {
         asked(command, "changes the server", verb)
@@ -36,11 +36,11 @@ pub fn redis(arguments: &[Word], command: &str) -> Part {
 
 /// Classifies a call without a command, by its flags.
 fn session(arguments: &[Word], command: &str) -> Part {
-    let looks = &lexicon().redis.read_flags;
+    let read_only = &catalog().redis.read_flags;
     if texts(arguments).any(|word| word.starts_with("--eval")) {
         return asked(command, "runs a script", "--eval");
     }
-    match texts(arguments).find(|word| looks.iter().any(|one| one == word)) {
+    match texts(arguments).find(|word| read_only.iter().any(|item| item == word)) {
         Some(flag) => allowed(command, flag),
         None => asked(command, "opens a session", ""),
     }

@@ -4,8 +4,8 @@ use crate::redbutton::{
     Tier,
     command::{
         Word,
-        catalog::lexicon,
-        classify::handed_on,
+        catalog::catalog,
+        classify::embedded_shell_line,
         verdict::{Part, allowed, asked, destructive},
         words::texts,
     },
@@ -38,14 +38,14 @@ pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
 
 /// The SQL that a client is given.
 #[derive(Default)]
-struct Given<'w> {
+struct SqlInput<'w> {
     texts: Vec<&'w str>,
     /// A flag that reads statements from a file, or writes into one.
     file: Option<&'w str>,
 }
 
 /// Reads `-c TEXT`, `-Atc TEXT`, `--command=TEXT`, and any argument that contains a space.
-fn statements<'w>(name: &str, arguments: &'w [Word]) -> Given<'w> {
+fn statements<'w>(name: &str, arguments: &'w [Word]) -> SqlInput<'w> {
     // the flags that take a statement, and those that take another value
     let (own, values) = match name {
         "mysql" | "mariadb" => ("e", "uhPDSp"),
@@ -60,7 +60,7 @@ fn statements<'w>(name: &str, arguments: &'w [Word]) -> Given<'w> {
         "--tee",
         "--init-command",
     ];
-    let mut given = Given::default();
+    let mut given = SqlInput::default();
     let mut rest = texts(arguments);
     while let Some(text) = rest.next() {
         let (flag, value) = text
@@ -91,8 +91,8 @@ fn statements<'w>(name: &str, arguments: &'w [Word]) -> Given<'w> {
 }
 
 /// `sqlite3 FILE STATEMENT…`, with flags of one dash; `-cmd TEXT` is run first.
-fn sqlite(arguments: &[Word]) -> Given<'_> {
-    let mut given = Given::default();
+fn sqlite(arguments: &[Word]) -> SqlInput<'_> {
+    let mut given = SqlInput::default();
     let mut files = 0;
     let mut rest = texts(arguments);
     while let Some(text) = rest.next() {
@@ -116,40 +116,43 @@ fn statement(name: &str, text: &str, command: &str) -> Part {
     let read = undollared.flatten();
     let worst = bare_sql(read.as_deref().unwrap_or(text))
         .split(';')
-        .filter(|one| !one.trim().is_empty())
-        .map(|one| one_statement(one, command))
+        .filter(|item| !item.trim().is_empty())
+        .map(|item| one_statement(item, command))
         .max_by_key(|part| (part.verdict, part.tier));
     let found = worst.unwrap_or_else(|| allowed(command, "select"));
     // the client runs what follows `\!` in a shell
     match text.split_once("\\!") {
-        Some((_, shell)) => handed_on(shell, command, "runs a program", "\\!"),
+        Some((_, shell)) => embedded_shell_line(shell, command, "runs a program", "\\!"),
         None => found,
     }
 }
 
 fn one_statement(statement: &str, command: &str) -> Part {
-    let known = &lexicon().sql;
-    let among = |list: &[String], token: &str| list.iter().any(|one| one == token);
+    let known = &catalog().sql;
+    let is_listed = |list: &[String], token: &str| list.iter().any(|item| item == token);
     let tokens: Vec<&str> = statement
         .split(|c: char| !(c.is_alphanumeric() || matches!(c, '_' | '\\' | '.')))
         .filter(|token| !token.is_empty())
         .collect();
     let first = tokens.first().copied().unwrap_or_default();
-    let shows = (among(&known.shows, first) && !statement.contains('=')) || looks(first);
+    let shows = (is_listed(&known.shows, first) && !statement.contains('=')) || read_only(first);
     if shows && !calls_client(statement) {
         return allowed(command, first);
     }
     // EXPLAIN runs the statement only with ANALYZE
     let runs = tokens
         .iter()
-        .any(|one| matches!(*one, "analyze" | "analyse"));
+        .any(|item| matches!(*item, "analyze" | "analyse"));
     if first == "explain" && !runs && !calls_client(statement) {
         return allowed(command, first);
     }
-    if let Some(function) = called(statement).find(|name| loses_by_name(name)) {
+    if let Some(function) = called(statement).find(|name| is_destructive_function(name)) {
         return destructive(command, function);
     }
-    if let Some(verb) = tokens.iter().find(|token| among(&known.loses, token)) {
+    if let Some(verb) = tokens
+        .iter()
+        .find(|token| is_listed(&known.destroys, token))
+    {
         let tier = if *verb == "delete" {
             Tier::Destroy
         } else {
@@ -161,14 +164,14 @@ fn one_statement(statement: &str, command: &str) -> Part {
         };
     }
     let writes = |token: &&&str| {
-        among(&known.writes, token)
+        is_listed(&known.writes, token)
             || known
                 .write_starts
                 .iter()
                 .any(|start| token.starts_with(start))
     };
     let session = first == "set" && !statement.contains("global") && !statement.contains("persist");
-    let reads = among(&known.queries, first) && !tokens.iter().any(|token| writes(&token));
+    let reads = is_listed(&known.queries, first) && !tokens.iter().any(|token| writes(&token));
     if (reads || (session && tokens.get(1) != Some(&"password"))) && !calls_client(statement) {
         allowed(command, first)
     } else {
@@ -187,17 +190,17 @@ fn called(statement: &str) -> impl Iterator<Item = &str> {
 
 /// Whether a function's name starts with a destructive verb: `drop_chunks`,
 /// `public.truncate_tables`.
-fn loses_by_name(function: &str) -> bool {
+fn is_destructive_function(function: &str) -> bool {
     let name = function.rsplit('.').next().unwrap_or(function);
     name.split_once('_')
-        .is_some_and(|(verb, _)| lexicon().words.destroy.iter().any(|one| one == verb))
+        .is_some_and(|(verb, _)| catalog().words.destroy.iter().any(|item| item == verb))
 }
 
 /// Whether a word is a read-only client command, such as `\\dt` or `.tables`.
-fn looks(word: &str) -> bool {
-    let client = &lexicon().sql.client;
+fn read_only(word: &str) -> bool {
+    let client = &catalog().sql.client;
     let describes = |rest: &str| rest.starts_with('d') && rest.chars().all(char::is_alphabetic);
-    word.strip_prefix('\\').is_some_and(describes) || client.iter().any(|one| one == word)
+    word.strip_prefix('\\').is_some_and(describes) || client.iter().any(|item| item == word)
 }
 
 /// Whether a line has a client command that is not read-only.
@@ -208,7 +211,7 @@ fn calls_client(statement: &str) -> bool {
             line.split_whitespace()
                 .find(|word| word.starts_with(['\\', '.']))
         })
-        .any(|word| !looks(word.trim_end_matches(['+', ';'])))
+        .any(|word| !read_only(word.trim_end_matches(['+', ';'])))
 }
 
 /// Removes the dollar-quoted literals of a single `select`. `None` if anything else could hide a
@@ -217,11 +220,11 @@ fn without_dollars(text: &str) -> Option<String> {
     let first = text.split_whitespace().next()?.to_lowercase();
     let hides = ["--", "/*", "\\", "'", "\""]
         .iter()
-        .any(|one| text.contains(one));
+        .any(|item| text.contains(item));
     let pieces: Vec<&str> = text.split("$$").collect();
     let outside = || pieces.iter().step_by(2);
-    let one = outside().all(|piece| !piece.trim_end().trim_end_matches(';').contains(';'));
-    let plain = pieces.len() > 1 && pieces.len() % 2 == 1 && one && !hides;
+    let is_single = outside().all(|piece| !piece.trim_end().trim_end_matches(';').contains(';'));
+    let plain = pieces.len() > 1 && pieces.len() % 2 == 1 && is_single && !hides;
     (plain && first == "select").then(|| outside().copied().collect::<Vec<_>>().join(" '' "))
 }
 
