@@ -151,6 +151,6 @@ pub(super) fn asked(command: &str, why: &str, matched: &str) -> Part {
 
 /// A destructive command.
 pub(super) fn destructive(command: &str, matched: &str) -> Part {
-    let why = format!("`{matched}` loses something");
+    let why = format!("`{matched}` is destructive");
     part(command, Verdict::Destructive, Tier::Destroy, why, matched)
 }

@@ -51,7 +51,7 @@ pub(super) fn index(classifier: &mut Classifier, name: &str, words: &[Word]) {
         .find(inside)
         .filter(|_| EVALUATE.contains(&name))
     {
-        let why = "runs what stands in the index";
+        let why = "runs a command in an array index";
         classifier.report(part(text, Verdict::Ask, Tier::Disrupt, why, name));
     }
 }
@@ -61,7 +61,7 @@ pub(super) fn echoed_flag(classifier: &mut Classifier, inner: &str) {
     let command = inner.trim_start().split_once(char::is_whitespace);
     let echo = command.filter(|(program, _)| matches!(*program, "echo" | "printf"));
     if echo.is_some_and(|(_, text)| hides_flag(text)) {
-        let why = "a flag is only put together at run time";
+        let why = "a flag is built at run time";
         classifier.report(part(inner, Verdict::Ask, Tier::Disrupt, why, inner));
     }
 }
@@ -74,11 +74,11 @@ pub(super) fn assignments(classifier: &mut Classifier, words: &[Word]) {
         };
         let name = name.trim_end_matches('+');
         if hides_flag(value) {
-            let why = format!("`{name}` holds a flag for what comes after");
+            let why = format!("`{name}` contains a flag for a later command");
             classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
         }
         if affects_execution(name, value) {
-            let why = format!("`{name}` decides what is run");
+            let why = format!("`{name}` affects what is run");
             classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
             if value.contains(' ') {
                 classifier.text(value);

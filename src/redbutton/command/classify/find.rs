@@ -25,7 +25,7 @@ pub(in crate::redbutton::command) fn find(classifier: &mut Classifier, words: &[
                 rest = left;
             }
             flag @ ("-fprint" | "-fprintf" | "-fls" | "-fprint0") => {
-                classifier.report(asked(&command, "writes into a file", flag));
+                classifier.report(asked(&command, "writes to a file", flag));
             }
             _ => {}
         }

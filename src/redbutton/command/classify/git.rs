@@ -48,7 +48,7 @@ fn configured(arguments: &[Word], command: &str) -> Option<Part> {
     ];
     // an `ext::` URL is a command
     if let Some(address) = texts(arguments).find(|text| text.starts_with("ext::")) {
-        return Some(asked(command, "the address runs a program", address).firm());
+        return Some(asked(command, "the URL runs a program", address).firm());
     }
     let mut rest = texts(arguments);
     while let Some(text) = rest.next().filter(|text| text.starts_with('-')) {
@@ -103,7 +103,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
             .iter()
             .find(|flag| program.contains(&flag.name()));
         return match named {
-            Some(flag) => asked(&command, "runs a program of its own", flag.text).firm(),
+            Some(flag) => asked(&command, "runs another program", flag.text).firm(),
             None => found,
         };
     }
@@ -114,7 +114,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
             Part {
                 verdict: Verdict::Ask,
                 tier: Tier::Nudge,
-                why: "makes a name in the repository".into(),
+                why: "creates a branch, tag or remote".into(),
                 ..found
             }
         }

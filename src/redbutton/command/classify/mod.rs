@@ -137,7 +137,7 @@ impl<'r> Classifier<'r> {
 
     fn deeper(&mut self, step: impl FnOnce(&mut Self)) {
         if self.depth >= MAX_DEPTH {
-            self.report(asked("", "too many commands inside commands", ""));
+            self.report(asked("", "commands are nested too deeply", ""));
             return;
         }
         self.depth += 1;
@@ -158,7 +158,7 @@ impl<'r> Classifier<'r> {
             self.text(inner);
         }
         if !line.whole {
-            self.report(asked("", "the line cannot be understood whole", ""));
+            self.report(asked("", "the line cannot be parsed completely", ""));
         }
     }
 
@@ -238,7 +238,7 @@ impl<'r> Classifier<'r> {
                     self.report(asked(&shown, "opens a connection", target));
                 }
                 _ if target.starts_with("/dev/") || target == "/proc/sysrq-trigger" => {
-                    let why = "writes over a device";
+                    let why = "overwrites a device";
                     self.report(part(
                         &shown,
                         Verdict::Destructive,
@@ -247,7 +247,7 @@ impl<'r> Classifier<'r> {
                         target,
                     ));
                 }
-                _ => self.report(asked(&shown, "writes into a file", target)),
+                _ => self.report(asked(&shown, "writes to a file", target)),
             }
         }
     }

@@ -56,7 +56,7 @@ fn rsync(call: &Call, found: Part) -> Part {
     });
     match runs {
         Some(flag) if found.verdict == Verdict::Allowed => {
-            asked(&found.command, "runs a program of its own", flag.text)
+            asked(&found.command, "runs another program", flag.text)
         }
         _ => found,
     }

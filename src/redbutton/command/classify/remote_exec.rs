@@ -24,7 +24,7 @@ pub(super) fn inside(classifier: &mut Classifier, name: &str, words: &[Word]) ->
         return false;
     }
     if let Some(flag) = (verb == "observe").then(|| observer(rest)).flatten() {
-        classifier.report(asked(&joined(words), "runs a program of its own", flag));
+        classifier.report(asked(&joined(words), "runs another program", flag));
     }
     if matches!(verb, "compose" | "container" | "guest") {
         let group = after_flags(values, rest);
@@ -44,7 +44,7 @@ pub(super) fn inside(classifier: &mut Classifier, name: &str, words: &[Word]) ->
         in_place(name, verb, rest)
     };
     if inner.is_empty() {
-        classifier.report(asked(&joined(words), "opens a shell inside", verb));
+        classifier.report(asked(&joined(words), "opens a remote shell", verb));
         return true;
     }
     let mark = classifier.mark();
@@ -199,7 +199,7 @@ pub(super) fn remote(classifier: &mut Classifier, arguments: &[Word]) {
         return;
     }
     if after_host.is_empty() {
-        classifier.report(asked("ssh", "opens a shell on another machine", "ssh"));
+        classifier.report(asked("ssh", "opens a shell on another host", "ssh"));
         return;
     }
     let mark = classifier.mark();
@@ -214,7 +214,7 @@ pub(super) fn remote(classifier: &mut Classifier, arguments: &[Word]) {
         "ssh",
         verdict,
         Tier::Observe,
-        "runs on another machine",
+        "runs on another host",
         "ssh",
     ));
 }
@@ -246,11 +246,7 @@ fn options(classifier: &mut Classifier, own: &[Word]) {
             .any(|item| item.eq_ignore_ascii_case(key.trim()))
             && value.trim() != "none"
         {
-            classifier.report(asked(
-                "ssh",
-                "an option runs a program on this machine",
-                key,
-            ));
+            classifier.report(asked("ssh", "an option runs a local program", key));
             classifier.text(value);
         }
     }

@@ -95,9 +95,9 @@ pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
     // a string literal may be a shell line: `os.system("rm -rf /x")`
     let worst = literals(&text)
         .into_iter()
-        .map(|literal| embedded_shell_line(literal, command, "runs a program of its own", name))
+        .map(|literal| embedded_shell_line(literal, command, "runs another program", name))
         .find(|found| found.verdict == Verdict::Destructive);
-    worst.unwrap_or_else(|| asked(command, "runs a program of its own", name))
+    worst.unwrap_or_else(|| asked(command, "runs another program", name))
 }
 
 /// The string literals in a program.

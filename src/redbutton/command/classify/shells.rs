@@ -42,7 +42,7 @@ pub(in crate::redbutton::command) fn shell(
         return;
     }
     let why = if simple.piped {
-        "runs whatever the pipe brings"
+        "runs its standard input"
     } else {
         "runs a script or opens a shell"
     };
@@ -102,7 +102,7 @@ pub(super) fn builtin(classifier: &mut Classifier, name: &str, arguments: &[Word
         "for" | "select" if arguments.iter().any(|word| word.text == "in") => {}
         "function" if arguments.len() > 2 => classifier.words(&arguments[1..]),
         "for" | "select" | "case" | "function" => {
-            classifier.report(asked(name, "a loop or choice of the shell", name));
+            classifier.report(asked(name, "a shell loop, case or function", name));
         }
         "alias" if arguments.iter().any(|word| word.text.contains('=')) => {
             alias(classifier, arguments)
@@ -123,7 +123,7 @@ pub(super) fn builtin(classifier: &mut Classifier, name: &str, arguments: &[Word
 
 fn alias(classifier: &mut Classifier, arguments: &[Word]) {
     for (_, value) in texts(arguments).filter_map(|text| text.split_once('=')) {
-        let why = "gives a command another name";
+        let why = "defines an alias";
         classifier.report(part("alias", Verdict::Ask, Tier::Nudge, why, "alias"));
         classifier.text(value);
     }

@@ -49,7 +49,7 @@ fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command
         }
     } else if tier == Tier::Observe && !call.hidden {
         match call.written() {
-            Some(flag) => asked(command, "writes into a file", flag),
+            Some(flag) => asked(command, "writes to a file", flag),
             None => allowed(command, &matched),
         }
     } else if call.is_unclear() {
@@ -115,7 +115,7 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
         Approval::Pending if found.tier > Tier::Observe => {
             return Part {
                 verdict: Verdict::Ask,
-                why: format!("`{entry}` is on the list of what is always asked for"),
+                why: format!("`{entry}` always needs a confirmation"),
                 matched: entry,
                 ..found
             };

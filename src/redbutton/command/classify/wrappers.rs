@@ -92,13 +92,7 @@ fn wrapped(
         } else {
             (Verdict::Ask, Tier::Disrupt)
         };
-        classifier.report(part(
-            name,
-            verdict,
-            tier,
-            "runs nothing that can be seen",
-            name,
-        ));
+        classifier.report(part(name, verdict, tier, "has no visible command", name));
         return;
     }
     classifier.words(rest);
@@ -155,7 +149,7 @@ fn split_string(arguments: &[Word]) -> Option<&str> {
 fn watch(classifier: &mut Classifier, arguments: &[Word]) {
     let rest = after_flags(&["-n", "--interval"], arguments);
     if rest.is_empty() {
-        classifier.report(asked("watch", "watches nothing", "watch"));
+        classifier.report(asked("watch", "has no command to watch", "watch"));
     } else {
         classifier.text(&joined(rest));
     }

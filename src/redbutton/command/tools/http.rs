@@ -115,8 +115,8 @@ pub(in crate::redbutton::command) fn curl(name: &str, arguments: &[Word], comman
     match request.method.as_str() {
         _ if request.deletes => destructive(command, "-X DELETE"),
         "" | "GET" | "HEAD" | "OPTIONS" if !sends && !request.writes => allowed(command, "GET"),
-        "" | "GET" | "HEAD" | "OPTIONS" if !sends => asked(command, "writes into a file", "-o"),
-        method => asked(command, "sends something", method),
+        "" | "GET" | "HEAD" | "OPTIONS" if !sends => asked(command, "writes to a file", "-o"),
+        method => asked(command, "sends data", method),
     }
 }
 
@@ -142,7 +142,7 @@ pub(in crate::redbutton::command) fn wget(arguments: &[Word], command: &str) -> 
     if quiet && !sends {
         allowed(command, "GET")
     } else {
-        asked(command, "writes into a file or sends something", "")
+        asked(command, "writes to a file or sends data", "")
     }
 }
 
@@ -177,6 +177,6 @@ pub(in crate::redbutton::command) fn api(arguments: &[Word], command: &str) -> O
     Some(if query || !sends || upper.contains("-X GET") {
         allowed(command, "api")
     } else {
-        asked(command, "sends something", "api").firm()
+        asked(command, "sends data", "api").firm()
     })
 }

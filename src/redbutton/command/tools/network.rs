@@ -72,7 +72,7 @@ pub(in crate::redbutton::command) fn objects(
 ) -> Option<Part> {
     let batch = |word: &str| matches!(word, "-b" | "-batch" | "-B" | "-force");
     if name == "ip" && texts(arguments).any(batch) {
-        return Some(asked(command, "runs a file of commands", "-batch"));
+        return Some(asked(command, "runs a batch file", "-batch"));
     }
     let rest = after_own_flags(arguments);
     let object = rest.first()?.text.as_str();

@@ -32,7 +32,7 @@ pub(in crate::redbutton::command) fn judge(
         .filter(|(text, before)| !text.starts_with(['-', '+']) && !takes(before))
         .count();
     let sets = tool.most.is_some_and(|most| plain > most);
-    sets.then(|| asked(command, "sets something", name))
+    sets.then(|| asked(command, "changes a setting", name))
 }
 
 /// A flag that writes or runs, a command for the pager, or `sysctl KEY=VALUE`.

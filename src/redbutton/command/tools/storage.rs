@@ -151,7 +151,7 @@ pub(in crate::redbutton::command) fn is_device(word: &str, name: &str) -> bool {
 
 /// The verdict on overwriting a device.
 pub(in crate::redbutton::command) fn overwrites_device(command: &str) -> Part {
-    let why = "writes over a device";
+    let why = "overwrites a device";
     part(
         command,
         crate::redbutton::command::Verdict::Destructive,

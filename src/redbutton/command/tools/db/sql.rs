@@ -18,7 +18,7 @@ pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
         _ => statements(name, arguments),
     };
     if let Some(flag) = given.file {
-        return asked(command, "runs a file of SQL, or writes one", flag);
+        return asked(command, "reads or writes an SQL file", flag);
     }
     if given.texts.is_empty() {
         let lists = ["-l", "--list", "--version", "--help", "-V"];
