@@ -52,7 +52,7 @@ pub(super) fn task_line(task: &PveTask, now: Time, with_guest: bool) -> DetailLi
     };
     let status = match (&task.ended, &*task.status) {
         (None, _) => "running",
-        (_, "unexpected status") => "broke off: how far it came is not known",
+        (_, "unexpected status") => "interrupted: its result is unknown",
         (_, status) => status,
     };
     let took = task

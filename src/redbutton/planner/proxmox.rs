@@ -104,7 +104,7 @@ pub(in crate::redbutton) fn plan(
 ) -> Result<Plan, Refusal> {
     if let (Verb::DestroyGuest, Some(first)) = (verb, objects.first()) {
         let instead = match profile.git.guest_removal.as_str() {
-            "" => "it is done where its definition is kept, or on its host",
+            "" => "remove it with the tool that manages it, or on its host",
             instead => instead,
         };
         let name = inventory

@@ -69,13 +69,13 @@ pub(in crate::redbutton::planner) fn add_impact(
         lost_services(plan, inventory, guest);
     }
     if !guest.ha.is_empty() {
-        let text = format!("high availability ({}) may act against it", guest.ha);
+        let text = format!("it is managed by HA ({}), which may undo this", guest.ha);
         plan.fact(Weight::Caution, text);
     }
     if action == GuestAction::Shutdown && guest.onboot == Some(true) {
-        let fact = Fact::new(Weight::Plain, "it starts again with its host");
+        let fact = Fact::new(Weight::Plain, "it starts again when its host boots");
         plan.impact
-            .push(fact.of_several("start again with their host"));
+            .push(fact.of_several("start again when their host boots"));
     }
     if change.powers_off() || change.snapshot.is_some() {
         plan.impact.push(backup(guest, now));
@@ -91,28 +91,30 @@ fn direct_effect(change: &GuestChange<'_>, now: Time) -> Fact {
     let (weight, text, plural) = match change.action {
         GuestAction::Rollback(_) => (
             Weight::Loss,
-            format!("everything that {guest} wrote in the {age} since {snapshot} is lost"),
-            "lose everything that they wrote since",
+            format!("all data that {guest} wrote since snapshot {snapshot} ({age} ago) is lost"),
+            "lose all data written since the snapshot",
         ),
         GuestAction::DeleteSnapshot(_) => (
             Weight::Loss,
-            format!("{guest} cannot go back to {snapshot} ({age} ago) any more"),
-            "cannot go back there any more",
+            format!("{guest} can no longer be rolled back to {snapshot} ({age} ago)"),
+            "can no longer be rolled back to the snapshot",
         ),
         GuestAction::Stop => (
             Weight::Loss,
-            format!("{guest} is cut off as by a power failure: what is not on its disk is lost"),
-            "are cut off as by a power failure: what is not on their disks is lost",
+            format!(
+                "{guest} is powered off without a shutdown: data not yet written to disk is lost"
+            ),
+            "are powered off without a shutdown: data not yet written to disk is lost",
         ),
         GuestAction::Shutdown => (
             Weight::Caution,
-            format!("{guest} is down until somebody starts it"),
-            "are down until somebody starts them",
+            format!("{guest} stays down until it is started again"),
+            "stay down until they are started again",
         ),
         GuestAction::Reboot => (
             Weight::Caution,
-            format!("{guest} goes down and boots again"),
-            "go down and boot again",
+            format!("{guest} shuts down and boots again"),
+            "shut down and boot again",
         ),
         GuestAction::Start if state == GuestState::Hibernated => (
             Weight::Plain,
@@ -166,17 +168,18 @@ fn lost_services(plan: &mut Plan, inventory: &Inventory, guest: &Guest) {
         let fact = match probe {
             Some(probe) => {
                 let name = &probe.name;
-                let text = format!("{address} stops answering; the probe {name} watches it");
-                Fact::new(Weight::Caution, text).of_several("stop answering, and probes watch them")
+                let text = format!("{address} stops responding, so the probe {name} will fail");
+                Fact::new(Weight::Caution, text)
+                    .of_several("stop responding, so their probes will fail")
             }
-            None => Fact::new(Weight::Plain, format!("{address} stops answering"))
-                .of_several("stop answering"),
+            None => Fact::new(Weight::Plain, format!("{address} stops responding"))
+                .of_several("stop responding"),
         };
         plan.impact.push(fact);
     }
     plan.fact(
         Weight::Unknown,
-        "who needs its services is not known to the console",
+        "the clients of its services were not checked",
     );
 }
 

@@ -1,0 +1,106 @@
+//! The checks before a request. Proxmox VE has neither dry runs nor preconditions.
+
+use serde_json::Value;
+
+use super::{
+    PveWriter,
+    request::{self, LiveSnapshot, PveCall},
+};
+use crate::{
+    domain::GuestState,
+    redbutton::{Plan, Target, model::guest_action::GuestAction},
+    sources::proxmox::{truthy, words},
+};
+
+impl PveWriter {
+    /// The action, its snapshot and its request for one target of a plan.
+    pub(super) async fn prepare(
+        &self,
+        plan: &Plan,
+        target: &Target,
+    ) -> Result<(GuestAction, LiveSnapshot, PveCall), String> {
+        let action =
+            GuestAction::of(plan.verb).ok_or("Proxmox VE guests do not support this action")?;
+        let snapshot = self.snapshot(action, target).await?;
+        // a typed rollback starts the guest, or not, by its own options and privileges
+        let status = target.version.split(',').next().unwrap_or_default();
+        let restart = GuestState::new(status, "").is_powered_on() && !plan.runs_as_typed;
+        let call = request::call(action, &snapshot, restart);
+        Ok((action, snapshot, call))
+    }
+
+    /// The snapshot that an action acts on, found by its time: a newer one may have the same name.
+    async fn snapshot(&self, action: GuestAction, target: &Target) -> Result<LiveSnapshot, String> {
+        let Some(second) = action.snapshot() else {
+            return Ok(LiveSnapshot::default());
+        };
+        let rows = self.snapshots(target).await?;
+        let row = rows
+            .iter()
+            .find(|row| row["snaptime"].as_i64() == Some(second))
+            .ok_or("the snapshot is gone")?;
+        if let (GuestAction::Rollback(_), Some(state)) = (action, row["snapstate"].as_str()) {
+            return Err(format!("the snapshot is unfinished ({state})"));
+        }
+        Ok(LiveSnapshot {
+            name: row["name"].as_str().unwrap_or_default().to_owned(),
+            has_memory: truthy(&row["vmstate"]),
+        })
+    }
+
+    pub(super) async fn snapshots(&self, target: &Target) -> Result<Vec<Value>, String> {
+        match self.client.get(&format!("{}/snapshot", target.uid)).await {
+            Ok(Value::Array(rows)) => Ok(rows),
+            Ok(_) => Ok(Vec::new()),
+            Err(err) => Err(format!("its snapshots could not be read: {err}")),
+        }
+    }
+
+    /// Names a privilege that the account lacks. If they cannot be read, the request itself decides.
+    pub(super) async fn forbidden(&self, call: &PveCall, target: &Target) -> Option<String> {
+        let acl_path = format!("/vms/{}", target.object.key.name);
+        let path = format!("/access/permissions?path={acl_path}");
+        let permissions = self.client.get(&path).await.ok()?;
+        let held = &permissions[acl_path.as_str()];
+        let is_held = |privilege: &&str| !held[*privilege].is_null();
+        let mut needed = call.privileges.iter();
+        let missing = needed.find(|any| !any.iter().any(is_held))?.first()?;
+        let account = self.client.account_kind();
+        Some(format!("the {account} lacks {missing} on {acl_path}"))
+    }
+
+    pub(super) async fn current_status(&self, target: &Target) -> Result<Value, String> {
+        self.client
+            .get(&format!("{}/status/current", target.uid))
+            .await
+    }
+
+    pub(super) async fn digest(&self, target: &Target) -> Result<String, String> {
+        match self.client.get(&format!("{}/config", target.uid)).await {
+            Ok(config) => Ok(config["digest"].as_str().unwrap_or_default().to_owned()),
+            Err(err) => Err(format!("it could not be read: {err}")),
+        }
+    }
+
+    /// Why the configuration is not the one that was shown.
+    pub(super) async fn reconfigured(&self, target: &Target, shown: &str) -> Option<String> {
+        match self.digest(target).await {
+            Ok(now) => {
+                (now != shown).then(|| "its configuration changed since it was shown".into())
+            }
+            Err(err) => Some(err),
+        }
+    }
+
+    /// Why the state or the lock is not the one that was shown.
+    pub(super) async fn changed(&self, target: &Target) -> Option<String> {
+        match self.current_status(target).await {
+            Ok(state) => {
+                let now = words(&state);
+                (now != target.version)
+                    .then(|| format!("it changed: it was {}, now it is {now}", target.version))
+            }
+            Err(err) => Some(format!("it could not be read: {err}")),
+        }
+    }
+}
