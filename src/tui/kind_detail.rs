@@ -291,7 +291,7 @@ mod tests {
         let mut inventory = Inventory::new();
         inventory.put(Object::Node(Arc::new(node)));
         let detail = Detail::new(ObjectRef::new("Node", "", "w1"));
-        let lines = detail.lines(&inventory, Time::UNIX_EPOCH);
+        let lines = detail.lines(&inventory, &Default::default(), Time::UNIX_EPOCH);
         let warns = |line: &&DetailLine| matches!(line, DetailLine::Field(.., Level::Warning));
         assert_eq!(lines.iter().find(warns), None);
     }
