@@ -1,9 +1,15 @@
 //! What a change is said to lose before it is confirmed.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
+#[path = "damage/backups.rs"]
+mod backups;
+#[path = "damage/cascade.rs"]
+mod cascade;
 mod common;
 #[path = "common/drawn.rs"]
 mod drawn;
+#[path = "damage/explain.rs"]
+mod explain;
 #[path = "common/lines.rs"]
 mod lines;
 #[path = "common/screen.rs"]

@@ -5,6 +5,8 @@
 #[path = "common/act.rs"]
 mod act;
 
+#[path = "real/cascade.rs"]
+mod cascade;
 #[path = "real/cluster.rs"]
 mod cluster;
 #[path = "common/lines.rs"]

@@ -148,10 +148,22 @@ impl<'a> Backups<'a> {
         use BackupStatus::{None, Unknown};
         let namespace = pvc.meta.namespace();
         match self.inventory.freshness(Kind::Backup) {
-            Freshness::Live(_) => Coverage::new(
-                None,
-                format!("no Velero backup includes namespace {namespace}"),
-            ),
+            Freshness::Live(_) => {
+                let excluded = self.backups.iter().find_map(|backup| {
+                    let (name, pattern) = (
+                        backup.object.meta.name(),
+                        backup.filters.exclusion_of(namespace)?,
+                    );
+                    Some(format!("; {name} excludes it by `{pattern}`"))
+                });
+                Coverage::new(
+                    None,
+                    format!(
+                        "no Velero backup includes namespace {namespace}{}",
+                        excluded.unwrap_or_default()
+                    ),
+                )
+            }
             Freshness::NotInstalled => Coverage::new(
                 None,
                 "Velero is not installed; other backup tools are not checked",

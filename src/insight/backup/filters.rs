@@ -55,6 +55,14 @@ impl Filters {
             && !matches(&self.excluded_namespaces)
     }
 
+    /// The entry of `excludedNamespaces` that matches a namespace.
+    pub fn exclusion_of(&self, namespace: &str) -> Option<&str> {
+        let mut patterns = self.excluded_namespaces.iter();
+        patterns
+            .find(|glob| glob.matches(namespace))
+            .map(Pattern::as_str)
+    }
+
     pub fn selects(&self, labels: &Labels) -> bool {
         self.selectors.is_empty()
             || self
