@@ -1,4 +1,4 @@
-//! What is done is on the disk before it is done, and what became of it after.
+//! Journals the intent before a change and the outcome after it.
 
 use crate::{
     domain::Time,
@@ -6,10 +6,10 @@ use crate::{
     redbutton::{Confirmed, Fact, Outcome},
 };
 
-/// What is written before a confirmed plan is carried out.
+/// The record that is written before a confirmed plan is executed.
 pub(in crate::redbutton) fn intent(confirmed: &Confirmed, who: &str, id: &str) -> Record {
     let plan = confirmed.plan();
-    // an application may live where this cluster knows nothing of it
+    // the Application may live in another cluster
     let of = match &*plan.apps.instance {
         instance if plan.verb.is_of_apps() && !instance.is_empty() => format!(" of {instance}"),
         _ => String::new(),
@@ -31,10 +31,10 @@ pub(in crate::redbutton) fn intent(confirmed: &Confirmed, who: &str, id: &str) -
     }
 }
 
-/// Writes the intent, lets the deed be done, and writes its outcome.
+/// Writes the intent, executes the change, and writes its outcome.
 ///
 /// # Errors
-/// When the intent cannot be written: then nothing was done.
+/// The intent could not be written. Nothing was changed.
 pub(in crate::redbutton) async fn recorded(
     confirmed: &Confirmed,
     journal: &Journal,
@@ -42,7 +42,7 @@ pub(in crate::redbutton) async fn recorded(
     change: impl Future<Output = Outcome>,
 ) -> Result<Outcome, String> {
     let plan = confirmed.plan();
-    // the clock of the screen moves on once a second, and two changes may fall into one
+    // the screen's clock ticks once a second, so two changes can have the same time
     let id = format!(
         "{}-{}-{:08x}",
         confirmed.at().as_nanosecond(),

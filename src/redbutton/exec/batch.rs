@@ -1,4 +1,4 @@
-//! A plan is done to its objects: to all of them at once, or to one after the other until one fails.
+//! Executes a plan on its targets: concurrently, or one by one until one fails.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -9,9 +9,9 @@ use crate::redbutton::{
     model::outcome::{ProgressFn, Tally, WaitResult, of_all},
 };
 
-/// A client that does a plan to one object at a time.
+/// A client that executes a plan on one target at a time.
 pub(super) trait Executor: Sync {
-    /// Does it to the target of this number, and follows that to its end.
+    /// Executes the plan on the target at this index, and waits for the result.
     fn execute_one(
         &self,
         plan: &Plan,
@@ -19,11 +19,11 @@ pub(super) trait Executor: Sync {
         on_progress: ProgressFn<'_>,
     ) -> impl Future<Output = WaitResult> + Send;
 
-    /// Whether it is to go no further.
+    /// The flag that stops the change.
     fn stop(&self) -> &Stop;
 }
 
-/// Does a plan to all of its objects.
+/// Executes a plan on all its targets.
 pub(super) async fn execute_plan(
     executor: &impl Executor,
     plan: &Plan,
@@ -50,7 +50,7 @@ pub(super) async fn execute_plan(
     tally.all_done()
 }
 
-/// Each goes its own way, and none waits for another.
+/// Executes a plan on all its targets concurrently.
 async fn at_once(executor: &impl Executor, plan: &Plan, on_progress: ProgressFn<'_>) -> Outcome {
     let progress = &Progress::of(plan.targets.len());
     let changes = (0..plan.targets.len()).map(|nth| async move {
@@ -62,7 +62,7 @@ async fn at_once(executor: &impl Executor, plan: &Plan, on_progress: ProgressFn<
     of_all(plan, join_all(changes).await)
 }
 
-/// How far each of several is; nothing where it has ended.
+/// The progress of each target. `None` once it has finished.
 struct Progress(Mutex<Vec<Option<String>>>);
 
 impl Progress {
@@ -70,7 +70,7 @@ impl Progress {
         Self(Mutex::new(vec![Some(String::new()); count]))
     }
 
-    /// Notes how far one of them is, and says how far all are.
+    /// Records the progress of one target, and returns a summary of all.
     fn with(&self, nth: usize, words: Option<String>) -> String {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(one) = all.get_mut(nth) {

@@ -1,14 +1,14 @@
-//! The HTTP client of those who write to Argo CD and to Proxmox VE.
+//! The HTTP client for writes to Argo CD and Proxmox VE.
 
 use std::{path::Path, time::Duration};
 
 use crate::sources::tls::{self, Untrusted};
 
-/// A client that sends nothing twice and uses no connection that the server may have closed; what is wrong
-/// with the server's certificate is told beside it.
+/// A client that never retries and reuses no connection. Certificate errors are reported through the second
+/// value.
 ///
 /// # Errors
-/// What is wrong with the authority or the fingerprint.
+/// The CA file or the fingerprint is invalid.
 pub(in crate::redbutton) fn client(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,

@@ -1,4 +1,4 @@
-//! A second look at what was begun and never recorded as ended.
+//! Finds the outcome of a change that was interrupted before it was journalled.
 
 use serde_json::Value;
 
@@ -12,28 +12,28 @@ use crate::{
     },
 };
 
-/// What a second look at an intent showed.
+/// The state of an interrupted change's objects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settled {
-    /// The intent.
+    /// The ID of the intent.
     pub id: String,
-    /// What its objects look like now, or why they could not be looked at.
+    /// The state of its objects, or why they could not be read.
     pub words: String,
-    /// It stands in the journal now.
+    /// The outcome was written to the journal.
     pub recorded: bool,
 }
 
-/// Where it can be looked.
+/// Read-only clients used to find the outcome of an interrupted change.
 #[derive(Clone, Copy)]
 pub struct Eyes<'a> {
-    /// At the cluster.
+    /// The cluster's reader.
     pub kube: Option<&'a KubeReader>,
-    /// At installations of Proxmox VE.
+    /// The Proxmox VE installations.
     pub proxmox: &'a [ProxmoxSettings],
 }
 
-/// Looks at the objects of an intent and records what is there as its outcome. It stays open where
-/// an object could not be read, so that it is asked about again.
+/// Reads the objects of an intent and journals their state as its outcome. If one cannot be read, the intent
+/// stays open and is offered again.
 pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settled {
     let mut seen = Vec::new();
     let mut sure = true;
@@ -64,8 +64,8 @@ pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settl
     }
 }
 
-/// `deploy/ns/name uid U`, as the intent has it: is the object there, and is it the same one? With
-/// ` of INSTANCE` after it, Argo CD told of it, which may look after another cluster.
+/// The state of an object that the journal has as `deploy/ns/name uid U`. A suffix ` of INSTANCE` names an
+/// Argo CD instance, which may run in another cluster.
 async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
     let (short, uid) = line.split_once(" uid ").unwrap_or((line, ""));
     if let ["lxc" | "qemu", host, _] = short.split('/').collect::<Vec<_>>()[..] {
@@ -118,7 +118,7 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
     }
 }
 
-/// How many pods a drain would still ask to go, where the object is a blade that is closed.
+/// For a cordoned node, how many pods a drain would still evict.
 async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<String, String> {
     if *node.kind != *Kind::Node.as_str() || now["spec"]["unschedulable"] != true {
         return Ok(String::new());
@@ -138,7 +138,7 @@ async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<S
     })
 }
 
-/// Whether a drain asks a pod to go: not one that has ended, nor one that belongs to its blade.
+/// Whether a drain evicts a pod: it has not finished, and is neither a static nor a DaemonSet pod.
 fn is_to_go(pod: &Value) -> bool {
     let meta = &pod["metadata"];
     let mut owners = meta["ownerReferences"].as_array().into_iter().flatten();

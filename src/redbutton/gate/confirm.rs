@@ -1,12 +1,11 @@
-//! The gate: nothing is done that was not tried dry, looked at and confirmed. Each step consumes
-//! the one before it.
+//! Confirmation: the only way from a plan to a [`Confirmed`]. Each step consumes the one before it.
 
 use crate::{
     domain::Time,
     redbutton::{DryRun, Glass, Plan, Tier},
 };
 
-/// A plan that was tried dry and has been on the screen since a time.
+/// A plan with its dry run, and the time since which it has been shown.
 #[derive(Debug)]
 pub struct Preflighted {
     plan: Plan,
@@ -14,7 +13,7 @@ pub struct Preflighted {
     shown: Time,
 }
 
-/// A plan that was confirmed. Only the gate makes one, and doing it consumes it.
+/// A confirmed plan. Only this module creates one, and executing it consumes it.
 #[derive(Debug)]
 pub struct Confirmed {
     plan: Plan,
@@ -24,25 +23,25 @@ pub struct Confirmed {
     at: Time,
 }
 
-/// Why the gate stays shut.
+/// Why a plan is not confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Shut {
-    /// The glass is closed, or was closed meanwhile.
+    /// The glass is closed.
     #[error("the glass is closed: break it first")]
     Glass,
     /// The dry run was refused.
     #[error("the server would refuse it: {0}")]
     DryRun(String),
-    /// What was typed is something else.
+    /// The typed text is wrong.
     #[error("type `{0}` to confirm")]
     Typed(String),
-    /// Too early.
+    /// The cool-down has not ended.
     #[error("wait {0} s more")]
     CoolDown(i64),
 }
 
 impl Preflighted {
-    /// A plan and what its dry run said, shown from now on.
+    /// A plan with its dry run, shown from `shown` on.
     #[must_use]
     pub const fn new(plan: Plan, dry_run: DryRun, shown: Time) -> Self {
         Self {
@@ -58,17 +57,17 @@ impl Preflighted {
         &self.plan
     }
 
-    /// What the dry run said.
+    /// The result of the dry run.
     #[must_use]
     pub const fn dry_run(&self) -> &DryRun {
         &self.dry_run
     }
 
-    /// Passes the gate: the glass is open for this context, the dry run passed, the words are
-    /// right, the cool-down is over.
+    /// Confirms the plan if the glass is open for its context, the dry run was not refused, the typed text
+    /// is right and the cool-down has ended.
     ///
     /// # Errors
-    /// The plan back, and why.
+    /// The plan itself, with the reason.
     pub fn confirm(
         self,
         glass: &Glass,
@@ -87,7 +86,7 @@ impl Preflighted {
         }
     }
 
-    /// Why the gate would stay shut now.
+    /// Why the plan could not be confirmed now.
     #[must_use]
     pub fn objection(&self, glass: &Glass, typed: &str, now: Time) -> Option<Shut> {
         let nudge = self.plan.tier <= Tier::Nudge && !glass.is_welded();
@@ -113,7 +112,7 @@ impl Confirmed {
         &self.plan
     }
 
-    /// What the dry run said.
+    /// The result of the dry run.
     #[must_use]
     pub const fn dry_run(&self) -> &DryRun {
         &self.dry_run
@@ -125,7 +124,7 @@ impl Confirmed {
         &self.reason
     }
 
-    /// What was typed to go on without a backup; empty where there is one, or nothing is lost.
+    /// The typed override of the backup rule. Empty where none was needed.
     #[must_use]
     pub fn overridden(&self) -> &str {
         &self.overridden

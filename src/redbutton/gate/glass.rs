@@ -1,5 +1,4 @@
-//! The glass in front of the button: closed at the start, broken for a reason, for a while, for
-//! one context.
+//! The glass: closed at the start, and opened with a reason for one context and a limited time.
 
 use crate::domain::Time;
 
@@ -10,24 +9,24 @@ pub struct Glass {
     broken: Option<Broken>,
 }
 
-/// Why nothing can be changed, whatever is done to the glass.
+/// Why the program is read-only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadOnly {
-    /// Nothing changes any more.
+    /// It shows a dump.
     #[error("this is a dump")]
     Dump,
-    /// By option.
+    /// `--read-only` was given.
     #[error("the program was started with --read-only")]
     Option,
-    /// By configuration.
+    /// The configuration says so.
     #[error("the configuration has read-only = true")]
     Config,
-    /// By configuration, for this context.
+    /// The configuration says so for this context.
     #[error("the configuration has read-only = true for this context")]
     Context,
 }
 
-/// A glass that was broken.
+/// The window that breaking the glass opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Broken {
     context: String,
@@ -41,7 +40,7 @@ pub enum GlassError {
     /// It can never be broken.
     #[error("read-only: {0}")]
     Welded(ReadOnly),
-    /// It is not open there.
+    /// It is not open for this context.
     #[error("the glass is closed: break it first")]
     Closed,
     /// No reason given.
@@ -91,10 +90,10 @@ impl Glass {
         Ok(())
     }
 
-    /// Keeps an open one open until another time, for the same reason.
+    /// Extends the open window, keeping its reason.
     ///
     /// # Errors
-    /// [`GlassError::Closed`] where it is not open for this context any more.
+    /// [`GlassError::Closed`] if it is no longer open for this context.
     pub fn extend(&mut self, context: &str, until: Time, now: Time) -> Result<(), GlassError> {
         let open = self.open_for(context, now).is_some();
         match &mut self.broken {
@@ -111,7 +110,7 @@ impl Glass {
         self.broken = None;
     }
 
-    /// Seconds it stays open for a context; `None` while it is closed there.
+    /// The seconds for which it stays open for a context. `None` if it is closed.
     #[must_use]
     pub fn open_for(&self, context: &str, now: Time) -> Option<i64> {
         let broken = self
@@ -122,7 +121,7 @@ impl Glass {
         (left > 0).then_some(left)
     }
 
-    /// Why it is open for a context; empty while it is closed there.
+    /// The reason that it is open for a context. Empty if it is closed.
     #[must_use]
     pub fn reason_for(&self, context: &str, now: Time) -> &str {
         match self.open_for(context, now) {
@@ -131,7 +130,7 @@ impl Glass {
         }
     }
 
-    /// The reason it was broken for last.
+    /// The reason given when it was last broken.
     #[must_use]
     pub fn reason(&self) -> &str {
         self.broken.as_ref().map_or("", |broken| &broken.reason)

@@ -1,4 +1,4 @@
-//! What the configuration says about how hard changes are to confirm. It may make it harder only.
+//! Tiers and the cool-down from the configuration. A tier can only be raised.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ impl Rules {
     /// Reads `action = tier` pairs.
     ///
     /// # Errors
-    /// What is unknown, or would lower a tier, in words.
+    /// A message about an unknown action or tier, or about a tier that would be lowered.
     pub fn new(tiers: &BTreeMap<String, String>, cool_down_seconds: u16) -> Result<Self, String> {
         let mut raised = BTreeMap::new();
         for (name, word) in tiers {
@@ -55,7 +55,7 @@ impl Rules {
         })
     }
 
-    /// Risk of an action here.
+    /// The tier of an action under this configuration.
     #[must_use]
     pub fn tier(&self, verb: Verb) -> Tier {
         let own = verb.tier();
@@ -64,7 +64,7 @@ impl Rules {
             .map_or(own, |raised| own.max(*raised))
     }
 
-    /// A plan as it is confirmed here.
+    /// Applies the tiers and the cool-down to a plan.
     #[must_use]
     pub fn applied_to(&self, mut plan: Plan) -> Plan {
         let tier = self.tier(plan.verb);
@@ -87,7 +87,7 @@ mod tests {
         let rules = of("workload.restart", "destroy").unwrap();
         assert_eq!(rules.tier(Verb::Restart), Tier::Destroy);
         assert_eq!(rules.tier(Verb::Cordon), Tier::Disrupt);
-        // what weighs more by itself stays so
+        // a higher built-in tier stays
         let rules = of("workload.scale", "disrupt").unwrap();
         assert_eq!(rules.tier(Verb::Scale(0)), Tier::Destroy);
         assert!(

@@ -1,4 +1,4 @@
-//! What a change does to many things at once, said once for all that it is true of.
+//! Merges the impact lines of many objects.
 
 use std::collections::BTreeSet;
 
@@ -7,20 +7,20 @@ use crate::{
     redbutton::{Fact, Fate, Weight},
 };
 
-/// Names that are told in a line; what is lost is told for more.
+/// The most names in one line. A line about a loss has more.
 const TOLD: usize = 3;
 const LOST: usize = 8;
 
-/// What was found out about one of many things.
+/// The impact on one object of a batch.
 pub(in crate::redbutton) struct ObjectImpact {
     /// Its name, without the kind.
     pub name: String,
-    /// What becomes of it, the weightiest first.
+    /// Its impact lines, most severe first.
     pub facts: Vec<Fact>,
 }
 
 impl ObjectImpact {
-    /// A line for it, with what weighs most of all that becomes of it.
+    /// Its row in the list of affected objects.
     pub(in crate::redbutton) fn fate(&self, what: String) -> Fate {
         let weight = self.facts.iter().map(|fact| fact.weight).max();
         Fate {
@@ -31,7 +31,7 @@ impl ObjectImpact {
     }
 }
 
-/// Facts about many things: what several have in common is one fact that counts and names them.
+/// Merges the lines that several objects share into one line that counts and names them.
 pub(in crate::redbutton) fn together(all: &[ObjectImpact]) -> Vec<Fact> {
     let mut groups: Vec<(&Fact, Vec<(&str, &Fact)>)> = Vec::new();
     for own in all {
@@ -66,7 +66,7 @@ fn said(first: &Fact, members: &[(&str, &Fact)], total: usize) -> String {
         };
     }
     let of_all = members.len() >= total;
-    // said in the same words of each, it holds for all of them
+    // the same unknown for every object is one general line
     let is_general = of_all && first.weight == Weight::Unknown && common == first.text;
     match members {
         _ if first.is_whole || is_general => first.text.clone(),
@@ -90,7 +90,7 @@ fn said(first: &Fact, members: &[(&str, &Fact)], total: usize) -> String {
     }
 }
 
-/// So many of them, as the subject of a sentence.
+/// A count as the subject of a sentence.
 fn some(count: usize, total: usize) -> String {
     match (count, total) {
         (2, 2) => "both".into(),
@@ -99,7 +99,7 @@ fn some(count: usize, total: usize) -> String {
     }
 }
 
-/// A name without its namespace; the list of all has both.
+/// A name without its namespace.
 fn bare(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
 }

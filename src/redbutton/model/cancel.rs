@@ -1,22 +1,21 @@
-//! The wish that a change goes no further.
+//! Cancellation of a running change.
 
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering},
 };
 
-/// Asked for by who confirmed a change: nothing more of it is done, and its end is not waited for. What
-/// was done stays done.
+/// A flag that stops a change: no further request is sent, and its end is not awaited. Nothing is undone.
 #[derive(Clone, Debug, Default)]
 pub struct Stop(Arc<AtomicBool>);
 
 impl Stop {
-    /// Asks for it. A request that is on its way is not cut off.
+    /// Sets the flag. A request in flight is not aborted.
     pub fn ask(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    /// Whether it was asked for.
+    /// Whether the flag is set.
     pub(in crate::redbutton) fn is_asked(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }

@@ -1,22 +1,22 @@
 //! The result of a server-side dry run.
 
-/// What the server said to a dry run.
+/// The server's response to a dry run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DryRun {
-    /// It would be done.
+    /// The change would be accepted.
     Passed,
-    /// A part of it would be refused as things are now: which, and why.
+    /// Part of it would be refused now: which part, and why.
     Partly(String),
-    /// It would be refused; the server's words.
+    /// It would be refused, with the server's message.
     Refused(String),
-    /// This has no dry run.
+    /// The action has no dry run.
     None,
     /// The server did not answer.
     Unknown(String),
 }
 
 impl DryRun {
-    /// In words.
+    /// As text for the dialog and the journal.
     #[must_use]
     pub fn words(&self) -> String {
         match self {

@@ -2,39 +2,38 @@
 
 use crate::{domain::Key, insight::backup::Coverage};
 
-/// How a fact of the impact weighs.
+/// The severity of an impact line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Weight {
-    /// How it is done in Git instead.
+    /// How to make the change in Git instead.
     Git,
-    /// Good to know.
+    /// Information.
     Plain,
-    /// Could not be found out.
+    /// Something that could not be checked.
     Unknown,
-    /// To be thought of.
+    /// A warning.
     Caution,
     /// Something is lost.
     Loss,
 }
 
-/// What stands in the journal before what could not be found out.
+/// The journal's prefix for a line about something that was not checked.
 pub const UNKNOWN: &str = "unknown: ";
-/// What stands there before the way through Git.
+/// The journal's prefix for the Git way.
 pub const GIT_WAY: &str = "Git way: ";
 
 /// One line of the impact.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
-    /// How it weighs.
+    /// Its severity.
     pub weight: Weight,
-    /// What.
+    /// Its text.
     pub text: String,
-    /// The same of several objects, to be read behind `both` or `3 of 22`; empty where there is no
-    /// such wording.
+    /// The plural wording, which follows `both` or `3 of 22`. Empty if there is none.
     several: String,
     /// It is about the whole change, not about each of its objects.
     pub(in crate::redbutton) is_whole: bool,
-    /// Where its manifests are, for a fact about Git.
+    /// The path of the manifests, for a line about Git.
     pub(in crate::redbutton) place: String,
     /// The PVCs whose backup this line reports.
     pub(super) volumes: Vec<DeletedPvc>,
@@ -48,7 +47,7 @@ pub(crate) struct DeletedPvc {
 }
 
 impl Fact {
-    /// A fact about one object, or about the whole change.
+    /// A line about one object, or about the whole change.
     #[must_use]
     pub fn new(weight: Weight, text: impl Into<String>) -> Self {
         Self {
@@ -61,7 +60,7 @@ impl Fact {
         }
     }
 
-    /// How it is said of several objects at once, behind their number: `fit on another blade`.
+    /// Sets the plural wording, such as `fit on another node`.
     pub(in crate::redbutton) fn of_several(self, words: impl Into<String>) -> Self {
         Self {
             several: words.into(),
@@ -69,7 +68,7 @@ impl Fact {
         }
     }
 
-    /// Where its manifests are; `{}` in the words for several objects stands for all their places.
+    /// Sets the path of the manifests. `{}` in the plural wording stands for all paths.
     pub(in crate::redbutton) fn in_git(self, words: impl Into<String>, place: &str) -> Self {
         Self {
             place: place.into(),
@@ -83,7 +82,7 @@ impl Fact {
         self
     }
 
-    /// It is about the whole change, however many objects that is done to.
+    /// Marks it as a line about the whole change.
     pub(in crate::redbutton) fn of_whole(self) -> Self {
         Self {
             is_whole: true,
@@ -91,7 +90,7 @@ impl Fact {
         }
     }
 
-    /// What it has in common with that fact about other objects.
+    /// The wording by which lines about different objects are merged.
     pub(in crate::redbutton) fn common(&self) -> &str {
         if self.several.is_empty() {
             &self.text
@@ -100,7 +99,7 @@ impl Fact {
         }
     }
 
-    /// The fact as the journal keeps it, where it stands without its mark.
+    /// Its form in the journal, with a prefix in place of the symbol.
     #[must_use]
     pub fn recorded(&self) -> String {
         let head = match self.weight {
@@ -112,13 +111,13 @@ impl Fact {
     }
 }
 
-/// One of many things that a change reaches.
+/// One of the objects that a batch or a drain affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fate {
-    /// What weighs most of all that becomes of it.
+    /// The highest severity among its impact lines.
     pub weight: Weight,
     /// Its name.
     pub name: String,
-    /// What becomes of it, or its identity.
+    /// What happens to it, or its UID.
     pub what: String,
 }

@@ -1,42 +1,42 @@
-//! What became of what was confirmed.
+//! The outcome of a confirmed change.
 
 use crate::redbutton::{Plan, Target};
 
-/// Told how far something is.
+/// Receives progress messages.
 pub(in crate::redbutton) type ProgressFn<'a> = &'a (dyn Fn(String) + Send + Sync);
 
-/// How watching ended, the best first.
+/// The result of waiting for one target, best first.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::redbutton) enum WaitResult {
-    /// The world is as it was wanted.
+    /// The wanted state was reached.
     Reached(String),
-    /// It was taken, and something that is known keeps it from its end.
+    /// The request was accepted, but something known blocks it.
     Held(String),
-    /// Who confirmed it wanted no more of it.
+    /// The user stopped it.
     Stopped(String),
-    /// It is not over, or cannot be seen any more.
+    /// It has not finished, or can no longer be observed.
     Open(String),
-    /// It will not become so.
+    /// It failed.
     Failed(String),
 }
 
-/// What became of a confirmed plan.
+/// The outcome of a confirmed plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Done and seen to be done; what the world looks like now.
+    /// Done and verified, with the resulting state.
     Done(String),
-    /// Refused or failed; the server's words.
+    /// Refused or failed, with the server's message.
     Failed(String),
-    /// Taken, and something that is known keeps it from its end: what and by whom.
+    /// Accepted but blocked, with what blocks it.
     Waiting(String),
-    /// The answer was lost, or what was begun is not over; what a second look showed.
+    /// The response was lost or the change has not finished, with the last state seen.
     Unknown(String),
-    /// Ended by who had confirmed it; how far it came.
+    /// Stopped by the user, with the progress so far.
     Stopped(String),
 }
 
 impl Outcome {
-    /// In words.
+    /// As text for the screen and the journal.
     #[must_use]
     pub fn words(&self) -> String {
         match self {
@@ -61,7 +61,7 @@ impl From<WaitResult> for Outcome {
     }
 }
 
-/// What an end is called that is told to who confirmed it.
+/// The outcome that corresponds to a wait result.
 const fn outcome(end: &WaitResult) -> fn(String) -> Outcome {
     match end {
         WaitResult::Reached(_) => Outcome::Done,
@@ -72,12 +72,12 @@ const fn outcome(end: &WaitResult) -> fn(String) -> Outcome {
     }
 }
 
-/// Counts the targets of a plan off, one after the other. The first that is not done ends it: what
-/// was done before and what was not tried any more is said with it.
+/// Collects the results of targets that run one by one. The first failure ends the run, and its message
+/// lists what was done and what was not tried.
 pub(in crate::redbutton) struct Tally<'p> {
     targets: &'p [Target],
     done: Vec<String>,
-    /// One of them was taken, and waits for something.
+    /// An earlier target was accepted but is blocked.
     waits: bool,
 }
 
@@ -90,9 +90,8 @@ impl<'p> Tally<'p> {
         }
     }
 
-    /// Takes in how the target ended whose turn it was; gives the outcome where that ends it all. What
-    /// waits for something that is known was said to do so before it was confirmed: the others have their
-    /// turn all the same.
+    /// Records the next target's result, and returns the outcome if that ends the run. A blocked target does
+    /// not end it, because the dialog announced the block.
     pub(in crate::redbutton) fn take(&mut self, end: WaitResult) -> Option<Outcome> {
         Some(match end {
             WaitResult::Reached(words) => {
@@ -110,7 +109,7 @@ impl<'p> Tally<'p> {
         })
     }
 
-    /// All had their turn.
+    /// The outcome after the last target.
     pub(in crate::redbutton) fn all_done(self) -> Outcome {
         let words = self.done.join("; ");
         if self.waits {
@@ -120,7 +119,7 @@ impl<'p> Tally<'p> {
         }
     }
 
-    /// The next one is not tried any more.
+    /// The outcome when the user stops before the next target.
     pub(in crate::redbutton) fn stopped(&self) -> Outcome {
         Outcome::Stopped(self.ended("its turn had not come"))
     }
@@ -143,8 +142,7 @@ impl<'p> Tally<'p> {
     }
 }
 
-/// What became of a plan that was done to all of its targets at once. What went wrong comes first, and
-/// the worst of it decides.
+/// The outcome of targets that ran concurrently. The worst result decides, and failures are listed first.
 pub(in crate::redbutton) fn of_all(plan: &Plan, ends: Vec<WaitResult>) -> Outcome {
     let worst = ends
         .iter()

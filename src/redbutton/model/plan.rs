@@ -8,53 +8,52 @@ use super::{
 };
 use crate::redbutton::{AppPart, Fact, Fate, Target, Tier, Verb, Weight};
 
-/// What becomes of data that no backup has. Without a backup nothing is deleted, unless it is
-/// overridden in words.
+/// What a change does to data that has no proven backup. Anything but `Nothing` needs the typed override.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unsaved {
-    /// There are none.
+    /// No such data is affected.
     #[default]
     Nothing,
-    /// They stay in the storage, where nothing finds them by itself.
+    /// The data stays in the storage, but no PVC refers to it any more.
     Stays,
-    /// They are lost.
+    /// The data is deleted.
     Lost,
 }
 
-/// A plan.
+/// A planned change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// What is done.
+    /// The action.
     pub verb: Verb,
-    /// To what.
+    /// The objects that it is performed on.
     pub targets: Vec<Target>,
-    /// Context it is done in.
+    /// The kubeconfig context.
     pub context: String,
-    /// The commands that a user would type.
+    /// The equivalent commands.
     pub commands: Vec<String>,
-    /// Risk.
+    /// Its risk tier.
     pub tier: Tier,
-    /// What it does to everything around.
+    /// Its impact, one line each.
     pub impact: Vec<Fact>,
-    /// Namespaces and kinds in a line.
+    /// The affected namespaces and kinds, in one line.
     pub scope: String,
-    /// What becomes of data that no backup has.
+    /// What happens to data without a proven backup.
     pub unsaved: Unsaved,
-    /// Pods that a drain asks to go, blade by blade.
+    /// The pods that a drain evicts, one list per node.
     pub evicted: Vec<Vec<Target>>,
-    /// Each of the many things that are reached: the objects of a batch, the pods of a drain.
+    /// The objects of a batch, or the pods of a drain.
     pub fates: Vec<Fate>,
-    /// Digests of the guests' configurations when the plan was shown, target by target.
+    /// The digest of each guest's configuration when the plan was shown.
     pub digests: Vec<String>,
-    /// What applications of Argo CD have beyond that.
+    /// The part that concerns Argo CD Applications.
     pub apps: AppPart,
-    /// Seconds that a batch or a loss of data has to wait before it can be confirmed.
+    /// Seconds before a batch or a loss of data can be confirmed.
     pub cool_down_seconds: i64,
-    /// Its command was typed, and runs as it stands instead of a call of the console's own.
+    /// The command was typed, and is run instead of an API call.
     pub runs_as_typed: bool,
 }
 
-/// Seconds that a batch or a loss of data has to wait where the configuration says nothing.
+/// The default cool-down in seconds.
 pub(in crate::redbutton) const COOL_DOWN: i64 = 5;
 
 impl Plan {
@@ -84,8 +83,7 @@ impl Plan {
         self.impact.push(Fact::new(weight, text));
     }
 
-    /// Adds what was found out about its objects, one by one. Of several, what they have in common is
-    /// said once.
+    /// Adds the impact on each object. Lines that several objects share are merged.
     pub(in crate::redbutton) fn take_in(&mut self, all: Vec<ObjectImpact>) {
         self.impact.extend(batch::together(&all));
         if all.len() > 1 && !self.is_done_at_once() {
@@ -106,12 +104,12 @@ impl Plan {
         }
     }
 
-    /// Its risk is at least this.
+    /// Raises its tier to at least this one.
     pub(in crate::redbutton) fn at_least(&mut self, tier: Tier) {
         self.tier = self.tier.max(tier);
     }
 
-    /// Data without a backup are among those that are reached.
+    /// Records that it affects data without a proven backup.
     pub(in crate::redbutton) fn require_override(&mut self, unsaved: Unsaved) {
         self.unsaved = self.unsaved.max(unsaved);
     }
@@ -126,14 +124,13 @@ impl Plan {
         self.impact.iter().flat_map(|fact| &fact.volumes)
     }
 
-    /// Whether it is done to all of its objects at once. What loses something is done to one after the
-    /// other, but for evictions: there the disruption budgets see to it.
+    /// Whether all targets are changed concurrently. Destructive actions run one by one, except evictions,
+    /// which PDBs pace.
     pub(in crate::redbutton) fn is_done_at_once(&self) -> bool {
         self.verb == Verb::Evict || self.verb.tier() < Tier::Destroy
     }
 
-    /// All is known: what weighs most comes first, and much that is lost at once or a loss of data
-    /// without a way back is no single slip any more.
+    /// Finishes the plan: sorts the impact, and makes a destructive batch or a loss of data a catastrophe.
     pub(in crate::redbutton) fn weighed(mut self, scope: String) -> Self {
         let is_much = self.targets.len() > 1 && self.tier >= Tier::Destroy && !self.is_passing();
         if is_much || self.unsaved == Unsaved::Lost {
@@ -144,14 +141,13 @@ impl Plan {
         self
     }
 
-    /// Whether all that it takes away are pods that are made anew: many of them are an interruption, and
-    /// no loss.
+    /// Whether it removes only pods that will be recreated. Such a batch is a disruption, not a loss.
     fn is_passing(&self) -> bool {
         matches!(self.verb, Verb::DeletePod | Verb::Evict)
             && self.impact.iter().all(|fact| fact.weight < Weight::Loss)
     }
 
-    /// What weighs most comes first, and nothing twice.
+    /// Puts the most severe lines first and drops duplicates.
     pub(in crate::redbutton) fn sort(&mut self) {
         self.impact
             .sort_by_key(|fact| std::cmp::Reverse(fact.weight));
@@ -159,17 +155,17 @@ impl Plan {
         self.impact.retain(|fact| said.insert(fact.text.clone()));
     }
 
-    /// Pods that a drain asks to go from the blade of this number.
+    /// The pods that a drain evicts from the target at this index.
     pub(in crate::redbutton) fn evicted_from(&self, nth: usize) -> &[Target] {
         self.evicted.get(nth).map_or(&[], Vec::as_slice)
     }
 
-    /// Pods that a drain asks to go.
+    /// The number of pods that a drain evicts.
     fn leaving(&self) -> usize {
         self.evicted.iter().map(Vec::len).sum()
     }
 
-    /// What has to be typed; empty where nothing has to be.
+    /// The text that confirms it. Empty where nothing has to be typed.
     #[must_use]
     pub fn typed(&self) -> String {
         let name = self.targets.first().map_or("", |target| &target.called);
@@ -193,7 +189,7 @@ impl Plan {
         }
     }
 
-    /// What the journal keeps of the words that were typed: those that do without a backup.
+    /// The typed text if it overrode the backup rule, for the journal. Otherwise empty.
     #[must_use]
     pub fn overridden(&self, typed: &str) -> String {
         match self.unsaved {
@@ -202,7 +198,7 @@ impl Plan {
         }
     }
 
-    /// What that is, where it does not say so itself.
+    /// A hint on what to type. Empty where the text explains itself.
     #[must_use]
     pub fn typed_means(&self) -> &'static str {
         if self.unsaved > Unsaved::Nothing {
@@ -218,7 +214,7 @@ impl Plan {
         }
     }
 
-    /// Whether another plan is this one, with more found out about it.
+    /// Whether another plan is the same change, possibly with more impact lines.
     #[must_use]
     pub fn is_of_same(&self, other: &Self) -> bool {
         (self.verb, &self.targets, &self.apps) == (other.verb, &other.targets, &other.apps)

@@ -2,14 +2,14 @@
 
 use super::tier::Tier;
 
-/// How a sync is done.
+/// The options of a sync.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SyncOptions {
-    /// Only try it.
+    /// Apply nothing.
     pub dry_run: bool,
-    /// Delete what Git no longer names.
+    /// Delete resources that are no longer in Git.
     pub prune: bool,
-    /// Delete and make anew what cannot be patched.
+    /// Delete and recreate resources that cannot be patched.
     pub force: bool,
     /// Replace objects instead of patching them.
     pub replace: bool,
@@ -24,7 +24,7 @@ impl SyncOptions {
         replace: false,
     };
 
-    /// Risk: what is deleted on the way is lost.
+    /// Its tier. Options that can delete resources are destructive.
     #[must_use]
     pub const fn tier(self) -> Tier {
         if self.dry_run {
@@ -36,7 +36,7 @@ impl SyncOptions {
         }
     }
 
-    /// The flags of the command, each with a blank before it.
+    /// The options as flags of `argocd app sync`, each after a space.
     pub(in crate::redbutton) fn flags(self) -> String {
         [
             (self.dry_run, " --dry-run"),

@@ -1,4 +1,4 @@
-//! What something is done to, and what it is called.
+//! The target of a change.
 
 use serde_json::Value;
 
@@ -7,23 +7,23 @@ use crate::{
     redbutton::DryRun,
 };
 
-/// What something is done to, as it was when the plan was made.
+/// An object as it was when the plan was made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
-    /// Object.
+    /// Its kind, namespace and name.
     pub object: ObjectRef,
-    /// Identity; a thing of the same name made since is another thing.
+    /// Its UID. A recreated object of the same name is a different target.
     pub uid: String,
-    /// Version; what changed since was not looked at.
+    /// The resourceVersion that was shown.
     pub version: String,
-    /// It in a line: `deploy/media/plex`, or `213 netbox` for a guest.
+    /// A short title: `deploy/media/plex`, or `213 netbox` for a guest.
     pub title: String,
-    /// What people call it, and type to confirm: the name of a guest, and of a volume its claim's.
+    /// The name that is typed to confirm. For a PV it is the name of its PVC.
     pub called: String,
 }
 
 impl Target {
-    /// An object that is called as its reference says.
+    /// A target that is titled and confirmed by its own name.
     #[must_use]
     pub fn new(object: ObjectRef, uid: impl Into<String>, version: impl Into<String>) -> Self {
         Self {
@@ -35,7 +35,7 @@ impl Target {
         }
     }
 
-    /// It as the journal has it, with its identity.
+    /// Its form in the journal, with the UID.
     #[must_use]
     pub fn recorded(&self) -> String {
         format!("{} uid {}", self.object.short(), self.uid)
@@ -46,7 +46,7 @@ impl Target {
         !self.uid.is_empty() && !self.version.is_empty()
     }
 
-    /// Refuses what is found in its place where that is another object of its name.
+    /// Refuses an object that has the target's name but another UID.
     pub(super) fn check_identity(&self, found: &Value) -> Result<(), DryRun> {
         if found["metadata"]["uid"] == self.uid {
             Ok(())
@@ -55,7 +55,7 @@ impl Target {
         }
     }
 
-    /// Refuses it also where anything in it was changed since.
+    /// Also refuses an object that has changed since.
     pub(in crate::redbutton) fn check_version(&self, found: &Value) -> Result<(), DryRun> {
         self.check_identity(found)?;
         if found["metadata"]["resourceVersion"] == self.version {
@@ -76,8 +76,7 @@ pub(in crate::redbutton) fn target(object: &Object) -> Target {
     target
 }
 
-/// What a volume is called where it has to be typed: as its claim, else the last part of a name that a
-/// provisioner made.
+/// The name to type for a PV: that of its PVC, or else the last part of a generated name.
 fn called(volume: &Volume) -> String {
     const TYPED: usize = 40;
     let name = &*volume.meta.key.name;

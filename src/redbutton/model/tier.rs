@@ -1,4 +1,4 @@
-//! How much a change may hurt decides how hard it is to confirm.
+//! Risk tiers, which decide how a change is confirmed.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,16 +13,16 @@ pub enum Tier {
     Observe,
     /// Harmless: a single key.
     Nudge,
-    /// Interrupts something: a question with Cancel in front.
+    /// Interrupts a service: a dialog with Cancel focused.
     Disrupt,
-    /// Loses something: the name has to be typed.
+    /// Deletes something: the name has to be typed.
     Destroy,
-    /// Loses data or much at once: name and count have to be typed after a cool-down.
+    /// Deletes data or many objects: name and count have to be typed after a cool-down.
     Catastrophe,
 }
 
 impl Tier {
-    /// Its word.
+    /// Its name in the configuration and in JSON.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -34,7 +34,7 @@ impl Tier {
         }
     }
 
-    /// The tier of a word.
+    /// Parses a tier's name.
     #[must_use]
     pub fn parse(word: &str) -> Option<Self> {
         [

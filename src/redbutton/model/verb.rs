@@ -1,4 +1,4 @@
-//! What can be done, and to what.
+//! The actions that the Red Button can perform.
 
 use super::{
     spec::{Completion, Condition, Request},
@@ -9,88 +9,88 @@ use crate::{
     redbutton::SyncOptions,
 };
 
-/// Bytes of a Gi.
+/// Bytes in one Gi.
 pub(in crate::redbutton) const GIB: i64 = 1 << 30;
 
-/// Something that can be done to an object.
+/// An action on an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(test, derive(strum::EnumCount))]
 pub enum Verb {
-    /// Ask Argo CD to compare again.
+    /// Compare an Application with Git again.
     Refresh,
-    /// The same without its cache of manifests.
+    /// The same, without Argo CD's manifest cache.
     HardRefresh,
-    /// Ask Argo CD to bring what Git says.
+    /// Sync an Application.
     Sync(SyncOptions),
-    /// Ask Argo CD to end the operation that runs.
+    /// Terminate an Application's running operation.
     Terminate,
-    /// Bring back what was deployed under this number of the history.
+    /// Roll back to the deployment with this history ID.
     Rollback(i64),
-    /// Switch automatic sync on or off.
+    /// Turn automated sync on or off.
     AutoSync(bool),
-    /// Replace all pods one after the other.
+    /// Restart a rollout.
     Restart,
-    /// Another number of pods.
+    /// Set the number of replicas.
     Scale(i32),
-    /// Take a pod away; its controller makes a new one.
+    /// Delete a pod. Its controller creates a new one.
     DeletePod,
-    /// Ask a pod to go, as a drain does: disruption budgets are kept.
+    /// Evict a pod, respecting PDBs.
     Evict,
-    /// No new pods on a node.
+    /// Mark a node unschedulable.
     Cordon,
-    /// New pods on a node again.
+    /// Mark a node schedulable.
     Uncordon,
-    /// Cordon, and ask every pod to go.
+    /// Cordon a node and evict its pods.
     Drain,
-    /// Take a claim away.
+    /// Delete a PVC.
     DeleteClaim,
-    /// Take a volume away.
+    /// Delete a PV.
     DeleteVolume,
-    /// Take a Job and its pods away.
+    /// Delete a Job and its pods.
     DeleteJob,
-    /// Make a claim larger, to so many GiB.
+    /// Expand a PVC to this many GiB.
     Expand(u32),
     /// Run a CronJob once, now.
     Trigger,
-    /// Hold a CronJob back.
+    /// Suspend a CronJob.
     Suspend,
-    /// Let a CronJob run again.
+    /// Resume a CronJob.
     Resume,
-    /// Boot a machine.
+    /// Start a VM or guest.
     Start,
-    /// Shut a machine down.
+    /// Stop a VM or guest.
     Stop,
-    /// Ask a guest of Proxmox VE to shut down; [`Verb::Stop`] cuts it off.
+    /// Shut a Proxmox guest down gracefully. [`Verb::Stop`] powers it off.
     Shutdown,
-    /// Keep a guest's disks as they are, under a name that has this second in it.
+    /// Take a snapshot of a guest, named after this Unix time.
     Snapshot(i64),
-    /// Bring a guest's disks back to the snapshot that was taken in this second.
+    /// Roll a guest back to the snapshot taken at this Unix time.
     RestoreSnapshot(i64),
-    /// Give up the snapshot that was taken in this second.
+    /// Delete the snapshot taken at this Unix time.
     DropSnapshot(i64),
-    /// Take a guest and its disks away: never from here.
+    /// Destroy a guest and its disks. This is always refused.
     DestroyGuest,
-    /// Shut a machine down and boot it again.
+    /// Restart a VM or guest.
     RestartMachine,
-    /// Freeze a guest.
+    /// Pause a VM or guest.
     Pause,
-    /// Let a frozen guest go on.
+    /// Unpause a VM or guest.
     Unpause,
-    /// Move a running machine to another node.
+    /// Live-migrate a VM to another node.
     Migrate,
-    /// Let Argo CD delete what waits for a confirmation.
+    /// Approve a deletion that Argo CD is waiting to have confirmed.
     ApproveDeletion,
-    /// Take finalizers off an object that is being deleted: the one at this place of several, or all.
+    /// Remove the finalizer at this index, or all of them, from an object that is being deleted.
     RemoveFinalizers(Option<usize>),
-    /// Take away anything else, which is only ever typed: with what it has made, or alone.
+    /// Delete any other object. Only typed commands use it.
     Delete {
-        /// What it has made stays.
+        /// Orphan its dependents instead of deleting them.
         alone: bool,
     },
 }
 
 impl Verb {
-    /// Whether it is the same but for a number or an option.
+    /// Whether it is the same action, ignoring numbers and options.
     #[must_use]
     pub fn is_like(self, other: Self) -> bool {
         std::mem::discriminant(&self) == std::mem::discriminant(&other)
@@ -120,7 +120,7 @@ impl Verb {
         self.spec().name
     }
 
-    /// Its words in a menu.
+    /// Its label in a menu.
     #[must_use]
     pub fn words(self) -> String {
         match self {
@@ -167,7 +167,7 @@ impl Verb {
     }
 }
 
-/// The size of a claim, exact where it is one of whole Gi: it is chosen by them.
+/// Formats a PVC size, exactly where it is a whole number of Gi.
 pub(in crate::redbutton) fn size(of: Quantity) -> String {
     match of.value() {
         bytes if bytes >= GIB && bytes % GIB == 0 => whole(bytes / GIB),
@@ -175,7 +175,7 @@ pub(in crate::redbutton) fn size(of: Quantity) -> String {
     }
 }
 
-/// So many Gi; whole quarters of a Ti are said as such.
+/// Formats a number of Gi, as Ti where it is a multiple of a quarter Ti.
 fn whole(gib: i64) -> String {
     let (tib, quarters) = (gib / 1024, gib % 1024 / 256);
     if tib == 0 || gib % 256 != 0 {
@@ -186,7 +186,7 @@ fn whole(gib: i64) -> String {
     format!("{tib}{} Ti", rest.unwrap_or(&""))
 }
 
-/// A second, to be read in a menu.
+/// Formats a Unix time for a menu.
 fn minute(second: i64) -> String {
     let at = Time::from_second(second).unwrap_or_default();
     at.strftime("%Y-%m-%d %H:%M:%S UTC").to_string()

@@ -7,7 +7,7 @@ use crate::{
 };
 
 impl Verb {
-    /// What can be done to an object, of equal risk the mildest first.
+    /// The actions that an object offers, mildest first.
     #[must_use]
     pub fn for_object(object: &Object) -> Vec<Self> {
         let mut verbs = match object {
@@ -49,7 +49,7 @@ impl Verb {
     }
 }
 
-/// What can be done to a claim: only one that is bound grows, and only where a class made its volume.
+/// The actions on a PVC. Only a bound PVC with a StorageClass can be expanded.
 fn for_claim(claim: &Claim) -> Vec<Verb> {
     let mut verbs = vec![Verb::DeleteClaim];
     let size = (claim.capacity.value() + GIB - 1) / GIB;

@@ -1,4 +1,4 @@
-//! What else is done to the objects of a plan while it is asked for.
+//! Warns of other changes in progress on a plan's targets.
 
 use crate::{
     journal::Record,
@@ -6,7 +6,7 @@ use crate::{
 };
 
 impl Plan {
-    /// Takes in what is under way, as the journal has it: by this console or by another.
+    /// Adds a warning for each unfinished journal record, of any console, that concerns a target.
     pub fn beside(&mut self, under_way: &[Record]) {
         for other in under_way {
             let about = |target: &&Target| {

@@ -1,4 +1,4 @@
-//! What a user would type to do the same by hand.
+//! The command that is equivalent to an action.
 
 use crate::{
     domain::{Kind, ObjectRef},
@@ -6,8 +6,7 @@ use crate::{
 };
 
 impl Verb {
-    /// The command that a user would type; on OpenShift its own tool, which has what is done to nodes
-    /// below `adm`.
+    /// The equivalent command. On OpenShift it uses `oc`, whose node commands are under `adm`.
     #[must_use]
     pub fn command(self, object: &ObjectRef, on_openshift: bool) -> String {
         let (tool, nodes) = if on_openshift {
@@ -32,7 +31,7 @@ impl Verb {
             Self::DeletePod | Self::DeleteClaim | Self::DeleteJob => {
                 format!("{tool} delete {short} {name} -n {ns}")
             }
-            // no tool has a verb for a single pod
+            // kubectl has no command that evicts a single pod
             Self::Evict => format!(
                 "{tool} create --raw /api/v1/namespaces/{ns}/pods/{name}/eviction -f - <<< '{{\"apiVersion\":\"policy/v1\",\"kind\":\"Eviction\",\"metadata\":{{\"name\":\"{name}\"}}}}'"
             ),

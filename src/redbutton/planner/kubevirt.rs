@@ -1,11 +1,11 @@
-//! What can be done to virtual machines of KubeVirt, and what that does to the guest.
+//! The actions on KubeVirt VMs and their effect on the guest.
 
 use crate::{
     domain::{Conditions, Vm, Vmi},
     redbutton::Verb,
 };
 
-/// What can be done to a machine as it is.
+/// The actions that a VM offers in its current state.
 pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Verb> {
     match &*vm.status {
         "Stopped" => vec![Verb::Start],
@@ -16,7 +16,7 @@ pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Verb> {
     }
 }
 
-/// What can be done to a running instance as it is.
+/// The actions that a VMI offers in its current state.
 pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Verb> {
     if &*vmi.phase != "Running" {
         Vec::new()
@@ -30,13 +30,13 @@ pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Verb> {
 /// What a change does to a guest.
 pub(super) struct Effect {
     pub text: &'static str,
-    /// The same of several, behind their number.
+    /// The plural wording.
     pub several: &'static str,
-    /// It answers nobody for a while.
+    /// The guest is unavailable for a time.
     pub is_outage: bool,
 }
 
-/// What it does to the guest.
+/// The effect of an action on the guest.
 pub(super) const fn impact(verb: Verb) -> Option<Effect> {
     let (text, several, is_outage) = match verb {
         Verb::Start => ("the guest boots", "boot", false),
@@ -74,7 +74,7 @@ pub(super) const fn impact(verb: Verb) -> Option<Effect> {
     })
 }
 
-/// Whether the server refused to evict a machine's pod because KubeVirt migrates the machine instead.
+/// Whether an eviction was refused because KubeVirt migrates the VM instead.
 pub(in crate::redbutton) fn migrates_instead(code: u16, why: &str) -> bool {
     code == 429 && why.contains("triggered evacuation")
 }

@@ -1,4 +1,4 @@
-//! What need not be done: it was asked for already, or there is nothing to do it to.
+//! Refuses actions that would change nothing.
 
 use crate::{
     domain::Object,
@@ -6,7 +6,7 @@ use crate::{
     redbutton::{Refusal, Verb},
 };
 
-/// Why it is no use doing this to an object.
+/// Why an action on an object would have no effect.
 pub(in crate::redbutton) fn refusal_if_no_op(
     verb: Verb,
     object: &Object,
@@ -19,7 +19,7 @@ pub(in crate::redbutton) fn refusal_if_no_op(
         (Verb::Restart, Object::Workload(one)) if one.paused => {
             Some(Refusal::Paused(object.reference()))
         }
-        // it has lost some since the menu was opened
+        // its finalizers have changed since the menu was opened
         (Verb::RemoveFinalizers(Some(_)), _) if !Verb::for_object(object).contains(&verb) => {
             Some(Refusal::Wrong(object.reference(), verb.words()))
         }
@@ -36,7 +36,7 @@ pub(in crate::redbutton) fn refusal_if_no_op(
     }
 }
 
-/// What an object waits for that is to go.
+/// What blocks an object's deletion.
 fn holder(object: &Object, inventory: &Inventory) -> String {
     let finalizers: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
     match user(object, inventory) {
@@ -46,12 +46,12 @@ fn holder(object: &Object, inventory: &Inventory) -> String {
     }
 }
 
-/// Who uses a claim or a volume, as `pod plex-0 uses it`.
+/// The user of a PVC or PV, as `pod plex-0 uses it`.
 pub(in crate::redbutton) fn user(object: &Object, inventory: &Inventory) -> Option<String> {
     match object {
         Object::Claim(claim) => {
             let mut pods = inventory.pods_of_claim(&claim.meta.key);
-            // one that is to go may hang on a dead blade, and write there still
+            // a terminating pod on a dead node may still be writing
             pods.find(|pod| pod.node.is_some())
                 .map(|pod| format!("pod {} uses it", pod.meta.key.name))
         }

@@ -1,5 +1,4 @@
-//! What keeps an object that is to go, where that is known and does not end by itself: a claim stays
-//! as long as a pod uses it, and a volume as long as a claim is bound to it.
+//! Finds what blocks a deletion: a pod that uses a PVC, or a PVC that is bound to a PV.
 
 use serde_json::Value;
 
@@ -9,11 +8,11 @@ use crate::{
     redbutton::{KubeWriter, Target, exec::response::Response},
 };
 
-/// Finalizers of Kubernetes that wait for somebody to let go.
+/// The finalizers that protect storage in use.
 const OF_CLAIMS: &str = "kubernetes.io/pvc-protection";
 const OF_VOLUMES: &str = "kubernetes.io/pv-protection";
 
-/// Who keeps it, to be read after "held by"; nothing where it goes, or where that is not known.
+/// The blocker, worded to follow "held by". `None` if there is none, or it is not known.
 pub(super) async fn keeper(writer: &KubeWriter, target: &Target, found: &Value) -> Option<String> {
     if !found["metadata"]["deletionTimestamp"].is_string() {
         return None;
@@ -37,8 +36,7 @@ pub(super) async fn keeper(writer: &KubeWriter, target: &Target, found: &Value) 
     None
 }
 
-/// The pods that use a claim and stay; nothing where none does. One without a blade keeps nothing: it is not
-/// started any more once the claim is to go.
+/// The pods that block a PVC's deletion. Unscheduled and terminating pods do not.
 fn users(pods: &Value, claim: &str) -> Option<String> {
     let uses = |pod: &&Value| {
         let volumes = pod["spec"]["volumes"].as_array();

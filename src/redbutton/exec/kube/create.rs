@@ -15,7 +15,7 @@ pub(super) fn migration(target: &Target) -> Value {
     })
 }
 
-/// The Job that the CronJob itself would make, marked as made by hand.
+/// The Job that the CronJob would create, marked as manual.
 pub(super) fn job(target: &Target, source: &Value) -> Value {
     let key = &target.object.key;
     let template = &source["spec"]["jobTemplate"];
@@ -24,7 +24,7 @@ pub(super) fn job(target: &Target, source: &Value) -> Value {
         annotations = json!({});
     }
     annotations["cronjob.kubernetes.io/instantiate"] = json!("manual");
-    // a name may have 63 letters, and the server adds five
+    // a name has at most 63 characters, and the server appends five
     let prefix: String = key.name.chars().take(50).collect();
     json!({
         "apiVersion": "batch/v1",

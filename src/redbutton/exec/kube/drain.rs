@@ -1,5 +1,4 @@
-//! Evictions to their end, of a drain or of a batch: every pod that was shown is asked to go, those that a
-//! disruption budget holds are asked again, and it is waited until they are gone.
+//! Evicts the pods that a plan showed, retries those that a PDB blocks, and waits until they are gone.
 
 use std::time::{Duration, Instant};
 
@@ -22,32 +21,31 @@ use crate::{
     },
 };
 
-/// Time between two looks.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(500);
-/// Time until a pod that was held back is asked again, as kubectl waits.
+/// The delay before a blocked eviction is retried, as in kubectl.
 const AGAIN: Duration = Duration::from_secs(5);
-/// A drain that takes longer is left as it is.
+/// The time after which a drain is no longer awaited.
 const LONGEST: Duration = Duration::from_secs(15 * 60);
 
-/// Label of a machine's pods, with its name.
+/// The label that names the VM of a launcher pod.
 const MACHINE: &str = "vm.kubevirt.io/name";
-/// Pods that are named while they are left.
+/// The most pods that a progress message names.
 const NAMED: usize = 2;
 
-/// How far a pod is.
+/// The state of one eviction.
 enum Stage {
-    /// Not asked, or held back when it was: why.
+    /// Not yet sent, or blocked for this reason.
     Held(String),
-    /// The server took the eviction, or KubeVirt migrates the machine in it: what it waits for, empty
-    /// where it just ends.
+    /// Accepted, or KubeVirt migrates the VM. The text says what it waits for, if anything.
     Going(String),
     Gone,
-    /// It will not be asked again: why.
+    /// Refused for good, with the reason.
     Stays(String),
 }
 
-/// Tries the evictions of a drain whose cordon would be done: a budget may let a pod go later, so that what
-/// is refused now does not end it.
+/// Dry-runs the evictions of a drain. A blocked eviction does not refuse the drain, since a PDB may allow it
+/// later.
 pub(super) async fn try_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRun {
     let calls: Vec<_> = pods.iter().map(evict).collect();
     let answers = join_all(calls.iter().map(|call| writer.send(call, true))).await;
@@ -71,13 +69,13 @@ pub(super) async fn try_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRu
     ))
 }
 
-/// Whether somebody opened a blade for pods again while it was emptied.
+/// Whether the node was uncordoned during the drain.
 async fn is_opened(writer: &KubeWriter, node: &Target) -> bool {
     let answer = writer.read(&node.object).await;
     matches!(answer, Response::Ok(found) if found["spec"]["unschedulable"] != true)
 }
 
-/// Asks pods to go and waits until they have. Those of a blade are asked as long as it is closed.
+/// Evicts pods and waits until they are gone. A drain ends when its node is uncordoned.
 pub(super) async fn empty(
     writer: &KubeWriter,
     node: Option<&Target>,
@@ -130,7 +128,7 @@ pub(super) async fn empty(
 }
 
 impl Stage {
-    /// Why a pod is held back.
+    /// Why the eviction is blocked.
     const fn held(&self) -> Option<&String> {
         match self {
             Self::Held(why) => Some(why),
@@ -139,7 +137,7 @@ impl Stage {
     }
 }
 
-/// Asks a pod to go. An answer that was lost is not asked for again: whether the pod goes is seen.
+/// Sends one eviction. After a lost response it is not resent: polling shows whether the pod ends.
 async fn ask(writer: &KubeWriter, pod: &Target) -> Stage {
     match writer.send(&evict(pod), false).await {
         Response::Ok(_) | Response::Unknown(_) => Stage::Going(String::new()),
@@ -147,14 +145,13 @@ async fn ask(writer: &KubeWriter, pod: &Target) -> Stage {
         Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {
             Stage::Going(String::new())
         }
-        // too many at once: the server asks to come again
+        // a PDB blocks it for now
         Response::Rejected(429, why) => Stage::Held(bare(&why).to_owned()),
         Response::Rejected(code, why) => Stage::Stays(format!("{why} ({code})")),
     }
 }
 
-/// The pod, as long as it is left: neither gone, nor replaced by another of its name, nor ended, as a
-/// machine that moved leaves its old pod.
+/// The pod, unless it is gone, recreated or finished. A migrated VM leaves a finished pod behind.
 async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
     match writer.read(&pod.object).await {
         Response::Ok(found) if found["metadata"]["uid"] != pod.uid || has_ended(&found) => None,
@@ -164,7 +161,7 @@ async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
     }
 }
 
-/// What a pod waits for that was asked to go. A machine stays until its new pod runs elsewhere.
+/// What an evicted pod is waiting for. A launcher pod stays until its VM runs elsewhere.
 async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
     if found["metadata"]["deletionTimestamp"].is_string() {
         return match status::finalizers(found).as_slice() {
@@ -189,7 +186,7 @@ async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
     }
 }
 
-/// Why the scheduler finds no place for a pod.
+/// Why a pod is unschedulable.
 fn refusal(pod: &Value) -> Option<String> {
     let conditions = pod["status"]["conditions"].as_array()?;
     let refused = |one: &&Value| one["type"] == "PodScheduled" && one["status"] == "False";
@@ -197,7 +194,7 @@ fn refusal(pod: &Value) -> Option<String> {
     Some(unplaced(message))
 }
 
-/// The words of an admission webhook without its name.
+/// An admission webhook's message without the webhook's name.
 fn bare(why: &str) -> &str {
     why.split_once(" denied the request: ")
         .map_or(why, |(_, why)| why)
@@ -227,7 +224,7 @@ fn progress(pods: &[(&Target, Stage)]) -> String {
     words
 }
 
-/// The first pods of a stage, each with its reason, and how many more there are.
+/// The first pods in a state, each with its reason, and the number of the others.
 fn named<'p>(
     pods: &'p [(&Target, Stage)],
     why: impl Fn(&'p Stage) -> Option<&'p String>,

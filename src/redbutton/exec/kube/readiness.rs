@@ -1,10 +1,10 @@
-//! Whether an object is as it was wanted to be, as its controller tells.
+//! Reads from an object's status whether a change has completed.
 
 use serde_json::Value;
 
 use super::status::{holds, number};
 
-/// Whether all containers of a pod have ended for good.
+/// Whether a pod has finished.
 pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
     matches!(
         pod["status"]["phase"].as_str(),
@@ -12,7 +12,7 @@ pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
     )
 }
 
-/// The controller has seen what was written last.
+/// The controller has observed the current generation.
 fn is_observed(object: &Value) -> bool {
     number(object, "/status/observedGeneration") >= number(object, "/metadata/generation")
 }
@@ -34,7 +34,7 @@ pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
         let words = late["message"].as_str().unwrap_or_default();
         return Err(format!("the rollout ran into its deadline: {words}"));
     }
-    // its pods are replaced when somebody deletes them
+    // its pods are replaced only when they are deleted
     if object["spec"]["updateStrategy"]["type"] == "OnDelete" {
         return Ok(is_observed(object));
     }
@@ -50,7 +50,7 @@ pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
         && number(object, "/status/updatedReplicas") >= (wanted - kept).max(0))
 }
 
-/// The word for a machine, or for a running instance.
+/// The status of a VM or VMI.
 pub(in crate::redbutton) fn machine(object: &Value) -> &str {
     if let Some(word) = object["status"]["printableStatus"].as_str() {
         return word;
@@ -62,10 +62,10 @@ pub(in crate::redbutton) fn machine(object: &Value) -> &str {
     }
 }
 
-/// Whether a Job has ended well.
+/// Whether a Job has completed.
 ///
 /// # Errors
-/// Why it has failed.
+/// The message of a failed Job.
 pub(in crate::redbutton) fn job(object: &Value) -> Result<bool, String> {
     let conditions = object["status"]["conditions"].as_array();
     let mut true_ones = conditions
@@ -92,7 +92,7 @@ mod tests {
                 &json!({"metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": {"observedGeneration": observed, "replicas": 2, "updatedReplicas": updated, "readyReplicas": ready}}),
             )
         };
-        // right after the patch the status still is that of the generation before
+        // right after the patch the status is still that of the previous generation
         assert_eq!(of(1, 2, 2), Ok(false));
         assert_eq!(of(2, 1, 2), Ok(false));
         assert_eq!(of(2, 2, 1), Ok(false));

@@ -1,4 +1,4 @@
-//! The pod that takes the place of one that went.
+//! Waits for the pod that replaces a deleted one.
 
 use std::time::{Duration, Instant};
 
@@ -7,12 +7,12 @@ use crate::{
     redbutton::{KubeWriter, Target, exec::response::Response},
 };
 
-/// Time between two looks.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(500);
-/// A new pod that is not ready after this is said not to be.
+/// The time after which a replacement is reported as not ready.
 const LONGEST: Duration = Duration::from_secs(60);
 
-/// The workload that makes a pod anew; nothing where none does.
+/// The controller that recreates a pod, if it has one.
 pub(in crate::redbutton) async fn maker(writer: &KubeWriter, pod: &Target) -> Option<ObjectRef> {
     let Response::Ok(found) = writer.read(&pod.object).await else {
         return None;
@@ -29,8 +29,7 @@ pub(in crate::redbutton) async fn maker(writer: &KubeWriter, pod: &Target) -> Op
     ))
 }
 
-/// Waits for a while until a workload has as many ready pods as it wants; says whether it has, to be read
-/// behind the end of the old pod.
+/// Waits until a workload has all its pods ready. The result is worded to follow the report on the old pod.
 pub(super) async fn replacement(writer: &KubeWriter, maker: &ObjectRef) -> String {
     let longest = writer.bound(LONGEST);
     let begun = Instant::now();

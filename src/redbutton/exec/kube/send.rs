@@ -1,4 +1,4 @@
-//! One request of the writing client and what is made of its answer. Nothing is sent twice.
+//! Sends one request of the writer and classifies the response. Nothing is sent twice.
 
 use http::{Request, header::CONTENT_TYPE};
 use http_body_util::BodyExt;
@@ -12,7 +12,7 @@ use crate::{
 };
 
 impl KubeWriter {
-    /// An object as it is now.
+    /// Reads an object.
     pub(super) async fn read(&self, object: &ObjectRef) -> Response {
         match path(object, "") {
             Some(path) => self.send(&get(path), false).await,
@@ -20,13 +20,13 @@ impl KubeWriter {
         }
     }
 
-    /// Sends a request once, dry or in earnest.
+    /// Sends a request once, as a dry run if `dry` is set.
     pub(super) async fn send(&self, call: &KubeCall, dry: bool) -> Response {
         let request = match request(call, dry) {
             Ok(request) => request,
             Err(why) => return Response::Rejected(0, why.to_string()),
         };
-        // what waits for its turn is not sent yet, and its patience has not begun
+        // the timeout starts only when the request is sent
         let _turn = self.turns.acquire().await;
         let answered = tokio::time::timeout(self.timeout, async {
             let response = self
@@ -53,8 +53,8 @@ impl KubeWriter {
 
 fn request(call: &KubeCall, dry: bool) -> Result<Request<Body>, http::Error> {
     let mark = if call.path.contains('?') { '&' } else { '?' };
-    // a DELETE with a body is read from the body alone: there a mark in the query is ignored, and
-    // the dry run would delete; the machines' API knows the body only
+    // for a DELETE with a body the server ignores `dryRun` in the query and would really delete; KubeVirt's
+    // subresources also read only the body
     let by_body = call.method == "DELETE" || call.path.starts_with(MACHINES);
     let mut sent = call.body.clone();
     let path = match dry {
@@ -86,7 +86,7 @@ fn judged(code: u16, bytes: &[u8]) -> Response {
         || String::from_utf8_lossy(bytes).chars().take(300).collect(),
         str::to_owned,
     );
-    // a gateway in between, or a server that gave up waiting: it may have been done
+    // after a gateway error or a timeout the request may have been applied
     let of_server = parsed["kind"] == "Status";
     let in_doubt = code == 504
         || (matches!(code, 502 | 503) && !of_server)

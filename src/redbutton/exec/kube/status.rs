@@ -1,4 +1,4 @@
-//! What an object looks like now, in the words of its kind: said after a change.
+//! Describes an object's state after a change.
 
 use serde_json::Value;
 
@@ -25,7 +25,7 @@ pub(in crate::redbutton) fn holds(object: &Value, condition: &str) -> bool {
         .any(|one| one["type"] == condition && one["status"] == "True")
 }
 
-/// How an object is, to be read after its name.
+/// An object's state, worded to follow its name.
 pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
     if object["metadata"]["deletionTimestamp"].is_string() {
         return going(object);
@@ -87,12 +87,12 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
     }
 }
 
-/// A size as people read it.
+/// Formats a size.
 fn amount(text: &str) -> String {
     text.parse().map_or_else(|_| text.to_owned(), size)
 }
 
-/// What still holds an object that is being deleted.
+/// The state of an object that is being deleted.
 fn going(object: &Value) -> String {
     let held = finalizers(object);
     if held.is_empty() {
@@ -102,14 +102,14 @@ fn going(object: &Value) -> String {
     }
 }
 
-/// Who has to agree before an object that is being deleted goes.
+/// An object's finalizers.
 pub(in crate::redbutton) fn finalizers(object: &Value) -> Vec<&str> {
     let all = object["metadata"]["finalizers"].as_array();
     let all = all.into_iter().flatten();
     all.filter_map(Value::as_str).collect()
 }
 
-/// A running instance of a machine.
+/// The state of a VMI.
 pub(in crate::redbutton) fn instance(object: &Value) -> String {
     let phase = if holds(object, "Paused") {
         "Paused"

@@ -1,4 +1,4 @@
-//! Autoscalers that set the number or the size of a workload's pods by themselves.
+//! The effect of autoscalers on a change to a workload.
 
 use serde_json::Value;
 
@@ -8,7 +8,7 @@ use crate::{
     redbutton::{Plan, Verb, Weight},
 };
 
-/// Adds who sets the number of its pods, or what they ask for, and what that makes of the change.
+/// Adds the autoscalers that set the workload's replicas or requests.
 pub(super) fn of_scalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
     if !matches!(plan.verb, Verb::Scale(_) | Verb::Restart) {
         return;
@@ -16,7 +16,7 @@ pub(super) fn of_scalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wor
     let keda = of_kind(plan, cx, Kind::ScaledObject, "KEDA's ScaledObjects");
     let by_keda = governing(keda, "spec.scaleTargetRef", workload);
     let known = of_kind(plan, cx, Kind::Autoscaler, "autoscalers");
-    // KEDA works by an autoscaler that it makes itself
+    // KEDA creates an HPA of its own
     let plain = known.filter(|one| {
         let mut owners = one.meta.owners.iter();
         !owners.any(|owner| &*owner.kind == Kind::ScaledObject.as_str())
@@ -48,7 +48,7 @@ pub(super) fn of_scalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wor
     }
 }
 
-/// All of a kind; says so where they could not be read.
+/// All objects of a kind. Adds a line if they could not be read.
 fn of_kind<'a>(
     plan: &mut Plan,
     cx: &ImpactContext<'a>,
@@ -63,7 +63,7 @@ fn of_kind<'a>(
         .map(|one| &**one)
 }
 
-/// The one that governs a workload.
+/// The autoscaler whose target is the workload.
 fn governing<'a>(
     mut all: impl Iterator<Item = &'a Custom>,
     path: &str,
@@ -73,7 +73,7 @@ fn governing<'a>(
         let of = |field: &str| one.text(&format!("{path}.{field}"));
         one.meta.namespace() == workload.meta.namespace()
             && of("name") == Some(&*workload.meta.key.name)
-            // KEDA takes a Deployment where none is named
+            // KEDA's default kind is Deployment
             && of("kind").unwrap_or("Deployment") == workload.kind.kind().as_str()
     })
 }
@@ -82,7 +82,7 @@ fn number(one: &Custom, path: &str) -> Option<i64> {
     one.at(path).and_then(Value::as_i64)
 }
 
-/// What becomes of a number that something else sets too.
+/// The effect of an autoscaler on a new number of replicas.
 fn of_number(plan: &mut Plan, who: &str, (least, most): (i64, i64), at_none: &str) {
     let range = format!("{who} keeps it at {least} to {most} pods");
     match plan.verb {
@@ -95,7 +95,7 @@ fn of_number(plan: &mut Plan, who: &str, (least, most): (i64, i64), at_none: &st
     }
 }
 
-/// New pods may ask for something else than those of now.
+/// A VPA may give the new pods different requests.
 fn of_size(plan: &mut Plan, one: &Custom) {
     let mode = one.text("spec.updatePolicy.updateMode").unwrap_or("Auto");
     if mode != "Off" {

@@ -1,4 +1,4 @@
-//! Who keeps an object as Git says, what that does to a change by hand, and the way through Git.
+//! How Argo CD reacts to a manual change, and how to make the change in Git.
 
 use super::ImpactContext;
 use crate::{
@@ -6,20 +6,20 @@ use crate::{
     redbutton::{Fact, Plan, Verb, Weight},
 };
 
-/// Minutes between two comparisons of Argo CD where nothing tells it of a change (its default).
+/// Argo CD's default reconciliation interval in minutes.
 const COMPARES: u32 = 3;
 
-/// What Argo CD makes of a change by hand.
+/// The drift that a manual change causes.
 enum Drift {
-    /// Its own object went away: it is made anew.
+    /// A managed object is missing.
     Gone,
-    /// A field that Git may name differs.
+    /// A field that Git may set differs.
     Field(&'static str),
-    /// The same of one that has two values only: what is not as Git says becomes so.
+    /// A field with two values differs, or matches again if it differed before.
     Switch(&'static str),
-    /// A size that cannot be taken back.
+    /// A PVC size, which cannot be reverted.
     Size,
-    /// Nothing that Git names.
+    /// Nothing that Git sets.
     None,
 }
 
@@ -35,7 +35,7 @@ const fn drift(verb: Verb) -> Drift {
     }
 }
 
-/// Adds who keeps it so.
+/// Adds the Application that manages the object.
 pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: &Meta) {
     let Some(app) = cx.inventory.app_above(kind, meta) else {
         return;
@@ -59,7 +59,7 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
     }
 }
 
-/// What the application does against the change; `differs` says that the object is not as in Git now.
+/// How the Application reacts to the change. `differs` means that the object is already out of sync.
 fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
     let within = format!("within seconds of seeing it, in about {COMPARES} minutes at the latest");
     let heals = app.auto_sync.map(|auto| auto.self_heal);
@@ -102,7 +102,7 @@ fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
     (Weight::Caution, format!(": {does}"))
 }
 
-/// Where its manifests are: a path, or a chart.
+/// The path or chart of the Application's manifests.
 fn place(cx: &ImpactContext<'_>, app: &App) -> String {
     let checkout = cx.profile.git.checkout.trim_end_matches('/');
     let ours = |repo: &str| {
@@ -126,7 +126,7 @@ fn place(cx: &ImpactContext<'_>, app: &App) -> String {
     places.join(" or ")
 }
 
-/// The same through Git, with `{}` for the place; nothing where Git does not say it.
+/// The same change in Git, with `{}` for the path. `None` if Git cannot express it.
 fn way(verb: Verb) -> Option<String> {
     Some(match drift(verb) {
         Drift::Gone => "take it out of {}, push, sync with prune".into(),
