@@ -156,7 +156,7 @@ fn a_set_that_drops_its_claims_loses_their_data_when_it_shrinks() {
     assert!(!all.contains("data-pg-0"), "{all}");
     let plan = scaled("Retain");
     assert_eq!(plan.unsaved, Unsaved::Nothing);
-    assert!(says(&plan, "their claims stay"));
+    assert!(says(&plan, "their PVCs stay"));
 }
 
 /// A plan that prunes one resource of an application that deploys to a server.
@@ -195,7 +195,7 @@ fn what_is_pruned_takes_its_disks_with_it() {
         ("PersistentVolumeClaim", "root"),
     ] {
         let plan = pruned(here, kind, name);
-        assert!(says(&plan, "claim root: 10 Gi"), "{kind}: {plan:?}");
+        assert!(says(&plan, "PVC db/root: 10 Gi"), "{kind}: {plan:?}");
         assert_eq!(plan.unsaved, Unsaved::Lost, "{kind}");
     }
 }

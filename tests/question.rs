@@ -225,7 +225,7 @@ fn a_backup_without_the_data_is_none() {
     let mut app = armed(Rules::default());
     let at = "2026-11-23T01:28:21Z";
     let status = json!({"phase": "Completed", "startTimestamp": at, "completionTimestamp": at});
-    let spec = json!({"includedNamespaces": ["media"]});
+    let spec = json!({"includedNamespaces": ["media"], "defaultVolumesToFsBackup": false});
     let backup = ("openshift-adp", "nightly-media");
     put(
         &mut app,
@@ -236,7 +236,7 @@ fn a_backup_without_the_data_is_none() {
     let plan = asked(&mut app, CLAIM, 2, DryRun::Passed);
     assert_eq!(plan.typed(), "lose the data of plex-config");
     let mut facts = plan.impact.iter();
-    let said = facts.any(|fact| fact.text.contains("has its manifest only"));
+    let said = facts.any(|fact| fact.text.contains("has only the manifest"));
     assert!(said, "{:?}", plan.impact);
 }
 

@@ -27,6 +27,13 @@ impl<T> Default for Table<T> {
     }
 }
 
+impl<T> Table<T> {
+    /// Whether this is an unchanged clone of another table.
+    pub(crate) fn is_clone_of(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.parts, &other.parts)
+    }
+}
+
 /// Where an object is, or where it would be put.
 struct Place {
     part: usize,

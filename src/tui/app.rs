@@ -23,6 +23,7 @@ use super::{
 use crate::{
     domain::{ObjectRef, Profile, Time},
     insight::{
+        backup::CachedGaps,
         capacity,
         incidents::Survey,
         timeline::{TimedChange, timeline},
@@ -133,10 +134,8 @@ pub(super) struct Derived {
     made: u64,
     /// Storage classes with what hangs on them.
     pub classes: Vec<capacity::ClassUse>,
-    /// How many claims no backup covers; `None` where backups are not known.
-    pub unprotected: Option<usize>,
-    /// How many PVCs have a backup that is only likely, or unknown.
-    pub(super) unproven: usize,
+    /// The PVCs without a proven backup.
+    pub backups: CachedGaps,
     version: Option<u64>,
     at: Option<Time>,
 }
@@ -287,9 +286,9 @@ impl App {
                 capacity::cluster(&self.inventory, &self.profile, &self.derived.blades);
             self.derived.troubles = troubles(&self.inventory, &self.profile, self.now);
             self.derived.classes = capacity::classes(&self.inventory, &self.profile);
-            let gaps = capacity::backup_gaps(&self.inventory, &self.profile, self.now);
-            self.derived.unprotected = gaps.as_ref().map(|gaps| gaps.without.len());
-            self.derived.unproven = gaps.map_or(0, |gaps| gaps.unproven.len());
+            self.derived
+                .backups
+                .update(&self.inventory, &self.profile, self.now);
             self.derived.version = Some(version);
             self.derived.at = Some(self.now);
             self.derived.made += 1;

@@ -355,6 +355,11 @@ fn file_system_backup_needs_a_running_pod_that_mounts_the_volume() {
 fn snapshots_that_are_all_of_other_pvcs_do_not_count() {
     assert_backup(snapshots(), "likely", "took volume snapshots");
     assert_backup(
+        spec(files(), json!({"defaultVolumesToFsBackup": null})),
+        "likely",
+        "abridged",
+    );
+    assert_backup(
         spec(snapshots(), json!({"snapshotVolumes": false})),
         "none",
         "only the manifest",
@@ -389,6 +394,15 @@ fn the_first_matching_volume_policy_decides() {
         ),
         "none",
         "no volume snapshot",
+    );
+    let no_copies = recorded().patch(
+        "PodVolumeBackup",
+        json!({"metadata": {"labels": {"velero.io/backup-name": "gone"}}}),
+    );
+    assert_backup(
+        with_policy(no_copies, "[]").without("ConfigMap"),
+        "none",
+        "only the manifest",
     );
     assert_backup(
         with_policy(files(), "[]").without("ConfigMap"),

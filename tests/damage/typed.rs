@@ -63,7 +63,7 @@ fn what_is_deleted_by_namespace_label_or_all_at_once_is_told_by_name() {
         (plan.tier, &*plan.typed()),
         (Tier::Catastrophe, "lose the data of db")
     );
-    for wanted in ["1 workload: pg", "claim web: 10 Gi", "claim data: 10 Gi"] {
+    for wanted in ["1 workload: pg", "PVC db/web: 10 Gi", "PVC db/data: 10 Gi"] {
         assert!(says(&plan, wanted), "{wanted}: {plan:?}");
     }
     let all = planned(&inventory, "oc delete pvc --all -n db").unwrap();
@@ -111,7 +111,7 @@ fn the_last_pod_of_a_claim_that_is_marked_for_deletion_takes_its_data_along() {
     let one = cluster(items.clone());
     items.push(user("pg-1", "n2", "data"));
     let two = cluster(items);
-    let told = "claim data is marked for deletion, and goes with its last pod";
+    let told = "PVC db/data is Terminating, and is deleted with its last pod";
     let (pod, node) = (("Pod", "db", "pg-0"), ("Node", "", "n1"));
     let set = ("StatefulSet", "db", "pg");
     for (verb, (kind, namespace, name), is_last_of_two) in [

@@ -81,6 +81,7 @@
 - [storage-backup-label-missing, high, {"PersistentVolumeClaim/data-db-0 /metadata/labels/velero.io~1backup": "false"}]
 - [storage-no-recent-backup, high, {"Backup/nightly /status/completionTimestamp": "2026-01-13T11:59:59Z"}]
 - [storage-no-recent-backup, "-", {"Backup/nightly /status/completionTimestamp": "2026-01-13T12:00:00Z"}]
+- [storage-no-recent-backup, high, {"Backup/nightly /spec/defaultVolumesToFsBackup": false}]
 - [storage-no-recent-backup, high, {"Backup/nightly /status/phase": PartiallyFailed}]
 - [storage-no-recent-backup, high, {"Backup/nightly /spec/includedNamespaces/0": other}]
 - [storage-media-not-retain, critical, {"PersistentVolume/library /spec/persistentVolumeReclaimPolicy": Delete}]

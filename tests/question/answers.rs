@@ -127,7 +127,7 @@ fn the_mildest_comes_first_with_the_tier_that_the_question_will_have() {
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("▶ expand to 125 Gi"), "{shown}");
     let tier = |shown: &str| {
-        let line = shown.lines().find(|line| line.contains("delete the claim"));
+        let line = shown.lines().find(|line| line.contains("delete the PVC"));
         line.unwrap().contains("catastrophe")
     };
     assert!(tier(&shown), "{shown}");

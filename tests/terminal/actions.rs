@@ -201,7 +201,7 @@ fn storage_and_jobs() {
             (
                 "pvc",
                 "spare",
-                "delete the claim",
+                "delete the PVC",
                 "is gone · oc delete pvc spare",
                 "/api/v1/namespaces/homer/persistentvolumeclaims/spare",
                 gone,
@@ -217,7 +217,7 @@ fn storage_and_jobs() {
             (
                 "pv",
                 "left-over",
-                "delete the volume",
+                "delete the PV",
                 "is gone · oc delete pv left-over",
                 "/api/v1/persistentvolumes/left-over",
                 gone,
@@ -328,7 +328,7 @@ fn machines() {
             (
                 "vms",
                 "rhel9-idm",
-                "restart the machine",
+                "restart the VM",
                 "· virtctl restart",
                 &machine,
                 runs,
@@ -365,7 +365,7 @@ fn guests() {
         ),
         (
             "running wow-prox1 -",
-            "restart the machine",
+            "restart the VM",
             "is running · pct reboot 210",
         ),
         (

@@ -62,9 +62,9 @@ gauntlet! {
     scale: Deployment, "scale to 0";
     delete_pod: Pod, "delete the pod";
     evict: Pod, "evict the pod";
-    delete_claim: Claim, "delete the claim";
+    delete_claim: Claim, "delete the PVC";
     expand: Claim, "expand to";
-    delete_volume: Volume, "delete the volume";
+    delete_volume: Volume, "delete the PV";
     remove_finalizers: HeldJob, "remove its finalizers";
     cordon: Blade, "cordon";
     uncordon: CordonedBlade, "uncordon";
@@ -82,14 +82,14 @@ gauntlet! {
     app_approve: DeletedApp, "approve the pending deletion";
     vm_start: StoppedMachine, "start";
     vm_stop: Machine, "stop";
-    vm_restart: Machine, "restart the machine";
+    vm_restart: Machine, "restart the VM";
     vm_pause: Machine, "pause";
     vm_unpause: PausedMachine, "unpause";
     vm_migrate: Machine, "migrate";
     guest_start: StoppedGuest, "start";
     guest_shutdown: Guest, "shut down";
     guest_stop: Guest, "stop";
-    guest_reboot: Guest, "restart the machine";
+    guest_reboot: Guest, "restart the VM";
     guest_snapshot: Guest, "take a snapshot";
     guest_rollback: Guest, "roll back to";
     guest_drop_snapshot: Guest, "delete";

@@ -9,7 +9,8 @@ use crate::{
     domain::{Key, Profile, Time, counted},
     insight::{
         Level,
-        capacity::{Blade, Share, backup_gaps},
+        backup::Gaps,
+        capacity::{Blade, Share},
         incidents::{Severity, Survey},
     },
     inventory::Inventory,
@@ -183,7 +184,7 @@ fn storage(page: &mut Page, of: &Overview<'_>) {
         );
         page.put("p", level.as_str(), &text);
     }
-    let gaps = backup_gaps(of.inventory, of.profile, of.now).unwrap_or_default();
+    let gaps = Gaps::of(of.inventory, of.profile, of.now).unwrap_or_default();
     let groups = [
         (gaps.without, "without a backup"),
         (gaps.unproven, "whose backup is not proven"),

@@ -7,13 +7,14 @@ use serde_json::Value;
 use super::{
     all, began, ended, expired,
     filters::Filters,
-    method::{Method, method, unread_pv},
+    method::{Method, method},
     objects, phase,
     records::{Record, RecordKind, Records, label_value},
+    snapshots,
     volume_policy::{PolicyError, VolumePolicies},
 };
 use crate::{
-    domain::{Backend, Claim, Custom, Freshness, Key, Kind, Text, Time, ago},
+    domain::{Claim, Custom, Freshness, Key, Kind, Text, Time, ago},
     inventory::Inventory,
 };
 
@@ -63,14 +64,14 @@ impl Coverage {
 }
 
 /// A status with its reason, which is worded to follow a Backup's name.
-type Finding = (BackupStatus, String);
+pub(super) type Finding = (BackupStatus, String);
 
 /// A Backup with its spec parsed.
-struct Backup<'a> {
-    object: &'a Custom,
+pub(super) struct Backup<'a> {
+    pub object: &'a Custom,
     /// Its name as records have it.
-    label: String,
-    filters: Filters,
+    pub label: String,
+    pub filters: Filters,
     policies: Result<VolumePolicies, PolicyError>,
 }
 
@@ -307,21 +308,22 @@ impl<'a> Backups<'a> {
 
     /// What Velero's rules say about a PVC of which the Backup has no record.
     fn by_rules(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
+        let knows_file_copies = self
+            .inventory
+            .is_listed(RecordKind::PodVolumeBackup.as_str());
+        let by_counts = || snapshots::by_counts(self.inventory, &self.records, backup, pvc);
         let finding = match method(self.inventory, &backup.filters, &backup.policies, pvc) {
             Method::Skipped(reason) => (BackupStatus::None, reason),
-            Method::Unknown(reason) => (BackupStatus::Unknown, reason),
-            Method::Snapshot => self.by_snapshot_counts(backup, pvc),
-            Method::FileSystem(_)
-                if self
-                    .inventory
-                    .is_listed(RecordKind::PodVolumeBackup.as_str()) =>
-            {
-                (
-                    BackupStatus::None,
-                    "selects the PVC for file system backup, but has no PodVolumeBackup of it"
-                        .into(),
-                )
-            }
+            // whatever the rules chose, a copy would have left a record or a count
+            Method::Unknown(reason) => match by_counts() {
+                none @ (BackupStatus::None, _) if knows_file_copies => none,
+                _ => (BackupStatus::Unknown, reason),
+            },
+            Method::Snapshot => by_counts(),
+            Method::FileSystem(_) if knows_file_copies => (
+                BackupStatus::None,
+                "selects the PVC for file system backup, but has no PodVolumeBackup of it".into(),
+            ),
             Method::FileSystem(pod) => (
                 BackupStatus::Likely,
                 format!(
@@ -334,44 +336,6 @@ impl<'a> Backups<'a> {
             return (BackupStatus::Unknown, reason.into());
         }
         finding
-    }
-
-    /// Velero removes its VolumeSnapshots after a backup, so often only the counts in its status are left.
-    fn by_snapshot_counts(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
-        let none = |reason: &str| (BackupStatus::None, reason.to_owned());
-        let status_count = |field: &str| {
-            let count = backup.object.body["status"][field].as_u64().unwrap_or(0);
-            usize::try_from(count).unwrap_or(usize::MAX)
-        };
-        let recorded = |kind| self.records.count(&backup.label, kind);
-        let moves_data = backup.object.at("spec.snapshotMoveData") == Some(&Value::Bool(true));
-        let native = status_count("volumeSnapshotsCompleted");
-        let mut csi = status_count("csiVolumeSnapshotsCompleted");
-        if moves_data {
-            csi = csi.max(status_count("backupItemOperationsCompleted"));
-        }
-        if native == 0 && csi == 0 {
-            return none(
-                "has only the manifest: it took no volume snapshot and copied no files of the PVC",
-            );
-        }
-        let Some(pv) = self.inventory.volumes.find("", &pvc.volume) else {
-            return (BackupStatus::Unknown, unread_pv(pvc));
-        };
-        let are_all_of_others = match moves_data {
-            true => recorded(RecordKind::DataUpload) > 0,
-            false => {
-                recorded(RecordKind::VolumeSnapshot)
-                    .max(recorded(RecordKind::VolumeSnapshotContent))
-                    >= csi
-            }
-        };
-        match pv.backend {
-            Backend::Nfs(..) | Backend::Local(_) | Backend::HostPath(_) => none("cannot snapshot the PV, which is no CSI volume, and copied none of its files"),
-            Backend::Other if native == 0 => none("took only CSI snapshots, and the PV is no CSI volume"),
-            Backend::Csi { .. } if native == 0 && are_all_of_others => none("has snapshots only of other PVCs"),
-            Backend::Csi { .. } | Backend::Other => (BackupStatus::Likely, "took volume snapshots and selects the PVC, but no record of its snapshot could be read".into()),
-        }
     }
 
     /// What keeps a Backup that has the data from being proven, and the best status that is left.

@@ -24,6 +24,8 @@ pub(super) struct Filters {
     pub takes_snapshots: bool,
     /// `defaultVolumesToFsBackup`: pods opt out of file system backup instead of opting in.
     pub copies_files_by_default: bool,
+    /// Velero writes that field into every Backup it runs. Without it, other fields may be missing too.
+    pub is_abridged: bool,
 }
 
 impl Filters {
@@ -35,6 +37,8 @@ impl Filters {
         let selectors = single
             .into_iter()
             .chain(backup.list("spec.orLabelSelectors"));
+        let copies_files =
+            flag("spec.defaultVolumesToFsBackup").or_else(|| flag("spec.defaultVolumesToRestic"));
         Self {
             included_namespaces: patterns(backup, "spec.includedNamespaces"),
             excluded_namespaces: patterns(backup, "spec.excludedNamespaces"),
@@ -43,9 +47,8 @@ impl Filters {
             includes_pvcs: includes_resource(backup, &PVCS),
             includes_pods: includes_resource(backup, &PODS),
             takes_snapshots: flag("spec.snapshotVolumes") != Some(false),
-            copies_files_by_default: flag("spec.defaultVolumesToFsBackup")
-                .or_else(|| flag("spec.defaultVolumesToRestic"))
-                == Some(true),
+            copies_files_by_default: copies_files == Some(true),
+            is_abridged: copies_files.is_none(),
         }
     }
 

@@ -3,11 +3,14 @@
 
 mod check;
 mod filters;
+mod gaps;
 mod method;
 mod records;
+mod snapshots;
 mod volume_policy;
 
 pub(crate) use check::{BackupStatus, Backups, Coverage};
+pub(crate) use gaps::{CachedGaps, Gaps};
 
 use crate::{
     domain::{Claim, Custom, Kind, Text, Time},

@@ -21,7 +21,7 @@ pub(super) enum RecordKind {
 }
 
 impl RecordKind {
-    const ALL: [Self; 4] = [
+    pub const ALL: [Self; 4] = [
         Self::PodVolumeBackup,
         Self::DataUpload,
         Self::VolumeSnapshot,

@@ -14,7 +14,6 @@ pub use super::Level;
 pub use blade::{Blade, Cluster, Share, blade, blades, cluster};
 pub use drain::{Loss, Stranded, elsewhere, is_small, lose, lose_at_best, losses};
 pub use namespaces::{NamespaceUse, namespaces};
-pub(crate) use storage::backup_gaps;
 pub use storage::{ClassUse, classes, unprotected};
 pub use what_if::{Answer, Landing, Reason, what_if, with_reserve};
 pub use wish::{Footprint, GRAMMAR, Wish, sizes};

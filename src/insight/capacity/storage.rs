@@ -1,8 +1,8 @@
 //! Storage classes: what hangs on them, and which claims no backup covers.
 
 use crate::{
-    domain::{Claim, Key, Kind, Profile, Quantity, StorageClass, Text, Time},
-    insight::backup::{BackupStatus, Backups},
+    domain::{Claim, Key, Profile, Quantity, StorageClass, Text, Time},
+    insight::backup::Gaps,
     inventory::Inventory,
 };
 
@@ -109,37 +109,7 @@ fn said_by_driver(inventory: &Inventory, class: &str, given: u64) -> Option<(u64
 /// or they were not read.
 #[must_use]
 pub fn unprotected(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Vec<Key>> {
-    backup_gaps(inventory, profile, now).map(|gaps| gaps.without)
-}
-
-/// The bound PVCs that have no proven backup.
-#[derive(Debug, Default)]
-pub(crate) struct BackupGaps {
-    /// Their data is in no backup.
-    pub without: Vec<Key>,
-    /// Their backup is likely or unknown.
-    pub unproven: Vec<Key>,
-}
-
-/// Checks the backup of every bound PVC. `None` as for [`unprotected`].
-pub(crate) fn backup_gaps(
-    inventory: &Inventory,
-    profile: &Profile,
-    now: Time,
-) -> Option<BackupGaps> {
-    inventory.custom(Kind::Backup.as_str())?;
-    let backups = Backups::new(inventory, profile.backup_max_age_days, now);
-    let mut gaps = BackupGaps::default();
-    for pvc in inventory.claims.iter().filter(|pvc| &*pvc.phase == "Bound") {
-        match backups.check(pvc).status {
-            BackupStatus::Proven => {}
-            BackupStatus::Likely | BackupStatus::Unknown => {
-                gaps.unproven.push(pvc.meta.key.clone())
-            }
-            BackupStatus::None => gaps.without.push(pvc.meta.key.clone()),
-        }
-    }
-    Some(gaps)
+    Gaps::of(inventory, profile, now).map(|gaps| gaps.without)
 }
 
 #[cfg(test)]

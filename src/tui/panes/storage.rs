@@ -262,7 +262,8 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
 fn backups(app: &App, width: usize) -> Option<PaneLine> {
     let theme = &app.theme;
     let backups = app.inventory.custom("Backup")?;
-    let missing = match (app.derived.unprotected.unwrap_or(0), app.derived.unproven) {
+    let gaps = app.derived.backups.gaps.as_ref()?;
+    let missing = match (gaps.without.len(), gaps.unproven.len()) {
         (0, 0) => None,
         (0, unproven) => Some(format!("? {} unproven", counted(unproven, "PVC"))),
         (without, 0) => Some(format!("▲ {} without", counted(without, "PVC"))),

@@ -150,7 +150,7 @@ pub fn resized(action: Action) {
             "stopped: "
         }
         // its pod still uses it
-        "delete the claim" => "waiting: ",
+        "delete the PVC" => "waiting: ",
         _ => "done: ",
     };
     assert!(attempt.recorded().starts_with(end));

@@ -143,13 +143,11 @@ fn backed_up(
 
 fn no_backup(of: &Estate<'_>, backups: &Backups<'_>, claim: &Claim) -> Option<Finding> {
     let backup = backups.check(claim);
-    let severity = match backup.status {
-        BackupStatus::Proven | BackupStatus::Likely => return None,
-        BackupStatus::Unknown => Severity::Medium,
-        BackupStatus::None => Severity::High,
-    };
+    if backup.status >= BackupStatus::Likely {
+        return None;
+    }
     let evidence = format!("{}: {}", backup.status.as_str(), backup.reason);
-    Some(of_claim(of, "storage-no-recent-backup", severity, claim).saw("Backup", evidence))
+    Some(of_claim(of, "storage-no-recent-backup", Severity::High, claim).saw("Backup", evidence))
 }
 
 fn unused(of: &Estate<'_>, claim: &Claim) -> Option<Finding> {
