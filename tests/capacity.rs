@@ -8,10 +8,14 @@ mod commands;
 mod common;
 #[path = "common/drawn.rs"]
 mod drawn;
+#[path = "capacity/known_faults.rs"]
+mod known_faults;
 #[path = "common/lines.rs"]
 mod lines;
 #[path = "capacity/overlay.rs"]
 mod overlay;
+#[path = "capacity/placement.rs"]
+mod placement;
 #[path = "common/screen.rs"]
 mod screen;
 
@@ -27,7 +31,7 @@ use serde_json::{Value, json};
 /// A blade with 10 cores, 10 GiB and 10 pods.
 fn node(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Node",
-        "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
+        "metadata": {"name": name, "uid": name, "resourceVersion": "1", "labels": {"kubernetes.io/hostname": name}},
         "status": {"allocatable": {"cpu": "10", "memory": "10Gi", "pods": "10"},
             "conditions": [{"type": "Ready", "status": "True"}]}})
 }
@@ -35,7 +39,7 @@ fn node(name: &str) -> Value {
 /// A running pod of a ReplicaSet, with one container.
 fn pod(name: &str, node: &str, memory: &str, more: Value) -> Value {
     let mut pod = json!({"apiVersion": "v1", "kind": "Pod",
-        "metadata": {"name": name, "namespace": "a", "uid": name, "labels": {"app": "a"},
+        "metadata": {"name": name, "namespace": "a", "uid": name, "resourceVersion": "1", "labels": {"app": "a"},
             "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "a", "uid": "a", "controller": true}]},
         "spec": {"nodeName": node, "containers": [{"name": "a", "image": "a",
             "resources": {"requests": {"cpu": "1", "memory": memory}}}]},
@@ -46,11 +50,15 @@ fn pod(name: &str, node: &str, memory: &str, more: Value) -> Value {
     pod
 }
 
-fn cluster(items: Vec<Value>) -> Inventory {
+fn dump_of(items: &[Value]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
     std::fs::write(folder.path().join("all.json"), list.to_string()).unwrap();
-    let read = dump::read(folder.path()).unwrap();
+    folder
+}
+
+fn cluster(items: Vec<Value>) -> Inventory {
+    let read = dump::read(dump_of(&items).path()).unwrap();
     assert!(read.skipped.is_empty());
     read.inventory
 }
@@ -112,12 +120,12 @@ fn the_verdict_follows_the_thresholds() {
         (
             "2 x 1/11Gi",
             "NO-GO",
-            "2 of 2 find no place: not enough memory (2 blades)",
+            "2 of 2 find no place: not enough memory (2 nodes)",
         ),
         (
             "21 x 100m/1Mi",
             "NO-GO",
-            "1 of 21 find no place: no pod place",
+            "1 of 21 find no place: too many pods",
         ),
         (
             "1/1Gi disk=ssd",
@@ -154,7 +162,7 @@ fn taints_quotas_and_the_room_of_a_class_count() {
     );
     let answer = ask(&cluster, &neutral, "2 x 1/1Gi tolerate:gpu lvm/60Gi");
     assert_eq!(landed(&answer), [0, 1]);
-    gives_reason(&answer, Level::Critical, "no room in lvm (2 blades)");
+    gives_reason(&answer, Level::Critical, "no room in lvm (2 nodes)");
     let answer = ask(&cluster, &neutral, "1/1Gi nfs/1Gi");
     gives_reason(
         &answer,
@@ -217,7 +225,7 @@ fn a_lost_blade_strands_what_demands_more_than_room() {
     assert!(why_stranded(with(apart.clone())).is_empty());
     let mut siblings = with(apart);
     siblings.push(pod("q", "n2", "1Gi", json!({})));
-    assert_eq!(why_stranded(siblings), ["must be apart from a pod there"]);
+    assert_eq!(why_stranded(siblings), ["pod anti-affinity"]);
     let device = json!({"containers": [{"name": "a", "image": "a", "resources":
         {"requests": {"example.com/gpu": "1"}, "limits": {"example.com/gpu": "1"}}}]});
     assert_eq!(why_stranded(with(device)), ["not enough example.com/gpu"]);

@@ -264,7 +264,7 @@ fn blades_that_are_emptied_together_are_no_room_for_each_other() {
     assert!(says(&alone, "fits on n2"), "{alone:?}");
     let both = planned(&inventory, Verb::Drain, &[node("n1"), node("n2")]);
     assert!(!says(&both, "fit"), "{both:?}");
-    assert!(says(&both, "find no other blade"), "{both:?}");
+    assert!(says(&both, "cannot be scheduled"), "{both:?}");
     let leaving: Vec<usize> = both.evicted.iter().map(Vec::len).collect();
     assert_eq!(leaving, [1, 2]);
     assert_eq!(both.typed(), "n1 3");
@@ -277,7 +277,7 @@ fn blades_that_are_emptied_together_are_no_room_for_each_other() {
         pod("two", "n2", "6Gi"),
     ]);
     let both = planned(&inventory, Verb::Drain, &[node("n1"), node("n2")]);
-    assert!(says(&both, "fits on n3"), "{both:?}");
+    assert!(says(&both, "tight"), "{both:?}");
     assert_eq!(losses(&both).len(), 1, "{both:?}");
 }
 

@@ -15,6 +15,8 @@ mod lines;
 mod other_kinds;
 #[path = "real/panes.rs"]
 mod panes;
+#[path = "real/random_cluster.rs"]
+mod random_cluster;
 #[path = "real/scheduler.rs"]
 mod scheduler;
 #[path = "common/skip.rs"]

@@ -10,7 +10,7 @@ use clap::Args;
 use super::{Ctx, Exit, Scene, form::Form, gather};
 use crate::{
     domain::{Kind, Text},
-    insight::capacity::{self, Blade, Cluster, Level, Loss, NamespaceUse, Wish},
+    insight::capacity::{self, Blade, Cluster, Forecast, Level, NamespaceUse, Verdict, Wish},
     inventory::Inventory,
 };
 
@@ -21,7 +21,7 @@ pub struct CapacityArgs {
     /// as `3 x medium` or `2 x 4/8Gi truenas-nfs/20Gi`; quotas are those of --namespace
     #[arg(long, value_name = "SPEC", conflicts_with = "lose")]
     what_if: Option<String>,
-    /// What would find no place if this blade were lost
+    /// Would the pods of this node be scheduled elsewhere; exit code 0 they fit, 1 tight or not checked, 2 no
     #[arg(long, value_name = "NODE")]
     lose: Option<String>,
     /// Form of the answer
@@ -35,7 +35,7 @@ pub(super) struct Stand {
     pub(super) cluster: Cluster,
     pub(super) namespaces: Vec<NamespaceUse>,
     pub(super) classes: Vec<capacity::ClassUse>,
-    pub(super) losses: Vec<Loss>,
+    pub(super) losses: Vec<Forecast>,
 }
 
 impl Stand {
@@ -46,7 +46,7 @@ impl Stand {
             blades,
             namespaces: capacity::namespaces(inventory),
             classes: capacity::classes(inventory, &ctx.profile),
-            losses: capacity::losses(inventory),
+            losses: capacity::loss_forecasts(inventory),
         }
     }
 
@@ -147,7 +147,7 @@ fn lost(form: Form, ctx: &Ctx, scene: &Scene, name: &str) -> Exit {
         );
         return Exit::Unreadable;
     };
-    let loss = capacity::lose(&scene.inventory, &blade.node);
+    let forecast = Forecast::of_loss(&scene.inventory, &blade.node);
     let label = |node: &Text| {
         let known = blades.iter().find(|blade| blade.node == *node);
         known.map_or_else(|| node.to_string(), |blade| blade.label.clone())
@@ -155,18 +155,18 @@ fn lost(form: Form, ctx: &Ctx, scene: &Scene, name: &str) -> Exit {
     match form {
         Form::Text => say!(
             "{}",
-            print::loss(&blade.label, &loss, &label, false).trim_end()
+            print::loss(&blade.label, &forecast, &label, false).trim_end()
         ),
         Form::Markdown => say!(
             "{}",
-            print::loss(&blade.label, &loss, &label, true).trim_end()
+            print::loss(&blade.label, &forecast, &label, true).trim_end()
         ),
-        Form::Json => say!("{:#}", json::loss(&loss)),
+        Form::Json => say!("{:#}", json::loss(&forecast)),
     }
-    if loss.stranded.is_empty() {
-        Exit::Healthy
-    } else {
-        Exit::Critical
+    match forecast.verdict() {
+        Verdict::Fits => Exit::Healthy,
+        Verdict::Unknown | Verdict::Tight => Exit::Warnings,
+        Verdict::No => Exit::Critical,
     }
 }
 

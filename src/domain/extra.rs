@@ -2,9 +2,12 @@
 //!
 //! They are kept among an object's annotations, under keys that no annotation can have, and only where
 //! they differ from the default. The public methods of [`Labels`](super::Labels) do not show them.
+//! Fields of a pod template are kept in the same way in its node selector, and those of an affinity term
+//! or a spread constraint in its selector's labels, so that they are shared with the template.
 
 use super::{
-    ConfigObject, EndpointSlice, Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume, Workload,
+    ConfigObject, EndpointSlice, Labels, Meta, NetworkPolicy, Peer, Pod, Service, Time, Volume,
+    Workload,
 };
 
 /// The first character of every reserved key. It sorts before all that an annotation may contain.
@@ -21,6 +24,35 @@ pub(crate) enum Extra {
     HostAliases,
     /// Present where a pod has `spec.enableServiceLinks: false`.
     NoServiceLinks,
+    /// A pod spec's `resources.requests`, as `name=amount`, separated by spaces.
+    PodRequests,
+    /// The same for `resources.limits`.
+    PodLimits,
+    /// Present where a pod spec has `preemptionPolicy: Never`.
+    NeverPreempts,
+    /// Present where a pod spec has `resourceClaims`.
+    ResourceClaims,
+    /// The `nodeName` of a workload's pod template.
+    TemplateNode,
+    /// An affinity term's `namespaceSelector`: each requirement follows a line break, as key, operator and
+    /// values, separated by spaces. An empty selector is a line break alone.
+    NamespaceSelector,
+    /// `matchLabelKeys` of an affinity term or a spread constraint, separated by spaces.
+    MatchLabelKeys,
+    /// The same for `mismatchLabelKeys`.
+    MismatchLabelKeys,
+    /// A spread constraint's `minDomains`.
+    MinDomains,
+    /// Present where a spread constraint has `nodeAffinityPolicy: Ignore`.
+    IgnoresNodeAffinity,
+    /// Present where a spread constraint has `nodeTaintsPolicy: Honor`.
+    HonorsTaints,
+    /// A VM's `spec.instancetype.kind`.
+    InstancetypeKind,
+    /// The ControllerRevision that holds a VM's copy of its instancetype.
+    InstancetypeRevision,
+    /// The vCPUs and the memory of the instancetype in a ControllerRevision, separated by a space.
+    InstancetypeSize,
     /// Present where a Service has `spec.externalTrafficPolicy: Local`.
     LocalTraffic,
     /// A Service's `spec.loadBalancerIP`.
@@ -52,6 +84,20 @@ impl Extra {
             Self::Nameservers => "\0nameservers",
             Self::HostAliases => "\0hostAliases",
             Self::NoServiceLinks => "\0noServiceLinks",
+            Self::PodRequests => "\0podRequests",
+            Self::PodLimits => "\0podLimits",
+            Self::NeverPreempts => "\0neverPreempts",
+            Self::ResourceClaims => "\0resourceClaims",
+            Self::TemplateNode => "\0templateNode",
+            Self::NamespaceSelector => "\0namespaceSelector",
+            Self::MatchLabelKeys => "\0matchLabelKeys",
+            Self::MismatchLabelKeys => "\0mismatchLabelKeys",
+            Self::MinDomains => "\0minDomains",
+            Self::IgnoresNodeAffinity => "\0ignoresNodeAffinity",
+            Self::HonorsTaints => "\0honorsTaints",
+            Self::InstancetypeKind => "\0instancetypeKind",
+            Self::InstancetypeRevision => "\0instancetypeRevision",
+            Self::InstancetypeSize => "\0instancetypeSize",
             Self::LocalTraffic => "\0localTraffic",
             Self::RequestedAddress => "\0loadBalancerIP",
             Self::MountSecret => "\0mountSecret",
@@ -66,11 +112,18 @@ impl Extra {
     }
 }
 
-impl Meta {
-    fn extra(&self, field: Extra) -> Option<&str> {
-        let mut extras = self.annotations.extras().iter();
+impl Labels {
+    /// The value under a reserved key.
+    pub(crate) fn extra(&self, field: Extra) -> Option<&str> {
+        let mut extras = self.extras().iter();
         let (_, value) = extras.find(|(key, _)| **key == *field.key())?;
         Some(value)
+    }
+}
+
+impl Meta {
+    fn extra(&self, field: Extra) -> Option<&str> {
+        self.annotations.extra(field)
     }
 
     fn extra_words(&self, field: Extra) -> Vec<&str> {

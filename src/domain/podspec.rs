@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Labels, List, Quantity, ResourceList, Text};
+use super::{Extra, Labels, List, Quantity, ResourceList, Text};
 
 /// What a pod is made of; shared by all pods of one template (without the node it runs on and
 /// without the token volume that the API server adds under a random name).
@@ -80,26 +80,37 @@ impl PodSpec {
 
     /// What the scheduler counts: sum of main containers and sidecars, or the largest init
     /// container on top of the sidecars started before it, whichever is more, plus overhead.
+    /// A pod-level request takes the place of the containers'.
     #[must_use]
     pub fn request(&self, resource: &str) -> Quantity {
-        self.effective(|container| {
-            container
-                .requests
-                .get(resource)
-                .or_else(|| container.limits.get(resource))
-        }) + self.overhead.of(resource)
+        let of_containers = || {
+            let sum = self.effective(|container| {
+                let request = container.requests.get(resource);
+                request.or_else(|| container.limits.get(resource))
+            });
+            // the API server's default for a pod-level limit without any request
+            let limit = || self.pod_level_amount(Extra::PodLimits, resource);
+            sum.is_zero().then(limit).flatten().unwrap_or(sum)
+        };
+        let of_pod = self.pod_level_amount(Extra::PodRequests, resource);
+        of_pod.unwrap_or_else(of_containers) + self.overhead.of(resource)
     }
 
-    /// The same sum over limits; `None` where a main container has none.
+    /// The same sum over limits; `None` where neither the pod nor every main container has one.
     #[must_use]
     pub fn limit(&self, resource: &str) -> Option<Quantity> {
-        self.containers
-            .iter()
-            .all(|container| container.limits.get(resource).is_some())
-            .then(|| {
-                self.effective(|container| container.limits.get(resource))
-                    + self.overhead.of(resource)
-            })
+        let limit = |container: &Container| container.limits.get(resource);
+        let of_containers = || {
+            let all_limited = self.containers.iter().all(|main| limit(main).is_some());
+            all_limited.then(|| self.effective(limit))
+        };
+        let of_pod = self.pod_level_amount(Extra::PodLimits, resource);
+        Some(of_pod.or_else(of_containers)? + self.overhead.of(resource))
+    }
+
+    fn pod_level_amount(&self, field: Extra, resource: &str) -> Option<Quantity> {
+        let found = self.pod_level(field).find(|(name, _)| *name == resource);
+        found.map(|(_, amount)| amount)
     }
 
     fn effective(&self, amount: impl Fn(&Container) -> Option<Quantity>) -> Quantity {

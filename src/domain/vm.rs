@@ -98,6 +98,28 @@ impl VmSpec {
     }
 }
 
+/// The vCPUs and the memory that a guest sees.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct VmSize {
+    pub vcpus: u32,
+    pub memory: Quantity,
+}
+
+impl VmSize {
+    /// The size that an instancetype object gives.
+    pub(crate) fn of_instancetype(object: &serde_json::Value) -> Option<Self> {
+        let spec = &object["spec"];
+        let memory = &spec["memory"]["guest"];
+        Some(Self {
+            vcpus: u32::try_from(spec["cpu"]["guest"].as_u64()?).ok()?,
+            memory: match memory.as_i64() {
+                Some(bytes) => Quantity::whole(bytes),
+                None => memory.as_str()?.parse().ok()?,
+            },
+        })
+    }
+}
+
 /// A disk of a machine.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Disk {
@@ -187,6 +209,13 @@ impl HasMeta for Vmi {
 }
 
 impl Vmi {
+    /// Its size now, with hot-plugged CPUs and memory.
+    pub(crate) fn size(&self) -> Option<VmSize> {
+        let memory = self.memory.unwrap_or(self.spec.memory);
+        let vcpus = self.vcpus.unwrap_or_else(|| self.spec.vcpus());
+        (!memory.is_zero()).then_some(VmSize { vcpus, memory })
+    }
+
     /// Conditions that say in words what is wrong.
     pub fn complaints(&self) -> impl Iterator<Item = &Condition> {
         complaints(&self.conditions)

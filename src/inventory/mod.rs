@@ -14,6 +14,7 @@ mod store;
 mod table;
 mod tables;
 mod update;
+mod vm_size;
 
 pub use index::{Asked, Index, Indexes};
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};

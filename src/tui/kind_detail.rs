@@ -10,7 +10,7 @@ use crate::{
         Container, ContainerState, ContainerStatus, Kind, Node, Pod, Quantity, ResourceList, Text,
         Workload,
     },
-    insight::capacity::{Level, is_small, lose},
+    insight::capacity::{Forecast, Level, Verdict, is_small},
 };
 
 impl Lines<'_> {
@@ -178,20 +178,53 @@ impl Lines<'_> {
         if !is_small(self.inventory) {
             return;
         }
-        let loss = lose(self.inventory, node.meta.name());
+        let forecast = Forecast::of_loss(self.inventory, node.meta.name());
+        let loss = &forecast.loss;
         let all = loss.moves.len() + loss.stranded.len();
-        let (level, words) = match loss.stranded.len() {
-            0 => (
+        let (level, words) = match forecast.verdict() {
+            Verdict::Fits => (
                 Level::Ok,
                 format!("the others take all {all} pods that move"),
             ),
-            some => (Level::Warning, format!("no place for {some} of {all} pods")),
+            Verdict::Unknown => (
+                Level::Off,
+                format!("not checked: {}", forecast.unchecked.join("; ")),
+            ),
+            Verdict::Tight if !forecast.preemptions.is_empty() => {
+                (Level::Warning, "tight: pods would be preempted".into())
+            }
+            Verdict::Tight => (
+                Level::Warning,
+                "tight: it depends on the scheduler's order".into(),
+            ),
+            Verdict::No => (
+                Level::Warning,
+                format!("no place for {} of {all} pods", loss.stranded.len()),
+            ),
         };
         self.field_at("if it is lost", words, level);
-        for one in loss.stranded {
-            let object = Kind::Pod.at(&one.pod);
-            let link = DetailLine::Link("no place".into(), object, one.why, Level::Warning);
-            self.out.push(link);
+        let stranded = loss
+            .stranded
+            .iter()
+            .map(|one| ("no place", &one.pod, one.why.clone()));
+        let tight = forecast
+            .tight
+            .iter()
+            .map(|(pod, reason)| ("tight", pod, reason.clone()));
+        let preempted = forecast
+            .preemptions
+            .iter()
+            .map(|one| ("preempted", &one.victim, format!("by {}", one.by)));
+        let moved = tight
+            .chain(preempted)
+            .filter(|(_, pod, _)| forecast.target(pod).is_some());
+        for (label, pod, reason) in stranded.chain(moved) {
+            self.out.push(DetailLine::Link(
+                label.into(),
+                Kind::Pod.at(pod),
+                reason,
+                Level::Warning,
+            ));
         }
     }
 

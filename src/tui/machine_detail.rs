@@ -7,7 +7,7 @@ use super::{
 use crate::{
     domain::{
         Conditions, DiskSource, Key, Migration, MigrationState, ObjectRef, Quantity, Truth, Vm,
-        VmSpec, Vmi,
+        VmSize, VmSpec, Vmi,
     },
     insight::capacity::Level,
 };
@@ -22,7 +22,7 @@ impl Lines<'_> {
         self.head("Status");
         self.field("phase", &*vmi.phase);
         self.link("machine", "VirtualMachine", &namespace, vmi.meta.name());
-        self.size(&vmi.spec, Some(vmi));
+        self.size(vmi.size(), &vmi.spec, Some(vmi));
         self.running(vmi);
         self.disks(&namespace, &vmi.spec);
         self.moves(vmi);
@@ -40,7 +40,7 @@ impl Lines<'_> {
         self.field_at("asked for", vm.pending.join(", "), Level::Warning);
         let (kind, preference) = &vm.instance_type;
         self.field("type", format!("{kind} {preference}").trim());
-        self.size(&vm.spec, vmi.as_deref());
+        self.size(self.inventory.vm_size(vm), &vm.spec, vmi.as_deref());
         if let Some(vmi) = &vmi {
             self.running(vmi);
         }
@@ -55,9 +55,11 @@ impl Lines<'_> {
     }
 
     /// Cores and memory as the guest sees them, and what its pod takes beside that.
-    fn size(&mut self, spec: &VmSpec, vmi: Option<&Vmi>) {
-        let (cores, sockets, threads) = spec.topology;
-        let vcpus = vmi.and_then(|vmi| vmi.vcpus).unwrap_or(spec.vcpus());
+    fn size(&mut self, size: Option<VmSize>, spec: &VmSpec, vmi: Option<&Vmi>) {
+        let Some(VmSize { vcpus, memory }) = size else {
+            return self.field("size", "unknown");
+        };
+        let (cores, sockets, threads) = vmi.map_or(spec, |vmi| &vmi.spec).topology;
         let made_of = match (cores.max(1), sockets.max(1), threads.max(1)) {
             (_, 1, 1) => String::new(),
             (cores, sockets, threads) => {
@@ -66,7 +68,6 @@ impl Lines<'_> {
         };
         self.field("cpu", format!("{vcpus} vCPU{made_of}"));
         let size = |quantity: Quantity| bytes(quantity.value().unsigned_abs());
-        let memory = vmi.and_then(|vmi| vmi.memory).unwrap_or(spec.memory);
         let asks = vmi
             .and_then(|vmi| self.inventory.launchers(vmi).next())
             .map(|pod| pod.request("memory"))

@@ -143,7 +143,7 @@ fn a_drain_that_is_refused_as_typed_is_told_to_close_the_blade_only() {
     ));
     let plan = planned(&inventory, "kubectl drain n1 --ignore-daemonsets").unwrap();
     assert_eq!(plan.verb, Verb::Drain);
-    assert!(says(&plan, "until somebody uncordons it"), "{plan:?}");
+    assert!(says(&plan, "until it is uncordoned"), "{plan:?}");
 }
 
 #[test]

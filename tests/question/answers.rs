@@ -158,7 +158,7 @@ fn a_batch_that_takes_all_ready_pods_says_who_falls_silent() {
     assert_eq!(plan.targets.len(), 2, "{:?}", plan.targets);
     for wanted in [
         "no ready pod of nautobot-nsplx is left: nothing answers until new ones are up",
-        "disruption budget keeps-one lets 1 of these 2 pods go at a time; a delete does not ask it",
+        "PDB keeps-one allows 1 of these 2 pods to be evicted at a time; a delete ignores it",
         "one after the other: the first that fails ends it",
     ] {
         let mut facts = plan.impact.iter();
@@ -169,7 +169,7 @@ fn a_batch_that_takes_all_ready_pods_says_who_falls_silent() {
     press(&mut app, "<esc>");
     let plan = asked(&mut app, "", 1, DryRun::Passed);
     let texts: Vec<&str> = plan.impact.iter().map(|fact| &*fact.text).collect();
-    let waits = "disruption budget keeps-one lets 1 of these 2 pods go at a time: the others wait until new ones are ready";
+    let waits = "PDB keeps-one allows 1 of these 2 pods to be evicted at a time: the others wait until new ones are ready";
     assert!(texts.contains(&waits), "{texts:?}");
     assert!(!texts.iter().any(|text| text.contains("nothing answers")));
 }

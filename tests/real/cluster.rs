@@ -185,9 +185,11 @@ impl Cluster {
         }
     }
 
-    /// Adds kube-scheduler with its default profile.
+    /// Adds kube-scheduler with its default profile. It deletes the victims of a preemption before it
+    /// nominates a node, so that a test that sees the nomination sees its effects too.
     pub async fn with_scheduler(self) -> Self {
-        self.with_component("kube-scheduler", &[]).await
+        let arguments = ["--feature-gates=SchedulerAsyncPreemption=false".into()];
+        self.with_component("kube-scheduler", &arguments).await
     }
 
     /// Adds kube-controller-manager. No kubelet reports here, so the controllers that would mark nodes

@@ -137,3 +137,48 @@ async fn a_fight_names_who_scaled(cluster: &Cluster) {
         "{found}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn instancetypes_are_read_and_captured() {
+    let Some(assets) = assets(&[]) else {
+        return;
+    };
+    let cluster = Cluster::start(&assets).await;
+    let group = "instancetype.kubevirt.io";
+    cluster.define("kubevirt.io", "v1", "VirtualMachine").await;
+    cluster
+        .define(group, "v1beta1", "VirtualMachineInstancetype")
+        .await;
+    let kind = "VirtualMachineInstancetype";
+    let instancetype = |memory| json!({"apiVersion": format!("{group}/v1beta1"), "kind": kind, "metadata": {"name": "u1"}, "spec": {"cpu": {"guest": 2}, "memory": {"guest": memory}}});
+    cluster
+        .create(
+            &format!("/apis/{group}/v1beta1/namespaces/default/virtualmachineinstancetypes"),
+            instancetype("13Gi"),
+        )
+        .await;
+    let copy = json!({"metadata": {"name": "copy"}, "revision": 0, "data": instancetype("17Gi")});
+    cluster
+        .create("/apis/apps/v1/namespaces/default/controllerrevisions", copy)
+        .await;
+    for (name, revision) in [("new", ""), ("old", "copy")] {
+        let vm = json!({"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachine", "metadata": {"name": name}, "spec": {"instancetype": {"kind": kind, "name": "u1", "revisionName": revision}}});
+        cluster
+            .create(
+                "/apis/kubevirt.io/v1/namespaces/default/virtualmachines",
+                vm,
+            )
+            .await;
+    }
+    let folder = cluster.folder.path().join("capture");
+    let folder = folder.to_str().unwrap();
+    crate::redbutton(&cluster, "admin", &["capture", folder]).await;
+    for source in [&[][..], &["--dump", folder]] {
+        let arguments = [source, &["report", "-o", "html"]].concat();
+        let page = crate::text(&crate::redbutton(&cluster, "admin", &arguments).await);
+        assert!(
+            page.contains("13 Gi") && page.contains("17 Gi"),
+            "{source:?}: {page}"
+        );
+    }
+}

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::Stand;
 use crate::{
     domain::{Profile, Quantity, Time},
-    insight::capacity::{Answer, Blade, Cluster, Loss, Share, Wish},
+    insight::capacity::{Answer, Blade, Cluster, Forecast, NOT_MODELLED, Share, Wish},
 };
 
 fn cpu(share: &Share) -> Value {
@@ -52,7 +52,17 @@ fn cluster(cluster: &Cluster) -> Value {
     })
 }
 
-pub(super) fn loss(loss: &Loss) -> Value {
+pub(super) fn loss(forecast: &Forecast) -> Value {
+    let loss = &forecast.loss;
+    let tight = forecast.tight.iter().map(
+        |(pod, reason)| json!({"namespace": &*pod.namespace, "pod": &*pod.name, "why": reason}),
+    );
+    let preempted = forecast.preemptions.iter().map(|one| {
+        json!({
+            "namespace": &*one.victim.namespace, "pod": &*one.victim.name, "by": one.by.to_string(),
+            "on": &*one.node, "to": forecast.target(&one.victim),
+        })
+    });
     let stranded = loss.stranded.iter().map(|one| {
         json!({
             "namespace": &*one.pod.namespace, "pod": &*one.pod.name,
@@ -65,9 +75,14 @@ pub(super) fn loss(loss: &Loss) -> Value {
         .map(|(pod, to)| json!({"namespace": &*pod.namespace, "pod": &*pod.name, "to": &**to}));
     json!({
         "blade": &*loss.node,
+        "verdict": forecast.verdict().as_str(),
         "stranded": stranded.collect::<Vec<_>>(),
         "moves": moves.collect::<Vec<_>>(),
         "bound_to_blade": loss.bound_to_node,
+        "tight": tight.collect::<Vec<_>>(),
+        "preempted": preempted.collect::<Vec<_>>(),
+        "not_checked": forecast.unchecked,
+        "not_modelled": NOT_MODELLED,
     })
 }
 
@@ -111,5 +126,6 @@ pub(super) fn answer(wish: &Wish, answer: &Answer) -> Value {
         "reasons": reasons.map(|one| json!({"level": one.level.as_str(), "text": one.text})).collect::<Vec<_>>(),
         "blades": blades.collect::<Vec<_>>(),
         "cluster": {"before": cluster(&answer.before), "after": cluster(&answer.after)},
+        "not_modelled": NOT_MODELLED,
     })
 }

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, fmt::Write};
 use super::Stand;
 use crate::{
     cli::grid::{Grid, escaped},
-    domain::{Quantity, Text},
-    insight::capacity::{Answer, Level, Loss, Share, Wish},
+    domain::{Quantity, Text, counted},
+    insight::capacity::{Answer, Forecast, Level, NOT_MODELLED, Share, Verdict, Wish},
     tui::{bytes, clean},
 };
 
@@ -191,21 +191,43 @@ pub(in crate::cli) fn class_grid(stand: &Stand) -> Grid {
 
 /// A line for the loss of each blade.
 pub(in crate::cli) fn loss_lines(stand: &Stand) -> Vec<(Level, String)> {
-    let line = |loss: &Loss| {
-        let label = stand.label(&loss.node);
-        if loss.stranded.is_empty() {
-            (
-                Level::Ok,
-                format!("lose {label}: all that moves fits on the others"),
-            )
-        } else {
-            (
+    let line = |forecast: &Forecast| {
+        let (level, text) = match forecast.verdict() {
+            Verdict::Fits => (Level::Ok, "all that moves fits on the others".into()),
+            Verdict::Unknown => (
+                Level::Off,
+                format!("not checked: {}", forecast.unchecked.join("; ")),
+            ),
+            Verdict::Tight => (Level::Warning, tight(forecast)),
+            Verdict::No => (
                 Level::Warning,
-                format!("lose {label}: no place for {}", loss.words()),
-            )
-        }
+                format!("no place for {}", forecast.loss.words()),
+            ),
+        };
+        (
+            level,
+            format!("lose {}: {text}", stand.label(&forecast.loss.node)),
+        )
     };
     stand.losses.iter().map(line).collect()
+}
+
+/// Why a loss is tight.
+fn tight(forecast: &Forecast) -> String {
+    match forecast.preemptions.len() {
+        0 => format!(
+            "tight: {} may stay Pending, depending on the scheduler's order",
+            counted(forecast.tight.len(), "pod")
+        ),
+        victims => format!(
+            "tight: {} would be preempted to make room",
+            counted(victims, "pod")
+        ),
+    }
+}
+
+fn not_modelled() -> String {
+    format!("not modelled: {}", NOT_MODELLED.join(", "))
 }
 
 fn table(grid: &Grid, markdown: bool) -> String {
@@ -220,6 +242,15 @@ pub(super) fn stand(stand: &Stand, markdown: bool) -> String {
     let mut out = table(&blade_grid(stand), markdown);
     out.push('\n');
     let list = if markdown { "- " } else { "" };
+    for node in stand.blades.iter().filter(|node| !node.is_schedulable()) {
+        let state = if node.ready { "cordoned" } else { "not ready" };
+        let _ = writeln!(
+            out,
+            "{list}{} {} is {state}: its free capacity is not counted",
+            mark(Level::Warning),
+            clean(&node.label)
+        );
+    }
     for (level, text) in loss_lines(stand) {
         let _ = writeln!(out, "{list}{} {}", mark(level), clean(&text));
     }
@@ -260,9 +291,10 @@ pub(super) fn answer(wish: &Wish, answer: &Answer, markdown: bool) -> String {
     }
     let _ = writeln!(
         out,
-        "{list}· each asks for {} CPU and {} of memory\n",
+        "{list}· each asks for {} CPU and {} of memory\n{list}· {}\n",
         cpu,
-        size(memory)
+        size(memory),
+        not_modelled()
     );
     let mut grid = Grid::new(&[
         "",
@@ -312,14 +344,22 @@ pub(super) fn answer(wish: &Wish, answer: &Answer, markdown: bool) -> String {
 
 pub(super) fn loss(
     name: &str,
-    loss: &Loss,
+    forecast: &Forecast,
     label: &dyn Fn(&Text) -> String,
     markdown: bool,
 ) -> String {
+    let loss = &forecast.loss;
     let all = loss.moves.len() + loss.stranded.len();
-    let mut out = match loss.stranded.len() {
-        0 => format!("● lose {name}: all {all} pods that move fit on the others\n"),
-        some => format!("✖ lose {name}: no place for {some} of {all} pods\n"),
+    let mut out = match forecast.verdict() {
+        Verdict::Fits => format!("● lose {name}: all {all} pods that move fit on the others\n"),
+        Verdict::Unknown => format!(
+            "○ lose {name}: unknown: there is room for {all} pods, but not everything could be checked\n"
+        ),
+        Verdict::Tight => format!("▲ lose {name}: {}\n", tight(forecast)),
+        Verdict::No => format!(
+            "✖ lose {name}: no place for {} of {all} pods\n",
+            loss.stranded.len()
+        ),
     };
     out.push('\n');
     let mut grid = Grid::new(&["", "POD", "WHY"]);
@@ -330,9 +370,19 @@ pub(super) fn loss(
             one.why.clone(),
         ]);
     }
+    for (pod, reason) in forecast
+        .tight
+        .iter()
+        .filter(|(pod, _)| forecast.target(pod).is_some())
+    {
+        grid.row([String::new(), pod.to_string(), format!("tight: {reason}")]);
+    }
     if !grid.is_empty() {
         out.push_str(&table(&grid, markdown));
         out.push('\n');
+    }
+    for preemption in &forecast.preemptions {
+        let _ = writeln!(out, "{}", clean(&forecast.describe(preemption)));
     }
     let mut targets: BTreeMap<&Text, usize> = BTreeMap::new();
     for (_, target) in &loss.moves {
@@ -351,8 +401,12 @@ pub(super) fn loss(
     }
     let _ = writeln!(
         out,
-        "{} belong to the blade itself (DaemonSets, static and finished pods)",
+        "{} stay with the node (DaemonSets, static and finished pods)",
         loss.bound_to_node
     );
+    for gap in &forecast.unchecked {
+        let _ = writeln!(out, "not checked: {}", clean(gap));
+    }
+    let _ = writeln!(out, "{}", not_modelled());
     out
 }

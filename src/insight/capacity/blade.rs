@@ -142,6 +142,11 @@ pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> Blade {
 }
 
 impl Blade {
+    /// Whether new pods can be scheduled on it.
+    pub(crate) const fn is_schedulable(&self) -> bool {
+        self.ready && !self.cordoned
+    }
+
     /// As `86 % cpu, 71 % memory requested`.
     #[must_use]
     pub fn asked_words(&self) -> String {
@@ -159,15 +164,18 @@ impl Blade {
     }
 
     /// The blade as it is with so many pods more, each of which asks for this and is bounded by that.
-    pub(super) fn with(&self, count: usize, each: &Asked, thresholds: &Thresholds) -> Self {
+    /// A negative count takes pods away.
+    pub(super) fn with(&self, count: isize, each: &Asked, thresholds: &Thresholds) -> Self {
         let mut more = self.clone();
         let times = i64::try_from(count).unwrap_or(i64::MAX);
         more.cpu.requested += each.cpu.times(times);
         more.cpu.limited += each.cpu_limit.times(times);
         more.memory.requested += each.memory.times(times);
         more.memory.limited += each.memory_limit.times(times);
-        more.pods.0 += count;
-        more.unbounded += each.unbounded * count;
+        more.pods.0 = more.pods.0.saturating_add_signed(count);
+        if each.unbounded > 0 {
+            more.unbounded = more.unbounded.saturating_add_signed(count);
+        }
         more.weigh(thresholds);
         more
     }
@@ -179,7 +187,8 @@ fn level(cpu: &Share, memory: &Share, (warning, critical): (f64, f64)) -> Level 
     of(cpu).max(of(memory))
 }
 
-/// Sums over the blades.
+/// Sums over the nodes. A node that is cordoned or not ready has no free capacity: of what it could
+/// allocate, only what its pods request is counted.
 #[must_use]
 pub fn cluster(inventory: &Inventory, profile: &Profile, blades: &[Blade]) -> Cluster {
     let mut sum = Cluster {
@@ -194,10 +203,16 @@ pub fn cluster(inventory: &Inventory, profile: &Profile, blades: &[Blade]) -> Cl
         ..Cluster::default()
     };
     for blade in blades {
-        sum.cpu.add(&blade.cpu);
-        sum.memory.add(&blade.memory);
+        let (mut cpu, mut memory, mut pods) = (blade.cpu, blade.memory, blade.pods.1);
+        if !blade.is_schedulable() {
+            cpu.allocatable = cpu.requested;
+            memory.allocatable = memory.requested;
+            pods = i64::try_from(blade.pods.0).unwrap_or(pods);
+        }
+        sum.cpu.add(&cpu);
+        sum.memory.add(&memory);
         sum.pods.0 += blade.pods.0;
-        sum.pods.1 += blade.pods.1;
+        sum.pods.1 += pods;
     }
     let limits = &profile.thresholds;
     let bounds = (limits.cluster_warning, limits.cluster_critical);

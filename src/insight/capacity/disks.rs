@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use super::Wish;
+use super::{Wish, scheduler::Refusal};
 use crate::{
     domain::{Key, Node, Quantity},
     inventory::Inventory,
@@ -44,18 +44,17 @@ impl<'a> Disks<'a> {
     }
 
     /// Why a volume cannot be made for a blade.
-    pub(super) fn refusal(&self, node: &Node) -> Option<String> {
+    pub(super) fn refusal(&self, node: &Node) -> Option<Refusal> {
         if self.left.borrow().is_empty() {
             return None;
         }
         let room = self.serving(node).map(|at| self.left.borrow()[at].1);
-        (room.unwrap_or_default() < self.size).then(|| format!("no room in {}", self.class))
+        (room.unwrap_or_default() < self.size).then(|| Refusal::Storage(self.class.into()))
     }
 
     /// Takes the room of one volume.
-    pub(super) fn take(&self, inventory: &Inventory, node: &str) {
-        let node = inventory.nodes.find("", node);
-        if let Some(at) = node.and_then(|node| self.serving(node)) {
+    pub(super) fn take(&self, node: &Node) {
+        if let Some(at) = self.serving(node) {
             let mut left = self.left.borrow_mut();
             left[at].1 = left[at].1 - self.size;
         }

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::place::Board;
+use super::{
+    Forecast, Verdict,
+    forecast::{Order, Scenario, migrates},
+    scheduler::{Scoring, Simulation, Snapshot},
+};
 use crate::{
     domain::{Freshness, Key, Kind, Pod, Text},
     inventory::Inventory,
@@ -13,7 +17,7 @@ use crate::{
 pub struct Loss {
     /// The blade.
     pub node: Text,
-    /// Pods that find another blade, with it.
+    /// Pods that get another node, with it. In a survey the node is empty for a pod that is not sure to get one.
     pub moves: Vec<(Key, Text)>,
     /// Pods that do not.
     pub stranded: Vec<Stranded>,
@@ -42,7 +46,15 @@ pub fn is_small(inventory: &Inventory) -> bool {
 }
 
 impl Loss {
-    /// What fits nowhere, in words, as `2 VMs, 1 pod (volume vol-1 cannot leave its blade)`; empty
+    /// How many pods of a survey's loss are not sure to get a node.
+    pub(crate) fn tight_pods(&self) -> usize {
+        self.moves
+            .iter()
+            .filter(|(_, node)| node.is_empty())
+            .count()
+    }
+
+    /// What fits nowhere, in words, as `2 VMs, 1 pod (node affinity of PV vol-1)`; empty
     /// where all finds a place.
     #[must_use]
     pub fn words(&self) -> String {
@@ -72,97 +84,102 @@ impl Loss {
     }
 }
 
-/// Simulates the loss of one blade, or its drain, as it is likely to go: pods go where they prefer to be,
-/// and machines find their place last, for KubeVirt begins to move them when the other pods have gone.
+/// Simulates the loss of one node, or its drain, in the likely order: by priority, with VMs last, and each pod
+/// on the node that it prefers. Victims of preemption count among the pods that need a node.
 #[must_use]
 pub fn lose(inventory: &Inventory, node: &str) -> Loss {
-    lose_on(inventory, node, Board::new(inventory).likely())
+    likely_loss(Simulation::new(&Snapshot::new(inventory)), node)
 }
 
-/// The same at its best: the largest come first, and nobody minds where. What finds a place here and not
-/// in [`lose`] depends on who comes first.
+/// The same with the largest pods first and without preferences. Where the two differ, the result depends on
+/// the order.
 #[must_use]
 pub fn lose_at_best(inventory: &Inventory, node: &str) -> Loss {
-    lose_on(inventory, node, Board::new(inventory))
+    let snapshot = Snapshot::new(inventory);
+    let scenario = Scenario::loss(Simulation::new(&snapshot), node);
+    scenario.play(Order::LargestFirst, Scoring::Spread).loss
 }
 
-/// The blade that a single pod would move to while all others stay where they are.
+fn likely_loss(start: Simulation<'_, '_>, node: &str) -> Loss {
+    Scenario::loss(start, node)
+        .play(Order::Likely, Scoring::Preferred)
+        .loss
+}
+
+/// The node that a single pod would move to while all others stay where they are.
 ///
 /// # Errors
-/// Why no other blade takes it.
+/// Why no other node takes it.
 pub fn elsewhere(inventory: &Inventory, pod: &Pod) -> Result<Text, String> {
-    let mut board = Board::new(inventory).likely();
-    if let Some(node) = &pod.node {
-        board.remove(node);
+    let snapshot = Snapshot::new(inventory);
+    let mut simulation = Simulation::new(&snapshot);
+    if let Some(node) = pod.node.as_ref().and_then(|node| snapshot.position(node)) {
+        simulation.cordon(node);
     }
-    let place = board.place(pod, &|_| None);
-    place.cloned().map_err(|refusals| refusals.words())
+    let pod = inventory
+        .pods
+        .get(&pod.meta.key)
+        .filter(|known| ***known == *pod)
+        .map_or(pod, |known| known);
+    simulation.remove(pod);
+    let incoming = match migrates(inventory, pod) {
+        true => snapshot.migration_target(pod),
+        false => snapshot.incoming(pod),
+    };
+    match simulation.schedule(&incoming, Scoring::Preferred, &|_| None) {
+        Ok((node, _)) => Ok(snapshot.nodes[node].meta.name().clone()),
+        Err(refusals) => Err(refusals.summary()),
+    }
 }
 
-/// The loss of each blade in turn, where that is a question at all. While pods are still coming in nothing can be said.
+/// The loss of each node in turn, where that is a question at all. While pods are still coming in nothing can be said.
 #[must_use]
 pub fn losses(inventory: &Inventory) -> Vec<Loss> {
+    for_each_node(inventory, likely_loss)
+}
+
+/// The same for all orders.
+pub(crate) fn loss_forecasts(inventory: &Inventory) -> Vec<Forecast> {
+    for_each_node(inventory, |start, node| {
+        Scenario::loss(start, node).forecast()
+    })
+}
+
+/// The forecasts in the form of [`Loss`], which has no field for a verdict: a pod that is not sure to get a
+/// node moves to one without a name, and a loss that could not be checked is left out.
+pub(crate) fn survey_losses(inventory: &Inventory) -> Vec<Loss> {
+    let forecasts = loss_forecasts(inventory).into_iter();
+    let checked = forecasts.filter(|forecast| forecast.verdict() != Verdict::Unknown);
+    let losses = checked.map(
+        |Forecast {
+             mut loss,
+             tight,
+             preemptions,
+             ..
+         }| {
+            for (pod, node) in &mut loss.moves {
+                if tight.iter().any(|(key, _)| key == pod)
+                    || preemptions.iter().any(|one| one.victim == *pod)
+                {
+                    *node = Text::default();
+                }
+            }
+            loss
+        },
+    );
+    losses.collect()
+}
+
+fn for_each_node<T>(inventory: &Inventory, lose: impl Fn(Simulation<'_, '_>, &str) -> T) -> Vec<T> {
     let pods = inventory.freshness(Kind::Pod);
-    if !matches!(pods, Freshness::Live(_) | Freshness::Stale { .. }) {
+    if !is_small(inventory) || !matches!(pods, Freshness::Live(_) | Freshness::Stale { .. }) {
         return Vec::new();
     }
-    losses_on(inventory, &Board::new(inventory))
-}
-
-/// The same where more pods have come than there are.
-pub(super) fn losses_on(inventory: &Inventory, board: &Board<'_>) -> Vec<Loss> {
-    if !is_small(inventory) {
-        return Vec::new();
-    }
-    inventory
-        .nodes
-        .iter()
-        .map(|node| lose_on(inventory, node.meta.name(), board.clone().likely()))
+    let snapshot = Snapshot::new(inventory);
+    let nodes = inventory.nodes.iter();
+    nodes
+        .map(|node| lose(Simulation::new(&snapshot), node.meta.name()))
         .collect()
-}
-
-fn lose_on<'a>(inventory: &'a Inventory, node: &str, mut board: Board<'a>) -> Loss {
-    let came = board.remove(node);
-    let here = inventory.pods_on(node).map(|pod| &**pod);
-    let mut pods: Vec<&Pod> = here.chain(came).collect();
-    pods.sort_by_cached_key(|pod| {
-        (
-            board.is_likely && pod.meta.carries_machine(),
-            std::cmp::Reverse(pod.request("memory")),
-            std::cmp::Reverse(pod.request("cpu")),
-            pod.meta.key.clone(),
-        )
-    });
-    let mut loss = Loss {
-        node: node.into(),
-        ..Loss::default()
-    };
-    for pod in pods {
-        if pod.is_finished() || pod.stays_with_node() {
-            loss.bound_to_node += 1;
-            continue;
-        }
-        let machine = inventory.machine_of(pod);
-        let held = machine.and_then(|vmi| vmi.immobile().into_iter().next());
-        // a machine that has to be shut down for it starts again there: the room is taken
-        let why = match (board.place(pod, &|_| None), held) {
-            (Ok(target), None) => {
-                loss.moves.push((pod.meta.key.clone(), target.clone()));
-                continue;
-            }
-            (Ok(_), Some(held)) => {
-                let why = held.strip_prefix("cannot migrate VMI: ").unwrap_or(&held);
-                format!("cannot migrate: {why}")
-            }
-            (Err(refusals), _) => refusals.commonest(),
-        };
-        loss.stranded.push(Stranded {
-            pod: pod.meta.key.clone(),
-            machine: machine.is_some() || pod.meta.carries_machine(),
-            why,
-        });
-    }
-    loss
 }
 
 #[cfg(test)]

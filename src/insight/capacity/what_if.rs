@@ -1,13 +1,20 @@
 //! What if this were deployed: whether it fits, where it lands, and what is left for a bad day.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use super::{
-    Blade, Cluster, Footprint, Level, Wish, blades, cluster, disks::Disks, drain::losses_on,
-    place::Board, weigh::weigh,
+    Blade, Cluster, Footprint, Level, Verdict, Wish, blades, cluster,
+    disks::Disks,
+    forecast::Scenario,
+    is_small,
+    scheduler::{KVM, Preempted, SCHEDULABLE, Scoring, Simulation, Snapshot},
+    weigh::weigh,
 };
 use crate::{
-    domain::{Container, Key, Pod, PodSpec, Profile, Quantity, ResourceList, Text, Vmi},
+    domain::{
+        Container, Key, Labels, Pod, PodSpec, Profile, Quantity, ResourceList, Thresholds, Vmi,
+        counted, told,
+    },
     inventory::{Asked, Inventory},
 };
 
@@ -96,25 +103,41 @@ impl Answer {
 #[must_use]
 pub fn what_if(inventory: &Inventory, profile: &Profile, wish: &Wish) -> Answer {
     let pod = pod_of(inventory, wish);
-    answer(inventory, profile, wish, &pod).0
+    answer(&Snapshot::new(inventory), profile, wish, &pod).0
 }
 
 /// The same, with the loss of each blade tried afterwards: that takes longer on large clusters.
 #[must_use]
 pub fn with_reserve(inventory: &Inventory, profile: &Profile, wish: &Wish) -> Answer {
     let pod = pod_of(inventory, wish);
-    let (mut answer, board) = answer(inventory, profile, wish, &pod);
-    let before = losses_on(inventory, &Board::new(inventory));
-    let after = losses_on(inventory, &board);
-    let worse = before.iter().zip(&after).map(|(before, after)| {
-        let (now, then) = (before.stranded.len(), after.stranded.len());
-        (then.saturating_sub(now), now, then, &after.node)
+    let snapshot = Snapshot::new(inventory);
+    let (mut answer, then) = answer(&snapshot, profile, wish, &pod);
+    if !is_small(inventory) {
+        return answer;
+    }
+    let now = Simulation::new(&snapshot);
+    let losses = snapshot.nodes.iter().map(|node| {
+        let forecast =
+            |start: &Simulation<'_, '_>| Scenario::loss(start.clone(), node.meta.name()).forecast();
+        (forecast(&now), forecast(&then))
+    });
+    let losses: Vec<_> = losses.collect();
+    let worse = losses.iter().map(|(before, after)| {
+        let (now, then) = (before.loss.stranded.len(), after.loss.stranded.len());
+        (then.saturating_sub(now), now, then, &after.loss.node)
+    });
+    let mut tighter = losses.iter().filter(|(before, after)| {
+        before.verdict() < Verdict::Tight && after.verdict() == Verdict::Tight
     });
     if let Some((1.., now, then, node)) = worse.max() {
         let label = label(&answer, node);
         let pods = if then == 1 { "pod finds" } else { "pods find" };
         let text =
             format!("if {label} is lost then, {then} {pods} no place on the others, now {now}");
+        answer.say(Level::Warning, text);
+    } else if let Some((_, after)) = tighter.next() {
+        let label = label(&answer, &after.loss.node);
+        let text = format!("if {label} is lost then, it is tight: a pod may stay Pending");
         answer.say(Level::Warning, text);
     }
     answer
@@ -126,12 +149,13 @@ fn label(answer: &Answer, node: &str) -> String {
     known.map_or_else(|| node.to_owned(), |blade| blade.label.clone())
 }
 
-fn answer<'a>(
-    inventory: &'a Inventory,
+fn answer<'s, 'a>(
+    snapshot: &'s Snapshot<'a>,
     profile: &Profile,
     wish: &Wish,
     pod: &'a Pod,
-) -> (Answer, Board<'a>) {
+) -> (Answer, Simulation<'s, 'a>) {
+    let inventory = snapshot.inventory;
     let each = Asked::of(pod);
     let now = blades(inventory, profile);
     let before = cluster(inventory, profile, &now);
@@ -146,12 +170,15 @@ fn answer<'a>(
         before,
         ..Answer::default()
     };
-    let mut board = Board::new(inventory);
+    let mut simulation = Simulation::new(snapshot);
+    let (replica, mut preempted) = (snapshot.incoming(pod), Vec::new());
     let disks = Disks::of(inventory, wish);
     for nth in 0..wish.count {
-        let placed = board.place(pod, &|node| disks.refusal(node));
-        match placed {
-            Ok(node) => disks.take(inventory, node),
+        match simulation.schedule(&replica, Scoring::Spread, &|node| disks.refusal(node)) {
+            Ok((node, victims)) => {
+                disks.take(snapshot.nodes[node]);
+                preempted.extend(victims);
+            }
             // they are all alike: where one finds no place, the next does not either
             Err(why) => {
                 answer.homeless = usize::try_from(wish.count - nth).unwrap_or(usize::MAX);
@@ -159,24 +186,17 @@ fn answer<'a>(
                     (1, 1) => "it finds no place".to_owned(),
                     (some, all) => format!("{some} of {all} find no place"),
                 };
-                answer.say(Level::Critical, format!("{homeless}: {}", why.words()));
+                answer.say(Level::Critical, format!("{homeless}: {}", why.summary()));
                 break;
             }
         }
     }
-    let came: BTreeMap<&Text, usize> = board.came().collect();
-    answer.landings = now
-        .into_iter()
-        .map(|before| {
-            let count = came.get(&before.node).copied().unwrap_or(0);
-            let after = before.with(count, &each, &profile.thresholds);
-            Landing {
-                count,
-                before,
-                after,
-            }
-        })
-        .collect();
+    let preempted = replace_victims(&mut answer, &mut simulation, preempted);
+    answer.landings = landings(now, &simulation, pod, &preempted, &profile.thresholds);
+    if wish.size.machine && !has_kubevirt(inventory) {
+        let text = format!("no node has the label {SCHEDULABLE}: only CPU and memory were checked");
+        answer.say(Level::Warning, text);
+    }
     let after: Vec<Blade> = answer
         .landings
         .iter()
@@ -184,7 +204,87 @@ fn answer<'a>(
         .collect();
     answer.after = cluster(inventory, profile, &after);
     weigh(&mut answer, inventory, profile, wish);
-    (answer, board)
+    (answer, simulation)
+}
+
+/// Schedules the replacements of preempted pods, and returns all victims.
+fn replace_victims<'a>(
+    answer: &mut Answer,
+    simulation: &mut Simulation<'_, 'a>,
+    mut preempted: Vec<Preempted<'a>>,
+) -> Vec<Preempted<'a>> {
+    if preempted.is_empty() {
+        return preempted;
+    }
+    let recreated = preempted.iter().filter(|one| one.is_recreated());
+    let run = simulation.run(
+        recreated.map(|one| one.victim.clone()).collect(),
+        Scoring::Preferred,
+    );
+    preempted.extend(run.preempted);
+    let names: Vec<_> = preempted
+        .iter()
+        .map(|one| one.victim.pod.meta.key.to_string())
+        .collect();
+    let mut text = format!("tight: it preempts {}", told(&names, 3));
+    let lost = run.pending.len() + preempted.iter().filter(|one| !one.is_recreated()).count();
+    if lost > 0 {
+        text += &format!("; no other node for {}", counted(lost, "pod"));
+    }
+    answer.say(Level::Warning, text);
+    preempted
+}
+
+/// Each node before and after the simulation.
+fn landings(
+    now: Vec<Blade>,
+    simulation: &Simulation<'_, '_>,
+    replica: &Pod,
+    preempted: &[Preempted<'_>],
+    thresholds: &Thresholds,
+) -> Vec<Landing> {
+    let unchanged = |before: Blade| Landing {
+        count: 0,
+        after: before.clone(),
+        before,
+    };
+    let mut landings: Vec<Landing> = now.into_iter().map(unchanged).collect();
+    let arrived = simulation
+        .placed()
+        .iter()
+        .map(|(new, node)| (new.pod, *node, 1));
+    let left = preempted
+        .iter()
+        .filter(|one| !one.was_new)
+        .map(|one| (one.victim.pod, one.node, -1));
+    for (pod, node, count) in arrived.chain(left) {
+        let landing = &mut landings[node];
+        landing.count += usize::from(std::ptr::eq(pod, replica));
+        landing.after = landing.after.with(count, &Asked::of(pod), thresholds);
+    }
+    landings
+}
+
+fn has_kubevirt(inventory: &Inventory) -> bool {
+    inventory
+        .nodes
+        .iter()
+        .any(|node| node.meta.labels.has(SCHEDULABLE))
+}
+
+/// Whether VMs request the KVM device here. They do not where KubeVirt emulates the CPU.
+fn needs_kvm(inventory: &Inventory) -> bool {
+    let mut launchers = inventory
+        .vmis
+        .iter()
+        .flat_map(|vmi| inventory.launchers(vmi));
+    launchers
+        .next()
+        .is_none_or(|pod| !pod.request(KVM).is_zero())
+        || inventory
+            .nodes
+            .iter()
+            .any(|node| !node.allocatable.of(KVM).is_zero())
 }
 
 /// A replica as the scheduler would see it.
@@ -197,8 +297,21 @@ fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
     };
     let list =
         |cpu, memory| ResourceList::new(vec![("cpu".into(), cpu), ("memory".into(), memory)]);
+    let mut requests = vec![("cpu".into(), cpu), ("memory".into(), memory)];
+    let labels = wish
+        .selector
+        .iter()
+        .map(|(key, value)| (key.clone(), value.clone()));
+    let mut selector: Vec<_> = labels.collect();
+    if size.machine && has_kubevirt(inventory) {
+        selector.retain(|(key, _)| **key != *SCHEDULABLE);
+        selector.push((SCHEDULABLE.into(), "true".into()));
+        if needs_kvm(inventory) {
+            requests.push((KVM.into(), Quantity::whole(1)));
+        }
+    }
     let container = Container {
-        requests: list(cpu, memory),
+        requests: ResourceList::new(requests),
         limits: size
             .limits
             .map(|[cpu, memory]| list(cpu, memory))
@@ -207,7 +320,7 @@ fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
     };
     let spec = PodSpec {
         containers: std::iter::once(container.into()).collect(),
-        node_selector: wish.selector.clone(),
+        node_selector: Labels::new(selector),
         tolerations: wish.tolerations.iter().cloned().collect(),
         ..PodSpec::default()
     };

@@ -8,7 +8,7 @@ use super::sweep;
 use crate::{
     domain::{LogBook, ObjectRef, Text, Time},
     insight::{
-        capacity::{Loss, losses},
+        capacity::{Loss, survey_losses},
         diagnosis::{Case, Diagnosis, Inputs, Memo, Stamp, diagnose_sharing},
     },
 };
@@ -166,7 +166,7 @@ impl Cache {
         };
         let kept = self.losses.take().filter(holds);
         let kept = kept.unwrap_or_else(|| KeptLosses {
-            losses: losses(case.inventory),
+            losses: survey_losses(case.inventory),
             versions,
             at: case.now,
         });

@@ -140,7 +140,9 @@ fn difference(before: &PodSpec, after: &PodSpec) -> String {
     {
         words.push(format!("container {} removed", old.name));
     }
-    if before.node_selector != after.node_selector || before.affinity != after.affinity {
+    if before.node_selector.iter().ne(after.node_selector.iter())
+        || before.affinity != after.affinity
+    {
         words.push("node selector or affinity".into());
     }
     if before.volumes != after.volumes {

@@ -207,7 +207,9 @@ fn sum(app: &App, width: u16) -> Line<'static> {
 /// The blade whose loss hurts most.
 fn loss(app: &App, width: u16) -> Option<PaneLine> {
     let losses = &app.surveys.found.as_ref()?.losses;
-    let worst = losses.iter().max_by_key(|loss| loss.stranded.len())?;
+    let worst = losses
+        .iter()
+        .max_by_key(|loss| (loss.stranded.len(), loss.tight_pods()))?;
     let label = app
         .derived
         .blades
@@ -215,16 +217,31 @@ fn loss(app: &App, width: u16) -> Option<PaneLine> {
         .find(|blade| blade.node == worst.node)
         .map_or(&*worst.node, |blade| blade.label.as_str());
     let room = usize::from(width);
-    if worst.stranded.is_empty() {
-        let text = " ● any one blade may be lost: all that moves fits on the others";
-        return Some(PaneLine::plain(Line::styled(
-            fit(text, room),
+    let unchecked = app.derived.blades.len().saturating_sub(losses.len());
+    let (text, style) = if !worst.stranded.is_empty() {
+        (
+            format!(" ▲ lose {label} → no room for {}", worst.words()),
+            app.theme.warning(),
+        )
+    } else if worst.tight_pods() > 0 {
+        let pods = crate::domain::counted(worst.tight_pods(), "pod");
+        (
+            format!(" ▲ lose {label} → tight: {pods} may stay Pending"),
+            app.theme.warning(),
+        )
+    } else if unchecked > 0 {
+        (
+            format!(
+                " ○ not checked: the loss of {}",
+                crate::domain::counted(unchecked, "node")
+            ),
             app.theme.dim(),
-        )));
-    }
-    let text = format!(" ▲ lose {label} → no room for {}", worst.words());
-    Some(PaneLine::plain(Line::styled(
-        fit(&text, room),
-        app.theme.warning(),
-    )))
+        )
+    } else {
+        (
+            " ● any one blade may be lost: all that moves fits on the others".into(),
+            app.theme.dim(),
+        )
+    };
+    Some(PaneLine::plain(Line::styled(fit(&text, room), style)))
 }

@@ -70,10 +70,15 @@ fn machine<'a>(app: &'a App, vm: &'a Vm) -> Machine<'a> {
         vmi,
         level: vm_level(vm, vmi),
         blade: known.map_or(node, |blade| blade.label.as_str()).to_owned(),
-        size: format!(
-            "{}c {}",
-            vm.spec.vcpus(),
-            bytes(vm.spec.memory.value().unsigned_abs())
+        size: app.inventory.vm_size(vm).map_or_else(
+            || "size unknown".into(),
+            |size| {
+                format!(
+                    "{}c {}",
+                    size.vcpus,
+                    bytes(size.memory.value().unsigned_abs())
+                )
+            },
         ),
     }
 }

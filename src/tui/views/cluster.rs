@@ -87,11 +87,18 @@ pub(super) static BLADES: Sheet<Node> = Sheet {
         Field::<Node>::new("IF IT IS LOST", |source, node| {
             let name = node.meta.name();
             match source.losses.iter().find(|loss| loss.node == *name) {
-                None => Cell::text(""),
-                Some(loss) if loss.stranded.is_empty() => Cell::text("the others take all"),
-                Some(loss) => {
+                None if source.losses.is_empty() => Cell::text(""),
+                None => Cell::text("not checked"),
+                Some(loss) if !loss.stranded.is_empty() => {
                     Cell::text(format!("no place for {}", loss.words())).level(Level::Warning)
                 }
+                Some(loss) => match loss.tight_pods() {
+                    0 => Cell::text("the others take all"),
+                    pods => {
+                        Cell::text(format!("tight for {}", crate::domain::counted(pods, "pod")))
+                            .level(Level::Warning)
+                    }
+                },
             }
         })
         .between(19, 60)

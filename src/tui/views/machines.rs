@@ -53,13 +53,17 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
         .middle()
         .between(8, 40),
         Field::<Vm>::number("CPU", |source, vm| {
-            let cpus = running(source, vm).and_then(|vmi| vmi.vcpus);
-            Cell::count(i64::from(cpus.unwrap_or_else(|| vm.spec.vcpus())))
+            let size = source.inventory.vm_size(vm);
+            size.map_or_else(Cell::no_number, |size| Cell::count(i64::from(size.vcpus)))
         }),
         Field::<Vm>::number("MEM", |source, vm| {
-            let memory = running(source, vm).and_then(|vmi| vmi.memory);
-            let memory = memory.unwrap_or(vm.spec.memory);
-            Cell::number(bytes(memory.value().unsigned_abs()), memory.as_f64())
+            let size = source.inventory.vm_size(vm);
+            size.map_or_else(Cell::no_number, |size| {
+                Cell::number(
+                    bytes(size.memory.value().unsigned_abs()),
+                    size.memory.as_f64(),
+                )
+            })
         }),
         Field::<Vm>::new("MIGRATES", |source, vm| {
             let word = word(running(source, vm), "LiveMigratable", "yes", "no");

@@ -98,13 +98,15 @@ fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
             (_, true) => "yes".to_owned(),
             _ => format!("no: {}", held.join("; ")),
         };
-        let spec = running.map_or(&vm.spec, |vmi| &vmi.spec);
+        let size = of.inventory.vm_size(vm);
         let cells = vec![
             vm.meta.key.to_string(),
             vm.status.to_string(),
             running.map_or_else(String::new, |vmi| of.stand.label(&vmi.node)),
-            spec.vcpus().to_string(),
-            bytes(spec.memory.value().unsigned_abs()),
+            size.map_or_else(String::new, |size| size.vcpus.to_string()),
+            size.map_or_else(String::new, |size| {
+                bytes(size.memory.value().unsigned_abs())
+            }),
             moves,
         ];
         (level, cells)

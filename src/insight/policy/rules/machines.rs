@@ -180,35 +180,11 @@ fn windows(of: &Estate<'_>, one: &Machine<'_>) -> Option<Text> {
 
 /// Virtual CPUs and memory: of what runs, else of its instance type, else as its manifest says.
 fn size(of: &Estate<'_>, one: &Machine<'_>) -> Option<(u32, Quantity)> {
-    let running = one.vmi.and_then(|vmi| {
-        let cpus = vmi.vcpus.or_else(|| said(&vmi.spec))?;
-        let memory = vmi.memory.unwrap_or(vmi.spec.memory);
-        (!memory.is_zero()).then_some((cpus, memory))
-    });
-    let typed = || one.vm.and_then(|vm| instance_type(of, vm));
-    let wanted = || {
-        let vm = one.vm.filter(|vm| vm.instance_type.0.is_empty())?;
-        (!vm.spec.memory.is_zero()).then(|| (vm.spec.vcpus(), vm.spec.memory))
-    };
-    running.or_else(typed).or_else(wanted)
-}
-
-fn said(spec: &VmSpec) -> Option<u32> {
-    (spec.topology != (0, 0, 0)).then(|| spec.vcpus())
-}
-
-fn instance_type(of: &Estate<'_>, vm: &Vm) -> Option<(u32, Quantity)> {
-    let name = &vm.instance_type.0;
-    let of_namespace = of.inventory.custom("VirtualMachineInstancetype");
-    let of_cluster = of.inventory.custom("VirtualMachineClusterInstancetype");
-    let known = of_namespace
-        .and_then(|table| table.find(&vm.meta.key.namespace, name))
-        .or_else(|| of_cluster.and_then(|table| table.find("", name)))?;
-    let cpus = known.at("spec.cpu.guest")?.as_u64()?;
-    Some((
-        u32::try_from(cpus).ok()?,
-        known.text("spec.memory.guest")?.parse().ok()?,
-    ))
+    let size = match one.vm {
+        Some(vm) => of.inventory.vm_size(vm),
+        None => one.vmi?.size(),
+    }?;
+    Some((size.vcpus, size.memory))
 }
 
 fn immobile(of: &Estate<'_>, one: &Machine<'_>) -> Option<Finding> {

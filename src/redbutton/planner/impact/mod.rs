@@ -7,6 +7,7 @@ mod cascade;
 mod gitops;
 mod node;
 pub(in crate::redbutton) mod ownership;
+mod placement;
 mod pod;
 pub(super) mod proxmox;
 mod pvc;

@@ -1,16 +1,15 @@
-//! What a blade that is closed or emptied leaves to the others.
+//! Impact of cordoning, uncordoning and draining a node.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    ImpactContext, budgets, cores, maker,
+    ImpactContext, budgets, cores, maker, placement,
     pod::{loses_scratch, own_claims},
     terminating_pvc, vm,
 };
 use crate::{
-    domain::{Conditions, Key, Kind, Node, Object, Pod, Quantity, Text},
-    insight::capacity::{self, Blade},
-    inventory::{Change, Inventory, Update},
+    domain::{Conditions, Kind, Node, Object, Pod, Quantity, Text},
+    insight::capacity::{self, Blade, Forecast, Placement},
     redbutton::{
         Fact, Plan, Target, Verb, Weight,
         model::{
@@ -20,19 +19,22 @@ use crate::{
     },
 };
 
-/// Adds what becomes of a blade and of what runs on it.
+/// Adds the impact on a node and its pods.
 pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Node) {
     let name = node.meta.key.name.clone();
     match plan.verb {
-        Verb::Cordon => plan.fact(Weight::Plain, "no new pod is placed here; what runs stays"),
-        Verb::Uncordon => plan.fact(Weight::Plain, "new pods may be placed here again"),
+        Verb::Cordon => plan.fact(
+            Weight::Plain,
+            "no new pod is scheduled here; running pods stay",
+        ),
+        Verb::Uncordon => plan.fact(Weight::Plain, "new pods can be scheduled here again"),
         Verb::Drain => of_drain(plan, cx, &name),
         _ => return,
     }
     of_room(plan, cx);
 }
 
-/// Free CPU and memory for new pods before and after, with all blades that this is done to.
+/// Free CPU and memory for new pods before and after, with all nodes of the plan.
 fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>) {
     if !cx.needs(plan, Kind::Pod, "pods") {
         return;
@@ -73,44 +75,48 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>) {
         said(after)
     );
     if drains {
-        text.push_str(&format!("; what moves asks for {}", said(moved)));
+        text.push_str(&format!("; the evicted pods request {}", said(moved)));
     }
     plan.impact.push(Fact::new(weight, text).of_whole());
 }
 
-/// The pods on a blade that have not ended.
+/// The pods on a node that have not finished.
 fn running_on<'a>(cx: &ImpactContext<'a>, node: &'a str) -> impl Iterator<Item = &'a Arc<Pod>> {
     let pods = cx.inventory.pods_on(node);
     pods.filter(|pod| !pod.is_finished())
 }
 
-/// Every pod that is asked to go, with what becomes of it.
+/// Every evicted pod, with what becomes of it.
 fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     let (stay, go): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
         .cloned()
         .partition(|pod| pod.stays_with_node());
     if cx.taken.len() > 1 {
-        let words = "all of them are closed before the first is emptied";
+        let words = "all nodes are cordoned before the first is drained";
         plan.impact.push(Fact::new(Weight::Plain, words).of_whole());
     }
     plan.fact(
         Weight::Caution,
         format!(
-            "{} asked to go; {} of DaemonSets and of the blade itself {}",
+            "{} evicted; {} DaemonSet or static {}",
             match go.len() {
                 1 => "1 pod is".into(),
                 pods => format!("{pods} pods are"),
             },
             stay.len(),
-            if stay.len() == 1 { "stays" } else { "stay" }
+            if stay.len() == 1 {
+                "pod stays"
+            } else {
+                "pods stay"
+            }
         ),
     );
-    let closed = "no new pod is placed here until somebody uncordons it";
+    let closed = "no new pod is scheduled here until it is uncordoned";
     let fact = Fact::new(Weight::Caution, closed);
     plan.impact
-        .push(fact.of_several("take no new pod until somebody uncordons them"));
+        .push(fact.of_several("take no new pod until they are uncordoned"));
     terminating_pvc::of_node(plan, cx, name);
-    let places = Places::of(cx, name);
+    let forecast = Forecast::of_drain(cx.inventory, cx.taken.iter().map(|key| &*key.name));
     let (mut alone, mut scratch) = (false, false);
     let mut all = Vec::with_capacity(go.len());
     for pod in &go {
@@ -118,7 +124,7 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
         scratch |= pod.has_scratch();
         all.push(ObjectImpact {
             name: pod.meta.key.to_string(),
-            facts: fate(pod, &places),
+            facts: fate(pod, &forecast),
         });
     }
     let targets = go.iter().map(|pod| target(&Object::Pod(pod.clone())));
@@ -133,13 +139,11 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     plan.fates
         .sort_by_key(|fate| std::cmp::Reverse(fate.weight));
     of_budgets(plan, cx, &go);
-    vm::on_node(plan, cx, name, &|machine| {
-        let mut pods = go.iter().filter(|pod| machine.pods.contains(&pod.meta.uid));
-        match pods.find_map(|pod| places.find(&pod.meta.key)) {
-            Some(Place::Contested(why)) => Some(why.to_owned()),
-            _ => None,
-        }
-    });
+    vm::on_node(plan, cx, name, &forecast);
+    placement::of_forecast(plan, &forecast);
+    if !forecast.loss.moves.is_empty() {
+        placement::of_limits(plan);
+    }
     if alone && let Some(line) = plan.commands.last_mut() {
         line.push_str(" --force");
     }
@@ -148,95 +152,39 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     }
 }
 
-/// Where the pods of a blade would go: as it is likely to go, and with the largest first.
-struct Places {
-    likely: capacity::Loss,
-    best: capacity::Loss,
-}
-
-/// What a pod finds.
-enum Place<'a> {
-    On(&'a Text),
-    /// Room, but only where the others leave it: why not.
-    Contested(&'a str),
-    Nowhere(&'a str),
-}
-
-impl Places {
-    fn of(cx: &ImpactContext<'_>, node: &str) -> Self {
-        let inventory = all_on(cx, node);
-        Self {
-            likely: capacity::lose(&inventory, node),
-            best: capacity::lose_at_best(&inventory, node),
-        }
-    }
-
-    fn find(&self, pod: &Key) -> Option<Place<'_>> {
-        match (refusal(&self.likely, pod), refusal(&self.best, pod)) {
-            (Some(why), Some(_)) => Some(Place::Nowhere(why)),
-            (Some(why), None) | (None, Some(why)) => Some(Place::Contested(why)),
-            (None, None) => {
-                let mut moves = self.likely.moves.iter();
-                moves
-                    .find(|(one, _)| one == pod)
-                    .map(|(_, to)| Place::On(to))
-            }
-        }
-    }
-}
-
-/// The cluster as if the other blades that are emptied with this one were closed, and all that leaves them
-/// were here: it looks for its places together.
-fn all_on(cx: &ImpactContext<'_>, node: &str) -> Inventory {
-    let mut inventory = cx.inventory.clone();
-    for key in cx.taken.iter().filter(|key| *key.name != *node) {
-        let other = cx.inventory.nodes.get(key).map(|other| Node {
-            unschedulable: true,
-            ..(**other).clone()
-        });
-        let leaving = running_on(cx, &key.name).filter(|pod| !pod.stays_with_node());
-        let here = leaving.map(|pod| Pod {
-            node: Some(node.into()),
-            ..(**pod).clone()
-        });
-        let here = here.map(|pod| Object::Pod(pod.into()));
-        let changed = other.map(|other| Object::Node(other.into())).into_iter();
-        let changes = changed.chain(here).map(Change::Put).collect();
-        inventory.apply(Update::Changes(changes));
-    }
-    inventory
-}
-
-/// Why a pod finds no place.
-fn refusal<'l>(loss: &'l capacity::Loss, pod: &Key) -> Option<&'l str> {
-    let stranded = loss.stranded.iter().find(|one| one.pod == *pod);
-    stranded.map(|one| &*one.why)
-}
-
 /// What becomes of one pod.
-fn fate(pod: &Pod, places: &Places) -> Vec<Fact> {
-    let (weight, text, common) = match (maker(pod), places.find(&pod.meta.key)) {
+fn fate(pod: &Pod, forecast: &Forecast) -> Vec<Fact> {
+    let (weight, text, common) = match (maker(pod), forecast.placement(&pod.meta.key)) {
         (None, _) => (
             Weight::Loss,
-            "has no controller and does not come back".into(),
-            "have no controller and do not come back",
+            "has no controller and will not be recreated".into(),
+            "have no controller and will not be recreated",
         ),
-        (_, Some(Place::Nowhere(why))) => (
+        _ if capacity::is_hotplug_pod(pod) => (
+            Weight::Plain,
+            "follows its VM, whose hot-plugged disks it attaches".into(),
+            "follow their VMs, whose hot-plugged disks they attach",
+        ),
+        (_, Some(Placement::Nowhere(reason))) => (
             Weight::Loss,
-            format!("finds no other blade: {why}"),
-            "find no other blade",
+            format!("cannot be scheduled: {reason}"),
+            "cannot be scheduled",
         ),
-        (_, Some(Place::Contested(why))) => (
+        (_, Some(Placement::Tight(reason))) => (
             Weight::Caution,
-            format!("finds another blade only if the others leave room: {why}"),
-            "find another blade only if the others leave room",
+            format!("tight: {reason}"),
+            "are tight: they may stay Pending",
         ),
-        (_, Some(Place::On(node))) => (
+        (_, Some(Placement::On(node))) => (
             Weight::Plain,
             format!("fits on {node}"),
-            "fit on another blade",
+            "fit on another node",
         ),
-        (_, None) => (Weight::Unknown, "may go anywhere".into(), "may go anywhere"),
+        (_, None) => (
+            Weight::Plain,
+            "is terminating already".into(),
+            "are terminating already",
+        ),
     };
     let mut facts = vec![Fact::new(weight, text).of_several(common)];
     if loses_scratch(pod) {
@@ -247,7 +195,7 @@ fn fate(pod: &Pod, places: &Places) -> Vec<Fact> {
     facts
 }
 
-/// Budgets that hold some of these pods back.
+/// PDBs that delay or block the evictions.
 fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
     cx.needs(plan, Kind::DisruptionBudget, "disruption budgets");
     let mut held: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
@@ -265,7 +213,7 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
             plan.fact(
                 Weight::Caution,
                 format!(
-                    "disruption budget {budget} lets no pod go now, and holds {} until it does",
+                    "PDB {budget} allows no disruption now and blocks the eviction of {}",
                     names.join(", ")
                 ),
             );
@@ -273,7 +221,7 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
             plan.fact(
                 Weight::Plain,
                 format!(
-                    "disruption budget {budget} lets {allowed} of its {here} pods here go at a time"
+                    "PDB {budget} allows {allowed} of its {here} pods here to be evicted at a time"
                 ),
             );
         }
@@ -286,8 +234,8 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
         plan.fact(
             Weight::Plain,
             match unready {
-                1 => "1 pod that goes is not ready even now".into(),
-                pods => format!("{pods} pods that go are not ready even now"),
+                1 => "1 evicted pod is not ready even now".into(),
+                pods => format!("{pods} evicted pods are not ready even now"),
             },
         );
     }

@@ -1,20 +1,21 @@
-//! What happens when a pod is asked to go.
+//! Impact of evicting or deleting a pod.
 
 use std::sync::Arc;
 
-use super::{ImpactContext, budgets, by_number, maker, senders, terminating_pvc};
+use super::{ImpactContext, budgets, by_number, maker, placement, senders, terminating_pvc, vm};
 use crate::{
     domain::{Conditions, DisruptionBudget, Kind, Labels, Pod, VolumeSource},
+    insight::capacity::is_hotplug_pod,
     redbutton::{Fact, Plan, Verb, Weight},
 };
 
 /// Adds what becomes of a pod and of those who need it.
 pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     match maker(pod) {
-        _ if is_launcher(pod) => of_launcher(plan, pod),
+        _ if is_launcher(pod) => of_launcher(plan, cx, pod),
         Some(owner) => plan.impact.push(
-            Fact::new(Weight::Plain, format!("{owner} makes a new pod"))
-                .of_several("are made anew by their controllers"),
+            Fact::new(Weight::Plain, format!("{owner} creates a new pod"))
+                .of_several("are recreated by their controllers"),
         ),
         None => plan.impact.push(
             Fact::new(
@@ -23,6 +24,9 @@ pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
             )
             .of_several("have no controller: nothing recreates them"),
         ),
+    }
+    if matches!(plan.verb, Verb::Evict | Verb::DeletePod) {
+        placement::of_replacements(plan, cx, pod);
     }
     of_budgets(plan, cx, pod);
     if loses_scratch(pod) {
@@ -38,7 +42,7 @@ pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     }
 }
 
-/// Whether a disruption budget keeps some of the pods that are asked to go until new ones are ready.
+/// Whether a PDB delays some of the evictions until new ones are ready.
 fn is_shielded(cx: &ImpactContext<'_>, pod: &Pod) -> bool {
     let mut budgets = budgets(cx, pod.meta.namespace(), &pod.meta.labels);
     budgets.any(|budget| at_once(budget) < going(cx, budget))
@@ -106,16 +110,17 @@ fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
     Some(Fact::new(Weight::Caution, text).of_several(common))
 }
 
-fn of_launcher(plan: &mut Plan, pod: &Pod) {
+fn of_launcher(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     if pod.is_finished() {
         return plan.fact(Weight::Plain, "its virtual machine has left it");
     }
     if plan.verb == Verb::DeletePod {
-        let text = "a virtual machine runs in it and is shut down, and what it keeps on disks without a claim is lost; it boots again if its run strategy says so";
+        let text = "a virtual machine runs in it and is shut down, and what it keeps on disks without a PVC is lost; it boots again if its run strategy says so";
         plan.fact(Weight::Loss, text);
     } else {
         let text = "a virtual machine runs in it: it migrates if it can, else its eviction strategy decides";
         plan.fact(Weight::Caution, text);
+        vm::of_eviction(plan, cx, pod);
     }
 }
 
@@ -130,14 +135,12 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
         }
         let mut text = if at_once == 0 {
             let (healthy, expected) = (budget.healthy, budget.expected);
-            format!(
-                "disruption budget {name} lets no pod go now ({healthy} of {expected} are healthy)"
-            )
+            format!("PDB {name} allows no disruption now ({healthy} of {expected} are healthy)")
         } else {
-            format!("disruption budget {name} lets {at_once} of these {going} pods go at a time")
+            format!("PDB {name} allows {at_once} of these {going} pods to be evicted at a time")
         };
         text.push_str(match at_once {
-            _ if !is_asked => "; a delete does not ask it",
+            _ if !is_asked => "; a delete ignores it",
             0 => ": it refuses the eviction",
             _ => ": the others wait until new ones are ready",
         });
@@ -153,7 +156,7 @@ fn is_launcher(pod: &Pod) -> bool {
 
 /// Whether a pod loses something with itself. Of a machine's pod that is told in other words.
 pub(super) fn loses_scratch(pod: &Pod) -> bool {
-    pod.has_scratch() && !is_launcher(pod)
+    pod.has_scratch() && !is_launcher(pod) && !is_hotplug_pod(pod)
 }
 
 /// Claims that were made for a pod alone.
@@ -165,9 +168,9 @@ pub(super) fn own_claims(pod: &Pod) -> Option<Fact> {
         .collect();
     let text = by_number(
         &names,
-        "claim {}, which was made for it, is deleted with it",
-        "claims {}, which were made for it, are deleted with it",
+        "its ephemeral PVC {} is deleted with it",
+        "its ephemeral PVCs {} are deleted with it",
     );
-    let fact = Fact::new(Weight::Loss, text).of_several("lose the claims that were made for them");
+    let fact = Fact::new(Weight::Loss, text).of_several("lose their ephemeral PVCs");
     (!names.is_empty()).then_some(fact)
 }

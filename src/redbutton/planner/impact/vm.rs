@@ -1,9 +1,9 @@
-//! What a change does to a virtual machine and to those who use it.
+//! Impact of a change on a KubeVirt VM and its clients.
 
-use super::{ImpactContext, by_number, services};
+use super::{ImpactContext, by_number, placement, services};
 use crate::{
-    domain::{Condition, Conditions, DiskSource, Key, Kind, Meta, Truth, VmSpec, Vmi},
-    insight::capacity,
+    domain::{Condition, Conditions, DiskSource, Key, Kind, Meta, Pod, Truth, VmSpec, Vmi},
+    insight::capacity::{self, Forecast, Placement},
     redbutton::{Fact, Plan, Verb, Weight, planner::kubevirt},
 };
 
@@ -83,28 +83,62 @@ fn of_agent(plan: &mut Plan, instance: Option<&std::sync::Arc<Vmi>>) {
     }
 }
 
-/// Where it would go as the blades are now.
+/// The virt-launcher pod that a VM runs in now.
+fn launcher<'a>(cx: &ImpactContext<'a>, instance: &'a Vmi) -> Option<&'a Pod> {
+    let mut pods = cx.inventory.launchers(instance).map(|pod| &**pod);
+    pods.find(|pod| !pod.is_finished() && pod.node.as_ref() == Some(&instance.node))
+}
+
+/// Where it would go, while the other VMs of the plan migrate too.
 fn of_move(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
-    let node = &instance.node;
-    let mut pods = cx.inventory.launchers(instance);
-    let place = pods
-        .find(|pod| !pod.is_finished())
-        .map(|pod| capacity::elsewhere(cx.inventory, pod));
-    let (weight, text) = match place {
-        Some(Ok(other)) => (
-            Weight::Plain,
-            format!("it runs on {node}, and fits on {other}"),
-        ),
-        Some(Err(why)) => (
+    let Some(pod) = launcher(cx, instance).filter(|_| !cx.inventory.nodes.is_empty()) else {
+        let text = format!(
+            "whether another node takes it: it runs on {}, but its pod or the nodes are not known",
+            instance.node
+        );
+        return plan.fact(Weight::Unknown, text);
+    };
+    let instances = cx.taken.iter().filter_map(|key| cx.inventory.vmis.get(key));
+    let launchers = instances
+        .filter(|vmi| fixed(vmi).is_none())
+        .filter_map(|vmi| launcher(cx, vmi));
+    of_target(plan, &Forecast::of_migrations(cx.inventory, launchers), pod);
+}
+
+/// Where the VM in an evicted pod would migrate to.
+pub(super) fn of_eviction(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+    if capacity::migrates(cx.inventory, pod) && !cx.inventory.nodes.is_empty() {
+        let pods = cx
+            .taken
+            .iter()
+            .filter_map(|key| cx.inventory.pods.get(key))
+            .map(|pod| &**pod);
+        let launchers =
+            pods.filter(|pod| !pod.is_finished() && capacity::migrates(cx.inventory, pod));
+        of_target(plan, &Forecast::of_migrations(cx.inventory, launchers), pod);
+    }
+}
+
+fn of_target(plan: &mut Plan, forecast: &Forecast, launcher: &Pod) {
+    let (Some(node), Some(found)) = (&launcher.node, forecast.placement(&launcher.meta.key)) else {
+        return;
+    };
+    let (weight, text) = match found {
+        Placement::On(target) => (Weight::Plain, format!("and fits on {target}")),
+        Placement::Tight(reason) => (
             Weight::Caution,
-            format!("it runs on {node}, and no other blade takes it now: {why}"),
+            format!("and the other nodes are tight: {reason}"),
         ),
-        None => (
-            Weight::Plain,
-            format!("it runs on {node}; the scheduler chooses where it goes"),
+        Placement::Nowhere(reason) => (
+            Weight::Caution,
+            format!("and no other node takes it now: {reason}"),
         ),
     };
-    plan.fact(weight, text);
+    plan.fact(weight, format!("it runs on {node}, {text}"));
+    placement::of_forecast(plan, forecast);
+    if !matches!(found, Placement::Nowhere(_)) {
+        placement::of_limits(plan);
+    }
 }
 
 /// Why it cannot move.
@@ -116,63 +150,67 @@ fn fixed(instance: &Vmi) -> Option<&Condition> {
         .filter(|one| one.status == Truth::False)
 }
 
-/// Adds what becomes of the machines on a node that is emptied. `contested` says why one finds its room
-/// elsewhere only where the others leave it.
-pub(super) fn on_node(
-    plan: &mut Plan,
-    cx: &ImpactContext<'_>,
-    node: &str,
-    contested: &dyn Fn(&Vmi) -> Option<String>,
-) {
+/// Adds what becomes of the VMs on a node that is drained.
+pub(super) fn on_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str, forecast: &Forecast) {
     cx.needs(plan, Kind::Vmi, "virtual machines");
-    for instance in cx.inventory.vmis.iter().filter(|one| *one.node == *node) {
-        let (weight, text) = on_drain(instance, contested(instance));
+    for instance in cx.inventory.vmis.iter().filter(|vmi| *vmi.node == *node) {
+        let target = launcher(cx, instance).and_then(|pod| forecast.placement(&pod.meta.key));
+        let (weight, text) = on_drain(instance, target);
         plan.fact(weight, text);
     }
 }
 
-/// What a drain makes of a machine depends on its eviction strategy.
-fn on_drain(instance: &Vmi, contested: Option<String>) -> (Weight, String) {
+/// What a drain does to a VM depends on its eviction strategy, and on whether another node takes it.
+fn on_drain(instance: &Vmi, target: Option<Placement<'_>>) -> (Weight, String) {
     let name: &Key = &instance.meta.key;
-    let strategy = &*instance.spec.eviction;
-    match (strategy, fixed(instance)) {
-        ("LiveMigrate", Some(why)) => (
+    match (&*instance.spec.eviction, fixed(instance), target) {
+        ("LiveMigrate", Some(condition), _) => (
             Weight::Loss,
             format!(
-                "machine {name} cannot migrate and holds the drain up until somebody stops it: {}",
-                why.message
+                "VM {name} cannot migrate and blocks the drain until it is stopped: {}",
+                condition.message
             ),
         ),
-        ("LiveMigrate" | "LiveMigrateIfPossible", None) => (
+        ("LiveMigrate" | "LiveMigrateIfPossible", None, Some(Placement::Nowhere(reason))) => (
+            Weight::Loss,
+            format!("VM {name} cannot migrate to any other node, so the drain hangs: {reason}"),
+        ),
+        ("LiveMigrate" | "LiveMigrateIfPossible", None, Some(Placement::Tight(reason))) => (
             Weight::Caution,
-            match contested {
-                None => format!("machine {name} migrates"),
-                Some(why) => format!(
-                    "machine {name} migrates only if the other pods leave it room, else the drain waits for it: {why}"
-                ),
-            },
-        ),
-        ("LiveMigrateIfPossible" | "None", _) => (
-            Weight::Loss,
             format!(
-                "machine {name} is shut down with its pod, and boots elsewhere if its run strategy says so"
+                "VM {name} may find no node to migrate to, and then blocks the drain: {reason}"
             ),
         ),
-        ("External", _) => (
+        ("LiveMigrate" | "LiveMigrateIfPossible", None, _) => {
+            (Weight::Caution, format!("VM {name} migrates"))
+        }
+        ("LiveMigrateIfPossible" | "None", ..) => (
+            Weight::Loss,
+            format!(
+                "VM {name} is shut down with its pod, and boots elsewhere if its run strategy says so"
+            ),
+        ),
+        ("External", ..) => (
             Weight::Caution,
-            format!("machine {name} waits for another controller to move it (strategy External)"),
+            format!("VM {name} waits for another controller to move it (strategy External)"),
         ),
-        (_, Some(why)) => (
+        (_, Some(condition), _) => (
             Weight::Loss,
             format!(
-                "machine {name} cannot migrate: it stops, or holds the drain up ({})",
-                why.message
+                "VM {name} cannot migrate: it stops, or blocks the drain ({})",
+                condition.message
             ),
         ),
-        (_, None) => (
+        (_, None, Some(Placement::Nowhere(reason))) => (
+            Weight::Loss,
+            format!(
+                "VM {name} cannot migrate to any other node: it stops, or the drain hangs ({reason})"
+            ),
+        ),
+        (_, None, _) => (
             Weight::Unknown,
             format!(
-                "whether machine {name} migrates or stops: KubeVirt's own setting decides, which is not read"
+                "whether VM {name} migrates or stops: KubeVirt's own setting decides, which is not read"
             ),
         ),
     }

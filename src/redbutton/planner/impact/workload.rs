@@ -5,7 +5,7 @@ use super::{
     terminating_pvc,
 };
 use crate::{
-    domain::{CronJob, Freshness, Job, Kind, Quantity, Workload},
+    domain::{CronJob, Freshness, Job, Kind, Workload},
     insight::capacity,
     redbutton::{Fact, Plan, Unsaved, Verb, Weight},
 };
@@ -144,28 +144,25 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i
         workload.template.request("cpu").times(i64::from(more)),
         workload.template.request("memory").times(i64::from(more)),
     );
-    let blades = capacity::blades(cx.inventory, cx.profile);
-    let free = blades
-        .iter()
-        .filter(|blade| blade.ready && !blade.cordoned)
-        .fold((Quantity::ZERO, Quantity::ZERO), |sum, blade| {
-            (sum.0 + blade.cpu.free(), sum.1 + blade.memory.free())
-        });
-    let short = cpu > free.0 || memory > free.1;
-    let weight = if short { Weight::Loss } else { Weight::Plain };
+    let nodes = capacity::blades(cx.inventory, cx.profile);
+    let cluster = capacity::cluster(cx.inventory, cx.profile, &nodes);
     plan.fact(
-        weight,
+        Weight::Plain,
         format!(
-            "{} more {} for {} CPU and {}; free before: {} CPU and {}{}",
+            "{} more {} {} CPU and {}; free before: {} CPU and {}",
             more,
-            if more == 1 { "pod asks" } else { "pods ask" },
+            if more == 1 {
+                "pod requests"
+            } else {
+                "pods request"
+            },
             cores(cpu),
             memory.bytes(),
-            cores(free.0),
-            free.1.bytes(),
-            if short { ", which is too little" } else { "" }
+            cores(cluster.cpu.free()),
+            cluster.memory.free().bytes(),
         ),
     );
+    super::placement::of_scale_up(plan, cx, workload, usize::try_from(more).unwrap_or(0));
     if !matches!(cx.inventory.freshness(Kind::Pod), Freshness::Live(_)) {
         plan.fact(
             Weight::Unknown,

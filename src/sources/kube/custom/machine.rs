@@ -3,8 +3,8 @@
 use super::Json;
 use crate::{
     domain::{
-        DataVolume, Disk, DiskSource, Interface, Labels, Migration, MigrationState, Quantity, Text,
-        Vm, VmSpec, Vmi,
+        DataVolume, Disk, DiskSource, Extra, Interface, Labels, Migration, MigrationState,
+        Quantity, Text, Vm, VmSpec, Vmi,
     },
     sources::kube::translate::Translator,
 };
@@ -31,8 +31,16 @@ impl Translator {
             ("", Some(false)) => "Halted",
             (strategy, _) => strategy,
         };
+        let revision = match status.text("instancetypeRef.controllerRevisionRef.name") {
+            "" => spec.text("instancetype.revisionName"),
+            name => name,
+        };
+        let extras = self.extras([
+            (Extra::InstancetypeKind, spec.text("instancetype.kind")),
+            (Extra::InstancetypeRevision, revision),
+        ]);
         Vm {
-            meta: self.json_meta(object),
+            meta: self.json_meta_with(object, extras),
             run_strategy: self.text(strategy),
             status: self.text(status.text("printableStatus")),
             ready: status.flag("ready"),

@@ -5,15 +5,23 @@ use serde_json::Value;
 use super::Json;
 use crate::{
     domain::{Condition, Custom, List, Meta},
-    sources::kube::{translate::Translator, wire},
+    sources::kube::{
+        translate::{Extras, Translator},
+        wire,
+    },
 };
 
 impl Translator {
     /// Metadata of a JSON object; an object without any has an empty name.
     pub(crate) fn json_meta(&mut self, object: Json<'_>) -> Meta {
+        self.json_meta_with(object, Extras::new())
+    }
+
+    /// The same with fields of the spec under reserved keys.
+    pub(super) fn json_meta_with(&mut self, object: Json<'_>, extras: Extras) -> Meta {
         let wire: Option<wire::ObjectMeta> =
             serde_json::from_value(object.at("metadata").0.clone()).ok();
-        self.meta(wire)
+        self.meta_with(wire, extras)
     }
 
     /// Conditions of a JSON object at a path.

@@ -2,13 +2,15 @@
 
 use crate::domain::{ApiKind, Kind, ReadState};
 
-/// Kinds that diagnosis needs on every cluster, by plural and group.
-const ESSENTIAL: [&str; 5] = [
+/// Kinds that diagnosis and VM sizes need on every cluster, by plural and group.
+const ESSENTIAL: [&str; 7] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "mutatingwebhookconfigurations.admissionregistration.k8s.io",
     "serviceaccounts",
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
+    "virtualmachineclusterinstancetypes.instancetype.kubevirt.io",
+    "virtualmachineinstancetypes.instancetype.kubevirt.io",
 ];
 
 /// Velero's records of copied volumes. They prove a backup, and have no status subresource.

@@ -8,7 +8,7 @@ pub(crate) type Extras = Vec<(Text, Text)>;
 
 impl Translator {
     /// Keeps the fields that have a value.
-    pub(super) fn extras<const N: usize>(&mut self, fields: [(Extra, &str); N]) -> Extras {
+    pub(crate) fn extras<const N: usize>(&mut self, fields: [(Extra, &str); N]) -> Extras {
         let present = fields.into_iter().filter(|(_, value)| !value.is_empty());
         present
             .map(|(field, value)| (self.text(field.key()), self.text(value)))
@@ -79,7 +79,7 @@ impl Translator {
     }
 }
 
-const fn flag(is_set: bool) -> &'static str {
+pub(super) const fn flag(is_set: bool) -> &'static str {
     if is_set { "true" } else { "" }
 }
 

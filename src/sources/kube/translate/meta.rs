@@ -26,7 +26,7 @@ impl Translator {
     }
 
     /// Metadata that also holds fields of the spec under reserved keys.
-    pub(super) fn meta_with(&mut self, wire: Option<wire::ObjectMeta>, extras: Extras) -> Meta {
+    pub(crate) fn meta_with(&mut self, wire: Option<wire::ObjectMeta>, extras: Extras) -> Meta {
         let wire = wire.unwrap_or_default();
         Meta {
             key: Key {

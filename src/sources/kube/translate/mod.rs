@@ -11,6 +11,7 @@ mod node;
 mod pod;
 mod podspec;
 mod podvolume;
+mod scheduling;
 mod storage;
 mod workload;
 

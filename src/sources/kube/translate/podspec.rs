@@ -30,7 +30,7 @@ impl Translator {
                 .filter(|one| !one.name.starts_with(TOKEN_VOLUME))
                 .map(|one| self.volume_of_pod(one))
                 .collect(),
-            node_selector: self.pairs(&wire.node_selector),
+            node_selector: self.node_selector(&wire),
             affinity: wire
                 .affinity
                 .as_ref()

@@ -175,7 +175,7 @@ impl Translator {
 
     fn pod_term(&mut self, wire: &wire::PodAffinityTerm) -> PodTerm {
         PodTerm {
-            selector: self.selector(wire.label_selector.as_ref()),
+            selector: self.term_selector(wire),
             topology_key: self.text(&wire.topology_key),
             namespaces: self.texts(&wire.namespaces),
         }
@@ -196,7 +196,7 @@ impl Translator {
             max_skew: wire.max_skew,
             topology_key: self.text(&wire.topology_key),
             when: self.text(&wire.when_unsatisfiable),
-            selector: self.selector(wire.label_selector.as_ref()),
+            selector: self.spread_selector(wire),
         }
     }
 }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::{Translator, meta::conditions, moment, wire};
 use crate::domain::{
-    CronJob, DisruptionBudget, Job, Labels, PodSpec, Revision, Workload, WorkloadKind,
+    CronJob, DisruptionBudget, Extra, Job, Labels, PodSpec, Revision, VmSize, Workload,
+    WorkloadKind,
 };
 
 /// The annotation in which a Deployment and its ReplicaSets carry their revision.
@@ -147,14 +148,19 @@ impl Translator {
 
     pub(crate) fn revision(&mut self, wire: wire::ControllerRevision) -> Revision {
         // the stored form is a patch {"spec":{"template":{...}}} of the owner
-        let template = wire.data.as_ref().and_then(|data| {
-            let value: serde_json::Value = serde_json::from_slice(&data.raw).ok()?;
-            let template: wire::PodTemplateSpec =
-                serde_json::from_value(value.get("spec")?.get("template")?.clone()).ok()?;
+        let data: serde_json::Value = (wire.data.as_ref())
+            .and_then(|data| serde_json::from_slice(&data.raw).ok())
+            .unwrap_or_default();
+        let template = data.pointer("/spec/template").and_then(|template| {
+            let template = serde_json::from_value(template.clone()).ok()?;
             Some(self.pod_template(Some(template)).0)
         });
+        // KubeVirt stores a whole instancetype
+        let size =
+            VmSize::of_instancetype(&data).map(|size| format!("{} {}", size.vcpus, size.memory));
+        let extras = self.extras([(Extra::InstancetypeSize, &size.unwrap_or_default())]);
         Revision {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             revision: wire.revision,
             template,
         }

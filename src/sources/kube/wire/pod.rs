@@ -97,6 +97,15 @@ pub(crate) struct PodSpec {
     #[serde(rename = "enableServiceLinks")]
     #[prost(bool, optional, tag = "30")]
     pub enable_service_links: Option<bool>,
+    #[serde(rename = "preemptionPolicy", deserialize_with = "null")]
+    #[prost(string, tag = "31")]
+    pub preemption_policy: String,
+    /// Only their names are read.
+    #[serde(rename = "resourceClaims", deserialize_with = "null")]
+    #[prost(message, repeated, tag = "39")]
+    pub resource_claims: Vec<LocalObjectReference>,
+    #[prost(message, optional, tag = "40")]
+    pub resources: Option<ResourceRequirements>,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]

@@ -320,6 +320,15 @@ pub(crate) struct PodAffinityTerm {
     #[serde(rename = "topologyKey", deserialize_with = "null")]
     #[prost(string, tag = "3")]
     pub topology_key: String,
+    #[serde(rename = "namespaceSelector")]
+    #[prost(message, optional, tag = "4")]
+    pub namespace_selector: Option<LabelSelector>,
+    #[serde(rename = "matchLabelKeys", deserialize_with = "null")]
+    #[prost(string, repeated, tag = "5")]
+    pub match_label_keys: Vec<String>,
+    #[serde(rename = "mismatchLabelKeys", deserialize_with = "null")]
+    #[prost(string, repeated, tag = "6")]
+    pub mismatch_label_keys: Vec<String>,
 }
 
 #[derive(Clone, PartialEq, Message, Deserialize)]
@@ -368,4 +377,16 @@ pub(crate) struct TopologySpreadConstraint {
     #[serde(rename = "labelSelector")]
     #[prost(message, optional, tag = "4")]
     pub label_selector: Option<LabelSelector>,
+    #[serde(rename = "minDomains")]
+    #[prost(int32, optional, tag = "5")]
+    pub min_domains: Option<i32>,
+    #[serde(rename = "nodeAffinityPolicy", deserialize_with = "null")]
+    #[prost(string, tag = "6")]
+    pub node_affinity_policy: String,
+    #[serde(rename = "nodeTaintsPolicy", deserialize_with = "null")]
+    #[prost(string, tag = "7")]
+    pub node_taints_policy: String,
+    #[serde(rename = "matchLabelKeys", deserialize_with = "null")]
+    #[prost(string, repeated, tag = "8")]
+    pub match_label_keys: Vec<String>,
 }

@@ -1,0 +1,496 @@
+//! Whether pods that are evicted, migrated or added get a node: in every order, in some, or in none.
+
+use std::{cmp::Reverse, collections::BTreeSet, ptr, sync::Arc};
+
+use rustc_hash::FxHashSet;
+
+use super::{
+    Loss, Stranded,
+    scheduler::{
+        Incoming, Run, Scoring, Simulation, Snapshot, is_hotplug_pod, migrates_on_eviction, risks,
+    },
+    unchecked,
+};
+use crate::{
+    domain::{Key, Pod, PodSpec, Text, Workload},
+    inventory::Inventory,
+};
+
+/// The answer to "does it fit".
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Verdict {
+    /// Every pod gets a node, in any order and without preemption.
+    Fits,
+    /// It fits as far as it was checked, but something that applies could not be.
+    Unknown,
+    /// Every pod gets a node in some order, or by preemption.
+    Tight,
+    /// A pod is left without a node in every order that was tried.
+    No,
+}
+
+impl Verdict {
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Fits => "fits",
+            Self::Unknown => "unknown",
+            Self::Tight => "tight",
+            Self::No => "no",
+        }
+    }
+}
+
+/// A running pod that is evicted for one of higher priority.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Preemption {
+    pub victim: Key,
+    pub by: Key,
+    pub node: Text,
+}
+
+/// What the scheduler would do with some new pods.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Forecast {
+    /// The result of one order. It includes the victims of preemption.
+    pub loss: Loss,
+    /// Pods whose fate depends on the order, each with the reason.
+    pub tight: Vec<(Key, String)>,
+    pub preemptions: Vec<Preemption>,
+    /// What applies to these pods and could not be checked.
+    pub unchecked: Vec<String>,
+}
+
+/// What becomes of one pod.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Placement<'a> {
+    On(&'a Text),
+    Tight(&'a str),
+    Nowhere(&'a str),
+}
+
+impl Forecast {
+    pub(crate) fn verdict(&self) -> Verdict {
+        if !self.loss.stranded.is_empty() {
+            Verdict::No
+        } else if !self.tight.is_empty() || !self.preemptions.is_empty() {
+            Verdict::Tight
+        } else if !self.unchecked.is_empty() {
+            Verdict::Unknown
+        } else {
+            Verdict::Fits
+        }
+    }
+
+    /// The node that a pod goes to in the simulated order.
+    pub(crate) fn target(&self, pod: &Key) -> Option<&Text> {
+        let found = self.loss.moves.iter().find(|(key, _)| key == pod);
+        found.map(|(_, node)| node)
+    }
+
+    /// `None` for a pod that needs no node.
+    pub(crate) fn placement(&self, pod: &Key) -> Option<Placement<'_>> {
+        let tight = self.tight.iter().find(|(key, _)| key == pod);
+        let stranded = || {
+            self.loss
+                .stranded
+                .iter()
+                .find(|stranded| stranded.pod == *pod)
+        };
+        (tight.map(|(_, reason)| Placement::Tight(reason)))
+            .or_else(|| stranded().map(|stranded| Placement::Nowhere(&stranded.why)))
+            .or_else(|| self.target(pod).map(Placement::On))
+    }
+
+    /// A preemption in a sentence, with what becomes of its victim.
+    pub(crate) fn describe(&self, preemption: &Preemption) -> String {
+        let Preemption { victim, by, node } = preemption;
+        let fate = match self.target(victim) {
+            Some(target) => format!("moves to {target}"),
+            None => "gets no other node".into(),
+        };
+        format!("{by} preempts {victim} on {node}, which {fate}")
+    }
+}
+
+/// The order in which the pods come to the scheduler.
+#[derive(Clone, Copy)]
+pub(super) enum Order {
+    /// By priority, as the scheduler's queue has it; VMs last, because their migrations start later.
+    Likely,
+    LargestFirst,
+    SmallestFirst,
+    FewestNodesFirst,
+}
+
+/// The orders that are tried where the likely one leaves a pod Pending.
+const ALTERNATIVES: [(Order, Scoring); 5] = [
+    (Order::LargestFirst, Scoring::Spread),
+    (Order::LargestFirst, Scoring::Pack),
+    (Order::FewestNodesFirst, Scoring::Spread),
+    (Order::FewestNodesFirst, Scoring::Pack),
+    (Order::SmallestFirst, Scoring::Spread),
+];
+
+/// A cluster and the pods that need a node in it.
+pub(super) struct Scenario<'s, 'a> {
+    start: Simulation<'s, 'a>,
+    incoming: Vec<Incoming<'a>>,
+    /// The node that is lost, and its pods that need no other.
+    node: Text,
+    bound_to_node: usize,
+}
+
+/// The result of one order.
+pub(super) struct Outcome<'a> {
+    pub loss: Loss,
+    run: Run<'a>,
+}
+
+impl<'s, 'a> Scenario<'s, 'a> {
+    fn new(start: Simulation<'s, 'a>) -> Self {
+        Self {
+            start,
+            incoming: Vec::new(),
+            node: Text::default(),
+            bound_to_node: 0,
+        }
+    }
+
+    /// A node is cordoned, and all its pods need another one.
+    pub(super) fn loss(start: Simulation<'s, 'a>, node: &str) -> Self {
+        let mut scenario = Self {
+            node: node.into(),
+            ..Self::new(start)
+        };
+        scenario.drain(node);
+        scenario
+    }
+
+    fn drain(&mut self, node: &str) {
+        let snapshot = self.start.snapshot;
+        if let Some(at) = snapshot.position(node) {
+            self.incoming.extend(self.start.cordon(at));
+        }
+        for pod in snapshot.inventory.pods_on(node) {
+            if pod.is_finished() || pod.stays_with_node() {
+                self.bound_to_node += 1;
+            } else {
+                self.evict(pod);
+            }
+        }
+    }
+
+    fn evict(&mut self, pod: &'a Pod) {
+        let snapshot = self.start.snapshot;
+        // a ReplicaSet does not wait for a terminating pod before it replaces it
+        let is_replaced = pod.meta.deleting.is_some()
+            && pod
+                .meta
+                .controller()
+                .is_some_and(|owner| &*owner.kind == "ReplicaSet");
+        if !self.start.remove(pod) || is_replaced || is_hotplug_pod(pod) {
+            return;
+        }
+        self.incoming.push(match migrates(snapshot.inventory, pod) {
+            true => snapshot.migration_target(pod),
+            false => snapshot.incoming(pod),
+        });
+    }
+
+    /// Leaves out the pods that nothing recreates.
+    fn without_bare_pods(mut self) -> Self {
+        self.incoming
+            .retain(|new| new.pod.meta.controller().is_some());
+        self
+    }
+
+    pub(super) fn play(&self, order: Order, scoring: Scoring) -> Outcome<'a> {
+        let mut pods = self.incoming.clone();
+        pods.sort_by_cached_key(|new| {
+            let pod = new.pod;
+            let size = (pod.request("memory").value(), pod.request("cpu").milli());
+            let first = match order {
+                Order::Likely => (
+                    -i64::from(pod.spec.priority),
+                    i64::from(pod.meta.carries_machine()),
+                ),
+                Order::LargestFirst => (0, 0),
+                Order::SmallestFirst => size,
+                Order::FewestNodesFirst => (i64::try_from(new.choices()).unwrap_or(i64::MAX), 0),
+            };
+            (first, Reverse(size), &pod.meta.key)
+        });
+        let mut simulation = self.start.clone();
+        let run = simulation.run(pods, scoring);
+        Outcome {
+            loss: self.loss_of(&simulation, &run),
+            run,
+        }
+    }
+
+    fn loss_of(&self, end: &Simulation<'s, 'a>, run: &Run<'a>) -> Loss {
+        let snapshot = end.snapshot;
+        let inventory = snapshot.inventory;
+        let mut loss = Loss {
+            node: self.node.clone(),
+            bound_to_node: self.bound_to_node,
+            ..Loss::default()
+        };
+        let mut strand = |pod: &Pod, why: String| {
+            let machine = pod.meta.carries_machine();
+            loss.stranded.push(Stranded {
+                pod: pod.meta.key.clone(),
+                machine,
+                why,
+            });
+        };
+        let preemptor = |pod: &Pod| {
+            let found = run
+                .preempted
+                .iter()
+                .find(|one| ptr::eq(one.victim.pod, pod));
+            found.map(|one| &one.by.meta.key)
+        };
+        let incoming: FxHashSet<*const Pod> = self
+            .incoming
+            .iter()
+            .map(|new| ptr::from_ref(new.pod))
+            .collect();
+        let is_moved =
+            |pod: &Pod| incoming.contains(&ptr::from_ref(pod)) || preemptor(pod).is_some();
+        let mut moves = Vec::new();
+        for (new, node) in end.placed().iter().filter(|(new, _)| is_moved(new.pod)) {
+            // a VM that must be shut down for it starts again there, so the room stays taken
+            match migration_blocker(inventory, new.pod) {
+                Some(reason) => strand(new.pod, format!("cannot migrate: {reason}")),
+                None => {
+                    let pods = std::iter::once(&new.pod).chain(new.followers());
+                    moves.extend(pods.map(|pod| {
+                        (
+                            pod.meta.key.clone(),
+                            snapshot.nodes[*node].meta.name().clone(),
+                        )
+                    }));
+                }
+            }
+        }
+        for (pod, refusals) in &run.pending {
+            let reason = refusals.commonest();
+            strand(
+                pod,
+                match preemptor(pod) {
+                    Some(by) => format!("preempted by {by}; {reason}"),
+                    None => reason,
+                },
+            );
+        }
+        for lost in run.preempted.iter().filter(|one| !one.is_recreated()) {
+            strand(
+                lost.victim.pod,
+                format!(
+                    "preempted by {}, and not recreated elsewhere",
+                    lost.by.meta.key
+                ),
+            );
+        }
+        Loss { moves, ..loss }
+    }
+
+    /// Plays the likely order, then others where that fails, and tries to prove the result for all orders.
+    pub(super) fn forecast(&self) -> Forecast {
+        let mut outcome = self.play(Order::Likely, Scoring::Preferred);
+        let mut tight = Vec::new();
+        if let Some(better) = self.better_than(&outcome) {
+            let saved = outcome
+                .loss
+                .stranded
+                .iter()
+                .filter(|pod| !better.strands(&pod.pod));
+            let reason = |stranded: &Stranded| {
+                format!("it is placed in some orders only ({})", stranded.why)
+            };
+            tight.extend(saved.map(|stranded| (stranded.pod.clone(), reason(stranded))));
+            if better.loss.stranded.is_empty() {
+                outcome = better;
+            }
+        }
+        let snapshot = self.start.snapshot;
+        let victims = outcome
+            .run
+            .preempted
+            .iter()
+            .filter(|one| one.is_recreated());
+        let victims: Vec<_> = victims.map(|one| one.victim.clone()).collect();
+        let mut reported: BTreeSet<Key> = outcome
+            .loss
+            .stranded
+            .iter()
+            .map(|pod| pod.pod.clone())
+            .collect();
+        reported.extend(tight.iter().map(|(key, _)| key.clone()));
+        for (pod, risk) in risks(&self.start, &self.incoming, &victims) {
+            if reported.insert(pod.meta.key.clone()) {
+                tight.push((pod.meta.key.clone(), risk.to_string()));
+            }
+        }
+        let preemptions = outcome.run.preempted.iter().map(|one| Preemption {
+            victim: one.victim.pod.meta.key.clone(),
+            by: one.by.meta.key.clone(),
+            node: snapshot.nodes[one.node].meta.name().clone(),
+        });
+        Forecast {
+            preemptions: preemptions.collect(),
+            unchecked: unchecked::of(snapshot.inventory, self.incoming.iter().map(|new| new.pod)),
+            loss: outcome.loss,
+            tight,
+        }
+    }
+
+    /// An outcome that places every pod that `likely` places, and more.
+    fn better_than(&self, likely: &Outcome<'a>) -> Option<Outcome<'a>> {
+        let mut best: Option<Outcome<'a>> = None;
+        for (order, scoring) in ALTERNATIVES {
+            let known = best.as_ref().unwrap_or(likely);
+            if self.incoming.len() < 2 || known.run.pending.is_empty() {
+                break;
+            }
+            let other = self.play(order, scoring);
+            let stranded = &other.loss.stranded;
+            if stranded.len() < known.loss.stranded.len()
+                && stranded.iter().all(|pod| likely.strands(&pod.pod))
+            {
+                best = Some(other);
+            }
+        }
+        best
+    }
+}
+
+impl Outcome<'_> {
+    fn strands(&self, pod: &Key) -> bool {
+        self.loss
+            .stranded
+            .iter()
+            .any(|stranded| stranded.pod == *pod)
+    }
+}
+
+/// Whether an eviction of the pod starts a live migration.
+pub(crate) fn migrates(inventory: &Inventory, pod: &Pod) -> bool {
+    pod.meta.carries_machine()
+        && inventory
+            .machine_of(pod)
+            .is_some_and(|vmi| migrates_on_eviction(vmi))
+}
+
+/// Why the VM in a pod cannot be live migrated.
+fn migration_blocker(inventory: &Inventory, pod: &Pod) -> Option<String> {
+    let vmi = pod
+        .meta
+        .carries_machine()
+        .then(|| inventory.machine_of(pod))??;
+    let reason = vmi.immobile().into_iter().next()?;
+    Some(reason.trim_start_matches("cannot migrate VMI: ").to_owned())
+}
+
+impl Forecast {
+    /// No more new replicas than this are simulated.
+    pub(crate) const MOST_REPLICAS: usize = 1000;
+
+    /// A node is lost, and all its pods need another one.
+    pub(crate) fn of_loss(inventory: &Inventory, node: &str) -> Self {
+        Scenario::loss(Simulation::new(&Snapshot::new(inventory)), node).forecast()
+    }
+
+    /// Some nodes are drained together.
+    pub(crate) fn of_drain<'n>(
+        inventory: &Inventory,
+        nodes: impl IntoIterator<Item = &'n str>,
+    ) -> Self {
+        let snapshot = Snapshot::new(inventory);
+        let mut scenario = Scenario::new(Simulation::new(&snapshot));
+        nodes.into_iter().for_each(|node| scenario.drain(node));
+        scenario.without_bare_pods().forecast()
+    }
+
+    /// Some pods are evicted or deleted. Their replacements may come back to the same nodes.
+    pub(crate) fn of_replacements<'a>(
+        inventory: &'a Inventory,
+        pods: impl IntoIterator<Item = &'a Pod>,
+    ) -> Self {
+        let snapshot = Snapshot::new(inventory);
+        let mut scenario = Scenario::new(Simulation::new(&snapshot));
+        pods.into_iter().for_each(|pod| scenario.evict(pod));
+        scenario.without_bare_pods().forecast()
+    }
+
+    /// The VMs in some virt-launcher pods are live migrated.
+    pub(crate) fn of_migrations<'a>(
+        inventory: &'a Inventory,
+        launchers: impl IntoIterator<Item = &'a Pod>,
+    ) -> Self {
+        let snapshot = Snapshot::new(inventory);
+        let mut scenario = Scenario::new(Simulation::new(&snapshot));
+        scenario.incoming.extend(
+            launchers
+                .into_iter()
+                .map(|pod| snapshot.migration_target(pod)),
+        );
+        scenario.forecast()
+    }
+
+    /// A workload gets `count` more replicas, which all have the workload's key here.
+    pub(crate) fn of_scale_up(inventory: &Inventory, workload: &Workload, count: usize) -> Self {
+        let replica = replica_of(inventory, workload);
+        let snapshot = Snapshot::new(inventory);
+        let mut scenario = Scenario::new(Simulation::new(&snapshot));
+        scenario.incoming = vec![snapshot.incoming(&replica); count.min(Self::MOST_REPLICAS)];
+        let mut forecast = scenario.forecast();
+        if count > Self::MOST_REPLICAS {
+            forecast
+                .unchecked
+                .push(format!("more than {} new replicas", Self::MOST_REPLICAS));
+        }
+        if !workload.claim_templates.is_empty() {
+            forecast
+                .unchecked
+                .push("where the PVCs of the new replicas can be used".into());
+        }
+        forecast
+    }
+}
+
+/// A new pod of a workload. A running one shows what admission adds to the template: priority, default
+/// requests, sidecars, overhead, the labels of its revision.
+fn replica_of(inventory: &Inventory, workload: &Workload) -> Pod {
+    let is_rolled_out = workload.observed_generation >= workload.meta.generation
+        && workload.current > 0
+        && workload.updated == workload.current;
+    let pods = inventory.pods.in_namespace(workload.meta.namespace());
+    let own = pods.filter(|pod| {
+        is_rolled_out
+            && !pod.is_finished()
+            && pod.meta.deleting.is_none()
+            && pod.meta.controller().is_some()
+            && workload.selector.matches(&pod.meta.labels)
+    });
+    let mut replica = Pod::default();
+    match own.max_by_key(|pod| pod.meta.created.time()) {
+        Some(newest) => {
+            replica.meta.labels = newest.meta.labels.clone();
+            replica.meta.owners = newest.meta.owners.clone();
+            // a StatefulSet's pod has PVCs of its own
+            let volumes = workload.template.volumes.clone();
+            replica.spec = Arc::new(PodSpec {
+                volumes,
+                ..(*newest.spec).clone()
+            });
+        }
+        None => {
+            replica.meta.labels = workload.template_labels.clone();
+            replica.spec = workload.template.clone();
+        }
+    }
+    replica.meta.key = workload.meta.key.clone();
+    replica
+}

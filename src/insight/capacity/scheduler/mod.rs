@@ -1,0 +1,22 @@
+//! A model of kube-scheduler's default profile: its filters, its preemption, and a simple score.
+//!
+//! A [`Simulation`] plays one order of events. [`risks`] finds the pods that another order could leave
+//! Pending.
+
+mod guarantee;
+mod kubevirt;
+mod pod_index;
+mod preemption;
+mod refusal;
+mod request;
+mod simulation;
+mod snapshot;
+mod topology;
+
+pub(super) use guarantee::risks;
+pub(crate) use kubevirt::is_hotplug_pod;
+pub(super) use kubevirt::{KVM, SCHEDULABLE, migrates_on_eviction};
+pub(super) use refusal::Refusal;
+pub(super) use request::Incoming;
+pub(super) use simulation::{Preempted, Run, Scoring, Simulation};
+pub(super) use snapshot::Snapshot;

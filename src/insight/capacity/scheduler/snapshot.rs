@@ -1,0 +1,183 @@
+//! The nodes and pods of a cluster, indexed once for any number of simulations.
+
+use std::{cell::RefCell, rc::Rc, sync::Arc};
+
+use rustc_hash::FxHashMap;
+
+use super::{Incoming, pod_index::PodIndex, request::Request};
+use crate::{
+    domain::{Conditions, Extra, Labels, Node, Pod, PodSpec, Quantity, Text},
+    inventory::Inventory,
+};
+
+/// Positions in [`Snapshot::resources`].
+pub(super) const MEMORY: usize = 0;
+pub(super) const CPU: usize = 1;
+pub(super) const PODS: usize = 2;
+
+/// Pods that agree in spec, namespace, labels and controller are scheduled alike.
+type Template<'a> = (*const PodSpec, &'a Text, &'a Labels, Option<&'a Text>);
+
+/// A cluster as the scheduler sees it. A node is named by its position in `nodes`.
+pub struct Snapshot<'a> {
+    pub inventory: &'a Inventory,
+    pub nodes: Vec<&'a Node>,
+    positions: FxHashMap<&'a str, usize>,
+    /// Memory, CPU, pods, and whatever else a node offers.
+    pub(super) resources: Vec<Text>,
+    /// What is free, by node and then by resource.
+    pub(super) free: Vec<i64>,
+    /// Pods that have a node and have not finished.
+    pub(super) running: PodIndex<'a>,
+    /// Pods that wait for the scheduler already.
+    pub(super) pending: Vec<&'a Pod>,
+    pub(super) lowest_priority: i32,
+    requests: RefCell<FxHashMap<Template<'a>, Rc<Request<'a>>>>,
+}
+
+impl<'a> Snapshot<'a> {
+    pub fn new(inventory: &'a Inventory) -> Self {
+        let nodes: Vec<&Node> = inventory.nodes.iter().map(|node| &**node).collect();
+        let mut resources: Vec<Text> = vec!["memory".into(), "cpu".into(), "pods".into()];
+        for (name, _) in nodes.iter().flat_map(|node| node.allocatable.iter()) {
+            if !resources.contains(name) {
+                resources.push(name.clone());
+            }
+        }
+        let mut free = Vec::with_capacity(nodes.len() * resources.len());
+        for node in &nodes {
+            let used = inventory.indexes.asked_by_node.get(node.meta.name());
+            let used = used.copied().unwrap_or_default();
+            let pods = Quantity::whole(i64::try_from(used.pods).unwrap_or(i64::MAX));
+            let used = [used.memory, used.cpu, pods];
+            free.extend(resources.iter().enumerate().map(|(at, name)| {
+                let used = used.get(at).copied().unwrap_or_default();
+                units(name, node.allocatable.of(name) - used)
+            }));
+        }
+        let positions = nodes.iter().enumerate();
+        let mut snapshot = Self {
+            inventory,
+            positions: positions
+                .map(|(at, node)| (&**node.meta.name(), at))
+                .collect(),
+            nodes,
+            resources,
+            free,
+            running: PodIndex::default(),
+            pending: Vec::new(),
+            lowest_priority: 0,
+            requests: RefCell::default(),
+        };
+        for pod in inventory.pods.iter().filter(|pod| !pod.is_finished()) {
+            snapshot.index(pod);
+        }
+        snapshot
+    }
+
+    fn index(&mut self, pod: &'a Pod) {
+        if pod.node.is_none() {
+            if is_schedulable(self.inventory, pod) {
+                self.pending.push(pod);
+            }
+            return;
+        }
+        self.lowest_priority = self.lowest_priority.min(pod.spec.priority);
+        self.running.push(pod);
+        for name in other_resources(&pod.spec) {
+            if let Some((node, resource)) = self.node_of(pod).zip(self.resource(name)) {
+                let free = &mut self.free[node * self.resources.len() + resource];
+                *free = free.saturating_sub(units(name, pod.request(name)));
+            }
+        }
+    }
+
+    pub fn position(&self, node: &str) -> Option<usize> {
+        self.positions.get(node).copied()
+    }
+
+    pub(super) fn node_of(&self, pod: &Pod) -> Option<usize> {
+        self.position(pod.node.as_ref()?)
+    }
+
+    pub(super) fn resource(&self, name: &str) -> Option<usize> {
+        self.resources.iter().position(|known| **known == *name)
+    }
+
+    /// The value of a topology key on a node.
+    pub(super) fn domain(&self, node: usize, key: &str) -> Option<&'a str> {
+        self.nodes[node].meta.labels.get(key).map(|value| &**value)
+    }
+
+    /// A new pod like this one.
+    pub fn incoming(&self, pod: &'a Pod) -> Incoming<'a> {
+        let meta = &pod.meta;
+        let controller = meta.controller().map(|owner| &owner.uid);
+        let template = (
+            Arc::as_ptr(&pod.spec),
+            meta.namespace(),
+            &meta.labels,
+            controller,
+        );
+        let mut requests = self.requests.borrow_mut();
+        let request = requests.entry(template);
+        let request = request.or_insert_with(|| Rc::new(Request::new(self, pod, None)));
+        Incoming {
+            pod,
+            request: request.clone(),
+        }
+    }
+
+    /// The target pod of a live migration away from this virt-launcher pod.
+    pub fn migration_target(&self, pod: &'a Pod) -> Incoming<'a> {
+        let request = Rc::new(Request::new(self, pod, self.node_of(pod)));
+        Incoming { pod, request }
+    }
+}
+
+/// An amount as the scheduler counts it: CPU in millicores, all else in whole units.
+pub(super) fn units(resource: &str, amount: Quantity) -> i64 {
+    if resource == "cpu" {
+        amount.milli()
+    } else {
+        amount.value()
+    }
+}
+
+/// The resources beside CPU and memory that a pod names, each once.
+pub(super) fn other_resources(spec: &PodSpec) -> Vec<&str> {
+    let lists = spec
+        .all_containers()
+        .flat_map(|container| [&container.requests, &container.limits]);
+    let names = lists.chain([&spec.overhead]).flat_map(|list| list.iter());
+    let of_pod = spec
+        .pod_level(Extra::PodRequests)
+        .chain(spec.pod_level(Extra::PodLimits));
+    let names = names
+        .map(|(name, _)| &**name)
+        .chain(of_pod.map(|(name, _)| name));
+    let mut names: Vec<&str> = names
+        .filter(|name| !matches!(*name, "cpu" | "memory"))
+        .collect();
+    names.sort_unstable();
+    names.dedup();
+    names
+}
+
+/// Whether a node takes new pods.
+pub(super) fn is_open(node: &Node) -> bool {
+    !node.unschedulable && node.conditions.as_slice().holds("Ready")
+}
+
+/// Whether a pod without a node waits for nothing but one.
+fn is_schedulable(inventory: &Inventory, pod: &Pod) -> bool {
+    let awaits_volume = |name: &Text| {
+        let claim = inventory.claims.find(pod.meta.namespace(), name);
+        let unbound = claim.filter(|claim| claim.volume.is_empty());
+        let class = unbound.and_then(|claim| inventory.classes.find("", claim.class_name()?));
+        class.is_some_and(|class| &*class.binding != "WaitForFirstConsumer")
+    };
+    pod.meta.deleting.is_none()
+        && pod.spec.gates.is_empty()
+        && !pod.spec.claims().any(awaits_volume)
+}

@@ -1,0 +1,285 @@
+//! Filters that depend on where other pods run: host ports, pod affinity and anti-affinity, topology spread.
+
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+
+use super::{Refusal, Snapshot, request::Request};
+use crate::{
+    domain::{Pod, PodSpec, PodTerm, Spread},
+    inventory::Inventory,
+};
+
+/// How another pod affects the scheduling of a pod.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Relation<'a> {
+    /// A host port that both use.
+    pub port: Option<i32>,
+    /// The topology keys over which the anti-affinity of either keeps them apart.
+    pub apart: SmallVec<[&'a str; 1]>,
+    /// The other pod matches all of the pod's affinity terms.
+    pub attracts: bool,
+    /// The positions of the spread constraints that count the other pod.
+    pub counted_by: SmallVec<[usize; 2]>,
+}
+
+/// A running pod that matters to the scheduling of another.
+pub(super) struct Neighbour<'a> {
+    pub pod: &'a Pod,
+    pub node: usize,
+    pub relation: Relation<'a>,
+}
+
+/// Host ports with their protocols. The API server fills them in for the host network; a template lacks them.
+pub(super) fn host_ports(spec: &PodSpec) -> impl Iterator<Item = (i32, &str)> {
+    spec.ports().filter_map(|port| {
+        let number = if spec.host_network {
+            port.container
+        } else {
+            port.host
+        };
+        (number > 0).then_some((number, &*port.protocol))
+    })
+}
+
+impl<'a> Relation<'a> {
+    /// `None` where the other pod has no effect beyond the resources that it takes.
+    pub fn of(inventory: &Inventory, request: &Request<'a>, other: &'a Pod) -> Option<Self> {
+        let pod = request.pod;
+        let selects = |term: &PodTerm, own: &Pod, other: &Pod| {
+            term.selects(&own.meta, &other.meta, || {
+                let namespace = inventory.namespaces.find("", other.meta.namespace())?;
+                Some(&namespace.meta.labels)
+            })
+        };
+        let mut relation = Self::default();
+        for (own, other) in [(pod, other), (other, pod)] {
+            for term in &own.spec.affinity.anti_required {
+                let key = &*term.topology_key;
+                if !relation.apart.contains(&key) && selects(term, own, other) {
+                    relation.apart.push(key);
+                }
+            }
+        }
+        let shared =
+            host_ports(&pod.spec).find(|own| host_ports(&other.spec).any(|port| port == *own));
+        relation.port = shared.map(|(number, _)| number);
+        let terms = &pod.spec.affinity.pod_required;
+        relation.attracts = !terms.is_empty() && terms.iter().all(|term| selects(term, pod, other));
+        let spread = request.spread.iter().enumerate();
+        let counting = spread.filter(|(_, rule)| rule.counts(&pod.meta, &other.meta));
+        relation.counted_by = counting.map(|(at, _)| at).collect();
+        let matters = relation.conflicts() || relation.attracts || !relation.counted_by.is_empty();
+        matters.then_some(relation)
+    }
+
+    pub fn conflicts(&self) -> bool {
+        self.port.is_some() || !self.apart.is_empty()
+    }
+}
+
+/// The running pods that matter to a request.
+pub(super) fn neighbours<'a>(snapshot: &Snapshot<'a>, request: &Request<'a>) -> Vec<Neighbour<'a>> {
+    let related = snapshot
+        .running
+        .related(snapshot.inventory, request)
+        .into_iter();
+    let related = related.filter_map(|(at, mut relation)| {
+        let other = snapshot.running.pods[at];
+        if other.meta.deleting.is_some() {
+            // the scheduler leaves it out of the skew, and it will not be there for an affinity
+            relation.counted_by.clear();
+            relation.attracts = false;
+        }
+        let node = snapshot.node_of(other)?;
+        Some(Neighbour {
+            pod: other,
+            node,
+            relation,
+        })
+    });
+    related.collect()
+}
+
+/// The pods that one spread constraint counts.
+pub(super) struct Skew<'a> {
+    pub rule: &'a Spread,
+    /// By node: its domain, if the constraint includes the node.
+    included: Vec<Option<&'a str>>,
+    /// Pods by domain.
+    pub counts: FxHashMap<&'a str, i64>,
+    /// The count that the skew is measured from.
+    pub minimum: i64,
+    /// 1 if the constraint counts the pod itself.
+    own: i64,
+}
+
+impl<'a> Skew<'a> {
+    pub fn lacks_domains(&self) -> bool {
+        self.counts.len() < self.rule.min_domains()
+    }
+
+    fn update_minimum(&mut self) {
+        let minimum = self.counts.values().min().filter(|_| !self.lacks_domains());
+        self.minimum = minimum.copied().unwrap_or(0);
+    }
+
+    /// The domain of a node that the constraint includes.
+    pub fn domain(&self, node: usize) -> Option<&'a str> {
+        self.included[node]
+    }
+
+    /// How many more pods may come to a domain before it refuses this one; negative if it does already.
+    pub fn headroom(&self, domain: &str, minimum: i64) -> i64 {
+        let count = self.counts.get(domain).copied().unwrap_or(0);
+        minimum + i64::from(self.rule.max_skew) - self.own - count
+    }
+}
+
+/// Counts, for one request, the related pods in each topology domain.
+pub(super) struct Topology<'s, 'a> {
+    snapshot: &'s Snapshot<'a>,
+    affinity: &'a [PodTerm],
+    matches_own_affinity: bool,
+    /// By node: a conflicting port, and the number of conflicting pods.
+    ports: FxHashMap<usize, (i32, i64)>,
+    /// Pods by topology key and domain.
+    repelling: FxHashMap<&'a str, FxHashMap<&'a str, i64>>,
+    attracting: FxHashMap<(&'a str, &'a str), i64>,
+    pub skews: Vec<Skew<'a>>,
+}
+
+impl<'s, 'a> Topology<'s, 'a> {
+    /// `tolerates` says whether the pod tolerates all taints of a node.
+    pub fn new(
+        snapshot: &'s Snapshot<'a>,
+        request: &Request<'a>,
+        tolerates: impl Fn(usize) -> bool,
+    ) -> Self {
+        let pod = request.pod;
+        let skews = request.spread.iter().map(|&rule| {
+            let includes = |at: usize| {
+                let node = snapshot.nodes[at];
+                request
+                    .spread
+                    .iter()
+                    .all(|any| node.meta.labels.has(&any.topology_key))
+                    && (!rule.honors_node_affinity() || request.selects(node))
+                    && (!rule.honors_taints() || tolerates(at))
+            };
+            let domain = |at| {
+                snapshot
+                    .domain(at, &rule.topology_key)
+                    .filter(|_| includes(at))
+            };
+            let included: Vec<_> = (0..snapshot.nodes.len()).map(domain).collect();
+            Skew {
+                rule,
+                counts: included
+                    .iter()
+                    .flatten()
+                    .map(|domain| (*domain, 0))
+                    .collect(),
+                included,
+                minimum: 0,
+                own: i64::from(rule.counts(&pod.meta, &pod.meta)),
+            }
+        });
+        Self {
+            snapshot,
+            affinity: &pod.spec.affinity.pod_required,
+            matches_own_affinity: Relation::of(snapshot.inventory, request, pod)
+                .is_some_and(|own| own.attracts),
+            ports: FxHashMap::default(),
+            repelling: FxHashMap::default(),
+            attracting: FxHashMap::default(),
+            skews: skews.collect(),
+        }
+    }
+
+    /// Counts pods, each on its node, in (`change` is 1) or out (-1).
+    pub fn count<'r>(
+        &mut self,
+        pods: impl IntoIterator<Item = (&'r Relation<'a>, usize)>,
+        change: i64,
+    ) where
+        'a: 'r,
+    {
+        for (relation, node) in pods {
+            if let Some(port) = relation.port {
+                self.ports.entry(node).or_insert((port, 0)).1 += change;
+            }
+            for key in &relation.apart {
+                if let Some(domain) = self.snapshot.domain(node, key) {
+                    *self
+                        .repelling
+                        .entry(key)
+                        .or_default()
+                        .entry(domain)
+                        .or_default() += change;
+                }
+            }
+            for term in self.affinity.iter().filter(|_| relation.attracts) {
+                if let Some(domain) = self.snapshot.domain(node, &term.topology_key) {
+                    *self
+                        .attracting
+                        .entry((&term.topology_key, domain))
+                        .or_default() += change;
+                }
+            }
+            for &at in &relation.counted_by {
+                let skew = &mut self.skews[at];
+                if let Some(domain) = skew.included[node] {
+                    *skew.counts.entry(domain).or_default() += change;
+                }
+            }
+        }
+        self.skews.iter_mut().for_each(Skew::update_minimum);
+    }
+
+    /// A refusal that more pods cannot lift.
+    pub fn conflict(&self, node: usize) -> Option<Refusal> {
+        let repels = self.repelling.iter().any(|(key, counts)| {
+            let count = self
+                .snapshot
+                .domain(node, key)
+                .and_then(|domain| counts.get(domain));
+            count.is_some_and(|count| *count > 0)
+        });
+        if repels {
+            return Some(Refusal::PodAntiAffinity);
+        }
+        let (port, count) = self.ports.get(&node)?;
+        (*count > 0).then_some(Refusal::HostPort(*port))
+    }
+
+    /// Whether it is the first pod of a group with affinity to itself, and so may go anywhere.
+    pub fn starts_group(&self) -> bool {
+        self.matches_own_affinity && self.attracting.values().all(|count| *count == 0)
+    }
+
+    pub fn meets_affinity(&self, node: usize) -> bool {
+        self.affinity.iter().all(|term| {
+            let key = &*term.topology_key;
+            self.snapshot.domain(node, key).is_some_and(|domain| {
+                self.attracting
+                    .get(&(key, domain))
+                    .is_some_and(|count| *count > 0)
+                    || self.starts_group()
+            })
+        })
+    }
+
+    pub fn refusal(&self, node: usize) -> Option<Refusal> {
+        if !self.meets_affinity(node) {
+            return Some(Refusal::PodAffinity);
+        }
+        self.conflict(node).or_else(|| {
+            let allows = |skew: &Skew<'_>| {
+                let domain = self.snapshot.domain(node, &skew.rule.topology_key);
+                domain.is_some_and(|domain| skew.headroom(domain, skew.minimum) >= 0)
+            };
+            let broken = self.skews.iter().find(|skew| !allows(skew))?;
+            Some(Refusal::Spread(broken.rule.topology_key.clone()))
+        })
+    }
+}

@@ -1,0 +1,74 @@
+//! The limits of the scheduler model, and which of them apply to some pods.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    domain::{Freshness, Kind, Pod, told},
+    inventory::Inventory,
+};
+
+/// What decides scheduling on any cluster and is not modelled.
+pub(crate) const NOT_MODELLED: [&str; 3] = [
+    "volume attach limits",
+    "storage for new PVCs",
+    "custom scheduler profiles",
+];
+
+/// What could keep these pods from a node and was not checked.
+pub(super) fn of<'a>(inventory: &Inventory, pods: impl Iterator<Item = &'a Pod>) -> Vec<String> {
+    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for pod in pods {
+        for gap in gaps(inventory, pod) {
+            names.entry(gap).or_default().push(pod.meta.key.to_string());
+        }
+    }
+    let lines = names.into_iter().map(|(gap, mut names)| {
+        names.sort_unstable();
+        names.dedup();
+        format!("{gap} ({})", told(&names, 2))
+    });
+    let mut lines: Vec<String> = lines.collect();
+    if !matches!(
+        inventory.freshness(Kind::Pod),
+        Freshness::Live(_) | Freshness::Stale { .. }
+    ) {
+        lines.push("the requests of pods that could not be read".into());
+    }
+    if inventory.nodes.is_empty() {
+        lines.push("nodes, which could not be read".into());
+    }
+    lines
+}
+
+fn gaps(inventory: &Inventory, pod: &Pod) -> impl Iterator<Item = &'static str> {
+    let spec = &pod.spec;
+    let lacks_volume = spec.claims().any(|name| {
+        let claim = inventory.claims.find(pod.meta.namespace(), name);
+        claim.is_none_or(|claim| inventory.volumes.find("", &claim.volume).is_none())
+    });
+    let mut terms = spec
+        .affinity
+        .pod_required
+        .iter()
+        .chain(&spec.affinity.anti_required);
+    let lacks_namespaces = inventory.namespaces.is_empty()
+        && terms.any(|term| term.namespace_requirements().next().is_some());
+    let gaps = [
+        (
+            !matches!(&*spec.scheduler, "" | "default-scheduler"),
+            "the rules of another scheduler",
+        ),
+        (spec.has_resource_claims(), "devices from ResourceClaims"),
+        (lacks_volume, "node affinity of PVs that are not known"),
+        (
+            lacks_namespaces,
+            "labels of namespaces that could not be read",
+        ),
+        (
+            pod.meta.carries_machine() && inventory.machine_of(pod).is_none(),
+            "CPU model of VMs that could not be read",
+        ),
+    ];
+    gaps.into_iter()
+        .filter_map(|(applies, gap)| applies.then_some(gap))
+}

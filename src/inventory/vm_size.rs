@@ -1,0 +1,46 @@
+//! The size of a VM, wherever it is defined.
+
+use super::Inventory;
+use crate::domain::{Extra, Vm, VmSize};
+
+impl Inventory {
+    /// The size of the running instance, else of the instancetype, else of the template.
+    /// `None` where the instancetype could not be read.
+    pub(crate) fn vm_size(&self, vm: &Vm) -> Option<VmSize> {
+        let running = self.vmis.get(&vm.meta.key).and_then(|vmi| vmi.size());
+        running.or_else(|| {
+            if !vm.instance_type.0.is_empty() {
+                return self
+                    .revision_size(vm)
+                    .or_else(|| self.instancetype_size(vm));
+            }
+            let (vcpus, memory) = (vm.spec.vcpus(), vm.spec.memory);
+            (!memory.is_zero()).then_some(VmSize { vcpus, memory })
+        })
+    }
+
+    /// A VM keeps the copy of its instancetype that KubeVirt made for it, even if the original changes.
+    fn revision_size(&self, vm: &Vm) -> Option<VmSize> {
+        let name = vm.meta.annotations.extra(Extra::InstancetypeRevision)?;
+        let revision = self.revisions.find(vm.meta.namespace(), name)?;
+        let size = revision.meta.annotations.extra(Extra::InstancetypeSize)?;
+        let (vcpus, memory) = size.split_once(' ')?;
+        Some(VmSize {
+            vcpus: vcpus.parse().ok()?,
+            memory: memory.parse().ok()?,
+        })
+    }
+
+    fn instancetype_size(&self, vm: &Vm) -> Option<VmSize> {
+        // singular or plural, in any case; the default is the cluster-wide kind
+        let kind = vm.meta.annotations.extra(Extra::InstancetypeKind);
+        let kind = kind.unwrap_or_default().to_lowercase();
+        let (kind, namespace) = if kind.starts_with("virtualmachineinstancetype") {
+            ("VirtualMachineInstancetype", &**vm.meta.namespace())
+        } else {
+            ("VirtualMachineClusterInstancetype", "")
+        };
+        let instancetype = self.custom(kind)?.find(namespace, &vm.instance_type.0)?;
+        VmSize::of_instancetype(&instancetype.body)
+    }
+}

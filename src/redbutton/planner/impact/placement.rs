@@ -1,0 +1,160 @@
+//! Impact lines about where new pods are scheduled.
+
+use super::{ImpactContext, counted};
+use crate::{
+    domain::{Kind, Pod, Workload},
+    insight::capacity::{Forecast, NOT_MODELLED, Verdict},
+    redbutton::{Fact, Plan, Weight},
+};
+
+fn add(plan: &mut Plan, weight: Weight, text: String) {
+    plan.impact.push(Fact::new(weight, text).of_whole());
+}
+
+/// Adds the victims of preemption, and what the forecast could not check.
+pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
+    const NAMED: usize = 8;
+    let weight = |victim| match forecast.target(victim) {
+        Some(_) => Weight::Caution,
+        None => Weight::Loss,
+    };
+    let (named, others) = forecast
+        .preemptions
+        .split_at(forecast.preemptions.len().min(NAMED));
+    for preemption in named {
+        add(
+            plan,
+            weight(&preemption.victim),
+            forecast.describe(preemption),
+        );
+    }
+    if let Some(worst) = others
+        .iter()
+        .map(|preemption| weight(&preemption.victim))
+        .max()
+    {
+        add(
+            plan,
+            worst,
+            format!("{} preempted as well", counted(others.len(), "other pod")),
+        );
+    }
+    for gap in &forecast.unchecked {
+        add(plan, Weight::Unknown, format!("not checked: {gap}"));
+    }
+}
+
+/// Says what no claim that a pod fits takes into account.
+pub(super) fn of_limits(plan: &mut Plan) {
+    add(
+        plan,
+        Weight::Unknown,
+        format!("not modelled: {}", NOT_MODELLED.join(", ")),
+    );
+}
+
+/// Whether there is anything to simulate with.
+fn knows_nodes(cx: &ImpactContext<'_>) -> bool {
+    !cx.inventory.nodes.is_empty() && cx.inventory.freshness(Kind::Pod).has_rows()
+}
+
+/// Warns if the replacements of the pods that are evicted or deleted may not get a node.
+/// It is worked out for the first pod of a batch, and covers all.
+pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+    if cx.taken.first() != Some(&&pod.meta.key) || !knows_nodes(cx) {
+        return;
+    }
+    let pods = cx.taken.iter().filter_map(|key| cx.inventory.pods.get(key));
+    let pods = pods.map(|pod| &**pod).filter(|pod| {
+        pod.node.is_some()
+            && !pod.is_finished()
+            && !pod.stays_with_node()
+            && !pod.meta.carries_machine()
+    });
+    let forecast = Forecast::of_replacements(cx.inventory, pods);
+    let subject = |count: usize, first: &str| match (cx.taken.len(), count) {
+        (1, _) => "its replacement".to_owned(),
+        (_, 1) => format!("the replacement of {first}"),
+        _ => format!("the replacements of {first} and {} more", count - 1),
+    };
+    let stranded = forecast.loss.stranded.iter();
+    let stranded: Vec<_> = stranded
+        .filter(|stranded| cx.taken.contains(&stranded.pod))
+        .collect();
+    if let Some(first) = stranded.first() {
+        let subject = subject(stranded.len(), &first.pod.name);
+        add(
+            plan,
+            Weight::Loss,
+            format!("{subject} cannot be scheduled: {}", first.why),
+        );
+    } else if let Some((first, reason)) = forecast.tight.first() {
+        let subject = subject(forecast.tight.len(), &first.name);
+        add(
+            plan,
+            Weight::Caution,
+            format!("tight: {subject} may stay Pending: {reason}"),
+        );
+    }
+    if forecast.verdict() > Verdict::Unknown {
+        of_forecast(plan, &forecast);
+    }
+}
+
+/// Adds whether the new replicas of a workload get a node.
+pub(super) fn of_scale_up(
+    plan: &mut Plan,
+    cx: &ImpactContext<'_>,
+    workload: &Workload,
+    more: usize,
+) {
+    if !knows_nodes(cx) {
+        return plan.fact(
+            Weight::Unknown,
+            "whether the new pods fit: nodes or pods could not be read",
+        );
+    }
+    let forecast = Forecast::of_scale_up(cx.inventory, workload, more);
+    let key = &workload.meta.key;
+    let placed = forecast
+        .loss
+        .moves
+        .iter()
+        .filter(|(pod, _)| pod == key)
+        .count();
+    let stranded = forecast
+        .loss
+        .stranded
+        .iter()
+        .find(|stranded| stranded.pod == *key);
+    let fact = match (stranded, forecast.tight.first()) {
+        (Some(stranded), _) => {
+            let text = format!(
+                "{} of {} cannot be scheduled: {}",
+                more - placed,
+                counted(more, "new pod"),
+                stranded.why
+            );
+            Fact::new(Weight::Loss, text).of_several("get new pods that cannot be scheduled")
+        }
+        (None, Some((_, reason))) => Fact::new(
+            Weight::Caution,
+            format!("tight: a new pod may stay Pending: {reason}"),
+        )
+        .of_several("are tight: a new pod may stay Pending"),
+        (None, None) => {
+            let text = if placed == 1 {
+                "the new pod fits".into()
+            } else {
+                format!("{placed} new pods fit")
+            };
+            Fact::new(Weight::Plain, text)
+                .of_several("have room for their new pods, if each is scaled alone")
+        }
+    };
+    plan.impact.push(fact);
+    of_forecast(plan, &forecast);
+    if stranded.is_none() {
+        of_limits(plan);
+    }
+}
