@@ -6,6 +6,8 @@
 mod bench;
 #[path = "argo_actions/by_kube.rs"]
 mod by_kube;
+#[path = "argo_actions/commits.rs"]
+mod commits;
 #[path = "argo_actions/in_the_way.rs"]
 mod in_the_way;
 #[path = "common/argocd.rs"]
@@ -41,7 +43,7 @@ fn done(outcome: &Outcome) -> &str {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_sync_is_tried_dry_and_then_done() {
+async fn a_sync_is_checked_without_an_operation_and_then_done() {
     let mut bench = Bench::open().await;
     bench.scale("nautobot", 3).await;
     let differing = bench
@@ -57,18 +59,18 @@ async fn a_sync_is_tried_dry_and_then_done() {
         "1 of 5 differs from Git: Deployment nautobot; all 5 are applied",
     );
 
+    let last_operation =
+        async || bench.object("nautobot").await.unwrap()["status"]["operationState"].take();
+    let operation = last_operation().await;
     let (plan, said) = bench.writer.preflight(plan).await;
     assert_eq!(said, DryRun::Passed);
+    assert_eq!(last_operation().await, operation);
     bench::says(
         &plan,
         Weight::Plain,
         "knows you as console, who may sync default/nautobot",
     );
-    bench::says(
-        &plan,
-        Weight::Plain,
-        "the dry run said: successfully synced (no more tasks), 5 applied",
-    );
+    bench::says(&plan, Weight::Plain, "pinned to revision 3f2c1ab");
     assert_eq!(
         bench.replicas("nautobot").await,
         3,
@@ -152,7 +154,7 @@ async fn what_git_names_no_more_goes_only_when_that_is_asked_for() {
     bench::says(
         &plan,
         Weight::Plain,
-        "1 is not deleted, though Git no longer names it: Deployment nautobot-worker",
+        "1 is kept, though no longer in Git: Deployment nautobot-worker",
     );
     let (plan, said) = bench.writer.preflight(plan).await;
     let (outcome, _) = bench.carry_out(plan, said).await;
@@ -169,15 +171,10 @@ async fn what_git_names_no_more_goes_only_when_that_is_asked_for() {
     bench::says(
         &plan,
         Weight::Loss,
-        "1 is deleted, for Git no longer names it: Deployment nautobot-worker",
+        "1 is deleted, no longer in Git: Deployment nautobot-worker",
     );
     let (plan, said) = bench.writer.preflight(plan).await;
     assert_eq!(said, DryRun::Passed);
-    bench::says(
-        &plan,
-        Weight::Loss,
-        "the dry run would prune: nautobot-worker",
-    );
     assert!(
         bench.deployment(WORKER).await.is_some(),
         "a dry run deletes nothing"
@@ -203,7 +200,8 @@ async fn pruning_a_claim_asks_for_more_than_a_name() {
     assert_eq!(plan.tier, Tier::Catastrophe);
     assert_eq!(plan.typed(), "lose the data of nautobot");
     assert!(plan.cool_down() > 0);
-    let lost = "claim nautobot-media: its data and backups cannot be looked at from here";
+    let lost =
+        "PersistentVolumeClaim nautobot-media: its data and backups cannot be looked at from here";
     bench::says(&plan, Weight::Loss, lost);
 }
 
@@ -373,7 +371,7 @@ async fn what_cannot_be_patched_needs_force() {
     assert_eq!(
         said,
         DryRun::Passed,
-        "its dry run does not ask the API server"
+        "the manifests are not sent to the API server"
     );
     let (outcome, _) = bench.carry_out(plan, said).await;
     assert!(
@@ -393,7 +391,7 @@ async fn what_cannot_be_patched_needs_force() {
     });
     let plan = bench.plan(force, "nautobot").unwrap();
     assert_eq!(plan.tier, Tier::Destroy);
-    bench::says(&plan, Weight::Loss, "deleted and made anew");
+    bench::says(&plan, Weight::Loss, "deleted and recreated");
     let (plan, said) = bench.writer.preflight(plan).await;
     let (outcome, _) = bench.carry_out(plan, said).await;
     done(&outcome);

@@ -1,6 +1,8 @@
 //! What a change is said to lose before it is confirmed.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
+#[path = "damage/argocd.rs"]
+mod argocd;
 #[path = "damage/backups.rs"]
 mod backups;
 #[path = "damage/cascade.rs"]

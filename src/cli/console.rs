@@ -3,7 +3,7 @@
 mod changes;
 mod commands;
 mod effects;
-mod hands;
+pub(super) mod hands;
 mod reading;
 mod save;
 mod session;

@@ -6,12 +6,12 @@ use std::{
     time::Instant,
 };
 
-use super::{Ctx, gather::gather};
+use super::{Ctx, console::hands::Writer, gather::gather};
 use crate::{
     domain::Kind,
     inventory::Inventory,
     redbutton::{
-        Fact, Plan, Refusal, Rules, Target, Weight,
+        DryRun, Fact, Plan, Refusal, Rules, Stop, Target, Weight,
         command::{
             Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs,
             scales_stateful_set, typed_for,
@@ -31,6 +31,8 @@ pub(super) struct Damage {
 /// What the journal keeps of the question.
 #[derive(Default)]
 pub(super) struct Answer {
+    /// The command of the plan, which may pin a revision that was not typed.
+    pub command: Option<String>,
     /// Objects with their UIDs.
     pub objects: Vec<String>,
     /// Impact as it was shown.
@@ -43,8 +45,8 @@ pub(super) struct Answer {
 /// read for it.
 ///
 /// # Errors
-/// Where it is done instead: it is not run from here.
-pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Result<Damage, Refusal> {
+/// Why it is not run.
+pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Result<Damage, String> {
     let unknown = |aside: &str| Damage {
         plan: None,
         aside: aside.into(),
@@ -70,16 +72,50 @@ pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Resul
     };
     Ok(match known(&scene.inventory) {
         Some(Ok(plan)) => Damage {
-            plan: Some(rules.applied_to(plan)),
+            plan: Some(rules.applied_to(refreshed(ctx, &scene.inventory, plan).await?)),
             aside: String::new(),
         },
-        Some(Err(why @ Refusal::Elsewhere(..))) => return Err(why),
+        Some(Err(why @ Refusal::Elsewhere(..))) => return Err(why.to_string()),
         Some(Err(why)) => unknown(&why.to_string()),
         None => unknown("its damage is not worked out"),
     })
 }
 
+/// The plan of an Argo CD command for the newest commit, pinned to it where that is possible.
+async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<Plan, String> {
+    if !plan.verb.deploys() {
+        return Ok(plan);
+    }
+    let writer = Writer::of(ctx, &plan, Stop::default()).await?;
+    loop {
+        let (checked, result) = writer.preflight(plan).await;
+        match (checked.revised(inventory, &ctx.profile, ctx.now()), result) {
+            (Some(revised), _) => plan = revised,
+            (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
+                return Err(result.words());
+            }
+            (None, _) => return Ok(checked),
+        }
+    }
+}
+
 impl Damage {
+    /// The command that will run.
+    fn command(&self) -> Option<&String> {
+        self.plan.as_ref()?.commands.first()
+    }
+
+    /// Checks after the confirmation that the command still does what was shown.
+    ///
+    /// # Errors
+    /// Why it is not run.
+    pub(super) async fn recheck(&self, ctx: &Ctx) -> Result<(), String> {
+        match &self.plan {
+            Some(plan) => Writer::recheck(ctx, plan).await,
+            None => Ok(()),
+        }
+    }
+
     /// What has to be typed.
     fn wanted(&self, judgement: &Judgement) -> String {
         let of_plan = self.plan.as_ref().map(Plan::typed).unwrap_or_default();
@@ -90,10 +126,11 @@ impl Damage {
 
     /// What is kept of the answer.
     pub(super) fn answered(self, typed: &str) -> Answer {
-        let Some(plan) = self.plan else {
+        let Some(plan) = &self.plan else {
             return Answer::default();
         };
         Answer {
+            command: self.command().cloned(),
             objects: plan.targets.iter().map(Target::recorded).collect(),
             plan: plan.impact.iter().map(Fact::recorded).collect(),
             overridden: plan.overridden(typed),
@@ -109,7 +146,8 @@ pub(super) fn confirm(judgement: &Judgement, damage: &Damage) -> Result<String, 
     if judgement.verdict == Verdict::Destructive {
         complain!("▲ DESTRUCTIVE OPERATION DETECTED\n");
     }
-    complain!("Command: {}", clean(&judgement.line));
+    let command = damage.command().unwrap_or(&judgement.line);
+    complain!("Command: {}", clean(command));
     tell(judgement, damage);
     let wanted = damage.wanted(judgement);
     let shown = Instant::now();

@@ -163,6 +163,10 @@ async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result
         complain!("redbutton: not run{why}");
         Exit::Warnings
     })?;
+    damage.recheck(ctx).await.map_err(|err| {
+        complain!("redbutton: not run: {err}");
+        Exit::Critical
+    })?;
     if let Some(pattern) = &args.learn {
         match learn(ctx, pattern, "allowed at the shell") {
             Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
@@ -195,7 +199,7 @@ pub(super) fn learn(ctx: &Ctx, pattern: &str, why: &str) -> Result<(), String> {
 
 /// Runs it with the terminal handed over, recorded before and after.
 async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answer: Answer) -> Exit {
-    let line = &judgement.line;
+    let line = answer.command.as_ref().unwrap_or(&judgement.line);
     let mut command = match child::command(line, judgement.shell, ctx, sees) {
         Ok(command) => command,
         Err(why) => {

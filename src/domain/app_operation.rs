@@ -131,7 +131,7 @@ pub struct Deployed {
     pub by: Text,
     /// Started by Argo CD itself.
     pub automated: bool,
-    /// Path in Git then.
+    /// Path in Git then; those of several sources are joined by `, `. Empty for Helm charts.
     pub path: Text,
 }
 

@@ -22,9 +22,13 @@ use crate::{
 
 /// The options of a sync: key, name, and what it means.
 const OPTIONS: [(char, &str, &str); 4] = [
-    ('d', "dry run", "only try it: nothing changes"),
-    ('p', "prune", "delete what Git no longer names"),
-    ('f', "force", "delete and make anew what cannot be patched"),
+    (
+        'd',
+        "dry run",
+        "change no resource; replaces the last operation",
+    ),
+    ('p', "prune", "delete what is no longer in Git"),
+    ('f', "force", "delete and recreate what cannot be patched"),
     ('r', "replace", "replace objects instead of patching them"),
 ];
 /// Lines of the form beside its resources.
@@ -277,7 +281,7 @@ fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<
             };
             let on = if form.marked.contains(&nth) { "x" } else { " " };
             let (word, word_style) = match (one.prune, one.sync) {
-                (true, _) if form.options.prune => ("goes", theme.broken()),
+                (true, _) if form.options.prune => ("deleted", theme.broken()),
                 (true, _) => ("not in Git", theme.warning()),
                 (_, SyncStatus::OutOfSync) => ("differs", theme.warning()),
                 (_, SyncStatus::Unknown) => ("unknown", theme.warning()),

@@ -146,15 +146,20 @@ pub(super) fn try_dry(app: &mut App, plan: Plan) -> Vec<Effect> {
     vec![Effect::Preflight(Box::new(plan))]
 }
 
-/// The dry run is through.
-pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) {
+/// The preflight has ended. An outdated plan is made again and checked once more.
+pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Effect> {
     match app.modal.take() {
         Some(Modal::Waiting(held)) if held.is_of_same(&plan) => {
+            if let Some(revised) = plan.revised(&app.inventory, &app.profile, app.now) {
+                let revised = app.rules.applied_to(revised);
+                return try_dry(app, revised);
+            }
             ask::open(app, plan, dry_run);
         }
         // a question nobody waits for any more is not asked
         other => app.modal = other,
     }
+    Vec::new()
 }
 
 impl Modal {

@@ -99,7 +99,7 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
         }
         Msg::Surveyed(found, took) => surveyed(app, *found, took),
         Msg::Judged(judgement, of) => judging::judged(app, *judgement, of.as_deref()),
-        Msg::Preflighted(plan, dry_run) => modal::preflighted(app, *plan, dry_run),
+        Msg::Preflighted(plan, dry_run) => return modal::preflighted(app, *plan, dry_run),
         Msg::Progress(id, words) => app.tray.progress(id, words),
         Msg::Outcome(id, outcome) => {
             app.notes.finish(id, &outcome);

@@ -6,7 +6,7 @@ use redbutton::{
     domain::{AppVia, Object, ObjectRef, Profile, Time},
     inventory::{Change, Inventory, Update},
     journal::Journal,
-    redbutton::{DryRun, KubeWriter, Outcome, Plan, SyncOptions, Verb, Weight, plan},
+    redbutton::{DryRun, KubeWriter, Outcome, Plan, SyncOptions, Target, Verb, Weight, plan},
     sources::{argocd, kube::KubeSettings},
 };
 use serde_json::{Value, json};
@@ -73,7 +73,7 @@ async fn a_sync_is_filed_with_preconditions_and_followed() {
     bench.scale("nautobot", 3).await;
     until(&bench, differs).await;
     let plan = planned(&bench, SYNC).await;
-    says(&plan, Weight::Unknown, "sync windows are not asked");
+    says(&plan, Weight::Unknown, "sync windows are not checked");
     assert_eq!(admin.dry_run(&plan).await, DryRun::Passed);
     assert!(bench.object("nautobot").await.unwrap()["operation"].is_null());
     let outcome = carry_out(&bench, &admin, plan).await;
@@ -216,4 +216,22 @@ async fn an_unguarded_start_is_refused_by_the_server_itself() {
         "{second:?}"
     );
     assert_eq!(SyncOptions::default().tier(), SYNC.tier());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_scale_that_self_heal_undoes_is_reported_as_reverted() {
+    let bench = Bench::healing().await;
+    let admin = writer(&bench, "admin").await;
+    let live = bench.at("keycloak", "keycloak").await.unwrap();
+    let meta = |field: &str| live["metadata"][field].as_str().unwrap();
+    let object = ObjectRef::new("Deployment", "keycloak", "keycloak");
+    let plan = Plan {
+        targets: vec![Target::new(object, meta("uid"), meta("resourceVersion"))],
+        ..Plan::new(Verb::Scale(3), "admin".into())
+    };
+    let outcome = carry_out(&bench, &admin, plan).await;
+    assert!(
+        matches!(&outcome, Outcome::Failed(err) if err.contains("reverted by another writer: spec.replicas is 1")),
+        "{outcome:?}"
+    );
 }

@@ -7,6 +7,7 @@ use tokio::{
     sync::mpsc,
 };
 
+use super::hands::Writer;
 use crate::{
     cli::{Ctx, child},
     domain::Time,
@@ -17,6 +18,13 @@ use crate::{
 
 /// Runs it; what it writes comes as parts of a log under the number.
 pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mpsc::Sender<Msg>) {
+    if let Some(plan) = cleared.plan()
+        && let Err(err) = Writer::recheck(ctx, plan).await
+    {
+        let message = format!("{err}; nothing was run");
+        tx.send(Msg::LogEnd(id, Some(message))).await.ok();
+        return;
+    }
     let journal = crate::cli::journal::of(ctx);
     let at = Time::now();
     let key = format!("run-{}", at.as_nanosecond());

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// A client that writes.
-pub(super) enum Writer {
+pub(in crate::cli) enum Writer {
     /// To the cluster.
     Kube(Box<KubeWriter>),
     /// To a Proxmox VE installation.
@@ -26,7 +26,7 @@ impl Writer {
     ///
     /// # Errors
     /// Why there is none, in words.
-    pub(super) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
+    pub(in crate::cli) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
         let instance = &*plan.apps.instance;
         if plan.verb.is_of_apps() && !instance.is_empty() {
             let one = ctx
@@ -73,15 +73,28 @@ impl Writer {
     }
 
     /// Tries a plan without doing it. What is found out on the way is added to it.
-    pub(super) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
+    pub(in crate::cli) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
         match self {
-            Self::Kube(writer) => {
-                let said = writer.dry_run(&plan).await;
-                (plan, said)
-            }
+            Self::Kube(writer) => writer.preflight(plan).await,
             Self::Pve(writer) => writer.preflight(plan).await,
             Self::Argo(writer) => writer.preflight(plan).await,
         }
+    }
+
+    /// Checks right before a typed Argo CD command runs that it still deploys what was shown.
+    ///
+    /// # Errors
+    /// Why it must not run.
+    pub(in crate::cli) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), String> {
+        if !plan.verb.deploys() {
+            return Ok(());
+        }
+        let checked = match Self::of(ctx, plan, Stop::default()).await? {
+            Self::Kube(writer) => writer.recheck(plan).await,
+            Self::Argo(writer) => writer.recheck(plan).await,
+            Self::Pve(_) => Ok(()),
+        };
+        checked.map_err(|objection| objection.words())
     }
 
     /// Does what was confirmed, and tells how far it is.

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{
     super::{apps, collect, kinds::of_kind, objects::put, patch, provision, world::World},
-    git::{Item, at as entry_at, holds, place_of, short},
+    git::{Item, at as entry_at, has_option, holds, place_of, short},
 };
 
 /// How a sync ended.
@@ -78,9 +78,8 @@ pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> En
     let how = How {
         dry: sync["dryRun"] == true,
         prune: sync["prune"] == true,
-        force: strategy["hook"]["force"] == true
-            || strategy["apply"]["force"] == true
-            || options("Force=true"),
+        // `Force=true` counts only in a resource's annotation
+        force: strategy["hook"]["force"] == true || strategy["apply"]["force"] == true,
         replace: options("Replace=true"),
         only: sync["resources"].as_array(),
         now,
@@ -97,11 +96,10 @@ pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> En
             .unwrap_or_default();
         return end;
     }
-    let Some(commit) = world
-        .git
-        .commit(&place_of(app), sync["revision"].as_str())
-        .or_else(|| world.git.commit(&place_of(app), None))
-    else {
+    let place = place_of(app);
+    let revision = sync["revision"].as_str();
+    let pinned = revision.and_then(|revision| world.git.commit(&place, Some(revision)));
+    let Some(commit) = pinned.or_else(|| world.git.head(&place)) else {
         return End::failed("ComparisonError: no manifests");
     };
     let mut results = Vec::new();
@@ -158,39 +156,33 @@ fn one(world: &World, item: &Item, how: &How<'_>) -> Value {
         }
         return said("created");
     };
-    if holds(&item.manifest, &live) && !how.replace {
+    let force = how.force || has_option(&item.manifest, "Force=true");
+    let replace = how.replace || has_option(&item.manifest, "Replace=true");
+    if holds(&item.manifest, &live) && !replace {
         return said("unchanged");
     }
-    let remade = how.force && fixed(&item.manifest, &live).is_some();
+    let remade = force && fixed(&item.manifest, &live).is_some();
     // a dry run asks the client alone, which knows of no such fields
     if let Some(why) = fixed(&item.manifest, &live)
-        && !(remade || how.replace || how.dry)
+        && !(remade || replace || how.dry)
     {
         return result(&item.entry, "SyncFailed", why, "Failed");
     }
     if how.dry {
-        return said(if how.replace {
-            "replaced"
-        } else {
-            "configured"
-        });
+        return said(if replace { "replaced" } else { "configured" });
     }
-    if remade || (how.replace && how.force) {
+    if remade || (replace && force) {
         collect::remove(world, kind, namespace, name, how.now);
         put(world, item.manifest.clone(), how.now);
         return said("replaced");
     }
     world.edit(kind, namespace, name, |held| {
-        if how.replace {
+        if replace {
             held["spec"] = item.manifest["spec"].clone();
         }
         patch::strategic(held, &item.manifest);
     });
-    said(if how.replace {
-        "replaced"
-    } else {
-        "configured"
-    })
+    said(if replace { "replaced" } else { "configured" })
 }
 
 /// A field that cannot be changed, in the API server's words.
@@ -225,7 +217,11 @@ fn extra(world: &World, entry: &Value, how: &How<'_>) -> Option<Value> {
         let message = format!("{} unchanged{}", short(kind, name), how.tail());
         return Some(result(entry, "Synced", message, "Running"));
     }
-    world.find(kind, namespace, name)?;
+    let live = world.find(kind, namespace, name)?;
+    if how.prune && has_option(&live, "Prune=false") {
+        let words = "ignored (no prune)".to_owned();
+        return Some(result(entry, "PruneSkipped", words, "Succeeded"));
+    }
     if !how.prune {
         let words = "ignored (requires pruning)".to_owned();
         return Some(result(entry, "PruneSkipped", words, "Succeeded"));

@@ -2,7 +2,7 @@
 
 use super::{
     NAMESPACE,
-    git::{at, retag},
+    git::{SYNC_OPTIONS, at, retag},
 };
 use crate::lab::world::World;
 
@@ -23,6 +23,13 @@ pub fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool
                 retag(&mut item.manifest, tag);
             }
         }),
+        // Git gives a resource sync options of its own
+        ("POST", ["options", name, object, options]) => world.git.push(&app(name), |items| {
+            for item in items.iter_mut().filter(|item| item.at().2 == *object) {
+                item.manifest["metadata"]["annotations"][SYNC_OPTIONS] = (*options).into();
+            }
+        }),
+        ("DELETE", ["webhook", name]) => world.git.remove_webhook(&app(name)),
         ("POST", ["window", project]) => {
             world.git.deny(project, manual);
             true

@@ -20,12 +20,18 @@ use super::{
 
 /// Entries of the history that the controller keeps.
 const KEPT: usize = 10;
+/// The annotation that requests a refresh; the controller removes it afterwards.
+const REFRESH: &str = "argocd.argoproj.io/refresh";
 
 /// One step of the controller.
 pub fn tick(world: &World, now: Timestamp) {
     for app in due(world) {
         if deletion::is_asked_for(&app) {
             deletion::step(world, &app, now);
+            continue;
+        }
+        if app["metadata"]["annotations"][REFRESH].is_string() {
+            refresh(world, &app, now);
             continue;
         }
         // what Git has nothing of was brought in as it is, and stays so
@@ -39,6 +45,24 @@ pub fn tick(world: &World, now: Timestamp) {
             automatic(world, &place_of(&app), now);
         }
     }
+}
+
+/// Fetches the head of the branch and compares with it. Auto-sync acts on the result at once.
+pub fn refresh(world: &World, app: &Value, now: Timestamp) {
+    let place = place_of(app);
+    world.git.fetch(&place);
+    let is_idle = !app["operation"].is_object() && !deletion::is_asked_for(app);
+    if is_idle && world.git.commit(&place, None).is_some() {
+        compare(world, app, now);
+        automatic(world, &place, now);
+    }
+    edit(world, &place, |held| {
+        held["status"]["reconciledAt"] = json!(stamp(now));
+        let annotations = held.pointer_mut("/metadata/annotations");
+        if let Some(annotations) = annotations.and_then(Value::as_object_mut) {
+            annotations.shift_remove(REFRESH);
+        }
+    });
 }
 
 /// Applications that may have something to do: what belongs to them changed, an operation is filed,
@@ -193,7 +217,10 @@ fn automatic(world: &World, place: &Place, now: Timestamp) {
         .map_or("", |past| text(past, "/revision"));
     let tried = &app["status"]["operationState"];
     let failed = tried["phase"] == "Failed" && tried["operation"]["sync"]["revision"] == *revision;
-    if last != revision && !failed {
+    // a dry run counts as an attempt at that commit
+    let asked = &tried["operation"]["sync"];
+    let was_dry_run = asked["dryRun"] == true && asked["revision"] == *revision;
+    if last != revision && !failed && !was_dry_run {
         let mut sync = json!({"revision": revision});
         if auto["prune"] == true {
             sync["prune"] = json!(true);
@@ -278,6 +305,10 @@ fn waits(world: &World, app: &Value) -> Option<&'static str> {
 /// The operation goes and its end is written, in one event; the comparison follows.
 fn finish(world: &World, place: &Place, operation: &Value, end: &apply::End, now: Timestamp) {
     let sync = &operation["sync"];
+    // the comparison after a manual sync is with the head of the branch
+    if operation["initiatedBy"]["automated"] != true && sync["dryRun"] != true {
+        world.git.fetch(place);
+    }
     edit(world, place, |held| {
         if let Some(fields) = held.as_object_mut() {
             fields.shift_remove("operation");

@@ -5,12 +5,11 @@ use serde_json::Value;
 
 use super::{
     super::{collect, objects::text, world::World},
-    git::{at as entry_at, place_of},
+    git::{at as entry_at, has_option, place_of},
 };
 
 /// The finalizer that has an application's resources deleted; another ending chooses how.
 const CASCADES: &str = "resources-finalizer.argocd.argoproj.io";
-const OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
 
 /// Whether somebody deleted an application.
@@ -54,11 +53,6 @@ pub fn step(world: &World, app: &Value, now: Timestamp) {
             }
         });
     }
-}
-
-fn has_option(object: &Value, option: &str) -> bool {
-    let options = object["metadata"]["annotations"][OPTIONS].as_str();
-    options.is_some_and(|all| all.split(',').any(|one| one.trim() == option))
 }
 
 /// Whether the deletion was approved since it was asked for.

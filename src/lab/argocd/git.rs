@@ -55,6 +55,8 @@ pub struct Commit {
 struct State {
     /// Commits by application, newest last.
     commits: BTreeMap<Place, Vec<Commit>>,
+    /// Applications without a webhook, and how many of their commits the controller has fetched.
+    fetched: BTreeMap<Place, usize>,
     /// Projects in which no sync is allowed now; whether one by hand is.
     denied: BTreeMap<String, bool>,
     /// Applications whose hook never ends.
@@ -81,21 +83,53 @@ impl Git {
         self.with(|state| state.heals_after = seconds);
     }
 
-    /// A commit of an application: of a revision, or what the branch names now.
+    /// A commit of an application: that of a revision, or the newest one that the controller has fetched.
     pub fn commit(&self, app: &Place, revision: Option<&str>) -> Option<Commit> {
         self.with(|state| {
             let all = state.commits.get(app)?;
             match revision {
                 Some(wanted) => all.iter().find(|one| one.revision == wanted).cloned(),
-                None => all.last().cloned(),
+                None => {
+                    let fetched = state.fetched.get(app).copied().unwrap_or(all.len());
+                    all.get(fetched.checked_sub(1)?).cloned()
+                }
             }
         })
     }
 
+    /// The head of the branch, whether or not the controller has fetched it.
+    pub fn head(&self, app: &Place) -> Option<Commit> {
+        self.with(|state| state.commits.get(app)?.last().cloned())
+    }
+
+    /// From now on the controller learns of an application's commits only when it fetches them.
+    pub fn remove_webhook(&self, app: &Place) -> bool {
+        self.with(|state| {
+            let count = state.commits.get(app).map(Vec::len);
+            state
+                .fetched
+                .extend(count.map(|count| (app.clone(), count)));
+            count.is_some()
+        })
+    }
+
+    /// Lets the controller see the head of the branch.
+    pub fn fetch(&self, app: &Place) {
+        self.with(|state| {
+            if let Some((fetched, all)) = state.fetched.get_mut(app).zip(state.commits.get(app)) {
+                *fetched = all.len();
+            }
+        });
+    }
+
     /// The commit of a branch's name or of a hash.
     pub fn resolve(&self, app: &Place, target: &str, revision: &str) -> Option<String> {
-        let wanted = (revision != target && !revision.is_empty()).then_some(revision);
-        self.commit(app, wanted).map(|commit| commit.revision)
+        let commit = if revision == target || revision.is_empty() {
+            self.head(app)
+        } else {
+            self.commit(app, Some(revision))
+        };
+        commit.map(|commit| commit.revision)
     }
 
     /// Puts a new commit on the branch that differs from the last one.
@@ -322,6 +356,15 @@ pub fn holds(wanted: &Value, live: &Value) -> bool {
         }
         (wanted, live) => wanted == live,
     }
+}
+
+/// The annotation with a resource's own sync options.
+pub const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+
+/// Whether an object or a manifest has a sync option of its own.
+pub fn has_option(object: &Value, option: &str) -> bool {
+    let options = object["metadata"]["annotations"][SYNC_OPTIONS].as_str();
+    options.is_some_and(|all| all.split(',').any(|one| one.trim() == option))
 }
 
 /// Whether the status of an application is written by a fault.

@@ -285,6 +285,7 @@ fn about_one(asked: &Asked, method: &str, app: &Value, part: &str, body: &[u8]) 
         ("POST", "rollback") => write::rollback(asked, app, body),
         ("DELETE", "operation") => write::terminate(asked, app),
         ("PUT", "spec") => write::put_spec(asked, app, body),
+        ("GET", "manifests") => tree::manifests(asked, app).map(|all| answer(&all)),
         ("GET", part) => return part_of(asked, app, part).unwrap_or_else(no_route),
         _ => return no_route(),
     };
@@ -319,13 +320,7 @@ fn part_of(asked: &Asked, app: &Value, part: &str) -> Option<Response> {
 fn get(asked: &Asked, mut app: Value) -> Response {
     if !asked.param("refresh").is_empty() {
         let (namespace, name) = (form::text(&app, "namespace"), form::text(&app, "name"));
-        let now = super::objects::stamp(jiff::Timestamp::now());
-        asked
-            .lab
-            .world
-            .edit("Application", &namespace, &name, |held| {
-                held["status"]["reconciledAt"] = json!(now);
-            });
+        controller::refresh(&asked.lab.world, &app, jiff::Timestamp::now());
         app = asked
             .lab
             .world

@@ -206,6 +206,34 @@ pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Va
     listed("items", items)
 }
 
+/// The manifests of a revision, each as JSON in a text. Without `noCache` the branch is resolved to the
+/// commit that was last fetched.
+pub fn manifests(asked: &super::Asked, app: &Value) -> Result<Value, super::Refusal> {
+    let (git, place) = (&asked.lab.world.git, place_of(app));
+    let Some(head) = git.head(&place) else {
+        return Ok(json!({}));
+    };
+    let revision = asked.param("revision");
+    let commit = if !revision.is_empty() && app["spec"]["source"]["targetRevision"] != revision {
+        git.commit(&place, Some(revision))
+    } else if asked.param("noCache") == "true" {
+        Some(head)
+    } else {
+        git.commit(&place, None)
+    };
+    let commit = commit.ok_or_else(|| {
+        let cause = format!("unable to resolve '{revision}' to a commit SHA");
+        super::Refusal::new(500, 2, format!("error generating manifests: {cause}"))
+    })?;
+    let all = commit.items.iter().map(|item| {
+        let mut manifest = item.manifest.clone();
+        let (group, version) = (word(&item.entry, "group"), version(item.at().0));
+        manifest["apiVersion"] = json!(format!("{group}/{version}").trim_start_matches('/'));
+        json!(manifest.to_string())
+    });
+    Ok(listed("manifests", all.collect()))
+}
+
 /// A list under its name; nothing at all where it is empty.
 fn listed(name: &str, all: Vec<Value>) -> Value {
     if all.is_empty() {

@@ -83,7 +83,8 @@ pub fn sync(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal
     let compared = status["revision"]
         .as_str()
         .or_else(|| status["revisions"][0].as_str());
-    let compared = compared.filter(|_| !other && git.commit(&place_of(app), None).is_none());
+    let is_brought_in = git.commit(&place_of(app), None).is_none();
+    let compared = compared.filter(|compared| is_brought_in && (!other || *compared == revision));
     let Some(hash) = known.or_else(|| compared.map(ToOwned::to_owned)) else {
         return Err(Refusal::new(
             400,

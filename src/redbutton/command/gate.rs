@@ -4,7 +4,7 @@ use super::{Judgement, Verdict, to_plan::unplanned};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    redbutton::{Confirmed, Glass, Shut, Tier, exec::audit},
+    redbutton::{Confirmed, Glass, Plan, Shut, Tier, exec::audit},
 };
 
 /// A command that may run. Only [`clear`] and a confirmed plan make one, and running it consumes it.
@@ -49,6 +49,14 @@ impl Cleared {
         match &self.0 {
             AllowedBy::Glass { context, .. } => context,
             AllowedBy::Plan(confirmed) => &confirmed.plan().context,
+        }
+    }
+
+    /// The plan that was confirmed for it, if it had one.
+    pub(crate) fn plan(&self) -> Option<&Plan> {
+        match &self.0 {
+            AllowedBy::Glass { .. } => None,
+            AllowedBy::Plan(confirmed) => Some(confirmed.plan()),
         }
     }
 

@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 
+use crate::redbutton::DryRun;
+
 /// The response to one request.
 pub(super) enum Response {
     /// Accepted, with the response body.
@@ -10,4 +12,15 @@ pub(super) enum Response {
     Rejected(u16, String),
     /// No usable response arrived. The request may or may not have been applied.
     Unknown(String),
+}
+
+impl Response {
+    /// The body, or what the failure means for the action that needed it.
+    pub(super) fn into_result(self) -> Result<Value, DryRun> {
+        match self {
+            Self::Ok(body) => Ok(body),
+            Self::Rejected(_, message) => Err(DryRun::Refused(message)),
+            Self::Unknown(message) => Err(DryRun::Unknown(message)),
+        }
+    }
 }

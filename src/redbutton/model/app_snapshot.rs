@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::app_preview::Preview;
 use crate::{
     domain::{App, AppResource, AppVia, Text, Time},
     redbutton::{DryRun, Target, Verb},
@@ -43,15 +44,16 @@ impl Shown {
         target.check_identity(found)?;
         let now = Standing::of(&application(found, via));
         let changed = self.standing.changed(&now, verb);
-        changed.map_or(Ok(()), |what| {
-            let why = format!("it changed since it was shown: {what}");
-            Err(DryRun::Refused(why))
-        })
+        changed.map_or(Ok(()), |what| Err(changed_since_shown(what)))
     }
 }
 
-/// How an application stood, as far as it matters for a change. Its version alone would not do: the
-/// controller writes whenever it compared, and a dry run leaves its traces.
+pub(in crate::redbutton) fn changed_since_shown(what: &str) -> DryRun {
+    DryRun::Refused(format!("it changed since it was shown: {what}"))
+}
+
+/// How an application stood, as far as it matters for a change. Its resourceVersion would not do: the
+/// controller writes after every comparison.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Standing {
     settings: String,
@@ -61,6 +63,7 @@ pub struct Standing {
     operation: Option<Time>,
     busy: bool,
     deleting: bool,
+    pub(in crate::redbutton) preview: Preview,
 }
 
 impl Standing {
@@ -94,13 +97,14 @@ impl Standing {
             operation: app.operation.as_ref().and_then(|one| one.started),
             busy: app.operation_filed,
             deleting: app.meta.deleting.is_some(),
+            preview: Preview::default(),
         }
     }
 
     /// What is not as it was then, as far as it matters for an action.
     #[must_use]
     pub fn changed(&self, now: &Self, verb: Verb) -> Option<&'static str> {
-        let all = matches!(verb, Verb::Sync(_) | Verb::Rollback(_));
+        let all = verb.deploys();
         if matches!(verb, Verb::Refresh | Verb::HardRefresh) {
             return None;
         }
@@ -120,7 +124,7 @@ impl Standing {
         if !all {
             return None;
         }
-        if now.busy && !self.busy {
+        if now.busy && !self.busy && verb != Verb::AutoSync(true) {
             return Some("another operation is in progress");
         }
         [

@@ -51,6 +51,8 @@ pub(in crate::redbutton) fn together(all: &[ObjectImpact]) -> Vec<Fact> {
             let mut merged = Fact::new(first.weight, said(first, &members, all.len()));
             let volumes = members.iter().flat_map(|(_, fact)| &fact.volumes);
             merged.volumes.extend(volumes.cloned());
+            let healers = members.iter().flat_map(|(_, fact)| &fact.healers);
+            merged.healers.extend(healers.cloned());
             merged
         })
         .collect()

@@ -1,6 +1,9 @@
 //! The lines that describe the impact of a change.
 
-use crate::{domain::Key, insight::backup::Coverage};
+use crate::{
+    domain::{Key, ObjectRef},
+    insight::backup::Coverage,
+};
 
 /// The severity of an impact line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,6 +40,8 @@ pub struct Fact {
     pub(in crate::redbutton) place: String,
     /// The PVCs whose backup this line reports.
     pub(super) volumes: Vec<DeletedPvc>,
+    /// The objects that this line is about, each with the Application that self-heals it.
+    pub(super) healers: Vec<(ObjectRef, ObjectRef)>,
 }
 
 /// A PVC that a change deletes, and whether its data is in a backup.
@@ -57,6 +62,7 @@ impl Fact {
             is_whole: false,
             place: String::new(),
             volumes: Vec::new(),
+            healers: Vec::new(),
         }
     }
 
@@ -74,6 +80,12 @@ impl Fact {
             place: place.into(),
             ..self.of_several(words)
         }
+    }
+
+    /// Records that an Argo CD Application manages an object with self-heal.
+    pub(in crate::redbutton) fn healed_by(mut self, object: ObjectRef, app: ObjectRef) -> Self {
+        self.healers.push((object, app));
+        self
     }
 
     /// Marks it as the line that reports the backup of a PVC.

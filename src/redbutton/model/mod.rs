@@ -1,5 +1,6 @@
 //! Plain data: actions, plans, impact lines and outcomes.
 
+pub(super) mod app_preview;
 pub(super) mod app_snapshot;
 pub(super) mod batch;
 pub(super) mod cancel;

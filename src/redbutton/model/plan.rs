@@ -6,7 +6,10 @@ use super::{
     batch::{self, ObjectImpact},
     impact_line::DeletedPvc,
 };
-use crate::redbutton::{AppPart, Fact, Fate, Target, Tier, Verb, Weight};
+use crate::{
+    domain::ObjectRef,
+    redbutton::{AppPart, Fact, Fate, Target, Tier, Verb, Weight},
+};
 
 /// What a change does to data that has no proven backup. Anything but `Nothing` needs the typed override.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -119,6 +122,12 @@ impl Plan {
         self.unsaved > Unsaved::Nothing || self.deleted_pvcs().next().is_some()
     }
 
+    /// The Argo CD Application that manages an object with self-heal.
+    pub(in crate::redbutton) fn healer_of(&self, object: &ObjectRef) -> Option<&ObjectRef> {
+        let mut healers = self.impact.iter().flat_map(|fact| &fact.healers);
+        healers.find_map(|(managed, app)| (managed == object).then_some(app))
+    }
+
     /// The PVCs that it deletes.
     pub(crate) fn deleted_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
         self.impact.iter().flat_map(|fact| &fact.volumes)
@@ -217,7 +226,10 @@ impl Plan {
     /// Whether another plan is the same change, possibly with more impact lines.
     #[must_use]
     pub fn is_of_same(&self, other: &Self) -> bool {
-        (self.verb, &self.targets, &self.apps) == (other.verb, &other.targets, &other.apps)
+        (self.verb, &self.targets) == (other.verb, &other.targets)
+            && self.runs_as_typed == other.runs_as_typed
+            && self.apps.instance == other.apps.instance
+            && self.apps.resources == other.apps.resources
     }
 
     /// Seconds to wait before it can be confirmed.

@@ -47,7 +47,7 @@ impl Target {
     }
 
     /// Refuses an object that has the target's name but another UID.
-    pub(super) fn check_identity(&self, found: &Value) -> Result<(), DryRun> {
+    pub(in crate::redbutton) fn check_identity(&self, found: &Value) -> Result<(), DryRun> {
         if found["metadata"]["uid"] == self.uid {
             Ok(())
         } else {

@@ -108,6 +108,14 @@ impl Verb {
         matches!(self.spec().request, Request::ArgoCd)
     }
 
+    /// Whether it makes Argo CD apply manifests.
+    pub(crate) const fn deploys(self) -> bool {
+        matches!(
+            self,
+            Self::Sync(_) | Self::Rollback(_) | Self::AutoSync(true)
+        )
+    }
+
     /// Its lowest tier. The plan may raise it.
     #[must_use]
     pub const fn tier(self) -> Tier {

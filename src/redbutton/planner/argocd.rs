@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use crate::{
-    domain::{App, AppResource, Object, ObjectRef, told},
-    redbutton::{Plan, Refusal, Shown, Standing, SyncOptions, Verb},
+    domain::{App, AppResource, Object, told},
+    redbutton::{Plan, Refusal, Shown, Standing, SyncOptions, Verb, model::app_preview::Preview},
 };
 
 /// What can be done to an application. Where something waits for a confirmation, that too.
@@ -105,7 +105,7 @@ pub(in crate::redbutton) fn objection(verb: Verb, object: &Object) -> Option<Ref
 }
 
 /// Takes an application into a plan.
-pub(super) fn take_in(plan: &mut Plan, object: &Object) -> Result<(), Refusal> {
+pub(super) fn take_in(plan: &mut Plan, object: &Object, preview: Preview) -> Result<(), Refusal> {
     let Object::App(app) = object else {
         return Ok(());
     };
@@ -113,10 +113,12 @@ pub(super) fn take_in(plan: &mut Plan, object: &Object) -> Result<(), Refusal> {
         return Err(Refusal::Instances);
     }
     plan.apps.instance.clone_from(&app.instance);
+    let mut standing = Standing::of(app);
+    standing.preview = preview;
     plan.apps.shown.push(Shown {
         named: named(app),
         project: app.project.clone(),
-        standing: Standing::of(app),
+        standing,
     });
     Ok(())
 }
@@ -130,9 +132,12 @@ pub(in crate::redbutton) fn names<'a>(resources: impl Iterator<Item = &'a AppRes
     told(&all.collect::<Vec<_>>(), NAMED)
 }
 
-/// A resource as a reference.
-pub(in crate::redbutton) fn reference(one: &AppResource) -> ObjectRef {
-    ObjectRef::new(&one.kind, &one.namespace, &one.name)
+/// Whether a sync of the `selected` resources covers this one. No selection covers all.
+pub(in crate::redbutton) fn is_selected(selected: &[AppResource], resource: &AppResource) -> bool {
+    let is_same = |other: &AppResource| {
+        other.group == resource.group && other.reference() == resource.reference()
+    };
+    selected.is_empty() || selected.iter().any(is_same)
 }
 
 #[cfg(test)]
@@ -198,15 +203,11 @@ mod tests {
         assert_eq!(then.changed(&Standing::of(&now), sync), None);
         now.revision = "abc".into();
         assert!(then.changed(&Standing::of(&now), sync).is_some());
-        assert_eq!(
-            then.changed(&Standing::of(&now), Verb::AutoSync(true)),
-            None
-        );
+        let changed = |now: &App, on| then.changed(&Standing::of(now), Verb::AutoSync(on));
+        assert!(changed(&now, true).is_some());
+        assert_eq!(changed(&now, false), None);
         now.auto_sync = Some(AutoSync::default());
-        assert!(
-            then.changed(&Standing::of(&now), Verb::AutoSync(true))
-                .is_some()
-        );
+        assert!(changed(&now, false).is_some());
         assert_eq!(then.changed(&Standing::of(&now), Verb::Refresh), None);
         assert!(then.changed(&Standing::of(&now), Verb::Terminate).is_some());
     }

@@ -8,6 +8,7 @@ pub(super) mod impact;
 pub(super) mod kubevirt;
 mod no_op;
 pub(super) mod proxmox;
+mod revise;
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         Plan, Refusal, Target, Verb,
-        model::{batch::ObjectImpact, target::target},
+        model::{app_preview::Preview, batch::ObjectImpact, target::target},
     },
 };
 use impact::{ImpactContext, ownership::Deletion};
@@ -54,7 +55,7 @@ pub fn plan_part(
 ) -> Result<Plan, Refusal> {
     let found = objects.iter().map(|object| found(inventory, verb, object));
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    let plan = build(inventory, profile, verb, &found, resources, now)?;
+    let plan = build(inventory, profile, verb, &found, &[], resources, now)?;
     match plan.targets.iter().find(|target| !target.is_identified()) {
         Some(target) => Err(Refusal::Unidentified(target.object.clone())),
         None => Ok(plan),
@@ -79,7 +80,23 @@ pub(in crate::redbutton) fn plan_typed(
             found => found,
         });
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    build(inventory, profile, verb, &found, &[], now)
+    build(inventory, profile, verb, &found, &[], &[], now)
+}
+
+/// Makes a plan for applications as they are given, each with its preview.
+pub(in crate::redbutton) fn plan_apps(
+    inventory: &Inventory,
+    profile: &Profile,
+    verb: Verb,
+    apps: Vec<(Object, Preview)>,
+    resources: &[AppResource],
+    now: Time,
+) -> Result<Plan, Refusal> {
+    let (apps, previews): (Vec<Object>, Vec<Preview>) = apps.into_iter().unzip();
+    for app in &apps {
+        check_action(inventory, verb, app)?;
+    }
+    build(inventory, profile, verb, &apps, &previews, resources, now)
 }
 
 /// Stands in for an object that was not read.
@@ -97,6 +114,7 @@ fn build(
     profile: &Profile,
     verb: Verb,
     found: &[Object],
+    previews: &[Preview],
     resources: &[AppResource],
     now: Time,
 ) -> Result<Plan, Refusal> {
@@ -123,9 +141,13 @@ fn build(
     };
     let on_openshift = !inventory.identity.openshift.is_empty();
     let mut own = Vec::with_capacity(found.len());
-    for one in found {
+    for (nth, one) in found.iter().enumerate() {
         let target = target(one);
-        argocd::take_in(&mut out, one)?;
+        argocd::take_in(
+            &mut out,
+            one,
+            previews.get(nth).cloned().unwrap_or_default(),
+        )?;
         let of_app = match one {
             Object::App(app) => argocd::command(verb, app, resources),
             _ => None,
@@ -143,20 +165,25 @@ fn build(
     Ok(out.weighed(scope))
 }
 
-/// An object as it is, where this can be done to it.
+/// An object of the inventory, provided that the action can be done to it.
 fn found(inventory: &Inventory, verb: Verb, object: &ObjectRef) -> Result<Object, Refusal> {
-    let one = inventory
-        .object(object)
-        .ok_or_else(|| Refusal::Gone(object.clone()))?;
-    let refusal = argocd::objection(verb, &one).or_else(|| refusal_if_no_op(verb, &one, inventory));
-    if let Some(why) = refusal {
-        return Err(why);
+    let found = inventory.object(object);
+    let found = found.ok_or_else(|| Refusal::Gone(object.clone()))?;
+    check_action(inventory, verb, &found)?;
+    Ok(found)
+}
+
+fn check_action(inventory: &Inventory, verb: Verb, object: &Object) -> Result<(), Refusal> {
+    let refusal =
+        argocd::objection(verb, object).or_else(|| refusal_if_no_op(verb, object, inventory));
+    if let Some(refusal) = refusal {
+        return Err(refusal);
     }
-    let mut verbs = Verb::for_object(&one).into_iter();
+    let mut verbs = Verb::for_object(object).into_iter();
     if matches!(verb, Verb::Delete { .. }) || verbs.any(|other| other.is_like(verb)) {
-        Ok(one)
+        Ok(())
     } else {
-        Err(Refusal::Wrong(object.clone(), verb.words()))
+        Err(Refusal::Wrong(object.reference(), verb.words()))
     }
 }
 

@@ -1,24 +1,101 @@
 //! Typed commands of `argocd` that do what the console does too.
 
+use super::selector::selector;
 use crate::{
-    domain::{App, AppResource, Kind, ObjectRef, Profile, Time},
+    domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, Profile, Selector, Time},
     inventory::Inventory,
     redbutton::{
-        Plan, Refusal, SyncOptions, Verb, Weight, plan_part,
-        planner::{argocd::named, impact::argocd::KEPT},
+        Fact, Plan, Refusal, SyncOptions, Target, Unsaved, Verb, Weight,
+        model::app_preview::{Preview, TypedFlags},
+        planner::{argocd::named, plan_apps},
     },
 };
 
 /// Stands for the deployment before the last one, which is meant where none is named.
 const BEFORE: i64 = -1;
 
+/// Flags that change neither the server nor what is deleted.
+const NEUTRAL: [&str; 14] = [
+    "--apply-out-of-sync-only",
+    "--assumeYes",
+    "--async",
+    "--grpc-web",
+    "--insecure",
+    "--plaintext",
+    "--preview-changes",
+    "--self-heal",
+    "--allow-empty",
+    "--server-side",
+    "--skip-test-tls",
+    "--wait",
+    "--yes",
+    "-y",
+];
+/// The same, with a value.
+const NEUTRAL_WITH_VALUE: [&str; 13] = [
+    "--grpc-web-root-path",
+    "--info",
+    "--loglevel",
+    "--output",
+    "--propagation-policy",
+    "--retry-backoff-duration",
+    "--retry-backoff-factor",
+    "--retry-backoff-max-duration",
+    "--retry-limit",
+    "--strategy",
+    "--timeout",
+    "-o",
+    "-p",
+];
+/// Flags of `sync` that choose other manifests than the spec does, each with a value.
+const OTHER_MANIFESTS: [&str; 6] = [
+    "--local",
+    "--local-repo-root",
+    "--revision",
+    "--revisions",
+    "--source-names",
+    "--source-positions",
+];
+
 /// What a line means.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Meaning<'l> {
     verb: Option<Verb>,
     apps: Vec<&'l str>,
+    selector: Option<Selector>,
+    projects: Vec<&'l str>,
+    /// The namespace of applications that are named without one.
+    namespace: Option<&'l str>,
     /// Resources as they were typed: `GROUP:KIND:NAMESPACE/NAME`.
     resources: Vec<&'l str>,
+    flags: TypedFlags,
+}
+
+impl Meaning<'_> {
+    fn names(&self, name: &str, app: &App) -> bool {
+        let own = (app.namespace_there(), &*app.meta.key.name);
+        match name.split_once('/').or(self.namespace.zip(Some(name))) {
+            Some(qualified) => qualified == own,
+            None => named(app) == name,
+        }
+    }
+
+    fn may_delete(&self, verb: Verb) -> bool {
+        self.flags.prune
+            || verb == Verb::Delete { alone: false }
+            || matches!(verb, Verb::Sync(options) if (options.prune || options.force) && !options.dry_run)
+    }
+
+    fn has_filter(&self) -> bool {
+        self.selector.is_some() || !self.projects.is_empty()
+    }
+
+    fn selects(&self, app: &App) -> bool {
+        self.has_filter()
+            && (self.selector.as_ref()).is_none_or(|selector| selector.matches(&app.meta.labels))
+            && (self.projects.is_empty() || self.projects.contains(&&*app.project))
+            && (self.namespace).is_none_or(|namespace| namespace == app.namespace_there())
+    }
 }
 
 /// The plan of a line; nothing where the console has no such change, or a flag may make another of it.
@@ -30,11 +107,13 @@ pub(super) fn plan_of(
 ) -> Option<Result<Plan, Refusal>> {
     let meaning = read(line)?;
     let mut verb = meaning.verb?;
-    let mut apps = Vec::with_capacity(meaning.apps.len());
+    let all = || inventory.apps.iter();
+    let mut apps: Vec<_> = all().filter(|app| meaning.selects(app)).collect();
     let mut unknown = Vec::new();
     for name in &meaning.apps {
-        let mut called = inventory.apps.iter().filter(|app| named(app) == **name);
+        let mut called = all().filter(|app| meaning.names(name, app));
         match (called.next(), called.next()) {
+            (Some(app), None) if meaning.selects(app) => {}
             (Some(app), None) => apps.push(app),
             // which of the instances the tool is logged in to is not known
             (Some(_), Some(_)) => return None,
@@ -44,36 +123,62 @@ pub(super) fn plan_of(
             }
         }
     }
+    if inventory.apps.iter().next().is_none() && meaning.may_delete(verb) {
+        return Some(Ok(unseen_plan(&meaning, verb, inventory)));
+    }
     if apps.is_empty() {
-        return unknown.pop().map(Err);
+        let none = || Refusal::Unseen("such application".into());
+        return Some(Err(unknown.pop().unwrap_or_else(none)));
     }
     if let (Verb::Rollback(BEFORE), [app]) = (verb, apps.as_slice()) {
         verb = Verb::Rollback(app.history.iter().rev().nth(1)?.id);
     }
-    let objects: Vec<_> = apps.iter().map(|app| app.reference()).collect();
+    // a pattern or an exclusion counts as the whole application
     let resources = match apps.as_slice() {
-        _ if meaning.resources.is_empty() => Vec::new(),
-        [app] => chosen(app, &meaning.resources)?,
-        _ => return None,
+        [app] => chosen(app, &meaning.resources).unwrap_or_default(),
+        _ => Vec::new(),
     };
-    let sets = line.get(2).is_some_and(|word| word == "set");
-    // it comes back without what it was set to do
-    let is_resting = apps.iter().any(|app| app.resting_sync.is_some());
-    if sets && verb == Verb::AutoSync(true) && is_resting {
-        return None;
-    }
-    let planned = plan_part(inventory, profile, verb, &objects, &resources, now);
+    let objects = apps.into_iter().map(|app| {
+        let mut preview = Preview {
+            typed: meaning.flags,
+            ..Preview::default()
+        };
+        preview.typed.other_manifests |= deletes_from_unseen_commit(verb, app);
+        // The preflight refuses a busy application. Without a plan, the command would run unchecked.
+        let app = App {
+            operation_filed: app.operation_filed && !verb.deploys(),
+            ..App::clone(app)
+        };
+        (Object::App(app.into()), preview)
+    });
+    let planned = plan_apps(inventory, profile, verb, objects.collect(), &resources, now);
     Some(planned.map(|mut plan| {
-        for one in unknown {
-            plan.fact(Weight::Caution, one.to_string());
-        }
-        if sets && plan.impact.iter().any(|fact| fact.text.ends_with(KEPT)) {
-            plan.impact.retain(|fact| !fact.text.ends_with(KEPT));
-            let words = "whether it prunes and heals itself is forgotten";
-            plan.fact(Weight::Caution, words);
-        }
+        let missing = unknown.iter().map(ToString::to_string);
+        plan.impact
+            .extend(missing.map(|text| Fact::new(Weight::Caution, text).of_whole()));
         plan
     }))
+}
+
+/// The plan of a command that deletes, where no application can be read.
+fn unseen_plan(meaning: &Meaning<'_>, verb: Verb, inventory: &Inventory) -> Plan {
+    let name = meaning.apps.first().unwrap_or(&"applications");
+    let object = ObjectRef::new(Kind::App.as_str(), "", name);
+    let scope = format!("resource={}", object.short());
+    let mut plan = Plan::new(verb, inventory.identity.context.to_string());
+    plan.targets.push(Target::new(object, "", ""));
+    plan.require_override(Unsaved::Lost);
+    let text =
+        "data may be deleted, and its backups are not checked: no Argo CD application was read";
+    plan.fact(Weight::Loss, text);
+    plan.weighed(scope)
+}
+
+/// With auto-sync on, the command syncs the newest commit, which only the API can show.
+fn deletes_from_unseen_commit(verb: Verb, app: &App) -> bool {
+    matches!(verb, Verb::Sync(options) if options.prune || options.force)
+        && app.auto_sync.is_some()
+        && app.via == AppVia::Kubernetes
 }
 
 fn read(line: &[String]) -> Option<Meaning<'_>> {
@@ -90,21 +195,38 @@ fn read(line: &[String]) -> Option<Meaning<'_>> {
             Some((flag, value)) => (flag, Some(value)),
             None => (word, None),
         };
+        let is_on = !matches!(value, Some("0" | "f" | "F" | "false" | "FALSE" | "False"));
+        let mut value = || value.or_else(|| rest.next());
         match (*verb, flag) {
             (_, name) if !name.starts_with('-') => meaning.apps.push(word),
-            ("sync", "--prune") if value.is_none() => options.prune = true,
-            ("sync", "--force") if value.is_none() => options.force = true,
-            ("sync", "--replace") if value.is_none() => options.replace = true,
-            ("sync", "--dry-run") if value.is_none() => options.dry_run = true,
-            ("sync", "--async") if value.is_none() => {}
-            ("sync", "--resource") => meaning.resources.push(value.or_else(|| rest.next())?),
-            ("sync" | "rollback", "--timeout") => drop(value.or_else(|| rest.next())?),
-            ("delete", "--cascade") => alone = value == Some("false"),
-            ("delete", "-y" | "--yes" | "--wait") => {}
-            ("set", "--sync-policy") => policy = Some(value.or_else(|| rest.next())?),
+            ("sync", "--prune") => options.prune = is_on,
+            ("sync", "--force") => options.force = is_on,
+            ("sync", "--replace") => options.replace = is_on,
+            ("sync", "--dry-run") => options.dry_run = is_on,
+            ("sync", "--resource") => meaning.resources.push(value()?),
+            // resources by label: the plan covers all of them
+            ("sync", "--label") => drop(value()?),
+            ("sync", "--project") => meaning.projects.push(value()?),
+            ("sync", "--retry-refresh") => meaning.flags.other_manifests |= is_on,
+            ("sync", _) if OTHER_MANIFESTS.contains(&flag) => {
+                value()?;
+                meaning.flags.other_manifests = true;
+            }
+            ("sync" | "delete", "-l" | "--selector") => {
+                meaning.selector = Some(selector(value()?)?)
+            }
+            ("rollback", "--prune") | ("set", "--auto-prune") => meaning.flags.prune = is_on,
+            ("delete", "--cascade") => alone = !is_on,
+            ("set", "--sync-policy") => policy = Some(value()?),
+            // a parameter of the source there
+            ("set", "-p") => return None,
+            (_, "-N" | "--app-namespace") => meaning.namespace = Some(value()?),
+            _ if NEUTRAL.contains(&flag) => {}
+            _ if NEUTRAL_WITH_VALUE.contains(&flag) => drop(value()?),
             _ => return None,
         }
     }
+    meaning.flags.drops_settings = policy.is_some();
     meaning.verb = Some(match (*verb, policy) {
         ("sync", _) => Verb::Sync(options),
         ("terminate-op", _) => Verb::Terminate,
@@ -116,7 +238,7 @@ fn read(line: &[String]) -> Option<Meaning<'_>> {
         ("set", Some("auto" | "automated" | "automatic")) => Verb::AutoSync(true),
         _ => return None,
     });
-    (!meaning.apps.is_empty()).then_some(meaning)
+    (!meaning.apps.is_empty() || meaning.has_filter()).then_some(meaning)
 }
 
 /// The resources of an application that were typed.
@@ -179,11 +301,10 @@ mod tests {
             assert_eq!((meaning.verb, &*meaning.apps), (Some(verb), apps), "{line}");
         }
         for line in [
-            "argocd app sync -l team=x",
-            "argocd app sync a --revision v2",
-            "argocd app rollback a 7 --prune",
+            "argocd app sync",
+            "argocd app sync a --server other.example",
             "argocd app set a --path other",
-            "argocd app delete -l team=x",
+            "argocd app set a --sync-policy auto -p image=other",
             "argocd cluster rm a",
         ] {
             let words = shlex::split(line).unwrap();

@@ -45,8 +45,10 @@ pub fn as_plan(
         plan.commands = vec![judgement.line.clone()];
         plan.runs_as_typed = true;
         plan.at_least(judgement.tier);
-        let runs = "it runs as typed: its objects are not checked again just before";
-        plan.fact(Weight::Caution, runs);
+        if !plan.verb.deploys() {
+            let runs = "it runs as typed: its objects are not checked again just before";
+            plan.fact(Weight::Caution, runs);
+        }
         plan.sort();
         plan
     }))

@@ -45,12 +45,12 @@ pub(in crate::redbutton::exec) async fn watch_operation(
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
     let name = target.object.short();
-    let app = match follow(reader, via, LONGEST, on_progress).await {
+    let app = match follow(reader, via, on_progress).await {
         Ok(app) => app,
         Err(why) if reader.stop().is_asked() => return WaitResult::Stopped(why),
         Err(why) => {
             return WaitResult::Open(format!(
-                "it was taken, but what came of it is not known: {why}"
+                "Argo CD accepted it, but the result is not known: {why}"
             ));
         }
     };
@@ -62,10 +62,10 @@ pub(in crate::redbutton::exec) async fn watch_operation(
             WaitResult::Reached(format!("{words}; {name} {now}"))
         }
         (Ok(words), Verb::Terminate) => {
-            WaitResult::Reached(format!("it had ended before: {words}; {name} {now}"))
+            WaitResult::Reached(format!("it had already ended: {words}; {name} {now}"))
         }
         (Ok(words), Verb::Sync(options)) if options.dry_run => {
-            WaitResult::Reached(format!("only tried: {words}"))
+            WaitResult::Reached(format!("dry run: {words}"))
         }
         // what it is compared with is another revision than a rollback brought
         (Ok(words), Verb::Rollback(_)) => {
@@ -86,17 +86,16 @@ pub(in crate::redbutton::exec) async fn watch_operation(
 ///
 /// # Errors
 /// Why that cannot be told.
-pub(in crate::redbutton::exec) async fn follow(
+async fn follow(
     reader: &impl Looks,
     via: AppVia,
-    longest: Duration,
     on_progress: ProgressFn<'_>,
 ) -> Result<App, String> {
     let begun = Instant::now();
     let mut heard = begun;
     let mut told = String::new();
     let mut last_words = String::new();
-    while begun.elapsed() < longest {
+    while begun.elapsed() < LONGEST {
         match reader.look_again().await {
             Response::Ok(found) if found["operation"].is_object() => {
                 heard = Instant::now();
@@ -111,7 +110,7 @@ pub(in crate::redbutton::exec) async fn follow(
             Response::Rejected(_, why) | Response::Unknown(why) => last_words = why,
         }
         if reader.stop().is_asked() {
-            return Err("it was taken, goes on, and is not waited for".into());
+            return Err("Argo CD accepted it and continues; the result is not awaited".into());
         }
         if heard.elapsed() > SILENCE {
             return Err(format!("it cannot be read any more: {last_words}"));
@@ -120,8 +119,8 @@ pub(in crate::redbutton::exec) async fn follow(
     }
     let still = if told.is_empty() { "filed" } else { &told };
     Err(format!(
-        "it is not over after {} s: {still}",
-        longest.as_secs()
+        "it has not finished after {} s: {still}",
+        LONGEST.as_secs()
     ))
 }
 
@@ -147,16 +146,16 @@ async fn compared(reader: &impl Looks, via: AppVia, mut found: Value) -> App {
 
 fn progress(app: &App) -> String {
     match &app.operation {
-        None => "filed, not begun".into(),
+        None => "requested, not started".into(),
         Some(operation) if operation.message.is_empty() => operation.phase.as_str().to_lowercase(),
         Some(operation) => operation.message.to_string(),
     }
 }
 
 /// What an operation came to: good words, or why it failed.
-pub(in crate::redbutton) fn verdict(app: &App) -> Result<String, String> {
+fn verdict(app: &App) -> Result<String, String> {
     let Some(operation) = &app.operation else {
-        return Err("Argo CD keeps nothing of it".into());
+        return Err("Argo CD has no record of the operation".into());
     };
     let words = if operation.message.is_empty() {
         operation.phase.as_str()

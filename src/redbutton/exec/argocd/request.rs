@@ -9,15 +9,17 @@ use reqwest::{
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 
+use super::verify::Verified;
 use crate::{
-    domain::{AppResource, Time, namespace_there},
+    domain::{AppResource, AppVia, Time, namespace_there},
     redbutton::{
         Shown, SyncOptions, Target, Verb,
         exec::{http, response::Response},
+        model::app_preview::REPLACE,
         planner::argocd,
     },
     sources::{
-        argocd::{ArgoSettings, token},
+        argocd::{ArgoSettings, application, token},
         tls::Untrusted,
     },
 };
@@ -45,7 +47,7 @@ impl ArgoCall {
 
 /// An application as the API names it.
 #[derive(Clone, Debug)]
-pub(in crate::redbutton) struct Place {
+pub(super) struct Place {
     pub name: String,
     pub namespace: String,
     pub project: String,
@@ -78,6 +80,13 @@ impl Place {
         self.part("")
     }
 
+    /// Reads the application once Argo CD has refreshed it, `normal` or `hard`.
+    pub fn refresh(&self, kind: &str) -> ArgoCall {
+        let mut read = self.read();
+        read.query.push(("refresh", kind.into()));
+        read
+    }
+
     /// The application itself, or a part of it.
     pub(super) fn part(&self, part: &str) -> ArgoCall {
         ArgoCall {
@@ -91,26 +100,55 @@ impl Place {
     }
 }
 
-/// The body of a sync. Options that are named replace the application's own, so these are named too.
-pub(super) fn sync(
+/// A sync of an application as it was just read.
+fn sync(
     place: &Place,
     options: SyncOptions,
     resources: &[AppResource],
-    own: &[Value],
+    app: &Verified,
 ) -> ArgoCall {
     let mut body = place.body();
     body["dryRun"] = json!(options.dry_run);
-    body["prune"] = json!(options.prune);
+    body["prune"] = json!(prunes(options, resources, &app.object));
     body["strategy"] = strategy(options);
     if !resources.is_empty() {
         body["resources"] = resources.iter().map(named).collect();
     }
+    if let Some(revisions) = &app.pin {
+        revisions.set_in_request(&mut body);
+    }
+    // options in the request replace the application's own
     if options.replace {
-        let mut items = own.to_vec();
-        items.push(json!("Replace=true"));
-        body["syncOptions"] = json!({"items": items});
+        body["syncOptions"] = json!({"items": sync_options(&app.object, true)});
+    }
+    // with `refresh`, a retry would drop the revision and take the newest commit
+    let retry = &app.object["spec"]["syncPolicy"]["retry"];
+    if retry["refresh"] == true {
+        body["retryStrategy"] = retry.clone();
+        body["retryStrategy"]["refresh"] = json!(false);
     }
     post(place, "sync", body)
+}
+
+/// Whether a sync is sent with prune. If the dialog listed nothing to prune, nothing can be pruned.
+pub(in crate::redbutton::exec) fn prunes(
+    options: SyncOptions,
+    selected: &[AppResource],
+    app: &Value,
+) -> bool {
+    let app = application(app, AppVia::Kubernetes);
+    let mut resources = app.resources.iter();
+    options.prune
+        && resources.any(|resource| {
+            resource.prune && !resource.hook && argocd::is_selected(selected, resource)
+        })
+}
+
+/// An application's own sync options, and Replace if that is asked for.
+pub(in crate::redbutton::exec) fn sync_options(app: &Value, replace: bool) -> Vec<Value> {
+    let own = app["spec"]["syncPolicy"]["syncOptions"].as_array();
+    let own = own.into_iter().flatten().cloned();
+    own.chain(replace.then(|| json!(REPLACE))).collect()
 }
 
 /// Hooks run, as with the tool; objects are made anew where that is asked for.
@@ -127,10 +165,10 @@ pub(in crate::redbutton) fn named(one: &AppResource) -> Value {
     out
 }
 
-pub(super) fn rollback(place: &Place, id: i64, dry_run: bool) -> ArgoCall {
+fn rollback(place: &Place, id: i64) -> ArgoCall {
     let mut body = place.body();
     body["id"] = json!(id);
-    body["dryRun"] = json!(dry_run);
+    body["dryRun"] = json!(false);
     body["prune"] = json!(false);
     post(place, "rollback", body)
 }
@@ -157,30 +195,22 @@ fn patch(place: &Place, patch: &Value) -> ArgoCall {
     }
 }
 
-/// The request of an action; `own` are the application's sync options.
+/// The request of an action.
 pub(super) fn call(
     verb: Verb,
     place: &Place,
     resources: &[AppResource],
-    own: &[Value],
+    app: &Verified,
 ) -> Option<ArgoCall> {
     Some(match verb {
-        Verb::Refresh | Verb::HardRefresh => {
-            let mut read = place.read();
-            let word = if verb == Verb::Refresh {
-                "normal"
-            } else {
-                "hard"
-            };
-            read.query.push(("refresh", word.into()));
-            read
-        }
-        Verb::Sync(options) => sync(place, options, resources, own),
+        Verb::Refresh => place.refresh("normal"),
+        Verb::HardRefresh => place.refresh("hard"),
+        Verb::Sync(options) => sync(place, options, resources, app),
         Verb::Terminate => ArgoCall {
             method: Method::DELETE,
             ..place.part("/operation")
         },
-        Verb::Rollback(id) => rollback(place, id, false),
+        Verb::Rollback(id) => rollback(place, id),
         Verb::AutoSync(on) => patch(place, &argocd::switch(on)),
         Verb::ApproveDeletion => patch(
             place,
@@ -198,8 +228,8 @@ pub(in crate::redbutton) fn now() -> String {
     Time::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
-/// The right that an action needs, as the API calls it.
-pub(super) const fn right(verb: Verb) -> &'static str {
+/// The permission that an action needs, as the API calls it.
+pub(super) const fn permission(verb: Verb) -> &'static str {
     match verb {
         Verb::Refresh | Verb::HardRefresh => "get",
         Verb::AutoSync(_) | Verb::ApproveDeletion => "update",
@@ -303,7 +333,7 @@ fn judged(status: StatusCode, body: &[u8]) -> Response {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{super::revisions::Revisions, *};
 
     fn place() -> Place {
         Place {
@@ -326,15 +356,15 @@ mod tests {
             replace: true,
             ..SyncOptions::default()
         };
-        let own = [json!("CreateNamespace=true")];
-        let call = sync(&place(), options, &[one], &own);
+        let policy = json!({"syncOptions": ["CreateNamespace=true"]});
+        let call = sync(&place(), options, &[one], &verified(&policy, None));
         assert_eq!(call.path, "/applications/drift/sync");
         assert_eq!(
             call.body,
             json!({"name": "drift", "appNamespace": "openshift-gitops", "project": "lab", "dryRun": false, "prune": false, "strategy": {"hook": {"force": true}}, "resources": [{"group": "", "kind": "ConfigMap", "name": "drift-config", "namespace": "lab-drift"}], "syncOptions": {"items": ["CreateNamespace=true", "Replace=true"]}})
         );
         // zero is a number of the history like any other
-        assert_eq!(rollback(&place(), 0, false).body["id"], 0);
+        assert_eq!(rollback(&place(), 0).body["id"], 0);
         let off = call_of(Verb::AutoSync(false));
         assert_eq!(
             off.body["patch"],
@@ -344,7 +374,30 @@ mod tests {
     }
 
     fn call_of(verb: Verb) -> ArgoCall {
-        call(verb, &place(), &[], &[]).unwrap()
+        call(verb, &place(), &[], &verified(&json!({}), None)).unwrap()
+    }
+
+    fn verified(policy: &Value, pin: Option<Revisions>) -> Verified {
+        Verified {
+            object: json!({"spec": {"syncPolicy": policy}}),
+            pin,
+            was_refreshed: true,
+            is_head: true,
+        }
+    }
+
+    #[test]
+    fn a_sync_cannot_reach_a_later_commit_or_prune_what_was_not_listed() {
+        let policy = json!({"retry": {"limit": 3, "refresh": true}});
+        let app = verified(&policy, Some(Revisions::Single("abc".into())));
+        let options = SyncOptions {
+            prune: true,
+            ..SyncOptions::default()
+        };
+        let body = sync(&place(), options, &[], &app).body;
+        assert_eq!(body["revision"], "abc");
+        assert_eq!(body["retryStrategy"], json!({"limit": 3, "refresh": false}));
+        assert_eq!(body["prune"], false);
     }
 
     #[test]

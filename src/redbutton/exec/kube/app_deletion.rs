@@ -16,7 +16,6 @@ use crate::{
             response::Response,
         },
         model::outcome::{ProgressFn, WaitResult},
-        planner::argocd::reference,
     },
     sources::argocd::application,
 };
@@ -48,7 +47,7 @@ pub(in crate::redbutton) async fn approved(
             "the deletion of {name} is approved; nothing waits for that now"
         )),
         Response::Rejected(_, why) | Response::Unknown(why) => WaitResult::Open(format!(
-            "the deletion of {name} is approved; what came of it could not be looked at: {why}"
+            "the deletion of {name} is approved; the result could not be read: {why}"
         )),
     }
 }
@@ -69,7 +68,7 @@ async fn gone(reader: &impl Looks, target: &Target, on_progress: ProgressFn<'_>)
             }
             Response::Ok(found) => still_there(&reader.left(&found).await),
             Response::Rejected(_, why) | Response::Unknown(why) => {
-                format!("it cannot be looked at: {why}")
+                format!("it cannot be read: {why}")
             }
         };
         let words = format!("the deletion of {name} is approved; {left}");
@@ -86,7 +85,7 @@ async fn gone(reader: &impl Looks, target: &Target, on_progress: ProgressFn<'_>)
 
 fn still_there(left: &[String]) -> String {
     match left {
-        [] => "what it managed is gone, and it goes next".into(),
+        [] => "its resources are gone, and it is deleted next".into(),
         left => format!("still there: {}", told(left, NAMED)),
     }
 }
@@ -99,6 +98,6 @@ pub(super) async fn left_of(writer: &KubeWriter, app: &Value) -> Vec<String> {
 }
 
 async fn is_left(writer: &KubeWriter, one: &AppResource) -> Option<String> {
-    let answer = writer.read(&reference(one)).await;
+    let answer = writer.read(&one.reference()).await;
     matches!(answer, Response::Ok(_)).then(|| format!("{} {}", one.kind, one.name))
 }

@@ -7,7 +7,11 @@ use crate::{
     domain::AppVia,
     redbutton::{
         DryRun, Plan, Target, Verb,
-        exec::argocd::request::{APPROVED, named, now, strategy},
+        exec::argocd::{
+            request::{APPROVED, named, now, prunes, strategy, sync_options},
+            revisions::Revisions,
+            verify::history_entry,
+        },
         planner::argocd,
     },
     sources::argocd::application,
@@ -15,6 +19,8 @@ use crate::{
 
 /// Who files an operation.
 const WHO: &str = "redbutton";
+/// The annotation that requests a refresh.
+pub(super) const REFRESH: &str = "argocd.argoproj.io/refresh";
 
 /// The call for an application; refused where it is not as it was shown.
 pub(super) fn call(
@@ -37,8 +43,8 @@ pub(super) fn call(
     let marked =
         |name: &str, value: Value| merged(json!({"metadata": {"annotations": {name: value}}}));
     Ok(match plan.verb {
-        Verb::Refresh => marked("argocd.argoproj.io/refresh", json!("normal")),
-        Verb::HardRefresh => marked("argocd.argoproj.io/refresh", json!("hard")),
+        Verb::Refresh => marked(REFRESH, json!("normal")),
+        Verb::HardRefresh => marked(REFRESH, json!("hard")),
         Verb::ApproveDeletion => marked(APPROVED, json!(now())),
         Verb::AutoSync(on) => merged(argocd::switch(on)),
         // on an idle application the phase would stay so for ever
@@ -59,61 +65,64 @@ pub(super) fn call(
 fn filed(own: &str, found: &Value, sync: Value) -> KubeCall {
     let meta = &found["metadata"];
     let operation = json!({"initiatedBy": {"username": WHO}, "sync": sync, "retry": {}});
-    let patch = json!([
-        {"op": "test", "path": "/metadata/uid", "value": meta["uid"]},
-        {"op": "test", "path": "/metadata/resourceVersion", "value": meta["resourceVersion"]},
-        {"op": "test", "path": "/operation", "value": null},
-        {"op": "add", "path": "/operation", "value": operation},
-    ]);
-    KubeCall::patch(own.to_owned(), STEPS, patch)
+    let mut steps = vec![
+        json!({"op": "test", "path": "/metadata/uid", "value": meta["uid"]}),
+        json!({"op": "test", "path": "/metadata/resourceVersion", "value": meta["resourceVersion"]}),
+        json!({"op": "test", "path": "/operation", "value": null}),
+        json!({"op": "add", "path": "/operation", "value": operation}),
+    ];
+    // The controller merges the new state into the last one and resumes from the result. The new
+    // operation would inherit its prune flag, and skip the resources that it had synced.
+    if found["status"]["operationState"].is_object() {
+        steps.push(json!({"op": "remove", "path": "/status/operationState"}));
+    }
+    KubeCall::patch(own.to_owned(), STEPS, steps.into())
 }
 
-/// What Argo CD's server would file.
+/// The `sync` of the operation. It always names its revisions: without them the controller takes the
+/// newest commit.
 fn operation(plan: &Plan, found: &Value) -> Result<Value, DryRun> {
-    let policy = &found["spec"]["syncPolicy"];
-    let mut options: Vec<Value> = policy["syncOptions"]
-        .as_array()
-        .cloned()
-        .unwrap_or_default();
+    let refused = |message: &str| DryRun::Refused(message.into());
     let mut sync = json!({});
-    match plan.verb {
-        Verb::Sync(asked) => {
-            if asked.replace {
-                options.push(json!("Replace=true"));
-            }
-            for (field, on) in [("dryRun", asked.dry_run), ("prune", asked.prune)] {
+    let (revisions, sources, replace) = match plan.verb {
+        Verb::Sync(options) => {
+            let prune = prunes(options, &plan.apps.resources, found);
+            for (field, on) in [("dryRun", options.dry_run), ("prune", prune)] {
                 if on {
                     sync[field] = json!(true);
                 }
             }
-            sync["syncStrategy"] = strategy(asked);
+            sync["syncStrategy"] = strategy(options);
             if !plan.apps.resources.is_empty() {
                 sync["resources"] = plan.apps.resources.iter().map(named).collect();
             }
+            // the spec may be newer than the comparison that was shown
+            let compared = &found["status"]["sync"];
+            (compared, &compared["comparedTo"], options.replace)
         }
         Verb::Rollback(id) => {
             if application(found, AppVia::Kubernetes).auto_sync.is_some() {
-                return Err(DryRun::Refused(
-                    "rollback cannot be initiated when auto-sync is enabled".into(),
+                return Err(refused(
+                    "rollback cannot be initiated when auto-sync is enabled",
                 ));
             }
-            let past = found["status"]["history"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .find(|past| past["id"].as_i64().unwrap_or(0) == id)
-                .ok_or_else(|| {
-                    DryRun::Refused(format!("its history has no deployment with id {id}"))
-                })?;
-            for field in ["revision", "revisions", "source", "sources"] {
-                if !past[field].is_null() {
-                    sync[field] = past[field].clone();
-                }
-            }
+            let entry = history_entry(found, id)
+                .ok_or_else(|| refused(&format!("its history has no deployment with id {id}")))?;
             sync["syncStrategy"] = json!({"apply": {}});
+            (entry, entry, false)
         }
-        _ => return Err(DryRun::Refused("applications have no such action".into())),
+        _ => return Err(refused("applications have no such action")),
+    };
+    Revisions::of(revisions)
+        .ok_or_else(|| refused("Argo CD names no revision to sync"))?
+        .set_in_operation(&mut sync);
+    if let Some(field) = ["sources", "source"]
+        .iter()
+        .find(|field| !sources[field].is_null())
+    {
+        sync[field] = sources[field].clone();
     }
+    let options = sync_options(found, replace);
     if !options.is_empty() {
         sync["syncOptions"] = json!(options);
     }

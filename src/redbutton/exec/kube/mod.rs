@@ -1,6 +1,7 @@
 //! The only client that writes to a cluster. It never retries, and an answer lost on the way is said
 //! to be lost.
 
+mod app_client;
 pub(super) mod app_deletion;
 pub(super) mod app_patch;
 mod blockers;
@@ -9,6 +10,7 @@ mod drain;
 pub(super) mod readiness;
 mod replacement;
 mod request;
+mod revert;
 mod send;
 pub(super) mod status;
 mod wait;
@@ -19,12 +21,15 @@ use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
 use super::{
-    argocd::operation::{Looks, done, dropped, watch_operation},
+    argocd::{
+        operation::{done, dropped, watch_operation},
+        verify::{self, Stage},
+    },
     audit::recorded,
     batch::{Executor, execute_plan},
 };
 use crate::{
-    domain::{AppVia, Kind, ObjectRef, Time},
+    domain::{AppVia, Kind, Time},
     journal::Journal,
     redbutton::{
         Confirmed, DryRun, Outcome, Plan, Stop, Target, Verb,
@@ -37,10 +42,12 @@ use crate::{
     },
     sources::kube::{ConnectError, KubeSettings, connect},
 };
-use app_deletion::{approved, left_of};
+use app_client::KubeApp;
+use app_deletion::approved;
 use drain::{empty, try_evictions};
 use replacement::maker;
 use request::{KubeCall, spec_patch};
+use revert::Change;
 use wait::Watched;
 
 /// An answer that takes longer is lost.
@@ -56,26 +63,6 @@ pub struct KubeWriter {
     stop: Stop,
     turns: Semaphore,
     most: Option<Duration>,
-}
-
-/// One object of the cluster, to be looked at again and again.
-struct At<'a> {
-    writer: &'a KubeWriter,
-    object: &'a ObjectRef,
-}
-
-impl Looks for At<'_> {
-    async fn look_again(&self) -> Response {
-        self.writer.read(self.object).await
-    }
-
-    async fn left(&self, app: &Value) -> Vec<String> {
-        left_of(self.writer, app).await
-    }
-
-    fn stop(&self) -> &Stop {
-        &self.writer.stop
-    }
 }
 
 impl KubeWriter {
@@ -116,6 +103,41 @@ impl KubeWriter {
 
     fn bound(&self, longest: Duration) -> Duration {
         self.most.map_or(longest, |most| most.min(longest))
+    }
+
+    /// Checks a plan before its dialog opens. Argo CD applications are refreshed first where that starts
+    /// nothing, and the findings are added to the plan. A plan that turns out to be outdated is refused:
+    /// see [`Plan::revised`].
+    pub async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
+        let targets = plan.targets.clone();
+        let clients = self.deploying_apps(&plan, &targets);
+        let (plan, checked) = verify::preflight(&clients, plan).await;
+        let result = match checked {
+            // a typed command goes to Argo CD's API, so a dry run of the patch would say nothing
+            Ok(()) if plan.runs_as_typed && plan.verb.deploys() => DryRun::None,
+            Ok(()) => self.dry_run(&plan).await,
+            Err(objection) => objection,
+        };
+        (plan, result)
+    }
+
+    /// Checks the applications of a typed command right before it runs.
+    pub(crate) async fn recheck(&self, plan: &Plan) -> Result<(), DryRun> {
+        verify::before_running(&self.deploying_apps(plan, &plan.targets), plan).await
+    }
+
+    /// The targets of a plan that makes Argo CD apply manifests; none for any other plan.
+    fn deploying_apps<'a>(&'a self, plan: &Plan, targets: &'a [Target]) -> Vec<KubeApp<'a>> {
+        let count = if plan.verb.deploys() {
+            plan.apps.shown.len()
+        } else {
+            0
+        };
+        targets
+            .iter()
+            .take(count)
+            .map(|target| self.at(target))
+            .collect()
     }
 
     /// Tries a plan without doing it.
@@ -237,11 +259,7 @@ impl KubeWriter {
 
     /// The target as it is now.
     async fn current(&self, target: &Target) -> Result<Value, DryRun> {
-        match self.read(&target.object).await {
-            Response::Ok(found) => Ok(found),
-            Response::Rejected(_, message) => Err(DryRun::Refused(message)),
-            Response::Unknown(message) => Err(DryRun::Unknown(message)),
-        }
+        self.read(&target.object).await.into_result()
     }
 
     /// The target, provided that it has not changed since the plan was made.
@@ -251,8 +269,8 @@ impl KubeWriter {
         Ok(found)
     }
 
-    const fn at<'a>(&'a self, target: &'a Target) -> At<'a> {
-        At {
+    const fn at<'a>(&'a self, target: &'a Target) -> KubeApp<'a> {
+        KubeApp {
             writer: self,
             object: &target.object,
         }
@@ -285,7 +303,13 @@ impl Executor for KubeWriter {
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
         let (verb, target) = (plan.verb, &plan.targets[nth]);
-        let call = match self.prepared(plan, nth, target).await {
+        let prepared = async {
+            if let Some(app) = self.deploying_apps(plan, &plan.targets).get(nth) {
+                verify::before_sending(app, plan, nth, Stage::Sending).await?;
+            }
+            self.prepared(plan, nth, target).await
+        };
+        let call = match prepared.await {
             Ok(call) => call,
             Err(why) => return WaitResult::Failed(format!("{}; nothing was done", why.words())),
         };
@@ -311,6 +335,7 @@ impl Executor for KubeWriter {
             }
         };
         let made = call.made(&answer);
+        let change = Change::of(plan, target);
         let end = match verb.spec().completion {
             Completion::Object(_) if moves => {
                 self.watch(
@@ -321,6 +346,7 @@ impl Executor for KubeWriter {
             }
             Completion::Object(condition) => {
                 let watched = Watched::new(condition, target, made.as_ref())
+                    .after(change.clone())
                     .with_instance(instance)
                     .with_maker(maker);
                 self.watch(&watched, on_progress).await
@@ -336,7 +362,8 @@ impl Executor for KubeWriter {
         };
         match end {
             WaitResult::Reached(words) => {
-                WaitResult::Reached(self.summed_up(plan, target, made, words).await)
+                let done = self.summed_up(plan, target, made, words).await;
+                self.after_self_heal(&change, done, on_progress).await
             }
             end => end,
         }

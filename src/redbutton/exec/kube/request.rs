@@ -11,7 +11,7 @@ use crate::{
 pub(super) const MACHINES: &str = "/apis/subresources.kubevirt.io/v1";
 
 const JSON: &str = "application/json";
-const MERGE: &str = "application/merge-patch+json";
+pub(super) const MERGE: &str = "application/merge-patch+json";
 /// A patch as a list of steps (RFC 6902).
 pub(super) const STEPS: &str = "application/json-patch+json";
 

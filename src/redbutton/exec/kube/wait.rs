@@ -9,6 +9,7 @@ use super::{
     readiness::{has_ended, has_replicas, job, machine, rolled_out},
     replacement::replacement,
     request::instance_of,
+    revert::Change,
     status,
 };
 use crate::{
@@ -61,6 +62,8 @@ impl Condition {
 pub(super) struct Watched {
     wanted: Condition,
     target: Target,
+    /// The change that has to hold meanwhile.
+    change: Option<Change>,
     /// Identity of the machine's instance before; empty where none ran.
     instance: String,
     /// Who makes the pod anew that goes.
@@ -77,9 +80,15 @@ impl Watched {
         Self {
             wanted,
             target: target.clone(),
+            change: None,
             instance: String::new(),
             maker: None,
         }
+    }
+
+    pub(super) fn after(mut self, change: Change) -> Self {
+        self.change = Some(change);
+        self
     }
 
     pub(super) fn with_maker(mut self, maker: Option<ObjectRef>) -> Self {
@@ -191,6 +200,11 @@ impl KubeWriter {
     }
 
     async fn stand(&self, watched: &Watched, found: &Value) -> Progress {
+        if let Some(change) = &watched.change
+            && let Some(message) = change.reverted(found)
+        {
+            return Progress::Lost(message);
+        }
         let reached = match watched.wanted {
             Condition::Accepted => true,
             // whatever else is true of it, it is still there
@@ -252,6 +266,7 @@ impl KubeWriter {
         let at_once = Watched {
             wanted: Condition::Accepted,
             target: target.clone(),
+            change: None,
             instance: String::new(),
             maker: None,
         };

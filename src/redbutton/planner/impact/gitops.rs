@@ -2,7 +2,7 @@
 
 use super::ImpactContext;
 use crate::{
-    domain::{App, Meta, SyncStatus},
+    domain::{App, Meta, ObjectRef, SyncStatus},
     redbutton::{Fact, Plan, Verb, Weight},
 };
 
@@ -27,6 +27,7 @@ const fn drift(verb: Verb) -> Drift {
     match verb {
         verb if verb.takes_away() => Drift::Gone,
         Verb::Scale(_) => Drift::Field("the number of replicas"),
+        Verb::AutoSync(_) => Drift::Field("the sync policy"),
         Verb::Expand(_) => Drift::Size,
         Verb::Suspend | Verb::Resume => Drift::Switch("the field suspend"),
         Verb::Start | Verb::Stop => Drift::Switch("the run strategy"),
@@ -50,7 +51,12 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
         let (weight, does) = held(plan.verb, app, differs);
         let text = format!("Argo CD app {} manages this{does}", app.meta.key.name);
         let common = format!("are managed by Argo CD{does}");
-        plan.impact.push(Fact::new(weight, text).of_several(common));
+        let mut fact = Fact::new(weight, text).of_several(common);
+        if app.auto_sync.is_some_and(|auto| auto.self_heal) {
+            let object = ObjectRef::new(kind, &meta.key.namespace, &meta.key.name);
+            fact = fact.healed_by(object, app.reference());
+        }
+        plan.impact.push(fact);
     }
     let place = place(cx, app);
     if let Some(way) = way(plan.verb).filter(|_| own && !place.is_empty()) {

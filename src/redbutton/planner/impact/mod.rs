@@ -1,6 +1,6 @@
 //! What a change does to everything around, worked out of the inventory.
 
-pub(in crate::redbutton) mod argocd;
+mod argocd;
 mod autoscaler;
 mod backup;
 mod cascade;
@@ -88,7 +88,7 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
     if deletes_dependents(plan.verb, object) {
         cascade::of_target(plan, cx, &object.reference());
     }
-    if !plan.verb.is_of_apps() {
+    if !plan.verb.is_of_apps() || matches!(plan.verb, Verb::AutoSync(_)) {
         gitops::of_git(plan, cx, object.kind(), object.meta());
     }
     if let Verb::RemoveFinalizers(which) = plan.verb {

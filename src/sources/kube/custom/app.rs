@@ -167,13 +167,16 @@ impl Translator {
     }
 
     fn deployed(&mut self, one: Json<'_>) -> Deployed {
+        let sources = [one.at("source")].into_iter().chain(one.list("sources"));
+        let paths = sources.map(|source| source.text("path"));
+        let paths: Vec<&str> = paths.filter(|path| !path.is_empty()).collect();
         Deployed {
             id: one.int("id"),
             revision: self.revision_of(one),
             at: one.time("deployedAt"),
             by: self.text(one.text("initiatedBy.username")),
             automated: one.flag("initiatedBy.automated"),
-            path: self.text(one.text("source.path")),
+            path: self.text(&paths.join(", ")),
         }
     }
 }

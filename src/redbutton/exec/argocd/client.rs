@@ -1,0 +1,139 @@
+//! Reads one application, and checks permissions and sync windows, through Argo CD's API.
+
+use serde_json::Value;
+
+use super::{
+    operation::Looks,
+    request::{ArgoCall, Place, Sender, permission},
+    revisions::Revisions,
+    verify::AppClient,
+};
+use crate::{
+    domain::AppVia,
+    redbutton::{DryRun, Fact, Plan, Shown, Stop, Verb, Weight, exec::response::Response},
+};
+
+pub(super) struct ApiApp<'a> {
+    pub sender: &'a Sender,
+    pub place: Place,
+    pub stop: &'a Stop,
+}
+
+impl Looks for ApiApp<'_> {
+    async fn look_again(&self) -> Response {
+        self.sender.send(&self.place.read()).await
+    }
+
+    async fn left(&self, _: &Value) -> Vec<String> {
+        let Response::Ok(tree) = self.sender.send(&self.place.part("/resource-tree")).await else {
+            return Vec::new();
+        };
+        let nodes = tree["nodes"].as_array().into_iter().flatten();
+        // dependents are deleted with their owners
+        nodes
+            .filter(|node| node["parentRefs"].is_null())
+            .map(|node| format!("{} {}", field(node, "kind"), field(node, "name")))
+            .collect()
+    }
+
+    fn stop(&self) -> &Stop {
+        self.stop
+    }
+}
+
+impl AppClient for ApiApp<'_> {
+    const VIA: AppVia = AppVia::Api;
+
+    async fn refresh(&self, _: &Value) -> Response {
+        self.sender.send(&self.place.refresh("normal")).await
+    }
+
+    async fn manifests(&self, at: Option<&Revisions>) -> Option<Response> {
+        let mut call = self.place.part("/manifests");
+        match at {
+            Some(revisions) => call.query.extend(revisions.query()),
+            // the cached head of a branch is up to three minutes old
+            None => call.query.push(("noCache", "true".into())),
+        }
+        Some(self.sender.send(&call).await)
+    }
+
+    async fn permits(&self, plan: &Plan, nth: usize) -> Result<Vec<Fact>, DryRun> {
+        let shown = &plan.apps.shown[nth];
+        // a typed command has a login of its own
+        let mut facts = if plan.runs_as_typed {
+            Vec::new()
+        } else {
+            self.permissions(plan.verb, shown).await?
+        };
+        if matches!(plan.verb, Verb::Sync(_) | Verb::Rollback(_)) {
+            facts.extend(self.sync_windows().await?);
+        }
+        Ok(facts)
+    }
+}
+
+impl ApiApp<'_> {
+    async fn get(&self, path: String) -> Result<Value, DryRun> {
+        self.sender.send(&ArgoCall::get(path)).await.into_result()
+    }
+
+    async fn is_denied(&self, action: &str, subject: &str) -> Result<bool, DryRun> {
+        let path = format!("/account/can-i/applications/{action}/{subject}");
+        Ok(self.get(path).await?["value"] == "no")
+    }
+
+    async fn permissions(&self, verb: Verb, shown: &Shown) -> Result<Vec<Fact>, DryRun> {
+        let user = self.get("/session/userinfo".into()).await?;
+        if user["loggedIn"] != true {
+            return Err(DryRun::Refused(
+                "not logged in: the token is expired, revoked, or for another server".into(),
+            ));
+        }
+        let (name, action) = (field(&user, "username"), permission(verb));
+        let subject = format!("{}/{}", self.place.project, shown.named);
+        if self.is_denied(action, &subject).await? {
+            return Err(DryRun::Refused(format!(
+                "permission denied: {name} may not {action} {subject}"
+            )));
+        }
+        let text = format!("Argo CD knows you as {name}, who may {action} {subject}");
+        let several = format!("allow you to {action}: Argo CD knows you as {name}");
+        let mut facts = vec![Fact::new(Weight::Plain, text).of_several(several)];
+        if matches!(verb, Verb::Sync(_)) && self.is_denied("override", &subject).await? {
+            let text = "whether this server needs the override permission, which you lack, to pin a revision: if so, Git is checked again and the sync is sent unpinned";
+            facts.push(Fact::new(Weight::Unknown, text));
+        }
+        Ok(facts)
+    }
+
+    /// Refuses if a sync window blocks manual syncs.
+    async fn sync_windows(&self) -> Result<Option<Fact>, DryRun> {
+        let windows = match self.sender.send(&self.place.part("/syncwindows")).await {
+            Response::Ok(windows) => windows,
+            Response::Unknown(err) => return Err(DryRun::Unknown(err)),
+            Response::Rejected(_, err) => {
+                let text = format!("sync windows could not be read: {err}");
+                return Ok(Some(Fact::new(Weight::Unknown, text)));
+            }
+        };
+        if windows["canSync"] == true {
+            return Ok(None);
+        }
+        let describe = |window: &Value| {
+            let [kind, schedule, duration] =
+                ["kind", "schedule", "duration"].map(|name| field(window, name));
+            format!("{kind} at {schedule} for {duration}")
+        };
+        let active = windows["activeWindows"].as_array().into_iter().flatten();
+        let active: Vec<String> = active.map(describe).collect();
+        Err(DryRun::Refused(format!(
+            "blocked by a sync window: {}",
+            active.join(", ")
+        )))
+    }
+}
+
+fn field<'v>(object: &'v Value, name: &str) -> &'v str {
+    object[name].as_str().unwrap_or_default()
+}

@@ -1,0 +1,116 @@
+//! The rendered manifests of one revision, as Argo CD's API returns them.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::redbutton::model::app_preview::{
+    Effect, FORCE, Hazard, Manifests, REPLACE, SYNC_OPTIONS, lists,
+};
+
+/// Each manifest as JSON text. Argo CD has masked the values of Secrets.
+#[derive(PartialEq, Eq)]
+pub(super) struct Rendered(BTreeSet<String>);
+
+impl Rendered {
+    pub fn of(response: &Value) -> Self {
+        let all = response["manifests"].as_array().into_iter().flatten();
+        Self(all.filter_map(Value::as_str).map(str::to_owned).collect())
+    }
+
+    fn objects(&self) -> impl Iterator<Item = Value> {
+        let texts = self.0.iter();
+        texts.filter_map(|text| serde_json::from_str(text).ok())
+    }
+
+    fn names(&self) -> BTreeSet<String> {
+        let name = |object: Value| {
+            let (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
+            format!("{kind} {name}")
+        };
+        self.objects().map(name).collect()
+    }
+
+    /// Kind and name of each manifest that `newer` no longer has.
+    pub fn removed_in(&self, newer: &Self) -> Vec<String> {
+        self.names().difference(&newer.names()).cloned().collect()
+    }
+
+    /// The manifests that can delete something. `forced` says that the whole sync uses force.
+    pub fn hazards(&self, forced: bool) -> Manifests {
+        let mut hazards = Vec::new();
+        for object in self.objects() {
+            let meta = &object["metadata"];
+            hazards.extend(effects(&object, forced).map(|effect| Hazard {
+                kind: text(&object["kind"]).into(),
+                namespace: text(&meta["namespace"]).into(),
+                name: text(&meta["name"]).into(),
+                effect,
+            }));
+        }
+        hazards.sort();
+        if hazards.is_empty() {
+            Manifests::Plain
+        } else {
+            Manifests::Hazards(hazards)
+        }
+    }
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn effects(object: &Value, forced: bool) -> impl Iterator<Item = Effect> + use<> {
+    let options = text(&object["metadata"]["annotations"][SYNC_OPTIONS]);
+    let force = lists(options, FORCE);
+    // without force, a replace is an update
+    let replace = lists(options, REPLACE) && (force || forced);
+    let spec = &object["spec"];
+    let number = |value: &Value| i32::try_from(value.as_i64()?).ok();
+    let scales = object["kind"] == "StatefulSet"
+        && spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete";
+    let start = number(&spec["ordinals"]["start"]).unwrap_or(0);
+    let replicas = number(&spec["replicas"]).filter(|_| scales);
+    [
+        force.then_some(Effect::Force),
+        replace.then_some(Effect::Replace),
+        replicas.map(|replicas| Effect::KeepsOrdinals {
+            start,
+            end: start.saturating_add(replicas),
+        }),
+    ]
+    .into_iter()
+    .flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn effects_of(object: &Value, forced: bool) -> Vec<Effect> {
+        effects(object, forced).collect()
+    }
+
+    #[test]
+    fn replace_is_a_hazard_only_with_force() {
+        let with = |options: &str| json!({"metadata": {"annotations": {SYNC_OPTIONS: options}}});
+        assert_eq!(effects_of(&with("Replace=true"), false), []);
+        assert_eq!(effects_of(&with("Replace=true"), true), [Effect::Replace]);
+        assert_eq!(
+            effects_of(&with("Replace=true, Force=true"), false),
+            [Effect::Force, Effect::Replace]
+        );
+    }
+
+    #[test]
+    fn a_stateful_set_is_a_hazard_only_if_it_deletes_pvcs_on_scale_down() {
+        let with = |policy: &str| json!({"kind": "StatefulSet", "spec": {"replicas": 2, "ordinals": {"start": 1}, "persistentVolumeClaimRetentionPolicy": {"whenScaled": policy}}});
+        assert_eq!(effects_of(&with("Retain"), false), []);
+        assert_eq!(
+            effects_of(&with("Delete"), false),
+            [Effect::KeepsOrdinals { start: 1, end: 3 }]
+        );
+    }
+}

@@ -1,0 +1,426 @@
+//! Checks that an action deploys what its dialog shows: once before the dialog opens, and again right
+//! before the request is sent.
+//!
+//! Nothing here starts an operation. An application with auto-sync is never refreshed, because that
+//! would make Argo CD deploy, and perhaps prune, whatever was pushed since the last comparison.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use futures::{StreamExt, stream};
+use serde_json::Value;
+
+use super::{
+    manifests::Rendered,
+    operation::Looks,
+    revisions::{Revisions, sources},
+};
+use crate::{
+    domain::{App, AppVia, SyncStatus, told},
+    redbutton::{
+        DryRun, Fact, Plan, Verb, Weight,
+        exec::response::Response,
+        model::{
+            app_preview::{FORCE, Manifests, Preview},
+            app_snapshot::changed_since_shown,
+            batch::{self, ObjectImpact},
+        },
+    },
+    sources::argocd::application,
+};
+
+/// Applications that are checked at the same time.
+const AT_ONCE: usize = 8;
+/// Removed manifests that a refusal names.
+const NAMED: usize = 8;
+
+/// Access to one application, through the API or through Kubernetes.
+pub(in crate::redbutton::exec) trait AppClient: Looks {
+    const VIA: AppVia;
+
+    /// Makes Argo CD compare it with the newest commit, and returns it afterwards.
+    fn refresh(&self, app: &Value) -> impl Future<Output = Response> + Send;
+
+    /// Its manifests at these revisions, or at the newest ones. `None` without the API.
+    fn manifests(&self, at: Option<&Revisions>) -> impl Future<Output = Option<Response>> + Send;
+
+    /// Checks that only this client can make before the dialog opens. Returns lines for the dialog.
+    fn permits(
+        &self,
+        plan: &Plan,
+        nth: usize,
+    ) -> impl Future<Output = Result<Vec<Fact>, DryRun>> + Send;
+}
+
+/// When the check is made.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::redbutton::exec) enum Stage {
+    Opening,
+    Sending,
+    /// Before sending, after Argo CD has refused to take a revision.
+    SendingUnpinned,
+}
+
+/// An application that is as its plan shows it.
+pub(in crate::redbutton::exec) struct Verified {
+    pub object: Value,
+    /// The revisions that a sync is pinned to.
+    pub pin: Option<Revisions>,
+    pub was_refreshed: bool,
+    /// Whether the compared revision was found to match the newest commit.
+    pub is_head: bool,
+}
+
+/// Why an action cannot go ahead.
+struct Objection {
+    result: DryRun,
+    /// The state to make the plan again from.
+    latest: Option<Box<(App, Manifests)>>,
+}
+
+impl From<DryRun> for Objection {
+    fn from(result: DryRun) -> Self {
+        Self {
+            result,
+            latest: None,
+        }
+    }
+}
+
+/// Checks every application of a plan before its dialog opens, and adds what was found to the plan.
+pub(in crate::redbutton::exec) async fn preflight(
+    clients: &[impl AppClient],
+    mut plan: Plan,
+) -> (Plan, Result<(), DryRun>) {
+    for (command, shown) in plan.commands.iter_mut().zip(&mut plan.apps.shown) {
+        let pin = std::mem::take(&mut shown.standing.preview.pin);
+        if let Some(unpinned) = command.strip_suffix(&pin) {
+            *command = unpinned.to_owned();
+        }
+    }
+    let checks: Vec<_> = (clients.iter().enumerate())
+        .map(|(nth, client)| check_before_dialog(client, &plan, nth))
+        .collect();
+    let checked: Vec<_> = stream::iter(checks).buffered(AT_ONCE).collect().await;
+    let (mut result, mut impacts) = (Ok(()), Vec::new());
+    for (nth, check) in checked.into_iter().enumerate() {
+        let mut facts = Vec::new();
+        match check {
+            Ok((verified, permitted)) => {
+                facts = permitted;
+                facts.extend(guarantees(&plan, nth, &verified));
+                record(&mut plan, nth, &verified);
+            }
+            Err(objection) => {
+                plan.apps.shown[nth].standing.preview.latest = objection.latest;
+                // a refusal keeps the gate shut, so it outranks a missing answer
+                if !matches!(result, Err(DryRun::Refused(_))) {
+                    result = Err(objection.result);
+                }
+            }
+        }
+        let name = plan.targets[nth].object.key.to_string();
+        impacts.push(ObjectImpact { name, facts });
+    }
+    plan.impact.extend(batch::together(&impacts));
+    plan.sort();
+    (plan, result)
+}
+
+async fn check_before_dialog(
+    client: &impl AppClient,
+    plan: &Plan,
+    nth: usize,
+) -> Result<(Verified, Vec<Fact>), Objection> {
+    let permitted = client.permits(plan, nth).await?;
+    Ok((check(client, plan, nth, Stage::Opening).await?, permitted))
+}
+
+/// Checks one application right before the request for it is sent.
+pub(in crate::redbutton::exec) async fn before_sending(
+    client: &impl AppClient,
+    plan: &Plan,
+    nth: usize,
+    stage: Stage,
+) -> Result<Verified, DryRun> {
+    let checked = check(client, plan, nth, stage).await;
+    checked.map_err(|objection| objection.result)
+}
+
+/// Checks every application right before a typed command runs.
+pub(in crate::redbutton::exec) async fn before_running(
+    clients: &[impl AppClient],
+    plan: &Plan,
+) -> Result<(), DryRun> {
+    for (nth, client) in clients.iter().enumerate() {
+        before_sending(client, plan, nth, Stage::Sending).await?;
+    }
+    Ok(())
+}
+
+fn preview(plan: &Plan, nth: usize) -> &Preview {
+    &plan.apps.shown[nth].standing.preview
+}
+
+async fn check<C: AppClient>(
+    client: &C,
+    plan: &Plan,
+    nth: usize,
+    stage: Stage,
+) -> Result<Verified, Objection> {
+    let (target, shown) = (&plan.targets[nth], &plan.apps.shown[nth]);
+    let preview = preview(plan, nth);
+    let mut object = client.look_again().await.into_result()?;
+    target.check_identity(&object)?;
+    let is_pinned = match plan.verb {
+        Verb::Sync(_) => can_pin(plan, preview, &object, C::VIA, stage),
+        verb => matches!(verb, Verb::Rollback(_)),
+    };
+    let mut was_refreshed = false;
+    if plan.verb.deploys() && may_refresh(&object) && (stage == Stage::Opening || !is_pinned) {
+        match client.refresh(&object).await {
+            // a typed command has a login of its own, and the pin makes it safe without a refresh
+            Response::Rejected(403, _) if plan.runs_as_typed && is_pinned => {}
+            response => (object, was_refreshed) = (response.into_result()?, true),
+        }
+        target.check_identity(&object)?;
+    }
+    let unchanged = shown.check(target, &object, C::VIA, plan.verb);
+    if !plan.verb.deploys() || (unchanged.is_err() && stage != Stage::Opening) {
+        unchanged?;
+        return Ok(Verified {
+            object,
+            pin: None,
+            was_refreshed,
+            is_head: was_refreshed,
+        });
+    }
+    let app = application(&object, C::VIA);
+    let compared = Revisions::compared(&object).filter(|_| app.sync != SyncStatus::Unknown);
+    let syncs_compared = matches!(plan.verb, Verb::Sync(_)) && !preview.typed.other_manifests;
+    let mut is_head = was_refreshed;
+    if syncs_compared {
+        let compared = compared.as_ref().ok_or_else(|| not_compared(&app))?;
+        if !is_pinned && !was_refreshed {
+            is_head = check_head(client, compared).await?;
+        }
+    }
+    let manifests = read_manifests(client, plan, preview, &object, &app).await;
+    let unchanged = unchanged.and_then(|()| {
+        if stage != Stage::Opening && preview.spec.is_some_and(|spec| spec != spec_hash(&object)) {
+            Err(changed_since_shown("its settings"))
+        } else if !manifests.is_like(&preview.manifests) {
+            Err(changed_since_shown("what its manifests delete"))
+        } else {
+            Ok(())
+        }
+    });
+    match unchanged {
+        Ok(()) => Ok(Verified {
+            object,
+            pin: compared.filter(|_| syncs_compared && is_pinned),
+            was_refreshed,
+            is_head,
+        }),
+        Err(result) => Err(Objection {
+            result,
+            latest: Some(Box::new((app, manifests))),
+        }),
+    }
+}
+
+fn has_auto_sync(object: &Value) -> bool {
+    let automated = &object["spec"]["syncPolicy"]["automated"];
+    automated.is_object() && automated["enabled"] != false
+}
+
+/// Whether a refresh changes nothing but the comparison. The source hydrator would push a commit.
+fn may_refresh(object: &Value) -> bool {
+    !has_auto_sync(object)
+        && object["spec"]["sourceHydrator"].is_null()
+        && object["operation"].is_null()
+}
+
+/// Whether a sync can name its revisions.
+fn can_pin(plan: &Plan, preview: &Preview, object: &Value, via: AppVia, stage: Stage) -> bool {
+    if stage == Stage::SendingUnpinned || preview.typed.other_manifests {
+        return false;
+    }
+    if plan.runs_as_typed {
+        // the command takes revisions for one application only
+        let has_flags = match stage {
+            Stage::Opening => plan.targets.len() == 1,
+            Stage::Sending | Stage::SendingUnpinned => !preview.pin.is_empty(),
+        };
+        if !has_flags {
+            return false;
+        }
+    } else if via == AppVia::Kubernetes {
+        return true;
+    }
+    // with auto-sync on, the API takes no other revision than the one in the spec
+    !has_auto_sync(object)
+        || matches!(plan.verb, Verb::Sync(options) if options.dry_run)
+        || Revisions::compared(object).is_some_and(|compared| compared.are_targets_of(object))
+}
+
+fn not_compared(app: &App) -> DryRun {
+    let cause = app
+        .error()
+        .map_or("its sync status is Unknown", |error| &error.message);
+    DryRun::Refused(format!("Argo CD cannot compare it with Git: {cause}"))
+}
+
+/// Refuses if the newest commit has other manifests than the compared one. Unlike a refresh, this does
+/// not wake auto-sync. Returns whether the check could be made.
+async fn check_head(client: &impl AppClient, compared: &Revisions) -> Result<bool, DryRun> {
+    // In this order: rendering the head fills the cache, so that a chart with random values is equal
+    // to itself if the commit is the same.
+    let (Some(head), Some(shown)) = (
+        client.manifests(None).await,
+        client.manifests(Some(compared)).await,
+    ) else {
+        return Ok(false);
+    };
+    let head = Rendered::of(&head.into_result()?);
+    let shown = Rendered::of(&shown.into_result()?);
+    if head == shown {
+        return Ok(true);
+    }
+    let removed = match shown.removed_in(&head).as_slice() {
+        [] => String::new(),
+        removed => format!(" and no longer has {}", told(removed, NAMED)),
+    };
+    Err(DryRun::Refused(format!(
+        "Git has changed since revision {}{removed}. Refresh the application, which lets auto-sync deploy that change, or turn auto-sync off first",
+        compared.short()
+    )))
+}
+
+/// What the manifests that the action deploys can delete.
+async fn read_manifests(
+    client: &impl AppClient,
+    plan: &Plan,
+    preview: &Preview,
+    object: &Value,
+    app: &App,
+) -> Manifests {
+    let (holder, forced) = match plan.verb {
+        Verb::Sync(options) if options.dry_run => return Manifests::Plain,
+        Verb::Rollback(id) => match history_entry(object, id) {
+            Some(entry) => (entry, false),
+            None => return Manifests::Plain,
+        },
+        // the plan already assumes the worst of these
+        _ if preview.typed.other_manifests || app.sync == SyncStatus::Unknown => {
+            return Manifests::Plain;
+        }
+        verb => (
+            &object["status"]["sync"],
+            matches!(verb, Verb::Sync(options) if options.force),
+        ),
+    };
+    let Some(revisions) = Revisions::of(holder) else {
+        return Manifests::Unknown("Argo CD names no revision".into());
+    };
+    let is_rollback = matches!(plan.verb, Verb::Rollback(_));
+    match client.manifests(Some(&revisions)).await {
+        None => Manifests::Plain,
+        // the API renders a revision with today's source settings
+        Some(_) if is_rollback && !have_same_sources(holder, &object["spec"]) => {
+            Manifests::Unknown("that revision was deployed with other source settings".into())
+        }
+        Some(Response::Ok(response)) => {
+            let forced = forced || app.sync_options.iter().any(|option| **option == *FORCE);
+            Rendered::of(&response).hazards(forced)
+        }
+        Some(Response::Rejected(_, err) | Response::Unknown(err)) => {
+            Manifests::Unknown(format!("the manifests could not be read ({err})"))
+        }
+    }
+}
+
+/// An entry of `status.history`. Argo CD leaves out an id of 0.
+pub(in crate::redbutton::exec) fn history_entry(object: &Value, id: i64) -> Option<&Value> {
+    let mut history = object["status"]["history"].as_array()?.iter();
+    history.find(|entry| entry["id"].as_i64().unwrap_or(0) == id)
+}
+
+fn have_same_sources(entry: &Value, spec: &Value) -> bool {
+    let without_revision = |source: &Value| {
+        let mut fields = source.as_object().cloned().unwrap_or_default();
+        fields.shift_remove("targetRevision");
+        fields
+    };
+    let then = sources(entry).iter().map(without_revision);
+    then.eq(sources(spec).iter().map(without_revision))
+}
+
+fn spec_hash(object: &Value) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    object["spec"].hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Keeps what the check before sending compares with, and shows the pin in the command.
+fn record(plan: &mut Plan, nth: usize, verified: &Verified) {
+    let preview = &mut plan.apps.shown[nth].standing.preview;
+    preview.spec = Some(spec_hash(&verified.object));
+    let flags = verified.pin.as_ref().and_then(Revisions::flags);
+    if let Some((command, flags)) = plan.commands.get_mut(nth).zip(flags) {
+        command.push_str(&flags);
+        preview.pin = flags;
+    }
+}
+
+/// Lines that say what is guaranteed, and which race remains.
+fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<Fact> {
+    let object = &verified.object;
+    let revision = Revisions::compared(object).map_or_else(String::new, |all| all.short());
+    let mut facts = Vec::new();
+    match (plan.verb, &verified.pin) {
+        (Verb::Sync(_), _) if preview(plan, nth).typed.other_manifests => {}
+        (Verb::Sync(_), Some(_)) => {
+            let text = format!("pinned to revision {revision}: this sync applies no later commit");
+            let several = "are pinned to the revision that was compared";
+            facts.push(Fact::new(Weight::Plain, text).of_several(several));
+        }
+        (Verb::Sync(_), None) if !verified.is_head => {
+            let text = "the newest commit is synced: without Argo CD's API it can be neither pinned nor checked";
+            facts.push(Fact::new(Weight::Caution, text));
+        }
+        (Verb::Sync(_), None) => {
+            let text = format!(
+                "revision {revision} cannot be pinned: Git is checked again before sending, but a commit pushed in the moment after that check would be applied"
+            );
+            let several = "cannot be pinned to a revision: a commit pushed right after the last check would be applied";
+            facts.push(Fact::new(Weight::Caution, text).of_several(several));
+        }
+        (Verb::AutoSync(true), _) => {
+            let text = format!(
+                "revision {revision} is checked again before sending; every later commit is deployed without confirmation"
+            );
+            let several = "deploy every later commit without confirmation";
+            facts.push(Fact::new(Weight::Caution, text).of_several(several));
+        }
+        _ => {}
+    }
+    if matches!(plan.verb, Verb::Sync(_)) && !verified.was_refreshed && has_auto_sync(object) {
+        let prunes = object["spec"]["syncPolicy"]["automated"]["prune"] == true;
+        let acts = if prunes {
+            "deploys and prunes"
+        } else {
+            "deploys"
+        };
+        let text = format!(
+            "not refreshed, because auto-sync is on: it {acts} newer commits by itself, also right after this sync"
+        );
+        facts.push(Fact::new(Weight::Caution, text));
+    }
+    if matches!(plan.verb, Verb::Sync(options) if !options.dry_run)
+        || matches!(plan.verb, Verb::Rollback(_))
+    {
+        let text = "whether the cluster accepts each manifest: no dry-run sync is sent";
+        facts.push(Fact::new(Weight::Unknown, text));
+    }
+    facts
+}

@@ -1,0 +1,80 @@
+//! Reads and refreshes one Application through its Kubernetes object.
+
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use super::{
+    app_deletion::left_of,
+    app_patch::REFRESH,
+    request::{KubeCall, MERGE, path},
+};
+use crate::{
+    domain::{AppVia, ObjectRef},
+    redbutton::{
+        DryRun, Fact, KubeWriter, Plan, Stop,
+        exec::{
+            argocd::{operation::Looks, revisions::Revisions, verify::AppClient},
+            response::Response,
+        },
+    },
+};
+
+/// Time between two reads while a refresh is pending.
+const POLL: Duration = Duration::from_millis(200);
+
+pub(super) struct KubeApp<'a> {
+    pub writer: &'a KubeWriter,
+    pub object: &'a ObjectRef,
+}
+
+impl Looks for KubeApp<'_> {
+    async fn look_again(&self) -> Response {
+        self.writer.read(self.object).await
+    }
+
+    async fn left(&self, app: &Value) -> Vec<String> {
+        left_of(self.writer, app).await
+    }
+
+    fn stop(&self) -> &Stop {
+        &self.writer.stop
+    }
+}
+
+impl AppClient for KubeApp<'_> {
+    const VIA: AppVia = AppVia::Kubernetes;
+
+    /// Sets the refresh annotation, which the controller removes when it has compared.
+    async fn refresh(&self, app: &Value) -> Response {
+        let is_pending = |app: &Value| app["metadata"]["annotations"][REFRESH].is_string();
+        let mut response = if is_pending(app) {
+            Response::Ok(app.clone())
+        } else {
+            let uid = &app["metadata"]["uid"];
+            let patch = json!({"metadata": {"uid": uid, "annotations": {REFRESH: "normal"}}});
+            let path = path(self.object, "").unwrap_or_default();
+            let call = KubeCall::patch(path, MERGE, patch);
+            self.writer.send(&call, false).await
+        };
+        let (started, timeout) = (Instant::now(), self.writer.timeout);
+        while matches!(&response, Response::Ok(app) if is_pending(app)) {
+            if started.elapsed() >= timeout {
+                let seconds = timeout.as_secs();
+                return Response::Unknown(format!("Argo CD did not refresh it within {seconds} s"));
+            }
+            tokio::time::sleep(POLL).await;
+            response = self.look_again().await;
+        }
+        response
+    }
+
+    async fn manifests(&self, _: Option<&Revisions>) -> Option<Response> {
+        None
+    }
+
+    /// The server-side dry run of the patch checks the permission.
+    async fn permits(&self, _: &Plan, _: usize) -> Result<Vec<Fact>, DryRun> {
+        Ok(Vec::new())
+    }
+}

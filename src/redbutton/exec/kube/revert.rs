@@ -1,0 +1,199 @@
+//! Detects that another writer, usually Argo CD's self-heal, has undone a change.
+
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use crate::{
+    domain::{AppVia, ObjectRef, SyncStatus},
+    redbutton::{
+        KubeWriter, Plan, Target, Verb,
+        exec::response::Response,
+        model::{
+            outcome::{ProgressFn, WaitResult},
+            spec::Request,
+        },
+    },
+    sources::argocd::application,
+};
+
+/// Self-heal first acts within a few seconds. After repeated drift it backs off for minutes.
+const SELF_HEAL: Duration = Duration::from_secs(5);
+/// Time between two reads.
+const POLL: Duration = Duration::from_millis(500);
+
+/// The field that contradicts an accepted action, with its present value.
+fn contradiction(verb: Verb, object: &Value) -> Option<String> {
+    let spec = &object["spec"];
+    let flag = |field: &str, wanted: bool| {
+        let value = spec[field] == true;
+        (value != wanted).then(|| format!("spec.{field} is {value}"))
+    };
+    let run_strategy = |strategy: &str, running: bool| {
+        if spec["runStrategy"] == strategy {
+            return Some(format!("spec.runStrategy is {strategy}"));
+        }
+        (spec["running"] == running).then(|| format!("spec.running is {running}"))
+    };
+    match verb.spec().request {
+        Request::SetReplicas(wanted) => {
+            let replicas = spec["replicas"].as_i64()?;
+            (replicas != i64::from(wanted)).then(|| format!("spec.replicas is {replicas}"))
+        }
+        Request::SetSuspend(wanted) => flag("suspend", wanted),
+        Request::SetUnschedulable(wanted) => flag("unschedulable", wanted),
+        Request::KubeVirt(_, "start") => run_strategy("Halted", false),
+        Request::KubeVirt(_, "stop") => run_strategy("Always", true),
+        Request::ArgoCd => {
+            let Verb::AutoSync(wanted) = verb else {
+                return None;
+            };
+            let is_on = application(object, AppVia::Kubernetes).auto_sync.is_some();
+            let state = if is_on { "on" } else { "off" };
+            (is_on != wanted).then(|| format!("auto-sync is {state}"))
+        }
+        Request::KubeVirt(..)
+        | Request::Delete
+        | Request::DeleteByUid
+        | Request::Evict
+        | Request::SetStorage(_)
+        | Request::RestartRollout
+        | Request::RemoveFinalizers(_)
+        | Request::CreateJob
+        | Request::CreateMigration
+        | Request::ProxmoxOnly => None,
+    }
+}
+
+/// Whether [`contradiction`] knows the field that an action sets.
+const fn can_be_reverted(verb: Verb) -> bool {
+    matches!(
+        verb,
+        Verb::Scale(_)
+            | Verb::Suspend
+            | Verb::Resume
+            | Verb::Cordon
+            | Verb::Uncordon
+            | Verb::Start
+            | Verb::Stop
+            | Verb::AutoSync(_)
+    )
+}
+
+/// An accepted change of one object, which another writer may undo.
+#[derive(Clone)]
+pub(super) struct Change {
+    verb: Verb,
+    object: ObjectRef,
+    /// The Application that manages the object with self-heal.
+    healer: Option<ObjectRef>,
+}
+
+impl Change {
+    pub(super) fn of(plan: &Plan, target: &Target) -> Self {
+        Self {
+            verb: plan.verb,
+            object: target.object.clone(),
+            healer: plan.healer_of(&target.object).cloned(),
+        }
+    }
+
+    /// Says that the change was reverted. `None` while it holds.
+    pub(super) fn reverted(&self, object: &Value) -> Option<String> {
+        let field = contradiction(self.verb, object)?;
+        Some(match &self.healer {
+            Some(app) => format!(
+                "reverted: {field} again, and Argo CD application {} manages it with self-heal: change it in Git",
+                app.key.name
+            ),
+            None => format!("reverted by another writer: {field} now"),
+        })
+    }
+}
+
+impl KubeWriter {
+    /// The result of a change that has taken effect, once self-heal has had time to undo it.
+    pub(super) async fn after_self_heal(
+        &self,
+        change: &Change,
+        done: String,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        let Some(app) = change
+            .healer
+            .as_ref()
+            .filter(|_| can_be_reverted(change.verb))
+        else {
+            return WaitResult::Reached(done);
+        };
+        let name = &app.key.name;
+        on_progress(format!("checking whether self-heal of {name} reverts it"));
+        let started = Instant::now();
+        while started.elapsed() < self.bound(SELF_HEAL) && !self.stop.is_asked() {
+            tokio::time::sleep(POLL).await;
+            if let Response::Ok(object) = self.read(&change.object).await
+                && let Some(message) = change.reverted(&object)
+            {
+                return WaitResult::Failed(message);
+            }
+        }
+        if self.is_synced(app, &change.object).await {
+            return WaitResult::Reached(done);
+        }
+        WaitResult::Reached(format!(
+            "{done}; self-heal of Argo CD application {name} can still revert it"
+        ))
+    }
+
+    /// Whether an Application reports that an object matches Git.
+    async fn is_synced(&self, app: &ObjectRef, object: &ObjectRef) -> bool {
+        let Response::Ok(app) = self.read(app).await else {
+            return false;
+        };
+        let app = application(&app, AppVia::Kubernetes);
+        let mut resources = app.resources.iter();
+        resources
+            .any(|resource| resource.reference() == *object && resource.sync == SyncStatus::Synced)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_a_field_that_the_action_set_can_contradict_it() {
+        for (verb, spec, expected) in [
+            (Verb::Scale(3), json!({"replicas": 3}), None),
+            (
+                Verb::Scale(3),
+                json!({"replicas": 1}),
+                Some("spec.replicas is 1"),
+            ),
+            (Verb::Suspend, json!({}), Some("spec.suspend is false")),
+            (Verb::Uncordon, json!({}), None),
+            (
+                Verb::Stop,
+                json!({"running": true}),
+                Some("spec.running is true"),
+            ),
+            (Verb::Stop, json!({"runStrategy": "Manual"}), None),
+            (
+                Verb::Start,
+                json!({"runStrategy": "Halted"}),
+                Some("spec.runStrategy is Halted"),
+            ),
+            (
+                Verb::AutoSync(false),
+                json!({"syncPolicy": {"automated": {}}}),
+                Some("auto-sync is on"),
+            ),
+            (Verb::Restart, json!({"replicas": 1}), None),
+        ] {
+            let found = contradiction(verb, &json!({"spec": spec}));
+            assert_eq!(found.as_deref(), expected, "{verb:?}");
+            assert!(found.is_none() || can_be_reverted(verb));
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Details of an Argo CD action that the Application's status does not show.
+
+use crate::domain::{App, AppResource, Text};
+
+/// What a plan for one application rests on, besides its status.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::redbutton) struct Preview {
+    pub typed: TypedFlags,
+    pub manifests: Manifests,
+    /// Hash of the Application's whole spec, once the preflight has read it.
+    pub spec: Option<u64>,
+    /// The flags that the preflight appended to the command to pin its revision.
+    pub pin: String,
+    /// What the preflight found, where that differs from what the plan was made with.
+    pub latest: Option<Box<(App, Manifests)>>,
+    /// How often the plan was made again from a newer state.
+    pub revised: u8,
+}
+
+/// Flags of a typed command that its `Verb` has no place for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::redbutton) struct TypedFlags {
+    /// `rollback --prune` or `set --auto-prune`.
+    pub prune: bool,
+    /// The command may deploy other manifests than those that Argo CD compared.
+    pub other_manifests: bool,
+    /// `set --sync-policy`, which drops the prune and self-heal settings.
+    pub drops_settings: bool,
+}
+
+/// What is known of the manifests that an action deploys.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::redbutton) enum Manifests {
+    /// Not read yet, or read and free of hazards.
+    #[default]
+    Plain,
+    Hazards(Vec<Hazard>),
+    /// They cannot be read, for this reason.
+    Unknown(String),
+}
+
+impl Manifests {
+    /// Whether both lead to the same deletions.
+    pub fn is_like(&self, other: &Self) -> bool {
+        matches!((self, other), (Self::Unknown(_), Self::Unknown(_))) || self == other
+    }
+}
+
+/// A manifest that can delete something when it is applied.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) struct Hazard {
+    pub kind: Text,
+    /// Empty where the manifest names none.
+    pub namespace: Text,
+    pub name: Text,
+    pub effect: Effect,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) enum Effect {
+    /// The annotation has `Force=true`.
+    Force,
+    /// The annotation has `Replace=true`.
+    Replace,
+    /// A StatefulSet with `whenScaled: Delete` keeps the PVCs of these ordinals only.
+    KeepsOrdinals { start: i32, end: i32 },
+}
+
+impl Hazard {
+    pub fn is_about(&self, resource: &AppResource) -> bool {
+        (&self.kind, &self.name) == (&resource.kind, &resource.name)
+            && (self.namespace.is_empty()
+                || resource.namespace.is_empty()
+                || self.namespace == resource.namespace)
+    }
+}
+
+/// The annotation with a resource's own sync options.
+pub(in crate::redbutton) const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+pub(in crate::redbutton) const FORCE: &str = "Force=true";
+pub(in crate::redbutton) const REPLACE: &str = "Replace=true";
+
+/// Whether a comma-separated annotation value has an option.
+pub(in crate::redbutton) fn lists(annotation: &str, option: &str) -> bool {
+    annotation.split(',').any(|listed| listed.trim() == option)
+}

@@ -1,0 +1,197 @@
+//! The backup rule for resources that Argo CD deletes.
+
+use super::deploy::Deploy;
+use crate::{
+    domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus},
+    redbutton::{
+        Plan, Tier, Unsaved, Weight,
+        model::app_preview::{Preview, SYNC_OPTIONS, lists},
+        planner::{
+            argocd::names,
+            impact::{
+                ImpactContext, cascade,
+                ownership::{CRD, deletes_resources},
+            },
+        },
+    },
+};
+
+pub(super) const MAY_BE_PRUNED: &str = "any resource may be pruned";
+
+/// Adds what the cascading deletion of an application deletes.
+pub(super) fn of_app(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+    let deleted: Vec<&AppResource> = deleted_with(cx, app).collect();
+    of_listed(plan, cx, app, &deleted);
+}
+
+/// Adds what a sync that waits for approval prunes.
+pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+    let preview = Preview::default();
+    let deploy = Deploy {
+        prune: true,
+        ..Deploy::new(app, &preview)
+    };
+    // the status compares with the newest commit, which need not be the one that waits
+    let operation = app.operation.as_ref();
+    if operation.is_some_and(|operation| operation.revision != app.revision) {
+        let text = "which resources are pruned: the waiting sync is of another revision than Argo CD compared";
+        plan.fact(Weight::Unknown, text);
+        return of_possible(plan, MAY_BE_PRUNED, |plan| {
+            of_resources(plan, cx, app, deploy.without_hooks());
+        });
+    }
+    let deleted: Vec<&AppResource> = deploy.extra(cx).collect();
+    of_listed(plan, cx, app, &deleted);
+}
+
+fn of_listed(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, deleted: &[&AppResource]) {
+    let names = names(deleted.iter().copied());
+    let text = match deleted.len() {
+        0 => "Argo CD lists no resource that it would delete".to_owned(),
+        1 => format!("Argo CD deletes {names}"),
+        count => format!("Argo CD deletes {count} resources: {names}"),
+    };
+    plan.fact(Weight::Loss, text);
+    of_resources(plan, cx, app, deleted.iter().copied());
+    of_unlisted(plan, app);
+}
+
+/// An application that cannot be compared may list nothing, while Argo CD still deletes what it tracks.
+fn of_unlisted(plan: &mut Plan, app: &App) {
+    if app.resources.is_empty() && app.sync == SyncStatus::Unknown && !app.history.is_empty() {
+        plan.require_override(Unsaved::Lost);
+        let name = &app.meta.key.name;
+        let text = format!(
+            "application {name} has no resource list: the data that is deleted with it is not known"
+        );
+        plan.fact(Weight::Loss, text);
+    }
+}
+
+/// The resources that a cascading deletion does not leave behind.
+fn deleted_with<'a>(cx: &ImpactContext<'_>, app: &'a App) -> impl Iterator<Item = &'a AppResource> {
+    app.resources.iter().filter(move |resource| {
+        let policy = annotation(cx, app, resource, "helm.sh/resource-policy");
+        &*resource.kind != CRD
+            && !has_option(cx, app, resource, "Delete=false")
+            && !lists(&policy, "keep")
+    })
+}
+
+/// Adds the data that is deleted with resources of an application.
+pub(super) fn of_resources<'a>(
+    plan: &mut Plan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    resources: impl Iterator<Item = &'a AppResource>,
+) {
+    let mut objects: Vec<ObjectRef> = Vec::new();
+    for resource in resources {
+        let object = live(cx, app, resource);
+        of_contents(plan, cx, resource, object.as_ref());
+        // the API may belong to an Argo CD in another cluster than the kubeconfig's
+        let exists = resource.prune || resource.sync == SyncStatus::Synced;
+        let is_followed = Kind::parse(&resource.kind).is_some();
+        let is_missing = app.via == AppVia::Api && exists && is_followed && object.is_none();
+        if (is_missing || !app.deploys_beside_itself()) && may_hold_data(resource) {
+            of_uninspectable(plan, resource);
+        }
+        objects.push(resource.reference());
+    }
+    if app.deploys_beside_itself() {
+        cascade::of_deleted(plan, cx, &objects);
+    }
+}
+
+/// Names what is deleted with a Namespace, a CRD or a child application.
+fn of_contents(
+    plan: &mut Plan,
+    cx: &ImpactContext<'_>,
+    resource: &AppResource,
+    object: Option<&Object>,
+) {
+    let (kind, name) = (&resource.kind, &resource.name);
+    if matches!(&**kind, "Namespace" | CRD) {
+        plan.at_least(Tier::Catastrophe);
+        let text = format!("{kind} {name}: all of its objects are deleted too");
+        plan.fact(Weight::Loss, text);
+    } else if let Some(Object::App(child)) = object
+        && deletes_resources(&child.meta)
+    {
+        let names = names(deleted_with(cx, child));
+        let text = format!("application {name} is deleted with its resources: {names}");
+        plan.fact(Weight::Loss, text);
+        of_unlisted(plan, child);
+    }
+}
+
+/// Adds deletions that are possible but not certain, and their `reason`, if they would reach any data.
+pub(super) fn of_possible(plan: &mut Plan, reason: &str, add_deletions: impl FnOnce(&mut Plan)) {
+    let (tier, known) = (plan.tier, plan.impact.len());
+    let pvcs = plan.deleted_pvcs().count();
+    add_deletions(plan);
+    let reaches_pvcs = plan.deleted_pvcs().count() > pvcs;
+    let mut added = plan.impact.split_off(known);
+    plan.tier = tier;
+    if !reaches_pvcs && added.iter().all(|line| line.weight != Weight::Loss) {
+        return;
+    }
+    added.retain(|line| !plan.impact.contains(line));
+    for line in added.iter_mut().filter(|line| line.weight == Weight::Loss) {
+        line.text.insert_str(0, "at risk: ");
+    }
+    plan.impact.append(&mut added);
+    plan.fact(Weight::Caution, format!("data is at risk: {reason}"));
+    plan.at_least(Tier::Destroy);
+}
+
+/// Whether deleting a resource can delete a volume. Any custom resource may own a PVC.
+fn may_hold_data(resource: &AppResource) -> bool {
+    let group = &*resource.group;
+    let is_built_in =
+        !group.contains('.') || group.ends_with(".k8s.io") || group == "route.openshift.io";
+    !is_built_in
+        || matches!(
+            &*resource.kind,
+            "PersistentVolumeClaim"
+                | "PersistentVolume"
+                | "Namespace"
+                | "StatefulSet"
+                | "VirtualMachine"
+                | "DataVolume"
+                | CRD
+        )
+}
+
+/// Data that cannot be inspected has no proven backup.
+pub(super) fn of_uninspectable(plan: &mut Plan, resource: &AppResource) {
+    plan.require_override(Unsaved::Lost);
+    let (kind, name) = (&resource.kind, &resource.name);
+    let text = format!("{kind} {name}: its data and backups cannot be looked at from here");
+    plan.fact(Weight::Loss, text);
+}
+
+/// A resource's object, if it is in this cluster.
+pub(super) fn live(cx: &ImpactContext<'_>, app: &App, resource: &AppResource) -> Option<Object> {
+    let object = cx.inventory.object(&resource.reference());
+    object.filter(|_| app.deploys_beside_itself())
+}
+
+/// An annotation of a resource's object; empty where there is none.
+fn annotation(cx: &ImpactContext<'_>, app: &App, resource: &AppResource, key: &str) -> String {
+    let object = live(cx, app, resource);
+    let value = object
+        .as_ref()
+        .and_then(|object| object.meta().annotations.get(key));
+    value.map(ToString::to_string).unwrap_or_default()
+}
+
+/// Whether a resource's object has a sync option in its annotation.
+pub(super) fn has_option(
+    cx: &ImpactContext<'_>,
+    app: &App,
+    resource: &AppResource,
+    option: &str,
+) -> bool {
+    lists(&annotation(cx, app, resource, SYNC_OPTIONS), option)
+}

@@ -1,0 +1,237 @@
+//! What Argo CD deletes while it deploys a revision: by pruning, by recreating, and by scaling down.
+
+use std::{ops::Range, sync::Arc};
+
+use super::deletion::{self, has_option};
+use crate::{
+    domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload},
+    redbutton::{
+        Plan, Tier, Weight,
+        model::app_preview::{Effect, FORCE, Manifests, Preview, REPLACE},
+        planner::{
+            argocd::names,
+            impact::{ImpactContext, cascade},
+        },
+    },
+};
+
+/// A sync, a rollback, or the first automatic sync.
+#[allow(clippy::struct_excessive_bools)] // independent options of Argo CD
+pub(super) struct Deploy<'a> {
+    pub app: &'a App,
+    pub preview: &'a Preview,
+    /// The resources that it covers.
+    pub resources: Vec<&'a AppResource>,
+    pub prune: bool,
+    pub force: bool,
+    pub replace: bool,
+    pub runs_hooks: bool,
+    /// The Application's status compares the cluster with the very manifests that are deployed.
+    pub is_compared: bool,
+}
+
+pub(super) fn differs(resource: &AppResource) -> bool {
+    resource.sync == SyncStatus::OutOfSync
+}
+
+fn has_failed_comparison(app: &App) -> bool {
+    app.sync == SyncStatus::Unknown && app.error().is_some()
+}
+
+fn has_sync_option(app: &App, option: &str) -> bool {
+    app.sync_options.iter().any(|own| **own == *option)
+}
+
+/// Argo CD updates these in place even with Replace, because all their contents would be deleted.
+fn is_never_replaced(resource: &AppResource) -> bool {
+    matches!(&*resource.kind, "Namespace" | "CustomResourceDefinition")
+}
+
+impl<'a> Deploy<'a> {
+    /// All resources, with the application's own options.
+    pub fn new(app: &'a App, preview: &'a Preview) -> Self {
+        Self {
+            app,
+            preview,
+            resources: app.resources.iter().collect(),
+            prune: false,
+            force: has_sync_option(app, FORCE),
+            replace: has_sync_option(app, REPLACE),
+            runs_hooks: false,
+            is_compared: !preview.typed.other_manifests && !has_failed_comparison(app),
+        }
+    }
+
+    pub fn applies_only_differing(&self) -> bool {
+        has_sync_option(self.app, "ApplyOutOfSyncOnly=true")
+    }
+
+    pub fn without_hooks(&self) -> impl Iterator<Item = &'a AppResource> {
+        let all = self.resources.iter().copied();
+        all.filter(|resource| !resource.hook)
+    }
+
+    /// The resources that may have a manifest.
+    pub fn applied(&self) -> impl Iterator<Item = &'a AppResource> {
+        self.without_hooks()
+            .filter(|resource| !resource.prune || !self.is_compared)
+    }
+
+    fn prunable(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
+        self.without_hooks()
+            .filter(move |resource| !has_option(cx, self.app, resource, "Prune=false"))
+    }
+
+    /// The resources that are no longer in Git and that a prune deletes.
+    pub fn extra(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
+        self.prunable(cx).filter(|resource| resource.prune)
+    }
+
+    fn may_change(&self, resource: &AppResource) -> bool {
+        !self.is_compared || differs(resource)
+    }
+
+    fn effects(&self, resource: &AppResource) -> impl Iterator<Item = Effect> {
+        let hazards = match &self.preview.manifests {
+            Manifests::Hazards(hazards) => hazards.as_slice(),
+            Manifests::Plain | Manifests::Unknown(_) => &[],
+        };
+        let own = hazards.iter().filter(|hazard| hazard.is_about(resource));
+        own.map(|hazard| hazard.effect)
+    }
+
+    /// Whether a resource is applied with force, and whether with replace.
+    fn options(&self, cx: &ImpactContext<'_>, resource: &AppResource) -> (bool, bool) {
+        let has = |option: &str, effect: Effect| {
+            has_option(cx, self.app, resource, option)
+                || self.effects(resource).any(|own| own == effect)
+        };
+        (
+            self.force || has(FORCE, Effect::Force),
+            self.replace || has(REPLACE, Effect::Replace),
+        )
+    }
+
+    /// Why the manifests are not known.
+    fn unknown_manifests(&self) -> Option<&str> {
+        match &self.preview.manifests {
+            _ if self.preview.typed.other_manifests => {
+                Some("the command can deploy other manifests than Argo CD compared")
+            }
+            Manifests::Unknown(reason) => Some(reason),
+            _ if self.app.via == AppVia::Kubernetes => {
+                Some("the manifests cannot be read without Argo CD's API")
+            }
+            _ if has_failed_comparison(self.app) => Some("Argo CD cannot compare it with Git"),
+            Manifests::Plain | Manifests::Hazards(_) => None,
+        }
+    }
+
+    /// Adds the data that is deleted, or may be, and applies the backup rule to it.
+    pub fn add_deletions(&self, plan: &mut Plan, cx: &ImpactContext<'_>) {
+        let app = self.app;
+        if self.prune && self.is_compared {
+            deletion::of_resources(plan, cx, app, self.extra(cx));
+        } else if self.prune {
+            plan.at_least(Tier::Destroy);
+            let text = "which resources are pruned: no comparison with these manifests exists";
+            plan.fact(Weight::Unknown, text);
+            deletion::of_possible(plan, deletion::MAY_BE_PRUNED, |plan| {
+                deletion::of_resources(plan, cx, app, self.prunable(cx));
+            });
+        }
+        let (mut recreated, mut forced, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for resource in self.applied() {
+            let is_applied = self.may_change(resource) || !self.applies_only_differing();
+            match self.options(cx, resource) {
+                (_, true) if is_never_replaced(resource) => {}
+                (true, true) if is_applied => recreated.push(resource),
+                (true, false) if self.may_change(resource) => forced.push(resource),
+                _ if self.may_change(resource) && !is_never_replaced(resource) => {
+                    others.push(resource);
+                }
+                _ => {}
+            }
+            if self.may_change(resource) {
+                self.add_scale_down(plan, cx, resource);
+            }
+        }
+        if !recreated.is_empty() {
+            let names = names(recreated.iter().copied());
+            let text = format!("deleted and recreated, because of Force with Replace: {names}");
+            plan.fact(Weight::Loss, text);
+            deletion::of_resources(plan, cx, app, recreated.into_iter());
+        }
+        let reason = "with force, a resource is deleted and recreated if its patch fails";
+        deletion::of_possible(plan, reason, |plan| {
+            deletion::of_resources(plan, cx, app, forced.into_iter());
+        });
+        if let Some(reason) = self.unknown_manifests() {
+            let reason = format!("{reason}, and one may recreate or scale down its resource");
+            deletion::of_possible(plan, &reason, |plan| {
+                deletion::of_resources(plan, cx, app, others.iter().copied());
+                for resource in &others {
+                    if let Some(set) = self
+                        .stateful_set(cx, resource)
+                        .filter(|set| set.drops_claims)
+                    {
+                        cascade::of_deleted(plan, cx, &pvcs_outside(cx, &set, &(0..0)));
+                    }
+                }
+            });
+        }
+        if self.runs_hooks {
+            let hooks = self.resources.iter().copied().filter(|one| one.hook);
+            deletion::of_possible(plan, "hooks are deleted before they run again", |plan| {
+                deletion::of_resources(plan, cx, app, hooks);
+            });
+        }
+    }
+
+    fn stateful_set(
+        &self,
+        cx: &ImpactContext<'_>,
+        resource: &AppResource,
+    ) -> Option<Arc<Workload>> {
+        match deletion::live(cx, self.app, resource)? {
+            Object::Workload(set) => Some(set),
+            _ => None,
+        }
+    }
+
+    /// Adds the PVCs that a StatefulSet deletes when its manifest has fewer replicas.
+    fn add_scale_down(&self, plan: &mut Plan, cx: &ImpactContext<'_>, resource: &AppResource) {
+        for effect in self.effects(resource) {
+            let Effect::KeepsOrdinals { start, end } = effect else {
+                continue;
+            };
+            let is_read = |kind: Kind| cx.inventory.is_listed(kind.as_str());
+            if !(self.app.deploys_beside_itself()
+                && is_read(Kind::Claim)
+                && is_read(Kind::StatefulSet))
+            {
+                return deletion::of_uninspectable(plan, resource);
+            }
+            let set = self.stateful_set(cx, resource);
+            let pvcs = set.map_or_else(Vec::new, |set| pvcs_outside(cx, &set, &(start..end)));
+            if !pvcs.is_empty() {
+                let (name, replicas) = (&resource.name, end - start);
+                let text =
+                    format!("StatefulSet {name} is scaled to {replicas} with whenScaled: Delete");
+                plan.fact(Weight::Loss, text);
+                cascade::of_deleted(plan, cx, &pvcs);
+            }
+        }
+    }
+}
+
+/// The PVCs of a StatefulSet whose ordinals are not among those that it keeps.
+fn pvcs_outside(cx: &ImpactContext<'_>, set: &Workload, kept: &Range<i32>) -> Vec<ObjectRef> {
+    let pvcs = cx.inventory.claims.in_namespace(set.meta.namespace());
+    pvcs.filter(|pvc| {
+        let ordinal = set.number_of_claim(&pvc.meta.key.name);
+        ordinal.is_some_and(|ordinal| !kept.contains(&ordinal))
+    })
+    .map(|pvc| Kind::Claim.at(&pvc.meta.key))
+    .collect()
+}

@@ -1,0 +1,169 @@
+//! The impact of Argo CD actions, from the Application's last comparison with Git.
+
+mod deletion;
+mod deploy;
+mod sync;
+
+use super::ImpactContext;
+use crate::{
+    domain::{App, AppResource, AppVia, Deployed, short_revision},
+    redbutton::{
+        Fact, Plan, Tier, Verb, Weight, model::app_preview::Preview, planner::argocd::names,
+    },
+};
+use deploy::{Deploy, differs};
+
+/// Adds what a plan does to an application, which is the last of its targets so far.
+pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+    let shown = plan.apps.shown.last();
+    let preview = shown.map_or_else(Preview::default, |shown| shown.standing.preview.clone());
+    match plan.verb {
+        Verb::Refresh | Verb::HardRefresh => of_refresh(plan, app),
+        Verb::Sync(options) => sync::of(plan, cx, app, &preview, options),
+        Verb::Terminate => of_termination(plan, app),
+        Verb::Rollback(id) => of_rollback(plan, cx, app, &preview, id),
+        Verb::AutoSync(true) => of_auto_sync_on(plan, cx, app, &preview),
+        Verb::AutoSync(false) => of_auto_sync_off(plan, app, &preview),
+        Verb::ApproveDeletion if app.meta.deleting.is_none() => {
+            deletion::of_approved_prune(plan, cx, app);
+        }
+        Verb::ApproveDeletion | Verb::Delete { alone: false } => deletion::of_app(plan, cx, app),
+        Verb::Delete { alone: true } => {
+            let text =
+                "only the Application is deleted: its resources stay, and nothing syncs them";
+            plan.fact(Weight::Caution, text);
+        }
+        _ => return,
+    }
+    if let Some(error) = app.error() {
+        let text = format!("{}: {}", error.kind, error.message);
+        plan.fact(Weight::Caution, text);
+    }
+    let is_operation = matches!(plan.verb, Verb::Sync(_) | Verb::Rollback(_));
+    if app.via == AppVia::Kubernetes && is_operation {
+        let text = "without Argo CD's API, its RBAC and sync windows are not checked";
+        plan.fact(Weight::Unknown, text);
+    }
+    // a PVC can be reached in several ways
+    plan.sort();
+}
+
+fn of_refresh(plan: &mut Plan, app: &App) {
+    let fact = Fact::new(Weight::Plain, "Argo CD compares it with Git again");
+    plan.impact
+        .push(fact.of_several("are compared with Git again"));
+    match app.auto_sync {
+        Some(auto) if auto.prune => plan.fact(
+            Weight::Caution,
+            "auto-sync then deploys any new commit and prunes what that removes",
+        ),
+        Some(_) => plan.fact(Weight::Plain, "auto-sync then deploys any new commit"),
+        None => {}
+    }
+}
+
+fn of_termination(plan: &mut Plan, app: &App) {
+    let state = app.operation.as_ref().map_or_else(
+        || "an operation is requested but has not started".to_owned(),
+        |operation| {
+            format!(
+                "in progress: {} {}",
+                operation.phase.as_str(),
+                operation.message
+            )
+        },
+    );
+    plan.fact(Weight::Plain, state);
+    let text = "what it has applied so far stays; running hooks are deleted";
+    plan.fact(Weight::Caution, text);
+    if app.auto_sync.is_some() {
+        plan.fact(Weight::Caution, "auto-sync is on and may start it again");
+    }
+}
+
+fn of_rollback(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Preview, id: i64) {
+    let short = |entry: &Deployed| short_revision(&entry.revision);
+    let Some(index) = app.history.iter().position(|entry| entry.id == id) else {
+        return;
+    };
+    let entry = &app.history[index];
+    let when = entry
+        .at
+        .map_or_else(String::new, |at| format!(" of {}", at.strftime("%F %R")));
+    let text = format!("revision {}{when} is applied again", short(entry));
+    plan.fact(Weight::Caution, text);
+    let since: Vec<String> = app.history[index + 1..].iter().map(short).collect();
+    if !since.is_empty() {
+        let text = format!("deployed since, and undone: {}", since.join(", "));
+        plan.fact(Weight::Loss, text);
+    }
+    let paths = app.sources.iter().map(|source| &*source.path);
+    let paths = paths.filter(|path| !path.is_empty());
+    let paths = paths.collect::<Vec<_>>().join(", ");
+    if !entry.path.is_empty() && !paths.is_empty() && *entry.path != *paths {
+        let text = format!("it came from {} then, and from {paths} now", entry.path);
+        plan.fact(Weight::Caution, text);
+    }
+    if !preview.typed.prune {
+        let text = "nothing is pruned: resources that were added since then stay";
+        plan.fact(Weight::Plain, text);
+    }
+    let text = "it is out of sync with Git afterwards: revert there too, or the next sync undoes the rollback";
+    plan.fact(Weight::Caution, text);
+    let text = "changes that newer versions made to their data are not undone";
+    plan.fact(Weight::Unknown, text);
+    Deploy {
+        prune: preview.typed.prune,
+        is_compared: false,
+        ..Deploy::new(app, preview)
+    }
+    .add_deletions(plan, cx);
+}
+
+fn of_auto_sync_off(plan: &mut Plan, app: &App, preview: &Preview) {
+    plan.fact(Weight::Caution, "commits and drift wait for a manual sync");
+    let auto = app.auto_sync.unwrap_or_default();
+    let (settings, stay) = match (auto.prune, auto.self_heal) {
+        (true, true) => ("prune and self-heal", "stay"),
+        (true, false) => ("prune", "stays"),
+        (false, true) => ("self-heal", "stays"),
+        (false, false) => return,
+    };
+    if preview.typed.drops_settings {
+        let text = format!("this command also turns off {settings}");
+        plan.fact(Weight::Caution, text);
+    } else {
+        let text = format!("{settings} {stay} set for when it is on again");
+        plan.fact(Weight::Plain, text);
+    }
+}
+
+fn of_auto_sync_on(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Preview) {
+    let kept = app.resting_sync.filter(|_| !preview.typed.drops_settings);
+    let auto = kept.unwrap_or_default();
+    let deploy = Deploy {
+        prune: auto.prune || preview.typed.prune,
+        runs_hooks: true,
+        ..Deploy::new(app, preview)
+    };
+    let differing: Vec<&AppResource> = deploy.applied().filter(|one| differs(one)).collect();
+    if !differing.is_empty() {
+        let names = names(differing.into_iter());
+        let text = format!("what differs from Git is applied at once: {names}");
+        plan.fact(Weight::Caution, text);
+    }
+    if auto.self_heal {
+        let text = "self-heal is set: it reverts changes made in the cluster";
+        plan.fact(Weight::Plain, text);
+    }
+    if deploy.prune && deploy.extra(cx).next().is_some() {
+        plan.at_least(Tier::Destroy);
+        let names = names(deploy.extra(cx));
+        let text = format!("prune is set: deleted at once, no longer in Git: {names}");
+        plan.fact(Weight::Loss, text);
+    } else if deploy.prune {
+        let text = "prune is set: whatever is removed from Git is deleted";
+        plan.fact(Weight::Plain, text);
+    }
+    deploy.add_deletions(plan, cx);
+}

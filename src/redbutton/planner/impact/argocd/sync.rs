@@ -1,0 +1,122 @@
+//! The impact of a sync.
+
+use super::deploy::{Deploy, differs};
+use crate::{
+    domain::{App, AppResource},
+    redbutton::{
+        Plan, SyncOptions, Tier, Weight,
+        model::app_preview::{FORCE, Preview, REPLACE},
+        planner::{
+            argocd::{is_selected, names},
+            impact::ImpactContext,
+        },
+    },
+};
+
+pub(super) fn of(
+    plan: &mut Plan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    preview: &Preview,
+    options: SyncOptions,
+) {
+    let is_whole = plan.apps.resources.is_empty();
+    let mut deploy = Deploy::new(app, preview);
+    deploy
+        .resources
+        .retain(|resource| is_selected(&plan.apps.resources, resource));
+    deploy.prune = options.prune;
+    deploy.force |= options.force;
+    deploy.replace |= options.replace;
+    deploy.runs_hooks = is_whole;
+    if deploy.is_compared {
+        plan.fact(Weight::Plain, applied(&deploy));
+        of_pruning(plan, cx, &deploy, options.dry_run);
+    }
+    let hooks = || app.resources.iter().filter(|resource| resource.hook);
+    if !is_whole {
+        let text = "a sync of selected resources runs no hooks and adds no history entry";
+        plan.fact(Weight::Caution, text);
+    } else if hooks().next().is_some() && !options.dry_run {
+        plan.fact(Weight::Caution, format!("hooks run: {}", names(hooks())));
+    }
+    if options.dry_run {
+        return of_dry_run(plan, app);
+    }
+    of_options(plan, app, options);
+    deploy.add_deletions(plan, cx);
+}
+
+fn of_dry_run(plan: &mut Plan, app: &App) {
+    plan.fact(Weight::Plain, "a dry run: no resource is changed");
+    let text = "it replaces the last operation in the Application's status";
+    plan.fact(Weight::Caution, text);
+    if app.auto_sync.is_some() {
+        let text = "auto-sync counts it as an attempt, and without self-heal skips this revision";
+        plan.fact(Weight::Caution, text);
+    }
+}
+
+fn of_options(plan: &mut Plan, app: &App, options: SyncOptions) {
+    if options.force {
+        let text =
+            "force: what cannot be patched is deleted and recreated, and its pods stop meanwhile";
+        plan.fact(Weight::Loss, text);
+    }
+    if options.replace {
+        let text = "objects are replaced: fields that were set only in the cluster are lost";
+        plan.fact(Weight::Loss, text);
+    }
+    let own = app.sync_options.iter().map(|option| &**option);
+    let own: Vec<&str> = own
+        .filter(|option| [FORCE, REPLACE].contains(option))
+        .collect();
+    if !own.is_empty() {
+        let text = format!("the application itself sets {}", own.join(", "));
+        plan.fact(Weight::Caution, text);
+        plan.at_least(Tier::Destroy);
+    }
+}
+
+fn applied(deploy: &Deploy<'_>) -> String {
+    let differing: Vec<&AppResource> = deploy.applied().filter(|one| differs(one)).collect();
+    let only_differing = deploy.applies_only_differing();
+    match (differing.len(), deploy.applied().count()) {
+        (0, all) if all == 0 || only_differing => {
+            "nothing differs from Git, so nothing is applied".to_owned()
+        }
+        (0, 1) => "it does not differ from Git, and is applied again".to_owned(),
+        (0, all) => format!("none of {all} differs from Git; all {all} are applied again"),
+        (count, all) => {
+            let applied = match all {
+                1 => "it is applied".to_owned(),
+                _ if only_differing => "only what differs is applied".to_owned(),
+                all => format!("all {all} are applied"),
+            };
+            let differ = if count == 1 { "differs" } else { "differ" };
+            let names = names(differing.into_iter());
+            format!("{count} of {all} {differ} from Git: {names}; {applied}")
+        }
+    }
+}
+
+fn of_pruning(plan: &mut Plan, cx: &ImpactContext<'_>, deploy: &Deploy<'_>, is_dry_run: bool) {
+    let count = deploy.extra(cx).count();
+    let is = if count == 1 { "is" } else { "are" };
+    let extra = format!("no longer in Git: {}", names(deploy.extra(cx)));
+    let prunes_itself = deploy.app.auto_sync.is_some_and(|auto| auto.prune);
+    let (weight, text) = match (deploy.prune, count) {
+        (true, 0) => (Weight::Plain, "there is nothing to prune".to_owned()),
+        (false, 0) => return,
+        (true, _) if is_dry_run => (
+            Weight::Caution,
+            format!("{count} would be deleted, {extra}"),
+        ),
+        (true, _) => (Weight::Loss, format!("{count} {is} deleted, {extra}")),
+        (false, _) if prunes_itself => {
+            (Weight::Caution, format!("auto-sync prunes what is {extra}"))
+        }
+        (false, _) => (Weight::Plain, format!("{count} {is} kept, though {extra}")),
+    };
+    plan.fact(weight, text);
+}
