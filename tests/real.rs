@@ -5,6 +5,8 @@
 #[path = "common/act.rs"]
 mod act;
 
+#[path = "real/argocd/mod.rs"]
+mod argocd;
 #[path = "real/cascade.rs"]
 mod cascade;
 #[path = "real/cluster.rs"]
@@ -15,6 +17,9 @@ mod lines;
 mod other_kinds;
 #[path = "real/panes.rs"]
 mod panes;
+#[path = "common/pty.rs"]
+#[allow(dead_code)] // tests/terminal.rs uses the rest
+mod pty;
 #[path = "real/random_cluster.rs"]
 mod random_cluster;
 #[path = "real/scheduler.rs"]

@@ -1,0 +1,7 @@
+//! The Red Button against a real Argo CD with local Git repositories.
+
+mod actions;
+mod app;
+mod console;
+mod server;
+mod user;

@@ -1,0 +1,147 @@
+//! A user of the library, who takes the same steps as the console.
+
+use std::{any::Any, time::Duration};
+
+use redbutton::{
+    domain::{AppVia, Key, Kind, ObjectRef, Profile, Time},
+    inventory::{Inventory, Update},
+    journal::Journal,
+    redbutton::{ArgoWriter, DryRun, Glass, KubeWriter, Outcome, Plan, Preflighted, Verb, plan},
+    sources::{argocd, kube},
+};
+use tokio::sync::mpsc;
+
+use super::{
+    app::TestApp,
+    server::{ArgoCd, NAMESPACE},
+};
+use crate::cluster::until;
+
+pub struct User<'a> {
+    pub argo: &'a ArgoCd,
+    /// `None`: through Kubernetes only.
+    pub api: Option<ArgoWriter>,
+    kube: KubeWriter,
+    inventory: Inventory,
+    updates: mpsc::Receiver<Update>,
+    _source: Box<dyn Any>,
+}
+
+/// What the confirmation dialog shows.
+#[derive(Debug)]
+pub struct Dialog {
+    pub plan: Plan,
+    pub dry_run: DryRun,
+}
+
+impl Dialog {
+    pub fn shows(&self, text: &str) -> bool {
+        self.plan.impact.iter().any(|line| line.text.contains(text))
+    }
+
+    #[track_caller]
+    pub fn assert_shows(&self, text: &str) {
+        assert!(self.shows(text), "{text:?} in {self:#?}");
+    }
+
+    pub fn needs_override(&self) -> bool {
+        self.plan.typed().starts_with("lose the data of")
+    }
+}
+
+impl<'a> User<'a> {
+    pub async fn new(argo: &'a ArgoCd, via: AppVia) -> Self {
+        let (tx, updates) = mpsc::channel(100_000);
+        let settings = argo.cluster.settings("admin");
+        let mut api = None;
+        if via == AppVia::Api {
+            tokio::spawn(argocd::follow(argo.settings(), tx.clone()));
+            api = Some(ArgoWriter::connect(&argo.settings()).await.unwrap());
+        }
+        Self {
+            argo,
+            api,
+            kube: KubeWriter::connect(&settings).await.unwrap(),
+            inventory: Inventory::new(),
+            updates,
+            _source: Box::new(kube::follow(settings, tx).unwrap()),
+        }
+    }
+
+    /// Waits until the inventory has the application and its PVC as they are now.
+    async fn catch_up(&mut self, app: &TestApp<'_>) {
+        let by_api = self.api.is_some();
+        until("the inventory", async || {
+            let live = argocd::application(&app.object().await, AppVia::Kubernetes);
+            let has_pvc = app.has_pvc().await;
+            while let Ok(update) = self.updates.try_recv() {
+                self.inventory.apply(update);
+            }
+            let inventory = &self.inventory;
+            let known = inventory.apps.get(&Key::new(NAMESPACE, &app.name));
+            let is_current = known.is_some_and(|known| {
+                (known.via == AppVia::Api) == by_api
+                    && !known.meta.uid.is_empty()
+                    && known.meta.resource_version == live.meta.resource_version
+            });
+            let kinds = [Kind::Claim, Kind::Volume, Kind::Deployment];
+            let is_read = |kind: &Kind| inventory.freshness(*kind).is_complete();
+            let knows_pvc = inventory.claims.find(&app.name, "data").is_some();
+            (is_current && kinds.iter().all(is_read) && knows_pvc == has_pvc)
+                .then_some(())
+                .ok_or_else(|| format!("{known:?}"))
+        })
+        .await;
+    }
+
+    /// Opens the dialog of an action on an application.
+    pub async fn open(&mut self, verb: Verb, app: &TestApp<'_>) -> Dialog {
+        let object = ObjectRef::new("Application", NAMESPACE, &app.name);
+        self.open_on(verb, app, object).await
+    }
+
+    /// Opens the dialog of an action on an object of an application.
+    pub async fn open_on(&mut self, verb: Verb, app: &TestApp<'_>, object: ObjectRef) -> Dialog {
+        self.catch_up(app).await;
+        let profile = Profile::default();
+        let mut next = plan(&self.inventory, &profile, verb, &[object], Time::now()).unwrap();
+        loop {
+            let (plan, dry_run) = match self.api_for(&next) {
+                Some(api) => api.preflight(next).await,
+                None => self.kube.preflight(next).await,
+            };
+            match plan.revised(&self.inventory, &profile, Time::now()) {
+                Some(revised) => next = revised,
+                None => return Dialog { plan, dry_run },
+            }
+        }
+    }
+
+    fn api_for(&self, plan: &Plan) -> Option<&ArgoWriter> {
+        self.api.as_ref().filter(|_| plan.verb.is_of_apps())
+    }
+
+    /// Types what the dialog asks for, and waits for the outcome.
+    pub async fn confirm(&self, Dialog { plan, dry_run }: Dialog) -> Outcome {
+        let (api, typed, shown) = (self.api_for(&plan), plan.typed(), Time::now());
+        let mut glass = Glass::default();
+        let closes = shown + Duration::from_secs(600);
+        glass.smash(&plan.context, "a test", closes).unwrap();
+        let confirmed = Preflighted::new(plan, dry_run, shown)
+            .confirm(&glass, &typed, shown + Duration::from_secs(60))
+            .unwrap();
+        let journal = self.journal();
+        let outcome = match api {
+            Some(api) => api.execute(confirmed, &journal, "tester", &|_| {}).await,
+            None => {
+                let kube = &self.kube;
+                kube.execute(confirmed, &journal, "tester", &|_| {}).await
+            }
+        };
+        outcome.unwrap()
+    }
+
+    pub fn journal(&self) -> Journal {
+        Journal::in_folder(self.argo.cluster.folder.path())
+    }
+}
