@@ -33,6 +33,8 @@ pub struct CapacityArgs {
 pub(super) struct Stand {
     pub(super) blades: Vec<Blade>,
     pub(super) cluster: Cluster,
+    /// Labels of the nodes whose free capacity does not count, each with the reason.
+    unavailable: Vec<(String, &'static str)>,
     pub(super) namespaces: Vec<NamespaceUse>,
     pub(super) classes: Vec<capacity::ClassUse>,
     pub(super) losses: Vec<Forecast>,
@@ -41,7 +43,10 @@ pub(super) struct Stand {
 impl Stand {
     pub(super) fn of(inventory: &Inventory, ctx: &Ctx) -> Self {
         let blades = capacity::blades(inventory, &ctx.profile);
+        let unavailable =
+            |node: &Blade| Some((node.label.clone(), node.why_unavailable(inventory)?));
         Self {
+            unavailable: blades.iter().filter_map(unavailable).collect(),
             cluster: capacity::cluster(inventory, &ctx.profile, &blades),
             blades,
             namespaces: capacity::namespaces(inventory),

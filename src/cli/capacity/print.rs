@@ -242,13 +242,12 @@ pub(super) fn stand(stand: &Stand, markdown: bool) -> String {
     let mut out = table(&blade_grid(stand), markdown);
     out.push('\n');
     let list = if markdown { "- " } else { "" };
-    for node in stand.blades.iter().filter(|node| !node.is_schedulable()) {
-        let state = if node.ready { "cordoned" } else { "not ready" };
+    for (label, state) in &stand.unavailable {
         let _ = writeln!(
             out,
             "{list}{} {} is {state}: its free capacity is not counted",
             mark(Level::Warning),
-            clean(&node.label)
+            clean(label)
         );
     }
     for (level, text) in loss_lines(stand) {

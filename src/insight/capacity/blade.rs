@@ -142,9 +142,16 @@ pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> Blade {
 }
 
 impl Blade {
-    /// Whether new pods can be scheduled on it.
-    pub(crate) const fn is_schedulable(&self) -> bool {
-        self.ready && !self.cordoned
+    /// Why its free capacity does not count. A node without a Ready condition, as in a manifest, counts.
+    pub(crate) fn why_unavailable(&self, inventory: &Inventory) -> Option<&'static str> {
+        let node = inventory.nodes.find("", &self.node);
+        let reports =
+            node.is_some_and(|node| node.conditions.as_slice().condition("Ready").is_some());
+        if reports && !self.ready {
+            Some("not ready")
+        } else {
+            self.cordoned.then_some("cordoned")
+        }
     }
 
     /// As `86 % cpu, 71 % memory requested`.
@@ -204,7 +211,7 @@ pub fn cluster(inventory: &Inventory, profile: &Profile, blades: &[Blade]) -> Cl
     };
     for blade in blades {
         let (mut cpu, mut memory, mut pods) = (blade.cpu, blade.memory, blade.pods.1);
-        if !blade.is_schedulable() {
+        if blade.why_unavailable(inventory).is_some() {
             cpu.allocatable = cpu.requested;
             memory.allocatable = memory.requested;
             pods = i64::try_from(blade.pods.0).unwrap_or(pods);

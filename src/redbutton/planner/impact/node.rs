@@ -197,7 +197,7 @@ fn fate(pod: &Pod, forecast: &Forecast) -> Vec<Fact> {
 
 /// PDBs that delay or block the evictions.
 fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
-    cx.needs(plan, Kind::DisruptionBudget, "disruption budgets");
+    cx.needs(plan, Kind::DisruptionBudget, "PDBs");
     let mut held: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
     for pod in pods {
         for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {

@@ -125,7 +125,7 @@ fn of_launcher(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
 }
 
 fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
-    cx.needs(plan, Kind::DisruptionBudget, "disruption budgets");
+    cx.needs(plan, Kind::DisruptionBudget, "PDBs");
     let is_asked = plan.verb != Verb::DeletePod;
     for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
         let name = &budget.meta.key.name;
