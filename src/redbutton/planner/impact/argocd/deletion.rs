@@ -96,7 +96,12 @@ pub(super) fn of_resources<'a>(
         if (is_missing || !app.deploys_beside_itself()) && may_hold_data(resource) {
             of_uninspectable(plan, resource);
         }
-        objects.push(resource.reference());
+        let reference = resource.reference();
+        // CDI names the PVC of a DataVolume after it, and may not have set the owner yet
+        if Kind::parse(&resource.kind) == Some(Kind::DataVolume) {
+            objects.push(Kind::Claim.at(&reference.key));
+        }
+        objects.push(reference);
     }
     if app.deploys_beside_itself() {
         cascade::of_deleted(plan, cx, &objects);
