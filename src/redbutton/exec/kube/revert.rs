@@ -140,9 +140,7 @@ impl KubeWriter {
         if self.is_synced(app, &change.object).await {
             return WaitResult::Reached(done);
         }
-        WaitResult::Reached(format!(
-            "{done}; self-heal of Argo CD application {name} can still revert it"
-        ))
+        WaitResult::Reached(format!("self-heal of {name} can still revert this: {done}"))
     }
 
     /// Whether an Application reports that an object matches Git.
