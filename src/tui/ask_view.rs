@@ -22,7 +22,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Ask) 
             matches!(weight, Weight::Loss | Weight::Caution | Weight::Plain)
         }),
         facts(app, plan, "Unknown", |weight| weight == Weight::Unknown),
-        dry_run(app, held.dry_run()),
+        dry_run(app, plan, held.dry_run()),
         facts(app, plan, "Git way", |weight| weight == Weight::Git),
         scope(app, plan),
         objects(app, plan),
@@ -96,7 +96,7 @@ fn scope(app: &App, plan: &Plan) -> Part {
     }
 }
 
-fn dry_run(app: &App, said: &DryRun) -> Part {
+fn dry_run(app: &App, plan: &Plan, said: &DryRun) -> Part {
     let theme = &app.theme;
     let mark = match said {
         DryRun::Passed => ("●", theme.good()),
@@ -107,7 +107,7 @@ fn dry_run(app: &App, said: &DryRun) -> Part {
     };
     Part {
         head: "Dry run",
-        lines: vec![(Some(mark), said.words(), theme.text())],
+        lines: vec![(Some(mark), said.words_for(plan.verb), theme.text())],
     }
 }
 

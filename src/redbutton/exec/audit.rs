@@ -25,7 +25,7 @@ pub(in crate::redbutton) fn intent(confirmed: &Confirmed, who: &str, id: &str) -
             .map(|one| one.recorded() + &of)
             .collect(),
         plan: plan.impact.iter().map(Fact::recorded).collect(),
-        dry_run: confirmed.dry_run().words(),
+        dry_run: confirmed.dry_run().words_for(plan.verb),
         overridden: confirmed.overridden().into(),
         ..Record::new(EntryKind::Intent, id, &confirmed.at().to_string())
     }

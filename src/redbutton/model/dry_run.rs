@@ -1,5 +1,7 @@
 //! The result of a server-side dry run.
 
+use super::verb::Verb;
+
 /// The server's response to a dry run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DryRun {
@@ -26,5 +28,31 @@ impl DryRun {
             Self::None => "no dry run here".into(),
             Self::Unknown(why) => format!("no answer: {why}"),
         }
+    }
+
+    /// The same for an action. What Argo CD deploys is checked, but never sent as a dry run.
+    pub(crate) fn words_for(&self, verb: Verb) -> String {
+        match self {
+            Self::Passed if verb.deploys() => "none; the checks that need no dry run passed".into(),
+            _ => self.words(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_checked_rollback_is_not_said_to_have_passed_a_dry_run() {
+        assert!(
+            DryRun::Passed
+                .words_for(Verb::Rollback(1))
+                .starts_with("none")
+        );
+        assert_eq!(
+            DryRun::Passed.words_for(Verb::Restart),
+            "the server would do it"
+        );
     }
 }
