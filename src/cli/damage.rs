@@ -13,7 +13,7 @@ use crate::{
     redbutton::{
         DryRun, Fact, Plan, Refusal, Rules, Stop, Target, Weight,
         command::{
-            Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs,
+            Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs, overridden,
             scales_stateful_set, typed_for,
         },
     },
@@ -125,9 +125,12 @@ impl Damage {
     }
 
     /// What is kept of the answer.
-    pub(super) fn answered(self, typed: &str) -> Answer {
+    pub(super) fn answered(self, judgement: &Judgement, typed: &str) -> Answer {
         let Some(plan) = &self.plan else {
-            return Answer::default();
+            return Answer {
+                overridden: overridden(judgement),
+                ..Answer::default()
+            };
         };
         Answer {
             command: self.command().cloned(),

@@ -173,7 +173,7 @@ async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result
             Err(why) => complain!("redbutton: {why}"),
         }
     }
-    Ok(damage.answered(&typed))
+    Ok(damage.answered(judgement, &typed))
 }
 
 async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {

@@ -97,12 +97,15 @@ impl Cleared {
         match &self.0 {
             AllowedBy::Plan(confirmed) => audit::intent(confirmed, who, id),
             AllowedBy::Glass {
-                context, reason, ..
+                judgement,
+                context,
+                reason,
             } => Record {
                 who: who.into(),
                 context: context.clone(),
                 reason: reason.clone(),
                 command: self.line().into(),
+                overridden: unplanned::overridden(judgement),
                 ..Record::new(EntryKind::Intent, id, &at.to_string())
             },
         }

@@ -33,6 +33,15 @@ pub(crate) fn may_delete_unlisted_pvcs(judgement: &Judgement) -> bool {
         .is_none()
 }
 
+/// The override that confirmed a command without a plan, for the journal. Empty where none is needed.
+pub(crate) fn overridden(judgement: &Judgement) -> String {
+    if may_delete_unlisted_pvcs(judgement) {
+        OVERRIDE.into()
+    } else {
+        String::new()
+    }
+}
+
 /// Whether a command scales a StatefulSet. That can delete PVCs, so it is planned even where it is approved.
 pub(crate) fn scales_stateful_set(judgement: &Judgement) -> bool {
     let typed = shlex::split(&judgement.line).and_then(|words| Typed::read(&words));
