@@ -201,7 +201,7 @@ async fn pruning_a_claim_asks_for_more_than_a_name() {
     assert_eq!(plan.typed(), "lose the data of nautobot");
     assert!(plan.cool_down() > 0);
     let lost =
-        "PersistentVolumeClaim nautobot-media: its data and backups cannot be looked at from here";
+        "PersistentVolumeClaim nautobot-media: its data and backups cannot be checked from here";
     bench::says(&plan, Weight::Loss, lost);
 }
 

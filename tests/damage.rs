@@ -98,7 +98,7 @@ fn a_claim_that_goes_already_hides_nothing_of_the_next() {
     assert_eq!(plan.typed(), "lose the data of important");
     assert!(says(
         &plan,
-        "the deletion of PersistentVolumeClaim db/stuck was asked for"
+        "the deletion of PersistentVolumeClaim db/stuck was requested"
     ));
     assert!(says(&plan, "there is no PersistentVolumeClaim db/nobody"));
     assert!(typed("oc delete pvc stuck nobody -n db").is_err());
@@ -127,7 +127,7 @@ fn a_claim_is_held_by_the_pods_that_have_a_blade() {
         json!("w1"),
         json!("2026-01-01T00:00:00Z"),
     );
-    assert!(losses(&hanging).contains(&"it goes at once, though pod pg-0 uses it"));
+    assert!(losses(&hanging).contains(&"it is deleted at once, though pod pg-0 uses it"));
 }
 
 #[test]
@@ -211,7 +211,7 @@ fn a_claim_of_the_same_name_here_says_nothing_of_one_elsewhere() {
     ] {
         let plan = pruned("https://elsewhere:6443", kind, name);
         assert!(!says(&plan, "10 Gi"), "{kind}: {plan:?}");
-        assert!(says(&plan, "cannot be looked at from here"), "{kind}");
+        assert!(says(&plan, "cannot be checked from here"), "{kind}");
         assert_eq!(plan.unsaved, Unsaved::Lost, "{kind}");
     }
 }

@@ -86,7 +86,7 @@ async fn what_is_cured_is_no_incident_any_more() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pod_with_a_local_volume_does_not_outlive_its_blade() {
+async fn a_pod_with_a_local_volume_does_not_outlive_its_node() {
     let (_running, folder) = lab().await;
     let mut told = String::new();
     for blade in ["wow-ocp-node2", "wow-ocp-node3", "wow-ocp-node4"] {
@@ -95,7 +95,7 @@ async fn a_pod_with_a_local_volume_does_not_outlive_its_blade() {
     }
     let plex: Vec<&str> = told.lines().filter(|line| line.contains("plex-")).collect();
     assert!(
-        matches!(plex[..], [line] if line.contains("volume")),
+        matches!(plex[..], [line] if line.contains("node affinity of PV")),
         "{told}"
     );
 }

@@ -194,7 +194,7 @@ fn who_else_sets_the_number_or_size_of_pods_is_told() {
             "HorizontalPodAutoscaler",
             &hpa,
             2,
-            "2 to 6 pods, and rests until",
+            "2 to 6 pods, and is inactive until",
         ),
         (
             "HorizontalPodAutoscaler",

@@ -106,7 +106,7 @@ async fn another_one_of_its_name_is_left_alone_and_one_that_is_gone_is_told() {
     for verb in ALL {
         let mut plan = bench.plan(verb, "nautobot").unwrap();
         plan.targets[0].uid = "00000000-0000-4000-8000-000000000000".into();
-        refused(&bench, &bench.writer, &plan, "a new one of its name").await;
+        refused(&bench, &bench.writer, &plan, "a new object has its name").await;
     }
     let plans: Vec<Plan> = ALL
         .iter()

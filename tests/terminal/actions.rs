@@ -138,7 +138,7 @@ fn workloads_pods_and_nodes() {
                 "nodes",
                 "node4",
                 "uncordon",
-                "is open for pods, Ready · oc adm uncordon",
+                "is schedulable, Ready · oc adm uncordon",
                 node,
                 |now| now.unwrap()["spec"]["unschedulable"].is_null(),
             ),
@@ -210,7 +210,7 @@ fn storage_and_jobs() {
                 "pvc",
                 "plex-config",
                 "expand to 125 Gi",
-                "125 Gi asked for, 125 Gi there",
+                "125 Gi requested, 125 Gi provided",
                 &format!("{MEDIA}/persistentvolumeclaims/plex-config"),
                 |now| now.unwrap()["status"]["capacity"]["storage"] == "125Gi",
             ),
@@ -320,7 +320,7 @@ fn machines() {
             && pod["status"]["phase"] == "Running"
     });
     let launcher = launcher.unwrap()["metadata"]["name"].as_str().unwrap();
-    session.act("pods", launcher, "evict the pod", "its machine has left it");
+    session.act("pods", launcher, "evict the pod", "its VM has migrated");
     assert_ne!(session.get(&instance).unwrap()["status"]["nodeName"], moved);
     walk(
         &mut session,

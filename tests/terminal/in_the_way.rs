@@ -155,7 +155,7 @@ fn a_drain_that_hangs_is_stopped_by_a_key_or_by_who_opens_the_blade() {
     session.screen.send("X");
     session
         .screen
-        .wait_tray("stopped: node/wow-ocp-node4: no more pods are asked to go");
+        .wait_tray("stopped: node/wow-ocp-node4: no more pods are evicted");
     session.act("nodes", "node4", "drain", "held back: virt-launcher");
     session.screen.row("nodes", "node4");
     session.screen.choose("uncordon");
@@ -165,7 +165,7 @@ fn a_drain_that_hangs_is_stopped_by_a_key_or_by_who_opens_the_blade() {
     session.screen.proceed();
     session
         .screen
-        .wait_tray("stopped: node/wow-ocp-node4: somebody opened it for pods again");
+        .wait_tray("stopped: node/wow-ocp-node4: the node was uncordoned");
     session.screen.send("q");
     assert_eq!(session.verified().0, 0);
 }

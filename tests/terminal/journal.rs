@@ -26,7 +26,7 @@ fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
     // what the server has is known once the lists are there
     screen.wait("blocks ");
     screen.send("r");
-    screen.wait("a new one of");
+    screen.wait("was recreated");
     screen.send("\u{1b}");
     screen.gone("never recorded");
     screen.send("q");

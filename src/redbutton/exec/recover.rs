@@ -73,15 +73,15 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
             .proxmox
             .iter()
             .find(|one| one.name == host)
-            .ok_or_else(|| format!("{short} could not be looked at: {host} is not configured"))?;
+            .ok_or_else(|| format!("{short} could not be read: {host} is not configured"))?;
         return match proxmox::standing(settings, uid).await {
             Ok(standing) => Ok(format!("{short} is {standing}")),
-            Err(why) => Err(format!("{short} could not be looked at: {why}")),
+            Err(why) => Err(format!("{short} could not be read: {why}")),
         };
     }
     let reader = eyes
         .kube
-        .ok_or_else(|| format!("{short} could not be looked at: no cluster is reached"))?;
+        .ok_or_else(|| format!("{short} could not be read: no cluster is reached"))?;
     let (uid, instance) = uid
         .split_once(" of ")
         .map_or((uid, None), |(uid, instance)| (uid, Some(instance)));
@@ -95,7 +95,7 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
             kind: subject.kind,
         })
         .map_err(|why| why.to_string())?;
-    let unseen = |why: String| format!("{short} could not be looked at: {why}");
+    let unseen = |why: String| format!("{short} could not be read: {why}");
     let now = reader.found_json(&object).await.map_err(unseen)?;
     let is_same = now
         .as_ref()
@@ -105,9 +105,7 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
             "{short} is not in this cluster: look at it in {instance}"
         )),
         (None, _) => Ok(format!("{short} is gone")),
-        (Some(_), _) if !is_same => Ok(format!(
-            "{short} is there, but it is a new one of that name"
-        )),
+        (Some(_), _) if !is_same => Ok(format!("{short} was recreated under the same name")),
         (Some(now), _) => {
             let left = left_on(reader, &object, &now).await.map_err(unseen)?;
             Ok(format!(
@@ -132,9 +130,9 @@ async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<S
     };
     reader.pages("/api/v1/pods", &query, false, count).await?;
     Ok(match left {
-        0 => "; no pod is left that would have to go".into(),
-        1 => "; 1 pod is left that would have to go".into(),
-        left => format!("; {left} pods are left that would have to go"),
+        0 => "; no pod is left to evict".into(),
+        1 => "; 1 pod is left to evict".into(),
+        left => format!("; {left} pods are left to evict"),
     })
 }
 

@@ -121,7 +121,7 @@ mod tests {
     fn what_many_have_in_common_is_said_once() {
         let made = |owner: &str| {
             Fact::new(Weight::Plain, format!("{owner} makes a new one"))
-                .of_several("are made anew by their controllers")
+                .of_several("are recreated by their controllers")
         };
         let git = |place: &str| {
             Fact::new(Weight::Git, format!("said in {place}")).in_git("said in {}", place)
@@ -131,16 +131,16 @@ mod tests {
             own("a", vec![made("x"), lost(), git("apps/a")]),
             own("b", vec![made("y"), lost(), git("apps/b")]),
             own("c", vec![made("z"), git("apps/b")]),
-            own("d", vec![Fact::new(Weight::Loss, "nobody makes a new one")]),
+            own("d", vec![Fact::new(Weight::Loss, "nothing recreates it")]),
         ];
         let texts: Vec<String> = together(&all).into_iter().map(|fact| fact.text).collect();
         assert_eq!(
             texts,
             [
-                "3 of 4 are made anew by their controllers",
+                "3 of 4 are recreated by their controllers",
                 "2 of 4 lose theirs (a, b)",
                 "said in apps/a, apps/b",
-                "d: nobody makes a new one",
+                "d: nothing recreates it",
             ]
         );
     }
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn one_thing_alone_is_told_as_it_is() {
-        let fact = Fact::new(Weight::Plain, "x makes a new one").of_several("are made anew");
+        let fact = Fact::new(Weight::Plain, "x makes a new one").of_several("are recreated");
         let all = [own("a", vec![fact])];
         assert_eq!(together(&all)[0].text, "x makes a new one");
         assert_eq!(all[0].fate(String::new()).weight, Weight::Plain);

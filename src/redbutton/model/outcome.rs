@@ -121,7 +121,7 @@ impl<'p> Tally<'p> {
 
     /// The outcome when the user stops before the next target.
     pub(in crate::redbutton) fn stopped(&self) -> Outcome {
-        Outcome::Stopped(self.ended("its turn had not come"))
+        Outcome::Stopped(self.ended("it was not started"))
     }
 
     fn ended(&self, why: &str) -> String {

@@ -216,10 +216,10 @@ impl Plan {
         match (self.targets.len(), self.leaving()) {
             (1, _) if self.tier == Tier::Destroy => "its name",
             (1, 0) => "its name and the count: a catastrophe asks for both",
-            (1, _) => "its name, and how many pods go",
-            _ if self.tier == Tier::Destroy && self.is_passing() => "how many go",
+            (1, _) => "its name, and the number of evicted pods",
+            _ if self.tier == Tier::Destroy && self.is_passing() => "the number of pods",
             (_, 0) => "the first, and how many",
-            _ => "the first, and how many pods go",
+            _ => "the first, and the number of evicted pods",
         }
     }
 

@@ -6,7 +6,7 @@ use crate::domain::ObjectRef;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// No object is selected.
-    #[error("nothing is chosen")]
+    #[error("nothing is selected")]
     Nothing,
     /// The object does not exist.
     #[error("there is no {0}")]
@@ -21,7 +21,7 @@ pub enum Refusal {
     #[error("the rollout of {0} is paused: resume it first")]
     Paused(ObjectRef),
     /// It is already being deleted: since when, and what blocks it.
-    #[error("the deletion of {0} was asked for at {1}; {2}")]
+    #[error("the deletion of {0} was requested at {1}; {2}")]
     Going(ObjectRef, String, String),
     /// There is nothing to terminate any more.
     #[error("the operation of {0} has already ended")]

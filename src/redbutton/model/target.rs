@@ -51,7 +51,7 @@ impl Target {
         if found["metadata"]["uid"] == self.uid {
             Ok(())
         } else {
-            Err(DryRun::Refused("a new one of its name is there".into()))
+            Err(DryRun::Refused("a new object has its name".into()))
         }
     }
 

@@ -46,13 +46,13 @@ pub(super) const fn impact(verb: Verb) -> Option<Effect> {
             true,
         ),
         Verb::RestartMachine => (
-            "the guest goes down and boots again",
-            "go down and boot again",
+            "the guest shuts down and boots again",
+            "shut down and boot again",
             true,
         ),
         Verb::Pause => (
-            "the guest is frozen: it answers nobody until unpaused",
-            "are frozen: they answer nobody until unpaused",
+            "the guest is paused and does not respond until it is unpaused",
+            "are paused and do not respond until they are unpaused",
             true,
         ),
         Verb::Migrate => (
@@ -60,11 +60,7 @@ pub(super) const fn impact(verb: Verb) -> Option<Effect> {
             "move to another node while they run; they may stand still for a moment",
             false,
         ),
-        Verb::Unpause => (
-            "the guest goes on where it was frozen",
-            "go on where they were frozen",
-            false,
-        ),
+        Verb::Unpause => ("the guest resumes", "resume", false),
         _ => return None,
     };
     Some(Effect {

@@ -59,7 +59,7 @@ pub(in crate::redbutton) fn user(object: &Object, inventory: &Inventory) -> Opti
             .claim
             .as_ref()
             .filter(|(claim, _)| inventory.claims.get(claim).is_some())
-            .map(|(claim, _)| format!("claim {claim} is bound to it")),
+            .map(|(claim, _)| format!("PVC {claim} is bound to it")),
         _ => None,
     }
 }

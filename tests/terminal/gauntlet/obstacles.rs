@@ -36,7 +36,7 @@ pub fn changed(action: Action) {
         &[
             "(409)",
             "changed since",
-            "a new one of its name",
+            "a new object has its name",
             "metadata.uid",
         ],
     );
@@ -185,10 +185,7 @@ pub fn half_a_batch(action: Action) {
         "{outcome}"
     );
     says(bad, &NOT_THERE);
-    assert_eq!(
-        bad.contains("no pod was asked to go"),
-        action.entry == "drain"
-    );
+    assert_eq!(bad.contains("no pod was evicted"), action.entry == "drain");
     attempt.is_seen_done(&before);
 }
 

@@ -86,7 +86,7 @@ const fn of_force(verb: Verb) -> &'static str {
         Verb::Stop | Verb::RestartMachine => {
             "--force: the guest is cut off as by a power failure: what is not on its disk is lost"
         }
-        _ => "--force: nothing is waited for, and what runs may go on unseen",
+        _ => "--force: termination is not awaited, so its processes may keep running",
     }
 }
 

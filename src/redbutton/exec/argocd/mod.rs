@@ -191,12 +191,12 @@ async fn look(at: &ApiApp<'_>, target: &Target) -> String {
     let name = target.object.short();
     match at.look_again().await {
         Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-            format!("{name} is gone; a new one of its name is there")
+            format!("{name} is gone; a new object has its name")
         }
         Response::Ok(found) => format!("{name} {}", state(&application(&found, AppVia::Api))),
         Response::Rejected(404, _) => format!("{name} is gone"),
         Response::Rejected(_, why) | Response::Unknown(why) => {
-            format!("{name} could not be looked at: {why}")
+            format!("{name} could not be read: {why}")
         }
     }
 }

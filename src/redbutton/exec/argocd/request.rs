@@ -151,7 +151,7 @@ pub(in crate::redbutton::exec) fn sync_options(app: &Value, replace: bool) -> Ve
     own.chain(replace.then(|| json!(REPLACE))).collect()
 }
 
-/// Hooks run, as with the tool; objects are made anew where that is asked for.
+/// Hooks run, as with the tool; objects are recreated where that is asked for.
 pub(in crate::redbutton) fn strategy(options: SyncOptions) -> Value {
     json!({"hook": if options.force { json!({"force": true}) } else { json!({}) }})
 }

@@ -62,9 +62,7 @@ async fn gone(reader: &impl Looks, target: &Target, on_progress: ProgressFn<'_>)
                 return WaitResult::Reached(format!("{name} is gone, and all that it managed"));
             }
             Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                return WaitResult::Reached(format!(
-                    "{name} is gone; a new one of its name is there"
-                ));
+                return WaitResult::Reached(format!("{name} is gone; a new object has its name"));
             }
             Response::Ok(found) => still_there(&reader.left(&found).await),
             Response::Rejected(_, why) | Response::Unknown(why) => {

@@ -31,7 +31,7 @@ pub(super) async fn keeper(writer: &KubeWriter, target: &Target, found: &Value) 
         let bound = found["status"]["phase"] == "Bound";
         let name = claim["name"].as_str().filter(|_| bound)?;
         let namespace = claim["namespace"].as_str().unwrap_or_default();
-        return Some(format!("claim {namespace}/{name} (pv-protection)"));
+        return Some(format!("PVC {namespace}/{name} (pv-protection)"));
     }
     None
 }

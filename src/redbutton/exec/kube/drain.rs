@@ -91,13 +91,13 @@ pub(super) async fn empty(
     let mut asked: Option<Instant> = None;
     loop {
         if writer.stop.is_asked() {
-            return stopped("no more pods are asked to go", &pods);
+            return stopped("no more pods are evicted", &pods);
         }
         if asked.is_none_or(|at| at.elapsed() >= AGAIN) {
             if let Some(node) = node
                 && is_opened(writer, node).await
             {
-                return stopped("somebody opened it for pods again", &pods);
+                return stopped("the node was uncordoned", &pods);
             }
             for (pod, stage) in &mut pods {
                 if matches!(stage, Stage::Held(_)) {
@@ -177,12 +177,12 @@ async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
         pod.object.key.namespace
     );
     let Response::Ok(pods) = writer.send(&get(place), false).await else {
-        return "its machine migrates".into();
+        return "its VM is migrating".into();
     };
     let mut pods = pods["items"].as_array().into_iter().flatten();
     match pods.find_map(refusal) {
-        Some(why) => format!("its machine finds no other blade: {why}"),
-        None => "its machine migrates".into(),
+        Some(why) => format!("its VM cannot be scheduled on another node: {why}"),
+        None => "its VM is migrating".into(),
     }
 }
 
@@ -245,7 +245,7 @@ fn ended(is_drain: bool, pods: &[(&Target, Stage)], took: Duration) -> WaitResul
         .filter_map(|(pod, stage)| {
             let why = match stage {
                 Stage::Gone => return None,
-                Stage::Going(why) if why.is_empty() => "still going",
+                Stage::Going(why) if why.is_empty() => "still terminating",
                 Stage::Going(why) | Stage::Held(why) | Stage::Stays(why) => why,
             };
             Some(format!("{}: {why}", pod.object.key))
@@ -253,7 +253,7 @@ fn ended(is_drain: bool, pods: &[(&Target, Stage)], took: Duration) -> WaitResul
         .collect();
     if stay.is_empty() {
         return WaitResult::Reached(match pods.len() {
-            0 => "no pod had to go".into(),
+            0 => "no pod had to be evicted".into(),
             1 => "its 1 pod is gone".into(),
             all => format!("all {all} pods are gone"),
         });

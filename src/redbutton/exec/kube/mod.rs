@@ -194,7 +194,7 @@ impl KubeWriter {
                 verb: Verb::Cordon,
                 ..plan.clone()
             };
-            let undrained = |words: String| format!("no pod was asked to go: {words}");
+            let undrained = |words: String| format!("no pod was evicted: {words}");
             match execute_plan(self, &closing, on_progress).await {
                 Outcome::Done(_) => {}
                 Outcome::Failed(why) => return Outcome::Failed(undrained(why)),

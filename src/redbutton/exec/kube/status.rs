@@ -49,7 +49,7 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
             if object["spec"]["unschedulable"] == true {
                 "cordoned"
             } else {
-                "open for pods"
+                "schedulable"
             },
             if holds(object, "Ready") {
                 "Ready"
@@ -58,7 +58,7 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
             }
         ),
         "PersistentVolumeClaim" => format!(
-            "is {}: {} asked for, {} there",
+            "is {}: {} requested, {} provided",
             text(object, "/status/phase"),
             amount(text(object, "/spec/resources/requests/storage")),
             amount(text(object, "/status/capacity/storage"))
@@ -96,9 +96,9 @@ fn amount(text: &str) -> String {
 fn going(object: &Value) -> String {
     let held = finalizers(object);
     if held.is_empty() {
-        "is going".into()
+        "is terminating".into()
     } else {
-        format!("is going; held by {}", held.join(", "))
+        format!("is terminating; held by {}", held.join(", "))
     }
 }
 
@@ -127,7 +127,7 @@ fn phase(object: &Value) -> String {
         .into_iter()
         .map(|path| text(object, path))
         .find(|word| !word.is_empty())
-        .map_or_else(|| "is there".into(), |word| format!("is {word}"))
+        .map_or_else(|| "exists".into(), |word| format!("is {word}"))
 }
 
 #[cfg(test)]
@@ -146,11 +146,11 @@ mod tests {
         let vmi = json!({"status": {"phase": "Running", "nodeName": "n2"}});
         assert_eq!(state("VirtualMachineInstance", &vmi), "is Running on n2");
         let claim = json!({"spec": {"resources": {"requests": {"storage": "14080Gi"}}}, "status": {"phase": "Bound", "capacity": {"storage": "125Gi"}}});
-        let grows = "is Bound: 13.75 Ti asked for, 125 Gi there";
+        let grows = "is Bound: 13.75 Ti requested, 125 Gi provided";
         assert_eq!(state("PersistentVolumeClaim", &claim), grows);
         let done = json!({"status": {"conditions": [{"type": "Complete", "status": "True"}]}});
         assert_eq!(state("Job", &done), "has finished");
         let held = json!({"metadata": {"deletionTimestamp": "t", "finalizers": ["a/b"]}});
-        assert_eq!(state("Pod", &held), "is going; held by a/b");
+        assert_eq!(state("Pod", &held), "is terminating; held by a/b");
     }
 }

@@ -172,11 +172,11 @@ impl KubeWriter {
         };
         match self.read(&target.object).await {
             Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                gone(format!("{name} is gone; a new one of its name is there"))
+                gone(format!("{name} is gone; a new object has its name"))
             }
             Response::Ok(found) => {
                 let words = if watched.wanted == Condition::Evacuated && has_ended(&found) {
-                    format!("{name} has ended: its machine has left it")
+                    format!("{name} has ended: its VM has migrated")
                 } else {
                     format!("{name} {}", self.state(target, &found).await)
                 };
@@ -193,7 +193,7 @@ impl KubeWriter {
                     Condition::Accepted => Progress::There,
                     _ => Progress::OnTheWay,
                 };
-                let words = format!("{name} could not be looked at: {why}");
+                let words = format!("{name} could not be read: {why}");
                 (words, stand, Duration::ZERO)
             }
         }
@@ -288,5 +288,5 @@ impl KubeWriter {
 
 fn asked_for(target: &Target, holder: &str) -> String {
     let name = target.object.short();
-    format!("deletion of {name} is asked for; held by {holder}")
+    format!("deletion of {name} was requested; held by {holder}")
 }

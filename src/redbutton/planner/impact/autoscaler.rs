@@ -39,7 +39,7 @@ pub(super) fn of_scalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wor
             plan,
             &who,
             bounds,
-            "rests until somebody scales it up again",
+            "is inactive until it is scaled up again",
         );
     }
     let vertical = of_kind(plan, cx, Kind::VerticalAutoscaler, "vertical autoscalers");

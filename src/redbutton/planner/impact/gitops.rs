@@ -97,7 +97,7 @@ fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
             format!("without self-heal: the next sync reverts {field}, if Git names it")
         }
         (Drift::Gone, None) => {
-            "the app is OutOfSync until somebody syncs, which recreates it".into()
+            "the app is OutOfSync until the next sync, which recreates it".into()
         }
         (Drift::Field(field) | Drift::Switch(field), None) => {
             format!(

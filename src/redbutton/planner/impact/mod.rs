@@ -122,7 +122,7 @@ fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, which
         None => std::mem::take(&mut kept),
     };
     let goes = match kept.as_slice() {
-        [] => "it goes at once".into(),
+        [] => "it is deleted at once".into(),
         kept => format!("it waits only for {}", kept.join(", ")),
     };
     let (guards, cleaners): (Vec<&str>, Vec<&str>) =

@@ -98,7 +98,7 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     plan.fact(
         Weight::Caution,
         format!(
-            "{} evicted; {} DaemonSet or static {}",
+            "{} evicted; {} of DaemonSets or static pods {}",
             match go.len() {
                 1 => "1 pod is".into(),
                 pods => format!("{pods} pods are"),

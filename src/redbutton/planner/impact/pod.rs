@@ -90,8 +90,8 @@ fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
         (_, []) => return None,
         _ => by_number(
             &silent,
-            "service {} answers nobody",
-            "services {} answer nobody",
+            "Service {} has no ready endpoints",
+            "Services {} have no ready endpoints",
         ),
     };
     if others().any(|other| is_sibling(&other)) {
@@ -112,13 +112,13 @@ fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
 
 fn of_launcher(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     if pod.is_finished() {
-        return plan.fact(Weight::Plain, "its virtual machine has left it");
+        return plan.fact(Weight::Plain, "its VM has migrated");
     }
     if plan.verb == Verb::DeletePod {
         let text = "a virtual machine runs in it and is shut down, and what it keeps on disks without a PVC is lost; it boots again if its run strategy says so";
         plan.fact(Weight::Loss, text);
     } else {
-        let text = "a virtual machine runs in it: it migrates if it can, else its eviction strategy decides";
+        let text = "a VM runs in it: it migrates if it can, else its eviction strategy decides";
         plan.fact(Weight::Caution, text);
         vm::of_eviction(plan, cx, pod);
     }

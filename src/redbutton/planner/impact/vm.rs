@@ -152,7 +152,7 @@ fn fixed(instance: &Vmi) -> Option<&Condition> {
 
 /// Adds what becomes of the VMs on a node that is drained.
 pub(super) fn on_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str, forecast: &Forecast) {
-    cx.needs(plan, Kind::Vmi, "virtual machines");
+    cx.needs(plan, Kind::Vmi, "VMs");
     for instance in cx.inventory.vmis.iter().filter(|vmi| *vmi.node == *node) {
         let target = launcher(cx, instance).and_then(|pod| forecast.placement(&pod.meta.key));
         let (weight, text) = on_drain(instance, target);

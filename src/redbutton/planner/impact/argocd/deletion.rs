@@ -172,7 +172,7 @@ fn may_hold_data(resource: &AppResource) -> bool {
 pub(super) fn of_uninspectable(plan: &mut Plan, resource: &AppResource) {
     plan.require_override(Unsaved::Lost);
     let (kind, name) = (&resource.kind, &resource.name);
-    let text = format!("{kind} {name}: its data and backups cannot be looked at from here");
+    let text = format!("{kind} {name}: its data and backups cannot be checked from here");
     plan.fact(Weight::Loss, text);
 }
 
