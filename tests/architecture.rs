@@ -101,6 +101,16 @@ fn rooms_named(code: &str, rooms: &[&str]) -> Vec<String> {
 }
 
 #[test]
+fn every_folder_under_src_has_a_layering_rule() {
+    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let entries = fs::read_dir(src).unwrap().map(Result::unwrap);
+    for folder in entries.filter(|entry| entry.path().is_dir()) {
+        let name = folder.file_name().into_string().unwrap();
+        assert!(arrows().contains_key(name.as_str()), "src/{name}");
+    }
+}
+
+#[test]
 fn arrows_point_one_way() {
     let arrows = arrows();
     let rooms: Vec<&str> = arrows.keys().copied().collect();

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use tokio::sync::watch;
 
-use super::{Exit, others::Asked};
+use super::{Exit, backends::Asked};
 use crate::{
     config::{self, Config, Paths, ProfileError},
     domain::{Profile, Time},

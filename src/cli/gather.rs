@@ -83,7 +83,7 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Scene, Exit> {
 async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
     // followed as long as is gathered
-    let _others = super::others::follow(ctx, &tx);
+    let _others = super::backends::follow(ctx, &tx);
     let source = kube::follow(kube_settings(ctx), tx).map_err(|why| {
         complain!("redbutton: {why}");
         if matches!(why, ConnectError::NoKubeconfig) {

@@ -1,40 +1,29 @@
-//! One file per subcommand: parse, call the rooms, print.
+//! The command line: parses the arguments and runs a subcommand or the console.
 
 #[macro_use]
 mod say;
 
-mod advise;
-mod capacity;
-mod capture;
-mod child;
-mod completions;
-mod config;
+mod backends;
+mod commands;
 mod console;
 mod context;
-mod damage;
-mod diagnose;
-mod doctor;
 mod exit;
-mod explain;
-mod form;
 mod gather;
-mod grid;
-mod journal;
-mod lab;
-mod others;
-mod policy;
-mod report;
-mod run;
-mod runbooks;
+mod output;
 mod scope;
 mod subject;
-mod timeline;
+mod subprocess;
 
 pub use context::{Ctx, Globals};
 pub use exit::Exit;
 pub use gather::{Scene, gather};
 
 use clap::{Parser, Subcommand};
+
+use commands::{
+    advise, capacity, capture, completions, config, diagnose, doctor, journal, lab, policy, report,
+    run, runbooks, timeline,
+};
 
 /// The terminal console of an SRE who runs a hybrid lab: OpenShift, Argo CD, KubeVirt and Proxmox.
 ///

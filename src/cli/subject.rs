@@ -1,6 +1,6 @@
 //! The object that a user means, who may name it without its namespace.
 
-use super::{Ctx, Exit, Scene, gather::kube_gone, runbooks};
+use super::{Ctx, Exit, Scene, commands::runbooks, gather::kube_gone};
 use crate::{
     domain::{ApiKind, ObjectRef, ReadState, Subject},
     insight::diagnosis::{Case, diagnose},

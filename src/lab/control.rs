@@ -11,9 +11,10 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    Lab, answer, argocd,
-    faults::{FAULTS, set},
+    Lab, argocd,
+    kube::response,
     outage, pve,
+    scenario::faults::{FAULTS, set},
 };
 
 /// `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`, `/lab/argocd/…`,
@@ -30,7 +31,7 @@ pub fn admin(
         .get(header::AUTHORIZATION)
         .is_none_or(|sent| sent.as_bytes() != token.as_bytes())
     {
-        return answer::unauthorized();
+        return response::unauthorized();
     }
     let done = || {
         let mut response = Response::new(Body::from(Bytes::from_static(b"done\n")));
@@ -39,7 +40,7 @@ pub fn admin(
     };
     let server = query.get("server").map(String::as_str);
     match (method.as_str(), path) {
-        ("GET", ["faults"]) => answer::json_answer(StatusCode::OK, &all(lab)),
+        ("GET", ["faults"]) => response::json_answer(StatusCode::OK, &all(lab)),
         ("POST" | "DELETE", ["fault", name])
             if set(&lab.world, name, method == Method::POST, Timestamp::now()) =>
         {
@@ -76,7 +77,7 @@ pub fn admin(
             lab.world.compact();
             done()
         }
-        _ => answer::no_path(),
+        _ => response::no_path(),
     }
 }
 

@@ -1,40 +1,16 @@
 //! The simulated lab: a real HTTP server on loopback that speaks the Kubernetes API, over a small
 //! simulated cluster in a bad hour. The product's code knows nothing of it.
 
-mod answer;
-mod api;
-mod apps;
 mod argocd;
-mod collect;
 mod control;
-mod discovery;
-mod faults;
-mod jobs;
-mod kinds;
-mod kubelet;
-mod launcher;
-mod lists;
-mod loads;
-mod migrate;
+mod kube;
 mod objects;
-mod openapi;
 mod outage;
-mod patch;
-mod provision;
 mod pve;
-mod scale;
 mod scenario;
-mod schedule;
-mod select;
-mod simulate;
-mod stream;
-mod table;
+mod sim;
 mod tls;
-mod usage;
-mod virt;
-mod wire;
 mod world;
-mod write;
 
 use std::{
     io,
@@ -49,9 +25,12 @@ use base64::Engine;
 use tokio::sync::watch;
 
 pub use argocd::{Account as ArgoAccount, Wear as ArgoWear};
-pub use faults::FAULTS;
+use kube::api;
 pub use pve::{Account as PveAccount, Release as PveRelease, Setup as PveSetup};
-pub use scale::Scale;
+pub use scenario::faults::FAULTS;
+pub use scenario::scale::Scale;
+use scenario::{faults, scale};
+use sim::controllers;
 use world::World;
 
 /// Seconds until self-heal acts where nothing else is said.
@@ -165,7 +144,7 @@ pub async fn start(options: &Options) -> io::Result<Running> {
         let mut pulse = tokio::time::interval(Duration::from_millis(500));
         loop {
             tokio::select! {
-                _ = pulse.tick() => simulate::tick(&simulated.world, jiff::Timestamp::now()),
+                _ = pulse.tick() => controllers::tick(&simulated.world, jiff::Timestamp::now()),
                 () = simulated.stopped() => return,
             }
         }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{
-    loads::{Load, Store},
+    scenario::workloads::{Load, Store},
     world::World,
 };
 

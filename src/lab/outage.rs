@@ -10,7 +10,7 @@ use axum::{
 use jiff::Timestamp;
 use serde_json::json;
 
-use super::{Lab, answer};
+use super::{Lab, kube::response};
 
 /// Outages that only writes meet: denied by admission, or done with the answer lost.
 const WRITES: [&str; 2] = ["deny", "lost"];
@@ -119,7 +119,7 @@ pub fn denied(lab: &Lab) -> Option<Response> {
         "admission webhook \"policy.lab\" denied the request: no changes while `{}` is on",
         outage.kind
     );
-    Some(answer::failure(403, "Forbidden", &why, json!({})))
+    Some(response::failure(403, "Forbidden", &why, json!({})))
 }
 
 /// The answer to a write on its way back: with `lost` the connection breaks after the work was done.
@@ -139,7 +139,7 @@ pub async fn outage(lab: &Lab) -> Option<Response> {
     let outage = present(lab).filter(|outage| !WRITES.contains(&outage.kind.as_str()))?;
     Some(match outage.kind.as_str() {
         "429" => {
-            let mut response = answer::failure(
+            let mut response = response::failure(
                 429,
                 "TooManyRequests",
                 "too many requests, please try again later",
@@ -150,7 +150,7 @@ pub async fn outage(lab: &Lab) -> Option<Response> {
                 .insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
             response
         }
-        "401" => answer::unauthorized(),
+        "401" => response::unauthorized(),
         "half" => {
             let mut response = Response::new(Body::from(
                 "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"items\":[{\"metadata\":{\"na",
@@ -163,14 +163,14 @@ pub async fn outage(lab: &Lab) -> Option<Response> {
         }
         "hang" => {
             tokio::time::sleep(outage.left()).await;
-            answer::failure(
+            response::failure(
                 504,
                 "Timeout",
                 "the server was unable to return a response in the time allotted",
                 json!({}),
             )
         }
-        _ => answer::failure(
+        _ => response::failure(
             500,
             "InternalError",
             "Internal error occurred: etcdserver: request timed out",

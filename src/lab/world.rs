@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use super::{
     argocd::git::Git,
-    kinds::{Served, of_kind},
+    kube::kinds::{Served, of_kind},
 };
 
 pub use held::Held;
@@ -213,7 +213,7 @@ impl World {
         name: &str,
         change: impl FnOnce(&mut Value) -> Result<(), Refused>,
     ) -> Result<Value, Refused> {
-        let Some(kind) = super::kinds::served(kind.group, kind.plural) else {
+        let Some(kind) = super::kube::kinds::served(kind.group, kind.plural) else {
             return Err(Refused::NotFound);
         };
         self.with(|state| {
@@ -280,7 +280,7 @@ impl World {
 
     /// Takes an object out.
     pub fn remove(&self, kind: &Served, namespace: &str, name: &str) -> Option<Value> {
-        let kind = super::kinds::served(kind.group, kind.plural)?;
+        let kind = super::kube::kinds::served(kind.group, kind.plural)?;
         self.with(|state| state.drop_object(kind, &(namespace.to_owned(), name.to_owned())))
     }
 

@@ -3,22 +3,20 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    command_bar::Input,
+    chrome::{command_bar::Input, picker::Picker, progress_tray::Tray},
     detail::Detail,
-    guide::Guide,
-    judging::{Judged, Of},
-    keys::Keymap,
-    logview::TextView,
-    modal::Modal,
-    note_queue::NoteQueue,
-    ordering::is_in,
-    panes::Place,
-    picker::Picker,
-    surveys::Surveys,
-    table_screen::TableScreen,
+    diagnosis::{guide::Guide, scan::Surveys},
+    keymap::Keymap,
+    modal::{Modal, note_queue::NoteQueue},
+    overview::Place,
+    pager::log_view::TextView,
+    policy::{Judged, Of},
+    table::{
+        kinds::{Source, View},
+        ordering::is_in,
+        screen::TableScreen,
+    },
     theme::Theme,
-    tray::Tray,
-    views::{Source, View},
 };
 use crate::{
     domain::{ObjectRef, Profile, Time},
@@ -192,7 +190,7 @@ impl App {
     /// Shows changes whose outcome was never recorded.
     #[must_use]
     pub fn with_unsettled(mut self, intents: Vec<Record>) -> Self {
-        super::unsettled::open(&mut self, intents);
+        super::modal::interrupted::open(&mut self, intents);
         self
     }
 

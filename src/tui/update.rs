@@ -4,20 +4,21 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{
     app::{App, Derived, PANES, Screen},
-    app_detail::standing,
-    command_bar::{self, InputKind},
-    detail::DetailLine,
-    help, judging,
-    keys::{Act, Place},
-    logs::logs,
-    menu, modal,
-    moves::{self, current},
+    chrome::{
+        command_bar::{self, InputKind},
+        help, picker,
+    },
+    detail::{DetailLine, argocd::standing},
+    diagnosis::scan::{self, Surveys, diagnose, survey, surveyed},
+    keymap::{Act, Place},
+    modal::{
+        self, action_menu, break_glass, confirm::command, interrupted, progress_note, what_if,
+    },
     msg::{Effect, Fresh, Msg},
-    note, ordering, picker, reason,
-    surveys::{self, Surveys, diagnose, survey, surveyed},
-    texts, typed, unsettled,
-    views::View,
-    what_if,
+    navigation::{self, current},
+    pager::{documents, logs::logs},
+    policy,
+    table::{kinds::View, ordering},
 };
 use crate::{
     domain::{AppDetails, ObjectRef},
@@ -27,7 +28,7 @@ use crate::{
 /// Takes in a message.
 pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let tick = matches!(msg, Msg::Tick(_));
-    let shown = texts::logs_shown(app);
+    let shown = documents::logs_shown(app);
     let was_asked = app.modal.is_some();
     let mut effects = step(app, msg);
     if app.modal.is_some() && !was_asked {
@@ -35,12 +36,12 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
         app.uncover();
     }
     if !shown.is_empty() {
-        let still = texts::logs_shown(app);
+        let still = documents::logs_shown(app);
         let gone = shown.into_iter().filter(|id| !still.contains(id));
         effects.extend(gone.map(Effect::StopLog));
     }
     effects.extend(ask_for_details(app, tick));
-    effects.extend(judging::ask(app, tick));
+    effects.extend(policy::ask(app, tick));
     effects
 }
 
@@ -87,8 +88,8 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
         Msg::Key(key) => return on_key(app, key),
         Msg::Paste(text) => paste(app, &text),
         Msg::Scroll(_) | Msg::Click(..) if app.is_covered() => {}
-        Msg::Scroll(lines) => moves::go(app, isize::from(lines)),
-        Msg::Click(x, y) => return moves::click(app, x, y),
+        Msg::Scroll(lines) => navigation::go(app, isize::from(lines)),
+        Msg::Click(x, y) => return navigation::click(app, x, y),
         Msg::Resize => {}
         Msg::Quiet => modal::quiet(app),
         Msg::Tick(now) => {
@@ -98,7 +99,7 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             return survey(app);
         }
         Msg::Surveyed(found, took) => surveyed(app, *found, took),
-        Msg::Judged(judgement, of) => judging::judged(app, *judgement, of.as_deref()),
+        Msg::Judged(judgement, of) => policy::judged(app, *judgement, of.as_deref()),
         Msg::Preflighted(plan, dry_run) => return modal::preflighted(app, *plan, dry_run),
         Msg::Progress(id, words) => app.tray.progress(id, words),
         Msg::Outcome(id, outcome) => {
@@ -107,13 +108,13 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             return vec![Effect::ReadDeeds];
         }
         Msg::Update(update) => app.inventory.apply(*update),
-        Msg::Yaml(object, result) => texts::yaml_came(app, &object, result),
+        Msg::Yaml(object, result) => documents::yaml_came(app, &object, result),
         Msg::AppDetails(object, answer) => details_came(app, &object, &answer),
-        Msg::LogPart(id, part) => texts::of_log(app, id, |view, page| view.add(&part, page)),
-        Msg::LogEnd(id, why) => texts::of_log(app, id, |view, page| view.finish(why, page)),
+        Msg::LogPart(id, part) => documents::of_log(app, id, |view, page| view.add(&part, page)),
+        Msg::LogEnd(id, why) => documents::of_log(app, id, |view, page| view.finish(why, page)),
         Msg::Deeds(deeds) => app.take_deeds(deeds),
-        Msg::Settled(found) => unsettled::settled(app, found),
-        Msg::ToolFound(line) => return typed::ask(app, &line),
+        Msg::Settled(found) => interrupted::settled(app, found),
+        Msg::ToolFound(line) => return command::ask(app, &line),
         Msg::Notice(text) => {
             app.notes.on_notice(&text);
             app.say(text);
@@ -131,7 +132,7 @@ fn change(app: &mut App) {
             .get(detail.cursor)
     {
         let (id, object) = (*id, detail.object.clone());
-        return menu::open_past(app, object, id);
+        return action_menu::open_past(app, object, id);
     }
     let marked: Vec<ObjectRef> = match app.stack.last() {
         Some(Screen::Table(table)) => table.marked.iter().cloned().collect(),
@@ -142,7 +143,7 @@ fn change(app: &mut App) {
     } else {
         marked
     };
-    menu::open(app, objects);
+    action_menu::open(app, objects);
 }
 
 /// Begins anew on another context. What was on its way for the one before comes no more.
@@ -152,7 +153,7 @@ fn fresh(app: &mut App, next: Fresh) -> Vec<Effect> {
     app.glass = next.glass;
     app.registry = next.registry;
     // a command that runs was begun in the context before, and goes on there
-    app.stack.retain(typed::is_running);
+    app.stack.retain(command::is_running);
     app.namespace = None;
     app.derived = Derived::default();
     app.surveys = Surveys::default();
@@ -160,7 +161,7 @@ fn fresh(app: &mut App, next: Fresh) -> Vec<Effect> {
     app.modal = None;
     app.uncover();
     app.say(format!("context {}", next.context));
-    unsettled::open(app, next.unsettled);
+    interrupted::open(app, next.unsettled);
     vec![Effect::Arrived]
 }
 
@@ -214,25 +215,25 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
     match act {
         Act::Quit => return quit(app),
         Act::Help => app.help = Some(0),
-        Act::Back => moves::back(app),
-        Act::Up => moves::go(app, -1),
-        Act::Down => moves::go(app, 1),
-        Act::PageUp => moves::go(app, -page),
-        Act::PageDown => moves::go(app, page),
-        Act::Top => moves::go(app, isize::MIN),
-        Act::Bottom => moves::go(app, isize::MAX),
-        Act::NextPane => moves::turn(app, 1),
-        Act::PreviousPane => moves::turn(app, PANES.len() - 1),
-        Act::Pane(number) => moves::zoom(app, usize::from(number) - 1),
-        Act::Left | Act::Right => moves::sideways(app, act == Act::Right),
-        Act::Open => return moves::open(app),
+        Act::Back => navigation::back(app),
+        Act::Up => navigation::go(app, -1),
+        Act::Down => navigation::go(app, 1),
+        Act::PageUp => navigation::go(app, -page),
+        Act::PageDown => navigation::go(app, page),
+        Act::Top => navigation::go(app, isize::MIN),
+        Act::Bottom => navigation::go(app, isize::MAX),
+        Act::NextPane => navigation::turn(app, 1),
+        Act::PreviousPane => navigation::turn(app, PANES.len() - 1),
+        Act::Pane(number) => navigation::zoom(app, usize::from(number) - 1),
+        Act::Left | Act::Right => navigation::sideways(app, act == Act::Right),
+        Act::Open => return navigation::open(app),
         Act::Diagnose => return diagnose(app),
-        Act::Timeline => return surveys::timeline_of(app),
+        Act::Timeline => return scan::timeline_of(app),
         Act::WhatIf => what_if::open(app),
-        Act::Policy => moves::open_view(app, View::Findings),
+        Act::Policy => navigation::open_view(app, View::Findings),
         Act::Change => change(app),
-        Act::Glass => reason::glass(app),
-        Act::Note => note::open(app),
+        Act::Glass => break_glass::glass(app),
+        Act::Note => progress_note::open(app),
         Act::Halt => return app.tray.halt().into_iter().collect(),
         Act::Filter => command_bar::begin_filter(app),
         Act::Command => command_bar::begin(app, InputKind::Command),
@@ -242,14 +243,14 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Sort | Act::Reverse => ordering::sort(app, act == Act::Reverse),
         Act::Mark => ordering::mark(app),
         Act::Side => app.side = !app.side,
-        Act::Yaml => return texts::yaml(app),
+        Act::Yaml => return documents::yaml(app),
         Act::Logs => return logs(app),
-        Act::Copy => return texts::copy(app),
+        Act::Copy => return documents::copy(app),
         Act::Container if matches!(app.stack.last(), Some(Screen::Guide(_))) => {
-            return texts::copy(app);
+            return documents::copy(app);
         }
-        Act::Save => return texts::save(app),
-        act => return texts::act(app, act),
+        Act::Save => return documents::save(app),
+        act => return documents::act(app, act),
     }
     Vec::new()
 }
@@ -257,7 +258,7 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
 /// Leaves, unless something is under way whose end would not be seen: then only ctrl-c does.
 pub(super) fn quit(app: &mut App) -> Vec<Effect> {
     match app.tray.going() {
-        0 if app.stack.iter().any(typed::is_running) => {
+        0 if app.stack.iter().any(command::is_running) => {
             app.say("a command still runs: esc on its screen ends it");
         }
         0 => return vec![Effect::Quit],

@@ -9,9 +9,13 @@ use ratatui::{
 
 use super::{
     app::{App, Opening, Screen},
-    command_bar, detail_view, footer, guide_view, help, panes, picker, table_view,
+    chrome::{command_bar, empty_state, footer, help, picker, progress_tray},
+    detail::view,
+    diagnosis::guide_view,
+    overview,
+    pager::text_view,
+    table::table_view,
     text::fit,
-    text_view, tray, welcome,
 };
 
 /// Smallest screen that is laid out; below it a word says so.
@@ -31,10 +35,10 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
         return;
     }
     if let Opening::Nothing(why) = &app.opening {
-        return welcome::draw(frame, area, app, why);
+        return empty_state::draw(frame, area, app, why);
     }
-    let changes = tray::height(area, app);
-    let troubles = panes::sources::cluster(app, area.width);
+    let changes = progress_tray::height(area, app);
+    let troubles = overview::source_status::cluster(app, area.width);
     let [head, above, body, below, foot] = Layout::vertical([
         Constraint::Length(2),
         Constraint::Length(u16::try_from(troubles.len()).unwrap_or_default()),
@@ -43,22 +47,22 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
         Constraint::Length(1),
     ])
     .areas(area);
-    super::header::header(frame, head, app);
+    super::chrome::header::header(frame, head, app);
     frame.render_widget(Paragraph::new(troubles), above);
     app.page = usize::from(body.height.saturating_sub(3));
     match app.stack.pop() {
-        None => app.panes = panes::overview(frame, body, app),
+        None => app.panes = overview::overview(frame, body, app),
         Some(mut screen) => {
             match &mut screen {
                 Screen::Table(table) => table_view::draw(frame, body, app, table),
-                Screen::Detail(detail) => detail_view::draw(frame, body, app, detail),
+                Screen::Detail(detail) => view::draw(frame, body, app, detail),
                 Screen::Text(text) => text_view::draw(frame, body, app, text),
                 Screen::Guide(shown) => guide_view::draw(frame, body, app, shown),
             }
             app.stack.push(screen);
         }
     }
-    tray::draw(frame, below, app);
+    progress_tray::draw(frame, below, app);
     if let Some(mut modal) = app.modal.take() {
         // the glass above it and the keys below it stay in sight
         let kept = footer::kept(app, area.width);
@@ -67,7 +71,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
             height: (foot.y - head.bottom()).saturating_sub(kept),
             ..area
         };
-        super::modal_view::draw(frame, between, app, &mut modal);
+        super::modal::modal_view::draw(frame, between, app, &mut modal);
         app.modal = Some(modal);
     }
     footer::footer(frame, foot, app);

@@ -7,9 +7,9 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::survey::Surveyor;
+use super::scan::Surveyor;
 use crate::{
-    cli::{Ctx, gather::kube_settings, others, run::approved},
+    cli::{Ctx, backends, commands::run::approved, gather::kube_settings},
     domain::LogBook,
     inventory::Update,
     sources::kube::{self, ConnectError, KubeReader, KubeSource},
@@ -48,7 +48,7 @@ impl Session {
         let kube = kube::follow(kube_settings(ctx), tx.clone())?;
         let session = Self {
             kube: Some(kube),
-            tasks: others::follow(ctx, &tx),
+            tasks: backends::follow(ctx, &tx),
             ..Self::without_sources(LogBook::new())
         };
         Ok((session, updates))
@@ -123,7 +123,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        cli::{Globals, console::effects::Worker, context::tests::two_contexts},
+        cli::{Globals, console::worker::Worker, context::tests::two_contexts},
         domain::{ObjectRef, Text, Time},
         journal::Registry,
         redbutton::{

@@ -3,9 +3,12 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{
-    super::{apps, collect, kinds::of_kind, objects::put, patch, provision, world::World},
-    git::{Item, at as entry_at, has_option, holds, place_of, short},
+use super::git::{Item, at as entry_at, has_option, holds, place_of, short};
+use crate::lab::{
+    kube::{kinds::of_kind, patch},
+    objects::put,
+    sim::{apps, garbage_collector, provision},
+    world::World,
 };
 
 /// How a sync ended.
@@ -172,7 +175,7 @@ fn one(world: &World, item: &Item, how: &How<'_>) -> Value {
         return said(if replace { "replaced" } else { "configured" });
     }
     if remade || (replace && force) {
-        collect::remove(world, kind, namespace, name, how.now);
+        garbage_collector::remove(world, kind, namespace, name, how.now);
         put(world, item.manifest.clone(), how.now);
         return said("replaced");
     }
@@ -227,7 +230,7 @@ fn extra(world: &World, entry: &Value, how: &How<'_>) -> Option<Value> {
         return Some(result(entry, "PruneSkipped", words, "Succeeded"));
     }
     if !how.dry {
-        collect::remove(world, kind, namespace, name, how.now);
+        garbage_collector::remove(world, kind, namespace, name, how.now);
     }
     let words = format!("pruned{}", how.tail());
     Some(result(entry, "Pruned", words, "Succeeded"))

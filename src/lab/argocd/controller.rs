@@ -7,15 +7,15 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    super::{
-        apps,
-        kinds::of_kind,
-        objects::{stamp, text},
-        world::{Held, Place, World},
-    },
     apply, deletion,
     git::{Commit, REVISION, at as entry_at, differs_from, is_scripted, place_of},
     kind, tell,
+};
+use crate::lab::{
+    kube::kinds::of_kind,
+    objects::{stamp, text},
+    sim::apps,
+    world::{Held, Place, World},
 };
 
 /// Entries of the history that the controller keeps.

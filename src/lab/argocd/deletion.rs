@@ -3,10 +3,8 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::{
-    super::{collect, objects::text, world::World},
-    git::{at as entry_at, has_option, place_of},
-};
+use super::git::{at as entry_at, has_option, place_of};
+use crate::lab::{objects::text, sim::garbage_collector, world::World};
 
 /// The finalizer that has an application's resources deleted; another ending chooses how.
 const CASCADES: &str = "resources-finalizer.argocd.argoproj.io";
@@ -43,7 +41,7 @@ pub fn step(world: &World, app: &Value, now: Timestamp) {
             text(object, "/metadata/namespace"),
             text(object, "/metadata/name"),
         );
-        collect::remove(world, text(object, "/kind"), namespace, name, now);
+        garbage_collector::remove(world, text(object, "/kind"), namespace, name, now);
     }
     if live.is_empty() {
         let (namespace, name) = place_of(app);

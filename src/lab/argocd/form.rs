@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::super::world::World;
+use crate::lab::world::World;
 
 /// What a list may be asked for, below `items.`; anything else vanishes without a word.
 const LISTABLE: &[&str] = &[

@@ -10,8 +10,8 @@ use std::{
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::super::{
-    kinds::of_kind,
+use crate::lab::{
+    kube::kinds::of_kind,
     world::{Place, World},
 };
 

@@ -25,7 +25,7 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::{Lab, kinds::served, outage as outages};
+use super::{Lab, kube::kinds::served, outage as outages};
 pub use account::{Account, USER, Wear, token};
 use answer::{Refusal, answer, marked, nothing_is_null, plain, with_type};
 
@@ -351,7 +351,7 @@ fn list(asked: &Asked) -> Response {
         .filter(|app| namespace.is_empty() || app["metadata"]["namespace"] == namespace)
         .filter(|app| name.is_empty() || app["metadata"]["name"] == name)
         .filter(|app| repo.is_empty() || app["spec"]["source"]["repoURL"] == repo)
-        .filter(|app| super::select::labels(selector, app))
+        .filter(|app| super::kube::selector::labels(selector, app))
         .map(form::bare)
         .map(|app| {
             if fields.is_empty() {
@@ -374,6 +374,6 @@ fn list(asked: &Asked) -> Response {
 }
 
 /// The kind of applications.
-fn kind() -> Option<&'static super::kinds::Served> {
+fn kind() -> Option<&'static super::kube::kinds::Served> {
     served("argoproj.io", "applications")
 }

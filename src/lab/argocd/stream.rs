@@ -10,7 +10,8 @@ use futures::StreamExt;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use super::{super::outage as outages, Asked, form, kind, outage, with_type};
+use super::{Asked, form, kind, outage, with_type};
+use crate::lab::outage as outages;
 
 /// Comments keep a stream of events open, counted from its first message.
 const KEEPALIVE: Duration = Duration::from_secs(15);
@@ -156,7 +157,7 @@ impl Follower {
         named
             && self.asked.may_read(app)
             && self.asked.in_projects(app)
-            && crate::lab::select::labels(self.asked.param("selector"), app)
+            && crate::lab::kube::selector::labels(self.asked.param("selector"), app)
     }
 
     /// Sends a message if it says anything new. Says whether somebody listens.

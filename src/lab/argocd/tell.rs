@@ -4,10 +4,8 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{
-    super::{objects, world::World},
-    form::text,
-};
+use super::form::text;
+use crate::lab::{objects, world::World};
 
 /// Self-heal, or automatic sync, begins an operation.
 pub fn begun_by_itself(world: &World, app: &Value, revision: &str, now: Timestamp) {

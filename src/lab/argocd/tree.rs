@@ -2,9 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    super::{apps, kinds::of_kind, patch::strategic, world::World},
-    git::{at, place_of},
+use super::git::{at, place_of};
+use crate::lab::{
+    kube::{kinds::of_kind, patch::strategic},
+    sim::apps,
+    world::World,
 };
 
 fn word<'v>(value: &'v Value, field: &str) -> &'v str {

@@ -4,7 +4,7 @@ use axum::response::Response;
 use serde_json::{Value, json};
 
 use super::{Asked, Refusal, answer, form, git::place_of, tell};
-use crate::lab::patch;
+use crate::lab::kube::patch;
 
 fn is_automated(app: &Value) -> bool {
     let auto = &app["spec"]["syncPolicy"]["automated"];

@@ -3,9 +3,9 @@
 use jiff::{Span, Timestamp};
 use serde_json::{Value, json};
 
-use super::super::{
-    jobs::done,
+use crate::lab::{
     objects::{put, stamp},
+    sim::jobs::done,
     world::World,
 };
 

@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::super::{
+use crate::lab::{
     objects::{put, stamp},
     world::World,
 };
@@ -43,7 +43,7 @@ fn date(value: &mut Value, now: Timestamp) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::kinds::of_kind;
+    use crate::lab::kube::kinds::of_kind;
 
     #[test]
     fn the_server_has_the_kind_of_every_object() {

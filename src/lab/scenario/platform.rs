@@ -3,10 +3,10 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::super::{
-    loads::Store,
+use super::workloads::Store;
+use crate::lab::{
     objects::{claim, class, node, put, stamp},
-    provision::PROTECTION,
+    sim::provision::PROTECTION,
     world::World,
 };
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::{Span, Timestamp};
 use serde_json::{Value, json};
 
-use super::super::{
+use crate::lab::{
     objects::{put, stamp},
     world::World,
 };

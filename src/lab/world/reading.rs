@@ -4,10 +4,8 @@ use std::{borrow::Cow, collections::BTreeSet, ops::Bound};
 
 use serde_json::Value;
 
-use super::{
-    super::kinds::{Served, of_kind},
-    Change, Held, Place, World,
-};
+use super::{Change, Held, Place, World};
+use crate::lab::kube::kinds::{Served, of_kind};
 
 impl World {
     /// All objects of a kind, by place.

@@ -1,37 +1,25 @@
 //! A Kubernetes API server: discovery, watches, metrics, kubelet statistics.
 
-mod connect;
-mod custom;
+mod client;
 mod decode;
-mod discovery;
-mod doubt;
-mod frames;
-mod health;
-mod http;
-mod login;
-mod manifest;
-mod measured;
+mod metrics;
 mod other_kinds;
-mod plugin;
 mod reader;
-mod replicas;
-mod rights;
-mod run;
-mod summary;
-mod table;
+mod source;
 mod translate;
-mod usage;
-mod watcher;
+mod watch;
 mod wire;
 
-pub(crate) use connect::connect;
-pub use connect::{ConnectError, KubeSettings, Pointer, context_name, contexts, pointer};
-pub(in crate::sources) use custom::Json;
+pub(crate) use client::kubeconfig::connect;
+pub use client::kubeconfig::{
+    ConnectError, KubeSettings, Pointer, context_name, contexts, pointer,
+};
+pub(in crate::sources) use decode::crd::Json;
+pub(crate) use decode::manifest::{Manifest, ManifestReader, Pieces, each_manifest};
 pub use decode::read_list;
-pub(crate) use manifest::{Manifest, ManifestReader, Pieces, each_manifest};
+pub(crate) use metrics::kubelet_summary::summary_update;
+pub(crate) use metrics::usage_updates;
 pub(crate) use other_kinds::FetchError;
 pub use reader::{KubeReader, LogQuery};
-pub use run::{KubeSource, follow};
-pub(crate) use summary::summary_update;
+pub use source::{KubeSource, follow};
 pub(in crate::sources) use translate::Translator;
-pub(crate) use usage::usage_updates;

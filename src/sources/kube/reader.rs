@@ -7,10 +7,12 @@ use kube::client::Body;
 use serde_json::Value;
 
 use super::{
-    discovery::Served,
-    http::{Getter, JSON, ReadError, url_text, whole},
+    client::{
+        discovery::Served,
+        http::{Getter, JSON, ReadError, url_text, whole},
+    },
+    metrics::PATH as METRICS,
     other_kinds::without_secrets,
-    usage::PATH as METRICS,
 };
 use crate::{
     domain::{ApiKind, Kind, ObjectRef, Text, namespace_there},
@@ -78,7 +80,7 @@ impl KubeReader {
         Ok(stream
             .map(|part| match part {
                 Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
-                Err(why) => Err(super::connect::chain(&why)),
+                Err(why) => Err(super::client::kubeconfig::chain(&why)),
             })
             .boxed())
     }

@@ -1,14 +1,14 @@
 //! Pieces that several screens are made of.
 
-mod bar;
-mod entry;
-mod fresh;
-mod layout;
-mod panel;
-mod table;
+pub(super) mod bar;
+pub(super) mod debounce;
+mod freshness;
+mod line_input;
+pub(super) mod panel;
+pub(super) mod text_area;
 
+pub(super) use super::table::render::{draw_table, found, marked, whole_width};
 pub(super) use bar::bar;
-pub(super) use entry::entry;
-pub(super) use fresh::{fresh_mark, fresh_message};
+pub(super) use freshness::{fresh_mark, fresh_message};
+pub(super) use line_input::entry;
 pub(super) use panel::{centred, on_border, panel, rule};
-pub(super) use table::{draw_table, found, marked, whole_width};

@@ -25,10 +25,12 @@ use crate::{
     domain::{ApiKind, Custom, Key, Object, ReadState},
     inventory::Change,
     sources::kube::{
-        connect::chain,
-        custom::Json,
-        health,
-        http::{ANSWER_TIMEOUT, ReadError},
+        client::{
+            health,
+            http::{ANSWER_TIMEOUT, ReadError},
+            kubeconfig::chain,
+        },
+        decode::crd::Json,
         translate::Translator,
     },
 };

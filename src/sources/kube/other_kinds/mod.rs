@@ -17,9 +17,11 @@ use tokio::{
 };
 
 use super::{
-    discovery::{Served, discover_all},
-    health::{self, Health},
-    http::Getter,
+    client::{
+        discovery::{Served, discover_all},
+        health::{self, Health},
+        http::Getter,
+    },
     translate::SharedTranslator,
 };
 use crate::{

@@ -12,8 +12,8 @@ use crate::{
     domain::{ApiKind, Custom, Kind, Object},
     sources::kube::{
         KubeReader,
+        client::http::{ReadError, url_text},
         decode::{self, Form},
-        http::{ReadError, url_text},
         translate::Translator,
     },
 };

@@ -7,7 +7,7 @@ use super::{selection, slim::slim};
 use crate::{
     domain::ApiKind,
     sources::kube::{
-        http::{Getter, JSON, ReadError, url_text},
+        client::http::{Getter, JSON, ReadError, url_text},
         wire::{self, WireError},
     },
 };

@@ -1,0 +1,226 @@
+//! `redbutton advise`: which storage, where to run, which way in; by questions, or by what the cluster
+//! knows of an object.
+
+mod print;
+mod prompt;
+
+use std::collections::BTreeMap;
+
+use clap::{Args, ValueEnum};
+
+use crate::{
+    cli::{Ctx, Exit, gather, subject},
+    domain::{Object, ObjectRef, Subject},
+    insight::advise::{
+        BUNDLED, Known, Outcome, Question, Step, Target, Tree, Verdict, fill, judged, known,
+        places, verdict, walk,
+    },
+    inventory::Inventory,
+};
+
+/// Options of `advise`.
+#[derive(Debug, Args)]
+pub struct AdviseArgs {
+    /// What is to be decided
+    #[arg(value_parser = ["storage", "scheduling", "ingress"])]
+    decision: String,
+    /// An object to judge by what the cluster knows of it: pvc/NS/NAME for storage, deploy/NS/NAME or
+    /// sts/NS/NAME for scheduling, svc/NS/NAME for ingress; none: questions are asked
+    subject: Option<String>,
+    /// Answers a question beforehand, as `shared=yes`
+    #[arg(long, value_name = "QUESTION=ANSWER")]
+    answer: Vec<String>,
+    /// Name in the manifest
+    #[arg(long, default_value = "my-app")]
+    name: String,
+    /// Form of the answer
+    #[arg(short, long, value_enum, default_value_t = Form::Text)]
+    output: Form,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Form {
+    /// For people
+    Text,
+    /// For programs
+    Json,
+    /// The manifest alone, to commit
+    Yaml,
+}
+
+/// The advice, and how one came to it.
+struct Advice<'a> {
+    tree: &'a Tree,
+    way: Vec<(&'a Question, &'a str)>,
+    known: BTreeMap<String, Known>,
+    outcome: &'a Outcome,
+    title: String,
+    manifest: String,
+    /// What has to be filled in by hand.
+    open: Vec<String>,
+    object: Option<ObjectRef>,
+    verdict: Option<Verdict>,
+}
+
+/// Runs the command.
+pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
+    let text = BUNDLED.iter().find(|(name, _)| *name == args.decision);
+    let tree = match Tree::parse(text.map_or("", |(_, text)| text)) {
+        Ok(tree) => tree,
+        Err(why) => {
+            complain!("redbutton: {}: {why}", args.decision);
+            return Exit::Config;
+        }
+    };
+    let answers = match given(&tree, &args.answer) {
+        Ok(answers) => answers,
+        Err(why) => {
+            complain!("redbutton: {why}");
+            return Exit::Usage;
+        }
+    };
+    let subject = args.subject.as_deref().map(Subject::as_typed).transpose();
+    let subject = match subject {
+        Ok(subject) => subject,
+        Err(why) => {
+            complain!("redbutton: {why}");
+            return Exit::Usage;
+        }
+    };
+    let Some(subject) = subject else {
+        let target = Target {
+            namespace: ctx
+                .globals
+                .namespace
+                .clone()
+                .unwrap_or_else(|| args.name.clone()),
+            name: args.name.clone(),
+            object: None,
+        };
+        return advise(args, ctx, &tree, &Inventory::new(), answers, &target);
+    };
+    let mut scene = match gather(ctx).await {
+        Ok(scene) => scene,
+        Err(exit) => return exit,
+    };
+    let found = match subject::find(ctx, &mut scene, &subject).await {
+        Ok(found) => found,
+        Err(exit) => return exit,
+    };
+    let inventory = &scene.inventory;
+    let Some(object) = judged(&tree, inventory, &found) else {
+        let kinds = tree.about.join(" or ");
+        complain!(
+            "redbutton: {} is judged for a {kinds}, not for {}",
+            tree.title,
+            found.short()
+        );
+        return Exit::Usage;
+    };
+    let target = Target {
+        namespace: found.key.namespace.to_string(),
+        name: found.key.name.to_string(),
+        object: Some(object),
+    };
+    advise(args, ctx, &tree, inventory, answers, &target)
+}
+
+/// The answers of the command line.
+fn given(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, String> {
+    let questions = || {
+        let all = tree.question.iter().map(|question| question.id.as_str());
+        all.collect::<Vec<_>>().join(", ")
+    };
+    let each = answers.iter().map(|text| {
+        let (question, answer) = text
+            .split_once('=')
+            .ok_or_else(|| format!("`{text}`: expected QUESTION=ANSWER, as shared=yes"))?;
+        match tree.question(question) {
+            Some(_) => Ok((question.to_owned(), answer.to_owned())),
+            None => Err(format!(
+                "no question `{question}`; there are: {}",
+                questions()
+            )),
+        }
+    });
+    each.collect()
+}
+
+fn advise(
+    args: &AdviseArgs,
+    ctx: &Ctx,
+    tree: &Tree,
+    inventory: &Inventory,
+    mut answers: BTreeMap<String, String>,
+    target: &Target,
+) -> Exit {
+    let mut facts = BTreeMap::new();
+    if let Some(object) = &target.object {
+        facts = known(tree, inventory, &ctx.profile, object);
+        // what was answered on the command line is not for the cluster to say
+        facts.retain(|question, _| !answers.contains_key(question));
+        let by_itself = facts
+            .iter()
+            .map(|(question, known)| (question.clone(), known.answer.to_owned()));
+        answers.extend(by_itself);
+    }
+    let outcome = loop {
+        let (question, why) = match walk(tree, &answers).1 {
+            Some(Step::End(outcome)) => break outcome,
+            Some(Step::Wrong(question, given)) => (question, format!("`{given}` is no answer. ")),
+            Some(Step::Ask(question)) => match prompt::question(question) {
+                Some(answer) => {
+                    answers.insert(question.id.clone(), answer);
+                    continue;
+                }
+                None => (question, String::new()),
+            },
+            None => return Exit::Config,
+        };
+        let words = question.answers.iter().map(|(word, _)| word.as_str());
+        let words = words.collect::<Vec<_>>().join("|");
+        complain!(
+            "redbutton: {why}{} --answer {}={words}",
+            question.ask,
+            question.id
+        );
+        return Exit::Usage;
+    };
+    let judge = |object| verdict(tree, inventory, &ctx.profile, object, outcome);
+    let verdict = target.object.as_ref().and_then(judge);
+    let mut target = target.clone();
+    // the class of a claim stays: what follows the advice is another claim beside it
+    if matches!(target.object, Some(Object::Claim(_))) && !follows(verdict.as_ref()) {
+        target.name.push_str("-new");
+    }
+    let (places, open) = places(tree, inventory, &ctx.profile, &target, outcome);
+    let advice = Advice {
+        tree,
+        way: walk(tree, &answers).0,
+        known: facts,
+        outcome,
+        title: fill(&outcome.title, &places),
+        manifest: fill(&outcome.manifest, &places),
+        open,
+        object: target
+            .object
+            .as_ref()
+            .map(|object| ObjectRef::at(object.kind(), &object.meta().key)),
+        verdict,
+    };
+    match args.output {
+        Form::Text => say!("{}", print::text(&advice).trim_end()),
+        Form::Json => say!("{:#}", print::json(&advice)),
+        Form::Yaml => say!("{}", advice.manifest),
+    }
+    if follows(advice.verdict.as_ref()) {
+        Exit::Healthy
+    } else {
+        Exit::Warnings
+    }
+}
+
+/// Where there is nothing to judge, nothing speaks against it.
+fn follows(verdict: Option<&Verdict>) -> bool {
+    verdict.is_none_or(|verdict| verdict.follows)
+}

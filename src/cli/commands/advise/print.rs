@@ -1,0 +1,71 @@
+//! Advice as text and as JSON.
+
+use std::fmt::Write;
+
+use serde_json::{Value, json};
+
+use super::Advice;
+use crate::{cli::output::table::Grid, tui::clean};
+
+/// For people: how one came to it, the advice, whether it is followed, and the manifest.
+pub(super) fn text(advice: &Advice<'_>) -> String {
+    let about = advice.object.as_ref();
+    let about = about.map_or_else(String::new, |object| format!(" of {}", object.short()));
+    let mut out = format!("{}{about}\n\n", advice.tree.title);
+    let mut grid = Grid::new(&["QUESTION", "ANSWER", "BECAUSE"]);
+    for (question, answer) in &advice.way {
+        let known = advice.known.get(&question.id);
+        let because = known.map_or_else(String::new, |known| known.because.clone());
+        grid.row([question.ask.clone(), (*answer).to_owned(), because]);
+    }
+    out.push_str(&grid.text());
+    let _ = writeln!(out, "\n→ {}", clean(&advice.title));
+    let _ = writeln!(out, "  {}", advice.outcome.why);
+    let _ = writeln!(out, "  Right for {}.", advice.outcome.examples.join(", "));
+    if let Some(verdict) = &advice.verdict {
+        let mark = if verdict.follows { "●" } else { "▲" };
+        let _ = writeln!(out, "\n{mark} {}", clean(&verdict.words));
+    }
+    let _ = write!(out, "\n{}\n", manifest(&advice.manifest));
+    for line in &advice.open {
+        let _ = writeln!(out, "\nBefore you commit it, look at {}", clean(line));
+    }
+    out
+}
+
+/// A manifest with its lines kept, each of them harmless.
+fn manifest(text: &str) -> String {
+    let lines: Vec<String> = text
+        .lines()
+        .map(|line| format!("  {}", clean(line)))
+        .collect();
+    lines.join("\n")
+}
+
+/// For programs.
+pub(super) fn json(advice: &Advice<'_>) -> Value {
+    let answers = advice.way.iter().map(|(question, answer)| {
+        let because = advice
+            .known
+            .get(&question.id)
+            .map(|known| known.because.as_str());
+        json!({"question": question.id, "ask": question.ask, "answer": answer, "because": because})
+    });
+    let object = advice.object.as_ref().map(|object| {
+        json!({"kind": &*object.kind, "namespace": &*object.key.namespace, "name": &*object.key.name})
+    });
+    let verdict = advice.verdict.as_ref();
+    json!({
+        "decision": advice.tree.title,
+        "object": object,
+        "answers": answers.collect::<Vec<_>>(),
+        "result": advice.outcome.id,
+        "title": advice.title,
+        "why": advice.outcome.why,
+        "examples": advice.outcome.examples,
+        "follows": verdict.map(|verdict| verdict.follows),
+        "found": verdict.map(|verdict| verdict.words.as_str()),
+        "manifest": advice.manifest,
+        "look_at": advice.open,
+    })
+}

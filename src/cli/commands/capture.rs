@@ -1,0 +1,301 @@
+//! `redbutton capture`: the live cluster as files that `--dump` opens again.
+
+use std::{
+    collections::BTreeMap,
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use clap::Args;
+use serde_json::json;
+
+use super::runbooks;
+use crate::{
+    cli::{Ctx, Exit, Scene, backends, gather},
+    domain::{App, AppVia, Freshness, Kind, LogKey, ReadState, Text},
+    insight::{
+        diagnosis::{Case, Runbooks},
+        incidents,
+    },
+    inventory::{SourceId, SourceState},
+    sources::{
+        argocd::{self, Captured},
+        dump::Beside,
+        kube::KubeReader,
+    },
+};
+
+/// Options of `capture`.
+#[derive(Debug, Args)]
+pub struct CaptureArgs {
+    /// Folder to write into; it must not hold a capture already
+    dir: PathBuf,
+}
+
+/// Rounds of surveys, each after the logs that the one before wanted.
+const ROUNDS: usize = 3;
+
+/// Runs the command.
+pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
+    if ctx.globals.dump.is_some() {
+        complain!("redbutton: capture reads a live cluster; --dump is one already");
+        return Exit::Usage;
+    }
+    if args.dir.join("objects").exists() {
+        complain!(
+            "redbutton: {}: there is a capture already",
+            args.dir.display()
+        );
+        return Exit::Usage;
+    }
+    let books = match runbooks::of(ctx) {
+        Ok(books) => books,
+        Err(exit) => return exit,
+    };
+    let mut scene = match gather(ctx).await {
+        Ok(scene) => scene,
+        Err(exit) => return exit,
+    };
+    let Some(reader) = scene.reader() else {
+        return Exit::Unreadable;
+    };
+    if let Some(why) = unreached(&scene, &SourceId::Kube) {
+        complain!("redbutton: {why}: nothing was captured");
+        return Exit::Unreadable;
+    }
+    read_logs(&mut scene, &books, ctx).await;
+    let dir = &args.dir;
+    let counted = async {
+        let (kinds, missing) = write_objects(dir, &scene, &reader).await?;
+        let (other_kinds, other_missing) = write_other_kinds(dir, &scene, &reader).await?;
+        let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
+        let (argocd, unread) = applications(&scene, ctx).await;
+        write_beside(dir, &scene, &reader, argocd).await?;
+        Ok((kinds, missing + unread, write_logs(dir, &scene)?))
+    };
+    let (kinds, missing, logs) = match counted.await {
+        Ok(counted) => counted,
+        Err(Unwritten { file, why }) => {
+            complain!("redbutton: {}: {why}", file.display());
+            return Exit::Unreadable;
+        }
+    };
+    say!(
+        "{}: {kinds} kinds, {logs} logs of what is unhealthy; Secrets and ConfigMaps by their keys only. Logs are as the programs wrote them: look through them before you hand this on.",
+        dir.display(),
+    );
+    if missing == 0 {
+        Exit::Healthy
+    } else {
+        Exit::Warnings
+    }
+}
+
+/// Why a back end could not be read at all.
+fn unreached(scene: &Scene, source: &SourceId) -> Option<Text> {
+    let status = scene.inventory.sources.get(source)?;
+    match &status.state {
+        SourceState::Refused { why, .. } | SourceState::Unreachable { why, .. } => {
+            Some(why.clone())
+        }
+        SourceState::Connecting => Some("no answer".into()),
+        _ => None,
+    }
+}
+
+/// A file that could not be written.
+struct Unwritten {
+    file: PathBuf,
+    why: io::Error,
+}
+
+async fn read_logs(scene: &mut Scene, books: &Runbooks, ctx: &Ctx) {
+    for _ in 0..ROUNDS {
+        let case = Case {
+            inventory: &scene.inventory,
+            logs: &scene.logs,
+            runbooks: books,
+            profile: &ctx.profile,
+            now: scene.now,
+        };
+        let wanted: Vec<LogKey> = incidents::survey(&case).wanted();
+        if !scene.fetch_logs(&wanted).await {
+            break;
+        }
+    }
+}
+
+/// Writes the objects of each kind; says how many kinds, and how many could not be read.
+async fn write_objects(
+    dir: &Path,
+    scene: &Scene,
+    reader: &KubeReader,
+) -> Result<(usize, usize), Unwritten> {
+    let (mut kinds, mut missing) = (0, 0);
+    for kind in Kind::ALL {
+        if matches!(
+            scene.inventory.freshness(*kind),
+            Freshness::NotInstalled | Freshness::NotConfigured
+        ) {
+            continue;
+        }
+        match reader.list(*kind).await {
+            Ok(items) => {
+                let file = dir
+                    .join("objects")
+                    .join(format!("{}.json", kind.plural_group()));
+                // typed, so that an empty list says of which kind there is nothing
+                let list = json!({
+                    "apiVersion": kind.api_version(),
+                    "kind": format!("{}List", kind.as_str()),
+                    "items": items,
+                });
+                private(file, &list.to_string())?;
+                kinds += 1;
+            }
+            Err(why) => {
+                complain!("redbutton: {} left out: {why}", kind.plural_group());
+                missing += 1;
+            }
+        }
+    }
+    Ok((kinds, missing))
+}
+
+/// The same for the other kinds that are followed. Those that are forbidden are not missed.
+async fn write_other_kinds(
+    dir: &Path,
+    scene: &Scene,
+    reader: &KubeReader,
+) -> Result<(usize, usize), Unwritten> {
+    let (mut kinds, mut missing) = (0, 0);
+    for (kind, state) in scene.inventory.discovered_kinds() {
+        let is_empty = scene
+            .inventory
+            .custom(&kind.name)
+            .is_none_or(|table| table.is_empty());
+        let items = match state {
+            ReadState::Listed if is_empty => Ok(Vec::new()),
+            ReadState::Listed => reader
+                .list_other(&kind)
+                .await
+                .map_err(|why| why.to_string()),
+            ReadState::Core | ReadState::Forbidden | ReadState::NotWatched(_) => continue,
+            unread => Err(unread.why_unread().unwrap_or_default()),
+        };
+        match items {
+            Ok(items) => {
+                let (version, list) = (
+                    json!(kind.api_version()),
+                    json!(format!("{}List", kind.kind)),
+                );
+                let text = format!(
+                    r#"{{"apiVersion":{version},"kind":{list},"items":[{}]}}"#,
+                    items.join(",")
+                );
+                // the name comes from the server
+                let file = format!("{}.json", kind.plural_group().replace(['/', '\\'], "_"));
+                private(dir.join("objects").join(file), &text)?;
+                kinds += 1;
+            }
+            Err(why) => {
+                complain!("redbutton: {} left out: {why}", kind.name);
+                missing += 1;
+            }
+        }
+    }
+    Ok((kinds, missing))
+}
+
+/// What the APIs of Argo CD tell, by their names, and how much of that could not be read.
+async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
+    let (mut told, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
+    for one in &ctx.config.argocd {
+        let is_its = |app: &&App| app.via == AppVia::Api && *app.instance == one.name;
+        let apps = scene.inventory.apps.iter().map(|app| &**app);
+        let apps: Vec<&App> = apps.filter(is_its).collect();
+        let read = async {
+            if let Some(why) = unreached(scene, &SourceId::Argo(one.name.as_str().into())) {
+                return Err(why.to_string());
+            }
+            argocd::capture(&backends::argo_settings(ctx, one).await?, &apps).await
+        };
+        for answer in read.await.unwrap_or_else(|why| vec![Err(why)]) {
+            match answer {
+                Ok(app) => told.entry(one.name.as_str().into()).or_default().push(app),
+                Err(why) => {
+                    complain!("redbutton: left out of Argo CD {}: {why}", one.name);
+                    unread += 1;
+                }
+            }
+        }
+    }
+    (told, unread)
+}
+
+/// Writes what is no object: usage, Argo CD, Proxmox VE, probes, and what the cluster is.
+async fn write_beside(
+    dir: &Path,
+    scene: &Scene,
+    reader: &KubeReader,
+    argocd: BTreeMap<Text, Vec<Captured>>,
+) -> Result<(), Unwritten> {
+    let nodes: Vec<Text> = scene
+        .inventory
+        .nodes
+        .keys()
+        .map(|key| key.name.clone())
+        .collect();
+    for (file, text) in reader.usage(&nodes).await {
+        private(dir.join(file), &text)?;
+    }
+    let mut beside = Beside::of(&scene.inventory, scene.now);
+    beside.argocd = argocd;
+    let file = dir.join("redbutton.json");
+    match serde_json::to_string(&beside) {
+        Ok(text) => private(file, &text),
+        Err(why) => Err(Unwritten {
+            file,
+            why: why.into(),
+        }),
+    }
+}
+
+/// Writes the logs that were read; says how many.
+fn write_logs(dir: &Path, scene: &Scene) -> Result<usize, Unwritten> {
+    let mut logs = 0;
+    for (key, text) in scene.logs.iter() {
+        let name = if key.previous {
+            format!("{}.previous.log", key.container)
+        } else {
+            format!("{}.log", key.container)
+        };
+        let file = dir
+            .join("logs")
+            .join(&*key.namespace)
+            .join(&*key.pod)
+            .join(name);
+        private(file, text)?;
+        logs += 1;
+    }
+    Ok(logs)
+}
+
+/// A file that only its owner may read: a capture tells much.
+fn private(file: PathBuf, text: &str) -> Result<(), Unwritten> {
+    use io::Write;
+    let write = || {
+        if let Some(folder) = file.parent() {
+            fs::create_dir_all(folder)?;
+        }
+        let mut options = fs::OpenOptions::new();
+        options.create(true).write(true).truncate(true);
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        options.open(&file)?.write_all(text.as_bytes())
+    };
+    write().map_err(|why| Unwritten {
+        file: file.clone(),
+        why,
+    })
+}

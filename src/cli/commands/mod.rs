@@ -1,0 +1,16 @@
+//! One module for each subcommand.
+
+pub(super) mod advise;
+pub(super) mod capacity;
+pub(super) mod capture;
+pub(super) mod completions;
+pub(super) mod config;
+pub(super) mod diagnose;
+pub(super) mod doctor;
+pub(super) mod journal;
+pub(super) mod lab;
+pub(super) mod policy;
+pub(super) mod report;
+pub(super) mod run;
+pub(super) mod runbooks;
+pub(super) mod timeline;

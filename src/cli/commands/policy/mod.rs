@@ -1,0 +1,102 @@
+//! `redbutton policy`: the rules of the house, and what breaks them.
+
+mod inputs;
+mod print;
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+
+use crate::{
+    cli::{Ctx, Exit, gather, output::format::Form},
+    config::Config,
+    domain::Time,
+    insight::policy::{Judgement, Question, Severity, Suppression, judge},
+    inventory::Inventory,
+    sources::kube::KubeReader,
+};
+
+/// Options of `policy`.
+#[derive(Debug, Args)]
+pub struct PolicyArgs {
+    /// Form
+    #[arg(short, long, value_enum, default_value_t = Form::Text)]
+    output: Form,
+}
+
+/// Runs the command.
+pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
+    let scene = match gather(ctx).await {
+        Ok(scene) => scene,
+        Err(exit) => return exit,
+    };
+    let namespace = ctx.globals.namespace.clone();
+    let reader = scene.reader();
+    let judgement = judgement(ctx, scene.inventory, reader, namespace, scene.now).await;
+    let text = match args.output {
+        Form::Text => print::text(&judgement),
+        Form::Markdown => print::markdown(&judgement),
+        Form::Json => serde_json::to_string_pretty(&judgement)
+            .unwrap_or_else(|why| format!("{{\"error\":\"{why}\"}}")),
+    };
+    say!("{}", text.trim_end());
+    exit(&judgement)
+}
+
+/// Reads what the rules need beside the inventory, and holds them against it.
+pub(crate) async fn judgement(
+    ctx: &Ctx,
+    inventory: Inventory,
+    reader: Option<KubeReader>,
+    namespace: Option<String>,
+    now: Time,
+) -> Judgement {
+    let facts = inputs::read(
+        inventory,
+        reader,
+        ctx.globals.dump.as_deref(),
+        namespace.clone(),
+    )
+    .await;
+    judge(&Question {
+        inventory: &facts.inventory,
+        extras: &facts.extras,
+        profile: &ctx.profile,
+        suppressions: &suppressions(&ctx.config),
+        namespace: namespace.as_deref(),
+        now,
+    })
+}
+
+/// Accepted findings, as the configuration names them.
+fn suppressions(config: &Config) -> Vec<Suppression> {
+    config
+        .policy
+        .suppress
+        .iter()
+        .map(|one| Suppression {
+            id: one.id.clone(),
+            object: one.object.clone(),
+            reason: one.reason.clone(),
+            until: one.until.0,
+        })
+        .collect()
+}
+
+/// Advice alone is healthy; a rule that could not be judged weighs more than one that is broken a little.
+fn exit(judgement: &Judgement) -> Exit {
+    match judgement.worst() {
+        Some(Severity::Critical) => Exit::Critical,
+        _ if !judgement.not_judged.is_empty() => Exit::Unreadable,
+        Some(Severity::High | Severity::Medium) => Exit::Warnings,
+        Some(Severity::Low) | None => Exit::Healthy,
+    }
+}
+
+/// Ids of rules that are not there, of those that a profile or a suppression names.
+pub(super) fn unknown_rules<'a>(named: impl Iterator<Item = &'a String>) -> BTreeSet<&'a String> {
+    let catalogue = crate::insight::policy::Catalogue::new();
+    named
+        .filter(|id| !id.contains('*') && catalogue.get(id).is_none())
+        .collect()
+}

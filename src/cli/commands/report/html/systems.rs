@@ -1,0 +1,144 @@
+//! Applications, machines and guests: those in trouble first.
+
+use std::collections::BTreeMap;
+
+use super::{Overview, builder::Page};
+use crate::{
+    cli::{commands::capacity::mark, output::table::Grid},
+    domain::{Health, ObjectRef, SyncStatus},
+    insight::{Level, troubles::troubles},
+    tui::bytes,
+};
+
+/// All of them.
+pub(super) fn systems(page: &mut Page, of: &Overview<'_>) {
+    let levels = levels(of);
+    apps(page, of, &levels);
+    machines(page, of, &levels);
+    guests(page, of, &levels);
+}
+
+/// How bad it stands with each object that is in trouble, and the word for it.
+type Levels = BTreeMap<ObjectRef, (Level, String)>;
+
+fn levels(of: &Overview<'_>) -> Levels {
+    let mut found = Levels::new();
+    for one in troubles(of.inventory, of.profile, of.now) {
+        let entry = found.entry(one.object).or_default();
+        if one.level > entry.0 {
+            *entry = (one.level, one.why);
+        }
+    }
+    found
+}
+
+fn level_of(levels: &Levels, object: &ObjectRef) -> (Level, String) {
+    levels.get(object).cloned().unwrap_or_default()
+}
+
+/// Rows with the worst first, and then as they came.
+fn worst_first(grid: &mut Grid, mut rows: Vec<(Level, Vec<String>)>) {
+    rows.sort_by_key(|(level, _)| std::cmp::Reverse(*level));
+    for (level, cells) in rows {
+        grid.row(std::iter::once(mark(level).to_owned()).chain(cells));
+    }
+}
+
+fn apps(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
+    let apps = of.inventory.apps.iter();
+    let (well, ill): (Vec<_>, Vec<_>) = apps
+        .partition(|app| app.true_health() == Health::Healthy && app.sync == SyncStatus::Synced);
+    if well.is_empty() && ill.is_empty() {
+        return;
+    }
+    page.put("h2", "", "Argo CD");
+    let mut grid = Grid::new(&["", "Application", "Sync", "Health", "Why"]);
+    let rows = ill.iter().map(|app| {
+        let (level, why) = level_of(levels, &app.reference());
+        let cells = [
+            &**app.meta.name(),
+            app.sync.as_str(),
+            app.true_health().as_str(),
+            &why,
+        ];
+        (level.max(Level::Warning), cells.map(str::to_owned).to_vec())
+    });
+    worst_first(&mut grid, rows.collect());
+    page.grid(&grid);
+    if !well.is_empty() {
+        let names: Vec<&str> = well.iter().map(|app| &**app.meta.name()).collect();
+        let text = format!("● {} healthy: {}", well.len(), names.join(", "));
+        page.put("p", "dim", &text);
+    }
+}
+
+fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
+    let mut grid = Grid::new(&[
+        "",
+        "Machine",
+        "Status",
+        "Blade",
+        ">vCPU",
+        ">Memory",
+        "Live-migratable",
+    ]);
+    let rows = of.inventory.vms.iter().map(|vm| {
+        let running = of.inventory.vmis.get(&vm.meta.key);
+        let of_kind = |kind: &str| ObjectRef::at(kind, &vm.meta.key);
+        let level = level_of(levels, &of_kind("VirtualMachine")).0;
+        let level = level.max(level_of(levels, &of_kind("VirtualMachineInstance")).0);
+        let held = running.map_or_else(Vec::new, |vmi| vmi.immobile());
+        let level = if held.is_empty() {
+            level
+        } else {
+            level.max(Level::Warning)
+        };
+        let moves = match (running, held.is_empty()) {
+            (None, _) => String::new(),
+            (_, true) => "yes".to_owned(),
+            _ => format!("no: {}", held.join("; ")),
+        };
+        let size = of.inventory.vm_size(vm);
+        let cells = vec![
+            vm.meta.key.to_string(),
+            vm.status.to_string(),
+            running.map_or_else(String::new, |vmi| of.stand.label(&vmi.node)),
+            size.map_or_else(String::new, |size| size.vcpus.to_string()),
+            size.map_or_else(String::new, |size| {
+                bytes(size.memory.value().unsigned_abs())
+            }),
+            moves,
+        ];
+        (level, cells)
+    });
+    worst_first(&mut grid, rows.collect());
+    if !grid.is_empty() {
+        page.put("h2", "", "Virtual machines");
+        page.grid(&grid);
+    }
+}
+
+fn guests(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
+    for (name, state) in of.inventory.proxmox.iter() {
+        let mut grid = Grid::new(&["", ">Id", "Guest", "Type", "Status", ">Memory", "Address"]);
+        let guests = state.guests.iter().filter(|guest| !guest.template);
+        let rows = guests.map(|guest| {
+            let object = ObjectRef::new(guest.kind.as_str(), &guest.host, &guest.id.to_string());
+            let address = guest.addresses.as_ref().and_then(|all| all.first());
+            let cells = vec![
+                guest.id.to_string(),
+                guest.name.to_string(),
+                guest.kind.as_str().to_owned(),
+                guest.status_label().to_owned(),
+                guest.memory_max.map_or_else(String::new, bytes),
+                address.map_or_else(String::new, ToString::to_string),
+            ];
+            (level_of(levels, &object).0, cells)
+        });
+        worst_first(&mut grid, rows.collect());
+        if !grid.is_empty() {
+            page.put("h2", "", &format!("Proxmox VE {} · {name}", state.version));
+            page.grid(&grid);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! `redbutton report`: the overview as text, JSON, Markdown or a page, with exit codes for scripts.
+
+mod collect;
+mod html;
+mod print;
+
+use clap::{Args, ValueEnum};
+
+use super::{capacity::Stand, diagnose, runbooks};
+use crate::cli::{Ctx, Exit, gather};
+
+/// Print the overview and end
+#[derive(Debug, Args)]
+pub struct ReportArgs {
+    /// Form
+    #[arg(short, long, value_enum, default_value_t = ReportForm::Text)]
+    output: ReportForm,
+}
+
+/// Form of a report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum ReportForm {
+    /// For the terminal
+    Text,
+    /// For programs
+    Json,
+    /// For tickets
+    Markdown,
+    /// One page to send: incidents with evidence and fix, capacity, storage, apps, guests
+    Html,
+}
+
+/// Runs the command.
+pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
+    let mut scene = match gather(ctx).await {
+        Ok(scene) => scene,
+        Err(exit) => return exit,
+    };
+    let books = match runbooks::of(ctx) {
+        Ok(books) => books,
+        Err(exit) => return exit,
+    };
+    let survey = diagnose::surveyed(ctx, &mut scene, &books).await;
+    let report = collect::report(&scene, ctx, &survey);
+    let text = match args.output {
+        ReportForm::Text => print::text(&report),
+        ReportForm::Markdown => print::markdown(&report),
+        ReportForm::Html => html::html(&html::Overview {
+            report: &report,
+            stand: &Stand::of(&scene.inventory, ctx),
+            survey: &survey,
+            inventory: &scene.inventory,
+            profile: &ctx.profile,
+            now: scene.now,
+        }),
+        ReportForm::Json => serde_json::to_string_pretty(&report)
+            .unwrap_or_else(|why| format!("{{\"error\":\"{why}\"}}")),
+    };
+    say!("{}", text.trim_end());
+    report.exit()
+}

@@ -1,0 +1,147 @@
+//! `redbutton run --explain`: prints the verdict on a command, and on request its impact. It only reads.
+
+use serde::Serialize;
+
+use super::confirmation::marker;
+use crate::{
+    cli::{
+        Ctx, Exit,
+        gather::{gather, kube_gone},
+    },
+    insight::backup::BackupStatus,
+    inventory::Inventory,
+    redbutton::{
+        Fact, Refusal, Unsaved, Weight,
+        command::{Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs},
+    },
+    tui::clean,
+};
+
+/// The content of the dialog before a command.
+#[derive(Default, Serialize)]
+pub(super) struct Impact {
+    #[serde(rename = "impact", serialize_with = "as_recorded")]
+    lines: Vec<Fact>,
+    /// Confirming takes the words that accept a loss of data.
+    override_required: bool,
+    volumes: Vec<Volume>,
+}
+
+/// A PVC that the command would delete.
+#[derive(Serialize)]
+struct Volume {
+    pvc: String,
+    backup: BackupStatus,
+    why: String,
+}
+
+#[derive(Serialize)]
+struct Explanation<'a> {
+    #[serde(flatten)]
+    judgement: &'a Judgement,
+    #[serde(flatten)]
+    impact: Option<&'a Impact>,
+}
+
+fn as_recorded<S: serde::Serializer>(lines: &[Fact], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(lines.iter().map(Fact::recorded))
+}
+
+impl Impact {
+    /// Reads the cluster or dump, if the command has a plan. The exit code tells whether that worked.
+    pub(super) async fn read(ctx: &Ctx, judgement: &Judgement) -> (Self, Exit) {
+        let empty = Inventory::new();
+        if as_plan(judgement, &empty, &ctx.profile, ctx.now()).is_none() {
+            return (Self::without_plan(judgement), Exit::Healthy);
+        }
+        let (inventory, now, exit) = match gather(ctx).await {
+            Ok(scene) if kube_gone(&scene.inventory) => {
+                complain!(
+                    "redbutton: {}",
+                    clean(&scene.unread(&[]).unwrap_or_default())
+                );
+                (scene.inventory, scene.now, Exit::Unreadable)
+            }
+            Ok(scene) => (scene.inventory, scene.now, Exit::Healthy),
+            Err(exit) => (empty, ctx.now(), exit),
+        };
+        let impact = match as_plan(judgement, &inventory, &ctx.profile, now) {
+            Some(Ok(plan)) => {
+                let volumes = plan.deleted_pvcs().map(|deleted| Volume {
+                    pvc: deleted.pvc.to_string(),
+                    backup: deleted.backup.status,
+                    why: deleted.backup.reason.clone(),
+                });
+                let mut volumes: Vec<Volume> = volumes.collect();
+                volumes.sort_by(|a, b| a.pvc.cmp(&b.pvc));
+                volumes.dedup_by(|a, b| a.pvc == b.pvc);
+                Self {
+                    override_required: plan.unsaved > Unsaved::Nothing,
+                    volumes,
+                    lines: plan.impact,
+                }
+            }
+            Some(Err(_)) if exit != Exit::Healthy => {
+                Self::line(Weight::Unknown, "the cluster could not be read")
+            }
+            Some(Err(refusal @ Refusal::Elsewhere(..))) => {
+                Self::line(Weight::Loss, &format!("refused: {refusal}"))
+            }
+            Some(Err(refusal)) => Self::line(Weight::Unknown, &refusal.to_string()),
+            None => Self::without_plan(judgement),
+        };
+        (impact, exit)
+    }
+
+    fn without_plan(judgement: &Judgement) -> Self {
+        if may_delete_unlisted_pvcs(judgement) {
+            Self {
+                override_required: true,
+                ..Self::line(Weight::Unknown, UNCHECKED_DATA)
+            }
+        } else if judgement.verdict == Verdict::Allowed && !judgement.is_recorded() {
+            Self::default()
+        } else {
+            Self::line(
+                Weight::Unknown,
+                "the impact of this command is not worked out",
+            )
+        }
+    }
+
+    fn line(weight: Weight, text: &str) -> Self {
+        Self {
+            lines: vec![Fact::new(weight, text)],
+            ..Self::default()
+        }
+    }
+}
+
+/// Prints the explanation as JSON.
+pub(in crate::cli::commands) fn print_json(judgement: &Judgement, impact: Option<&Impact>) {
+    match serde_json::to_string_pretty(&Explanation { judgement, impact }) {
+        Ok(text) => say!("{text}"),
+        Err(err) => complain!("redbutton: {err}"),
+    }
+}
+
+/// Prints the explanation as text.
+pub(in crate::cli::commands) fn print_text(judgement: &Judgement, impact: Option<&Impact>) {
+    let (verdict, tier) = (judgement.verdict.as_str(), judgement.tier.as_str());
+    say!("{verdict} ({tier}): {}", clean(&judgement.why));
+    for part in &judgement.parts {
+        let (verdict, tier) = (part.verdict.as_str(), part.tier.as_str());
+        say!(
+            "  {verdict} ({tier}): {} — {}",
+            clean(&part.command),
+            clean(&part.why)
+        );
+    }
+    let Some(impact) = impact else { return };
+    for line in &impact.lines {
+        say!("{} {}", marker(line.weight), clean(&line.text));
+    }
+    if impact.override_required {
+        say!("Confirming needs the typed override: not all data has a proven backup.");
+    }
+}

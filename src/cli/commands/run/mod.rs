@@ -1,0 +1,270 @@
+//! `redbutton run`: a command typed by hand goes through the same gate as everything else.
+
+mod confirmation;
+mod explain;
+
+use std::{
+    io::{self, IsTerminal},
+    time::Instant,
+};
+
+use clap::{Args, ValueEnum};
+
+use super::journal;
+use crate::{
+    cli::{Ctx, Exit, subprocess},
+    config,
+    journal::{EntryKind, Journal, Record, Registry},
+    redbutton::{
+        Tier,
+        command::{Judgement, Verdict, is_asked, judge_line, judge_words},
+    },
+    sources::kube::Pointer,
+};
+use confirmation::{Answer, confirm};
+use explain::{Impact, print_json, print_text};
+
+/// Options of `run`.
+#[derive(Debug, Args)]
+pub struct RunArgs {
+    /// Print the verdict and run nothing; the exit code is 0 whatever the verdict
+    #[arg(long)]
+    explain: bool,
+    /// With --explain: also print the impact and the backup of each PVC that would be deleted
+    #[arg(long, requires = "explain")]
+    impact: bool,
+    /// Output format of --explain
+    #[arg(short, long, value_enum, default_value_t = Form::Text)]
+    output: Form,
+    /// After it was allowed, approve this pattern from now on
+    #[arg(long, value_name = "PATTERN")]
+    learn: Option<String>,
+    /// The command; a single argument with spaces is read as a shell line
+    #[arg(
+        trailing_var_arg = true,
+        allow_hyphen_values = true,
+        required = true,
+        value_name = "CMD"
+    )]
+    words: Vec<String>,
+}
+
+/// Form of the judgement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Form {
+    /// For people
+    Text,
+    /// For programs
+    Json,
+}
+
+/// The list of approved commands: the profile's and the user's own.
+///
+/// # Errors
+/// [`Exit::Unreadable`] after the reason was printed.
+pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
+    let registry = approved(ctx).map_err(|why| {
+        complain!("redbutton: {why}");
+        Exit::Unreadable
+    })?;
+    let path = registry_file(ctx);
+    for bad in registry.malformed() {
+        let (file, line) = (path.display(), bad.line);
+        complain!(
+            "redbutton: {file}:{line}: {}; the line approves nothing",
+            bad.why
+        );
+    }
+    Ok(registry)
+}
+
+/// The same without a word on the terminal.
+///
+/// # Errors
+/// Why the user's own list cannot be read.
+pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, String> {
+    let path = registry_file(ctx);
+    let own = Registry::read(&path).map_err(|why| format!("{}: {why}", path.display()))?;
+    Ok(Registry::bundled(&ctx.profile.approved).and(own))
+}
+
+fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
+    ctx.config
+        .journal
+        .approved
+        .as_deref()
+        .map_or_else(|| ctx.paths.config.join("approved.txt"), config::expand)
+}
+
+/// Judges what was typed.
+pub fn judge(words: &[String], registry: &Registry) -> Judgement {
+    match words {
+        [line] if line.contains(char::is_whitespace) => judge_line(line, registry),
+        words => judge_words(words, registry),
+    }
+}
+
+/// Runs the command.
+pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
+    let registry = match registry(ctx) {
+        Ok(registry) => registry,
+        Err(exit) => return exit,
+    };
+    let judgement = judge(&args.words, &registry);
+    if args.explain {
+        return explain(args, ctx, &judgement).await;
+    }
+    let sees = match subprocess::sees(ctx, None) {
+        Ok(sees) => sees,
+        Err(why) => {
+            complain!("redbutton: {why}; nothing was run");
+            return Exit::Unreadable;
+        }
+    };
+    // what is asked about is what the command will see, whatever becomes current meanwhile
+    let mut ctx = ctx.clone();
+    ctx.globals.context = sees.as_ref().map(|pointer| pointer.context.clone());
+    match let_through(args, &ctx, &judgement).await {
+        Ok(answer) => execute(&ctx, sees.as_ref(), &judgement, answer).await,
+        Err(exit) => exit,
+    }
+}
+
+/// Asks where that is needed.
+///
+/// # Errors
+/// How to end where it may not run, after the reason was printed.
+async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Answer, Exit> {
+    let (line, why) = (&judgement.line, &judgement.why);
+    let context = ctx.globals.context.as_deref().unwrap_or_default();
+    let looks = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
+    if ctx.read_only(context).is_some() && !looks {
+        complain!("redbutton: read-only: {line} is not run ({why})");
+        return Err(Exit::Critical);
+    }
+    if !is_asked(judgement) && !confirmation::scale_deletes_data(ctx, judgement).await {
+        return Ok(Answer::default());
+    }
+    if !at_terminal() {
+        complain!(
+            "redbutton: {line} needs a confirmation and there is no terminal to ask at ({why})"
+        );
+        return Err(Exit::Critical);
+    }
+    if let Some(why) = subprocess::missing(line).filter(|_| !judgement.shell) {
+        complain!("redbutton: {why}; nothing was run");
+        return Err(Exit::Unreadable);
+    }
+    let damage = confirmation::of(ctx, &ctx.rules()?, judgement).await;
+    let damage = damage.map_err(|why| {
+        complain!("redbutton: not run: {why}");
+        Exit::Critical
+    })?;
+    let typed = confirm(judgement, &damage).map_err(|why| {
+        complain!("redbutton: not run{why}");
+        Exit::Warnings
+    })?;
+    damage.recheck(ctx).await.map_err(|err| {
+        complain!("redbutton: not run: {err}");
+        Exit::Critical
+    })?;
+    if let Some(pattern) = &args.learn {
+        match learn(ctx, pattern, "allowed at the shell") {
+            Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
+            Err(why) => complain!("redbutton: {why}"),
+        }
+    }
+    Ok(damage.answered(judgement, &typed))
+}
+
+async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
+    let (impact, exit) = if args.impact {
+        let (impact, exit) = Impact::read(ctx, judgement).await;
+        (Some(impact), exit)
+    } else {
+        (None, Exit::Healthy)
+    };
+    match args.output {
+        Form::Json => print_json(judgement, impact.as_ref()),
+        Form::Text => print_text(judgement, impact.as_ref()),
+    }
+    exit
+}
+
+/// Writes a pattern into the user's list of approved commands.
+pub(crate) fn learn(ctx: &Ctx, pattern: &str, why: &str) -> Result<(), String> {
+    let file = registry_file(ctx);
+    let date = ctx.now().strftime("%Y-%m-%d").to_string();
+    Registry::append(&file, pattern, &date, why).map_err(|why| format!("{}: {why}", file.display()))
+}
+
+/// Runs it with the terminal handed over, recorded before and after.
+async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answer: Answer) -> Exit {
+    let line = answer.command.as_ref().unwrap_or(&judgement.line);
+    let mut command = match subprocess::command(line, judgement.shell, ctx, sees) {
+        Ok(command) => command,
+        Err(why) => {
+            complain!("redbutton: {line}: {why}");
+            return Exit::Unreadable;
+        }
+    };
+    let journal: Journal = journal::of(ctx);
+    let at = ctx.now().to_string();
+    let id = format!("{at}-{}", std::process::id());
+    let intent = Record {
+        who: user(),
+        command: line.clone(),
+        context: ctx.globals.context.clone().unwrap_or_default(),
+        reason: judgement.why.clone(),
+        objects: answer.objects,
+        plan: answer.plan,
+        overridden: answer.overridden,
+        ..Record::new(EntryKind::Intent, &id, &at)
+    };
+    let begun = judgement.is_recorded().then(|| journal.begin(&intent));
+    let under_way = match begun.transpose() {
+        Ok(under_way) => under_way,
+        Err(why) => {
+            complain!(
+                "redbutton: {}: {why}; nothing was run",
+                journal.path().display()
+            );
+            return Exit::Unreadable;
+        }
+    };
+    let begun = Instant::now();
+    let status = command.status().await;
+    if let Some(under_way) = under_way {
+        let took = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let outcome = Record {
+            command: line.clone(),
+            result: match &status {
+                Ok(status) => status.to_string(),
+                Err(why) => format!("failed: {}", subprocess::unstarted(line, why)),
+            },
+            took_ms: Some(took),
+            ..Record::new(EntryKind::Outcome, &id, &ctx.now().to_string())
+        };
+        if let Err(why) = under_way.end(&outcome) {
+            complain!("redbutton: {}: {why}", journal.path().display());
+        }
+    }
+    match status {
+        Ok(status) => {
+            let code = status.code().and_then(|code| u8::try_from(code).ok());
+            Exit::Child(code.unwrap_or(1))
+        }
+        Err(why) => {
+            complain!("redbutton: {}", subprocess::unstarted(line, &why));
+            Exit::Unreadable
+        }
+    }
+}
+
+fn at_terminal() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+fn user() -> String {
+    std::env::var("USER").unwrap_or_default()
+}

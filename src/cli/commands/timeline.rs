@@ -1,0 +1,99 @@
+//! `redbutton timeline`: what changed, for one object or for everything.
+
+use clap::{Args, ValueEnum};
+use serde_json::json;
+
+use crate::{
+    cli::{Ctx, Exit, gather, subject},
+    domain::{Kind, Subject},
+    insight::timeline::{Suspect, TimedChange, suspect, timeline},
+    tui::clean,
+};
+
+/// Options of `timeline`.
+#[derive(Debug, Args)]
+pub struct TimelineArgs {
+    /// Whose changes: pod/NAME, deploy/NAME, app/NAME, … or kind/namespace/name; none: everything
+    subject: Option<String>,
+    /// Form of the answer
+    #[arg(short, long, value_enum, default_value_t = Form::Text)]
+    output: Form,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Form {
+    /// For people
+    Text,
+    /// For programs
+    Json,
+}
+
+/// Runs the command.
+pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
+    let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
+        Ok(subject) => subject,
+        Err(why) => {
+            complain!("redbutton: {why}");
+            return Exit::Usage;
+        }
+    };
+    let mut scene = match gather(ctx).await {
+        Ok(scene) => scene,
+        Err(exit) => return exit,
+    };
+    // rollouts, syncs, tasks and what was done from here are told all the same
+    let unread = scene.unread(&[Kind::Event]);
+    if let Some(why) = &unread {
+        complain!("redbutton: {why}");
+    }
+    let object = match &subject {
+        Some(subject) => match subject::find(ctx, &mut scene, subject).await {
+            Ok(object) => Some(object),
+            Err(exit) => return exit,
+        },
+        None => None,
+    };
+    // a dump does not tell which context it was taken from
+    let context = match ctx.globals.dump {
+        Some(_) => "",
+        None => &scene.inventory.identity.context,
+    };
+    let deeds = super::journal::deeds(ctx, context);
+    let changes = timeline(&scene.inventory, object.as_ref(), &deeds);
+    let found = object.as_ref().and_then(|_| suspect(&changes));
+    match args.output {
+        Form::Json => print_json(&changes, found.as_ref()),
+        Form::Text => print_text(&changes, found.as_ref()),
+    }
+    match unread {
+        Some(_) => Exit::Unreadable,
+        None => Exit::Healthy,
+    }
+}
+
+fn print_json(changes: &[TimedChange], found: Option<&Suspect>) {
+    let row = |one: &TimedChange| json!({"at": one.at.to_string(), "kind": one.kind, "object": one.object.short(), "what": one.what});
+    let rows: Vec<_> = changes.iter().map(row).collect();
+    let suspect = found.map(|one| json!({"at": one.change.at.to_string(), "object": one.change.object.short(), "what": one.words(), "seconds_before": one.before, "confidence": one.confidence}));
+    say!("{}", json!({"changes": rows, "suspect": suspect}));
+}
+
+fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
+    for one in changes {
+        say!(
+            "{}  {:9}  {}  {}",
+            one.at.strftime("%m-%d %H:%M:%S"),
+            one.kind.word(),
+            one.object.short(),
+            clean(&one.what)
+        );
+    }
+    if let Some(found) = found {
+        say!(
+            "\nSuspect ({}): {}, {} before the first symptom",
+            crate::insight::certainty::Certainty::of(found.confidence).as_str(),
+            clean(&found.words()),
+            crate::tui::seconds(found.before.unsigned_abs())
+        );
+    }
+}

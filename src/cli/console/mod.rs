@@ -1,0 +1,207 @@
+//! The console itself: sources on one side, the screen on the other, effects in between.
+
+mod reads;
+mod save;
+mod scan;
+mod session;
+mod shell;
+mod worker;
+pub(super) mod writer;
+mod writes;
+
+use super::{Ctx, Exit, gather::kube_settings};
+use crate::{
+    domain::{LogBook, Time},
+    journal::Record,
+    redbutton::Glass,
+    sources::{
+        dump,
+        kube::{self, ConnectError},
+    },
+    tui::{App, Ground, Grounds, Keymap, Msg, Opening, RunOptions, Theme},
+};
+use clap::Args;
+use session::Session;
+use tokio::sync::mpsc;
+
+/// Messages that may wait for the screen; more make the sources wait.
+const QUEUE: usize = 1024;
+/// Lines of the log that may wait for the disk; room for them is made at the start.
+const LOG_LINES: usize = 1024;
+
+/// Open the console
+#[derive(Clone, Debug, Default, Args)]
+pub struct ConsoleArgs {
+    /// Theme: auto, dark, light, high-contrast, colour-blind, or your own
+    #[arg(long, value_name = "NAME")]
+    theme: Option<String>,
+}
+
+/// Runs the console.
+pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
+    let _log = start_log(ctx);
+    let (Look { theme, grounds }, keys) = match look(args, ctx) {
+        Ok(look) => look,
+        Err(why) => {
+            complain!("redbutton: {}: {why}", ctx.config_file.display());
+            return Exit::Config;
+        }
+    };
+    let (tx, rx) = mpsc::channel(QUEUE);
+    let (effects_tx, effects_rx) = mpsc::unbounded_channel();
+    let books = match super::commands::runbooks::soon(ctx) {
+        Ok(books) => books,
+        Err(exit) => return exit,
+    };
+    let (app, clock, session) = match open(ctx, theme, keys, tx.clone()) {
+        Ok(opened) => opened,
+        Err(exit) => return exit,
+    };
+    let worker = worker::Worker::new(ctx.clone(), tx, session, books);
+    let worker = tokio::spawn(worker.work(effects_rx));
+    let options = RunOptions {
+        mouse: ctx.config.mouse,
+        grounds,
+        log_file: ctx.paths.log_file().display().to_string(),
+        clock,
+    };
+    let ended = crate::tui::run(app, rx, effects_tx, options).await;
+    worker.abort();
+    match ended {
+        Ok(None) => Exit::Healthy,
+        Ok(Some(signal)) => {
+            let log = ctx.paths.log_file();
+            complain!(
+                "redbutton: ended by {signal}; the log is in {}",
+                log.display()
+            );
+            Exit::Healthy
+        }
+        Err(why) => {
+            complain!("redbutton: {why}");
+            Exit::Usage
+        }
+    }
+}
+
+/// The colours to begin with, and those for a terminal that tells its background.
+struct Look {
+    theme: Theme,
+    grounds: Option<Grounds>,
+}
+
+fn look(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Look, Keymap), String> {
+    let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    let name = args.theme.as_deref().unwrap_or(&ctx.config.theme);
+    let terminal = variable("TERM");
+    let ground = match terminal.as_deref() {
+        Some("linux") => Ground::Dark,
+        _ => Ground::told(variable("COLORFGBG").as_deref()),
+    };
+    let named = |ground: Ground| {
+        Theme::named(name, &ctx.paths.themes(), ground)
+            .map_err(|why| format!("field `theme`: {why}"))
+    };
+    let theme = named(ground)?;
+    let keys = Keymap::new(&ctx.config.keys).map_err(|why| format!("field `keys`: {why}"))?;
+    if variable("NO_COLOR").is_some() {
+        let theme = theme.without_colours();
+        let grounds = None;
+        return Ok((Look { theme, grounds }, keys));
+    }
+    // a dumb one would show the question on the screen
+    let asks = !matches!(terminal.as_deref(), None | Some("dumb"));
+    let grounds = if name == "auto" && ground == Ground::Unknown && asks {
+        Some(Grounds {
+            light: named(Ground::Light)?,
+            dark: named(Ground::Dark)?,
+        })
+    } else {
+        None
+    };
+    Ok((Look { theme, grounds }, keys))
+}
+
+type Opened = (App, Box<dyn Fn() -> Time + Send>, Session);
+
+fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<Opened, Exit> {
+    let now = ctx.now();
+    if let Some(path) = &ctx.globals.dump {
+        let dump = dump::read(path).map_err(|why| {
+            complain!("redbutton: {why}");
+            Exit::Unreadable
+        })?;
+        let at = ctx.globals.now.unwrap_or(dump.now);
+        let app = App::new(ctx.profile.clone(), theme, keys, Opening::Dump, at)
+            .with_inventory(dump.inventory)
+            .with_namespace(ctx.globals.namespace.clone());
+        let session = Session::without_sources(dump.logs);
+        return Ok((app, Box::new(move || at), session));
+    }
+    let clock: Box<dyn Fn() -> Time + Send> = Box::new(Time::now);
+    let rules = ctx.rules()?;
+    match Session::open(ctx) {
+        Ok((mut session, updates)) => {
+            session.show(updates, tx);
+            let context = session.context();
+            let app = App::new(ctx.profile.clone(), theme, keys, Opening::Live, now)
+                .with_glass(glass(ctx, context), ctx.config.glass.minutes)
+                .with_namespace(ctx.globals.namespace.clone())
+                .with_contexts(kube::contexts(&kube_settings(ctx)).unwrap_or_default())
+                .with_rules(rules, ctx.config.journal.progress.is_some())
+                .with_registry(super::commands::run::registry(ctx)?)
+                .with_unsettled(unsettled(ctx, context));
+            Ok((app, clock, session))
+        }
+        Err(why @ ConnectError::NoKubeconfig) => Ok((
+            App::new(
+                ctx.profile.clone(),
+                theme,
+                keys,
+                Opening::Nothing(why.to_string()),
+                now,
+            ),
+            clock,
+            Session::without_sources(LogBook::new()),
+        )),
+        Err(why) => {
+            complain!("redbutton: {why}");
+            Err(Exit::Unreadable)
+        }
+    }
+}
+
+/// Changes of this context that were cut off: their end is not in the journal, and no other console
+/// carries them out.
+fn unsettled(ctx: &Ctx, context: &str) -> Vec<Record> {
+    let Ok(verified) = super::commands::journal::of(ctx).verify() else {
+        return Vec::new();
+    };
+    let mut open = verified.open;
+    open.retain(|record| record.context == context);
+    open
+}
+
+/// The glass: welded shut where changes are refused whatever happens.
+fn glass(ctx: &Ctx, context: &str) -> Glass {
+    ctx.read_only(context)
+        .map_or_else(Glass::default, Glass::welded)
+}
+
+/// The log goes to a file: the screen is taken.
+fn start_log(ctx: &Ctx) -> Option<tracing_appender::non_blocking::WorkerGuard> {
+    std::fs::create_dir_all(&ctx.paths.state).ok()?;
+    let appender = tracing_appender::rolling::never(&ctx.paths.state, "redbutton.log");
+    let (writer, guard) = tracing_appender::non_blocking::NonBlockingBuilder::default()
+        .buffered_lines_limit(LOG_LINES)
+        .finish(appender);
+    let filter = tracing_subscriber::EnvFilter::try_from_env("REDBUTTON_LOG")
+        .unwrap_or_else(|_| "warn".into());
+    tracing_subscriber::fmt()
+        .with_writer(writer)
+        .with_ansi(false)
+        .with_env_filter(filter)
+        .try_init()
+        .ok()?;
+    Some(guard)
+}

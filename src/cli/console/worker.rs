@@ -1,0 +1,283 @@
+//! What the screen asks for, done off the screen's task.
+
+use std::collections::HashMap;
+
+use tokio::{sync::mpsc, task::JoinHandle};
+
+use super::{
+    reads,
+    save::save,
+    scan::{Memory, Request, survey},
+    session::Session,
+    writes::{self, Deed},
+};
+use crate::{
+    cli::{
+        Ctx,
+        commands::{policy, runbooks::Soon},
+        subprocess,
+    },
+    domain::ObjectRef,
+    journal::{Journal, Scribe, ScribeError},
+    redbutton::Stop,
+    sources::kube::LogQuery,
+    tui::{Effect, Msg},
+};
+
+/// Lines at the start of a log that is opened.
+const TAIL: u32 = 1000;
+
+/// Who does what is asked, and what that needs.
+pub(super) struct Worker {
+    ctx: Ctx,
+    tx: mpsc::Sender<Msg>,
+    session: Session,
+    /// Contexts that the screen was told of and has not gone to yet.
+    behind: usize,
+    books: Soon,
+    /// Logs that are read and commands that run, by their numbers.
+    logs: HashMap<u64, JoinHandle<()>>,
+    /// The changes that were begun and how each is stopped, by their numbers.
+    changes: HashMap<u64, (JoinHandle<()>, Stop)>,
+    scribe: Option<Result<Scribe, ScribeError>>,
+    memory: Memory,
+}
+
+impl Worker {
+    pub(super) fn new(ctx: Ctx, tx: mpsc::Sender<Msg>, session: Session, books: Soon) -> Self {
+        Self {
+            scribe: writes::scribe(&ctx),
+            ctx,
+            tx,
+            session,
+            behind: 0,
+            books,
+            logs: HashMap::new(),
+            changes: HashMap::new(),
+            memory: Memory::default(),
+        }
+    }
+
+    /// Does what is asked until nobody asks any more.
+    pub(super) async fn work(mut self, mut effects: mpsc::UnboundedReceiver<Effect>) {
+        while let Some(effect) = effects.recv().await {
+            match effect {
+                Effect::Arrived => self.behind = self.behind.saturating_sub(1),
+                effect if self.behind > 0 => self.come_late(effect).await,
+                effect => self.take(effect).await,
+            }
+        }
+    }
+
+    /// What was asked for on the context before is not done on the present one.
+    async fn come_late(&mut self, effect: Effect) {
+        const WHY: &str = "nothing was done: the console had gone to another context";
+        let said = match effect {
+            Effect::Execute { id, .. } => Msg::Outcome(id, Err(WHY.into())),
+            Effect::Run { id, .. } => Msg::LogEnd(id, Some(WHY.into())),
+            // the screen that waited for it is gone
+            Effect::Preflight(_)
+            | Effect::FindTool(_)
+            | Effect::Settle(_)
+            | Effect::Survey { .. }
+            | Effect::Judge { .. }
+            | Effect::FetchYaml(_)
+            | Effect::FetchAppDetails { .. }
+            | Effect::FetchTaskLog { .. }
+            | Effect::FetchLog { .. } => return,
+            other => return self.take(other).await,
+        };
+        self.tx.send(said).await.ok();
+    }
+
+    async fn take(&mut self, effect: Effect) {
+        match effect {
+            Effect::Quit | Effect::Copy(_) => {}
+            Effect::StopLog(id) => {
+                if let Some(task) = self.logs.remove(&id) {
+                    task.abort();
+                }
+            }
+            Effect::StopChange(id) => {
+                if let Some((_, stop)) = self.changes.remove(&id) {
+                    stop.ask();
+                }
+            }
+            Effect::FindTool(line) => {
+                let said = match subprocess::missing(&line) {
+                    Some(why) => Msg::Notice(format!("{why}; nothing was run")),
+                    None => Msg::ToolFound(line),
+                };
+                self.tx.send(said).await.ok();
+            }
+            Effect::Save(name, text) => {
+                let said = save(&name, &text).await;
+                self.tx.send(Msg::Notice(said)).await.ok();
+            }
+            Effect::SwitchContext(name) => self.switch(&name).await,
+            Effect::ReadDeeds => {
+                let deeds = crate::cli::commands::journal::deeds(&self.ctx, self.session.context());
+                self.tx.send(Msg::Deeds(deeds)).await.ok();
+            }
+            Effect::ReadJournal { about, of } => {
+                let text = crate::cli::commands::journal::told(&self.ctx, of);
+                self.tx.send(Msg::Yaml(about, text)).await.ok();
+            }
+            Effect::Preflight(_)
+            | Effect::Execute { .. }
+            | Effect::Run { .. }
+            | Effect::Learn { .. }
+            | Effect::Settle(_)
+            | Effect::Note { .. }
+            | Effect::Record(_) => self.change(effect).await,
+            other => self.read(other),
+        }
+    }
+
+    /// What is written: to the world, or into the books.
+    async fn change(&mut self, effect: Effect) {
+        let (ctx, tx, journal) = (self.ctx.clone(), self.tx.clone(), self.journal());
+        match effect {
+            Effect::Preflight(plan) => {
+                self.session.read(writes::preflight(ctx, plan, tx));
+            }
+            Effect::Execute { id, confirmed, who } => {
+                let stop = Stop::default();
+                let deed = Deed {
+                    id,
+                    confirmed: *confirmed,
+                    who,
+                    stop: stop.clone(),
+                };
+                let task = tokio::spawn(writes::execute(ctx, journal, deed, tx));
+                self.changes.retain(|_, (task, _)| !task.is_finished());
+                self.changes.insert(id, (task, stop));
+            }
+            Effect::Run { id, cleared, who } => {
+                self.begin(id, async move {
+                    super::shell::run(id, *cleared, &who, &ctx, &tx).await;
+                });
+            }
+            Effect::Learn { pattern, why } => {
+                let said = match crate::cli::commands::run::learn(&ctx, &pattern, &why) {
+                    Ok(()) => format!("approved from now on: {pattern}"),
+                    Err(why) => why,
+                };
+                tx.send(Msg::Notice(said)).await.ok();
+            }
+            Effect::Settle(intents) => {
+                let reader = self.session.reader();
+                tokio::spawn(writes::settle_all(ctx, reader, journal, intents, tx));
+            }
+            Effect::Note { task, description } => {
+                let said = writes::note(&mut self.scribe, &journal, (&task, &description));
+                tx.send(Msg::Notice(said)).await.ok();
+            }
+            Effect::Record(record) => writes::record(journal, record, tx).await,
+            _ => {}
+        }
+    }
+
+    /// What is read.
+    fn read(&mut self, effect: Effect) {
+        let (reader, tx) = (self.session.reader(), self.tx.clone());
+        match effect {
+            Effect::Survey {
+                inventory,
+                also,
+                now,
+            } => {
+                let (books, profile) = (self.books.clone(), self.ctx.profile.clone());
+                let surveyor = self.session.surveyor.clone();
+                let past = self.memory.past(&self.ctx);
+                self.session.read(async move {
+                    let request = Request {
+                        inventory,
+                        also,
+                        now,
+                        books: books.await,
+                        profile,
+                        past,
+                    };
+                    survey(surveyor, request, reader, tx).await;
+                });
+            }
+            Effect::Judge {
+                inventory,
+                namespace,
+                now,
+            } => {
+                let ctx = self.ctx.clone();
+                self.session.read(async move {
+                    let asked = namespace.clone();
+                    let found = policy::judgement(&ctx, *inventory, reader, asked, now).await;
+                    tx.send(Msg::Judged(Box::new(found), namespace)).await.ok();
+                });
+            }
+            Effect::FetchYaml(object) => {
+                self.session.read(reads::yaml(reader, object, tx));
+            }
+            Effect::FetchAppDetails {
+                object,
+                instance,
+                project,
+            } => {
+                let ctx = self.ctx.clone();
+                self.session
+                    .read(reads::app_details(ctx, instance, object, project, tx));
+            }
+            Effect::FetchTaskLog { id, task } => {
+                self.begin(id, reads::task_log(self.ctx.clone(), id, task, tx));
+            }
+            Effect::FetchLog {
+                id,
+                pod,
+                container,
+                previous,
+                follow,
+                timestamps,
+            } => {
+                let query = LogQuery {
+                    container,
+                    previous,
+                    follow,
+                    timestamps,
+                    ..query(&pod)
+                };
+                self.begin(id, reads::read_log(reader, id, query, tx));
+            }
+            _ => {}
+        }
+    }
+
+    /// Begins what goes on until it ends by itself or nobody sees it any more.
+    fn begin(&mut self, id: u64, work: impl Future<Output = ()> + Send + 'static) {
+        self.logs.retain(|_, task| !task.is_finished());
+        self.logs.insert(id, tokio::spawn(work));
+    }
+
+    async fn switch(&mut self, context: &str) {
+        match self.session.go(&self.ctx, context, &self.tx).await {
+            Ok(ctx) => {
+                self.ctx = ctx;
+                self.behind += 1;
+            }
+            Err(why) => {
+                self.tx.send(Msg::Notice(why)).await.ok();
+            }
+        }
+    }
+
+    fn journal(&self) -> Journal {
+        crate::cli::commands::journal::of(&self.ctx)
+    }
+}
+
+fn query(pod: &ObjectRef) -> LogQuery {
+    LogQuery {
+        namespace: pod.key.namespace.to_string(),
+        pod: pod.key.name.to_string(),
+        tail: Some(TAIL),
+        ..LogQuery::default()
+    }
+}

@@ -1,0 +1,117 @@
+//! Who writes where: the client for what a plan is about.
+
+use crate::{
+    cli::{
+        Ctx,
+        backends::{argo_settings, proxmox_settings},
+        gather::kube_settings,
+    },
+    journal::Journal,
+    redbutton::{ArgoWriter, Confirmed, DryRun, KubeWriter, Outcome, Plan, PveWriter, Stop},
+    sources::kube::KubeSettings,
+};
+
+/// A client that writes.
+pub(in crate::cli) enum Writer {
+    /// To the cluster.
+    Kube(Box<KubeWriter>),
+    /// To a Proxmox VE installation.
+    Pve(PveWriter),
+    /// To an Argo CD instance.
+    Argo(Box<ArgoWriter>),
+}
+
+impl Writer {
+    /// The one for a plan, which goes no further once that is asked for.
+    ///
+    /// # Errors
+    /// Why there is none, in words.
+    pub(in crate::cli) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
+        let instance = &*plan.apps.instance;
+        if plan.verb.is_of_apps() && !instance.is_empty() {
+            let one = ctx
+                .config
+                .argocd
+                .iter()
+                .find(|one| one.name == instance)
+                .ok_or_else(|| format!("{instance} is not configured"))?;
+            let writer = ArgoWriter::connect(&argo_settings(ctx, one).await?).await?;
+            return Ok(Self::Argo(Box::new(writer.until(stop))));
+        }
+        let guest = plan
+            .targets
+            .first()
+            .filter(|target| target.object.is_guest());
+        let Some(guest) = guest else {
+            // somebody may have made another context the current one since the plan was shown
+            let settings = KubeSettings {
+                context: Some(plan.context.clone()),
+                ..kube_settings(ctx)
+            };
+            let writer = KubeWriter::connect(&settings)
+                .await
+                .map_err(|why| why.to_string())?;
+            return Ok(Self::Kube(Box::new(writer.until(stop))));
+        };
+        let host = &*guest.object.key.namespace;
+        // one token per installation: what is chosen together must live together
+        if plan
+            .targets
+            .iter()
+            .any(|target| &*target.object.key.namespace != host)
+        {
+            return Err("the guests live in several installations: choose those of one".into());
+        }
+        let one = ctx
+            .config
+            .proxmox
+            .iter()
+            .find(|one| one.name == host)
+            .ok_or_else(|| format!("{host} is not configured"))?;
+        let writer = PveWriter::connect(&proxmox_settings(ctx, one).await?)?;
+        Ok(Self::Pve(writer.until(stop)))
+    }
+
+    /// Tries a plan without doing it. What is found out on the way is added to it.
+    pub(in crate::cli) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
+        match self {
+            Self::Kube(writer) => writer.preflight(plan).await,
+            Self::Pve(writer) => writer.preflight(plan).await,
+            Self::Argo(writer) => writer.preflight(plan).await,
+        }
+    }
+
+    /// Checks right before a typed Argo CD command runs that it still deploys what was shown.
+    ///
+    /// # Errors
+    /// Why it must not run.
+    pub(in crate::cli) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), String> {
+        if !plan.verb.deploys() {
+            return Ok(());
+        }
+        let checked = match Self::of(ctx, plan, Stop::default()).await? {
+            Self::Kube(writer) => writer.recheck(plan).await,
+            Self::Argo(writer) => writer.recheck(plan).await,
+            Self::Pve(_) => Ok(()),
+        };
+        checked.map_err(|objection| objection.words())
+    }
+
+    /// Does what was confirmed, and tells how far it is.
+    ///
+    /// # Errors
+    /// Why nothing was done.
+    pub(super) async fn execute(
+        &self,
+        confirmed: Confirmed,
+        journal: &Journal,
+        who: &str,
+        tell: &(dyn Fn(String) + Send + Sync),
+    ) -> Result<Outcome, String> {
+        match self {
+            Self::Kube(writer) => writer.execute(confirmed, journal, who, tell).await,
+            Self::Pve(writer) => writer.execute(confirmed, journal, who, tell).await,
+            Self::Argo(writer) => writer.execute(confirmed, journal, who, tell).await,
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! A table for people: as text for the terminal, as Markdown for a ticket, as HTML for a page.
+
+use std::fmt::Write;
+
+use unicode_width::UnicodeWidthStr;
+
+use crate::tui::clean;
+
+/// Cells between two columns of text.
+const GAP: usize = 2;
+
+/// A table of short texts. Numbers stand on the right.
+pub(crate) struct Grid {
+    head: Vec<Head>,
+    rows: Vec<Vec<String>>,
+}
+
+struct Head {
+    name: &'static str,
+    right: bool,
+}
+
+impl Grid {
+    /// An empty one. A name that begins with `>` is that of a column of numbers.
+    pub(crate) fn new(names: &[&'static str]) -> Self {
+        let head = names.iter().map(|name| Head {
+            name: name.trim_start_matches('>'),
+            right: name.starts_with('>'),
+        });
+        Self {
+            head: head.collect(),
+            rows: Vec::new(),
+        }
+    }
+
+    /// Adds a row.
+    pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
+        let cells = cells.into_iter().map(|cell| clean(&cell).into_owned());
+        self.rows.push(cells.collect());
+    }
+
+    /// Whether there is no row.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
+    /// Names of the columns, and whether they hold numbers.
+    pub(crate) fn columns(&self) -> impl Iterator<Item = (&'static str, bool)> {
+        self.head.iter().map(|head| (head.name, head.right))
+    }
+
+    /// The rows, made harmless.
+    pub(crate) fn rows(&self) -> &[Vec<String>] {
+        &self.rows
+    }
+
+    /// For the terminal; a column of which nothing is known is left out.
+    pub(crate) fn text(&self) -> String {
+        let widest = |at: usize| {
+            let cells = self.rows.iter().filter_map(|row| row.get(at));
+            cells.map(|cell| cell.width()).max().unwrap_or(0)
+        };
+        let widths: Vec<usize> = (0..self.head.len())
+            .map(|at| match widest(at) {
+                0 => 0,
+                cells => cells.max(self.head[at].name.width()),
+            })
+            .collect();
+        let line = |cells: &mut dyn Iterator<Item = &str>| {
+            let mut out = String::new();
+            for ((cell, head), width) in cells.zip(&self.head).zip(&widths) {
+                if *width == 0 {
+                    continue;
+                }
+                let gap = if out.is_empty() { 0 } else { GAP };
+                let space = " ".repeat(width.saturating_sub(cell.width()));
+                let _ = match head.right {
+                    true => write!(out, "{:gap$}{space}{cell}", ""),
+                    false => write!(out, "{:gap$}{cell}{space}", ""),
+                };
+            }
+            format!("{}\n", out.trim_end())
+        };
+        let mut out = line(&mut self.head.iter().map(|head| head.name));
+        for row in &self.rows {
+            out.push_str(&line(&mut row.iter().map(String::as_str)));
+        }
+        out
+    }
+
+    /// For a ticket.
+    pub(crate) fn markdown(&self) -> String {
+        let line = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
+        let names = self.head.iter().map(|head| head.name.to_lowercase());
+        let mut out = line(names.collect());
+        let rules = self.head.iter().map(|head| match head.right {
+            true => "---:".to_owned(),
+            false => "---".to_owned(),
+        });
+        out.push_str(&line(rules.collect()));
+        for row in &self.rows {
+            out.push_str(&line(row.iter().map(|cell| escaped(cell)).collect()));
+        }
+        out
+    }
+}
+
+/// Text that Markdown would not read as markup.
+pub(crate) fn escaped(text: &str) -> String {
+    clean(text)
+        .replace('|', "\\|")
+        .replace('<', "&lt;")
+        .replace('`', "'")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn grid() -> Grid {
+        let mut grid = Grid::new(&["", "BLADE", ">PODS", "NOTE"]);
+        grid.row(["●", "node2", "7", ""].map(str::to_owned));
+        grid.row(["▲", "a|b\u{1b}[2J", "250", ""].map(str::to_owned));
+        grid
+    }
+
+    #[test]
+    fn numbers_stand_on_the_right_and_an_empty_column_is_left_out() {
+        assert_eq!(
+            grid().text(),
+            "   BLADE    PODS\n●  node2       7\n▲  a|b\u{fffd}[2J   250\n"
+        );
+    }
+
+    #[test]
+    fn markdown_keeps_its_columns_whatever_a_name_is() {
+        let text = grid().markdown();
+        assert_eq!(text.lines().nth(1), Some("| --- | --- | ---: | --- |"));
+        assert_eq!(
+            text.lines().last(),
+            Some("| ▲ | a\\|b\u{fffd}[2J | 250 |  |")
+        );
+    }
+}

@@ -1,0 +1,237 @@
+//! A kind as discovery describes it, and how far its objects were read.
+//!
+//! Sources tell the inventory of both in records: custom objects of the reserved kind [`KIND_RECORD`].
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::domain::{Custom, Key, Kind, Meta, Text};
+
+/// The kind of the records. No API can serve a kind of this name.
+pub(crate) const KIND_RECORD: &str = "(kind)";
+
+/// Short names of common kinds, for dumps, which have no discovery.
+const SHORT_NAMES: [(&str, &str); 20] = [
+    ("AppProject", "appproj"),
+    ("ApplicationSet", "appset"),
+    ("CatalogSource", "catsrc"),
+    ("CertificateRequest", "cr"),
+    ("ClusterSecretStore", "css"),
+    ("ClusterServiceVersion", "csv"),
+    ("CronJob", "cj"),
+    ("CustomResourceDefinition", "crd"),
+    ("DeploymentConfig", "dc"),
+    ("Endpoints", "ep"),
+    ("ExternalSecret", "es"),
+    ("Gateway", "gtw"),
+    ("GatewayClass", "gc"),
+    ("HelmRelease", "hr"),
+    ("InstallPlan", "ip"),
+    ("Kustomization", "ks"),
+    ("OperatorGroup", "og"),
+    ("SecretStore", "ss"),
+    ("ServiceAccount", "sa"),
+    ("Subscription", "sub"),
+];
+
+/// A kind that a server or a dump has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ApiKind {
+    /// Its name in the inventory: the kind, with the group appended where that is needed.
+    pub name: Text,
+    /// Kind, as manifests write it.
+    pub kind: String,
+    /// API group; empty for core.
+    pub group: String,
+    /// Preferred version.
+    pub version: String,
+    /// Plural in paths.
+    pub plural: String,
+    /// Short names.
+    pub short_names: Vec<String>,
+    /// Whether its objects live in namespaces.
+    pub namespaced: bool,
+    /// Whether it has the verb `list`.
+    pub listable: bool,
+    /// Whether it has a status subresource.
+    pub has_status: bool,
+}
+
+/// How far the objects of a kind were read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ReadState {
+    /// It is one of [`Kind::ALL`], whose freshness tells.
+    Core,
+    /// Its first list is not complete yet.
+    Loading,
+    /// All its objects are known.
+    Listed,
+    /// It may not be listed in all namespaces.
+    Forbidden,
+    /// Its list failed, and why.
+    Failed(String),
+    /// It has more objects than are kept of one kind.
+    TooLarge,
+    /// It is left out on purpose, and why.
+    NotWatched(String),
+}
+
+impl ApiKind {
+    /// What can be told of a kind without discovery.
+    pub(crate) fn guessed(name: &str, group: &str) -> Self {
+        let kind = name.split('.').next().unwrap_or(name);
+        let lower = kind.to_lowercase();
+        let plural = match lower.strip_suffix('y') {
+            Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{stem}ies"),
+            _ if lower.ends_with(['s', 'x']) || lower.ends_with("ch") => format!("{lower}es"),
+            _ => format!("{lower}s"),
+        };
+        let short = SHORT_NAMES.iter().filter(|(known, _)| *known == kind);
+        Self {
+            name: name.into(),
+            kind: kind.into(),
+            group: group.into(),
+            plural,
+            short_names: short.map(|(_, short)| (*short).into()).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// One of the kinds that are always followed.
+    pub(crate) fn of(kind: Kind) -> Self {
+        let resource = kind.resource();
+        let mut known = Self {
+            version: resource.version.into(),
+            plural: resource.plural.into(),
+            namespaced: resource.namespaced,
+            ..Self::guessed(resource.kind, resource.group)
+        };
+        known.short_names.push(kind.short().into());
+        known
+    }
+
+    /// Whether a user may mean it by a word: its kind, plural or a short name in any letter case, with
+    /// `.group` or `.version.group` after it or not.
+    pub(crate) fn is_called(&self, word: &str) -> bool {
+        let word = word.to_lowercase();
+        let (name, group) = word.split_once('.').unwrap_or((&word, ""));
+        let is_name = self.kind.eq_ignore_ascii_case(name)
+            || self.plural == name
+            || self.short_names.iter().any(|short| short == name);
+        let is_group = group.is_empty()
+            || group == self.group
+            || group == format!("{}.{}", self.version, self.group);
+        is_name && is_group && !name.is_empty()
+    }
+
+    /// Group and version, as manifests write them.
+    pub(crate) fn api_version(&self) -> String {
+        match self.group.as_str() {
+            "" => self.version.clone(),
+            group => format!("{group}/{}", self.version),
+        }
+    }
+
+    /// Plural with group, as `httproutes.gateway.networking.k8s.io`.
+    pub(crate) fn plural_group(&self) -> String {
+        match self.group.as_str() {
+            "" => self.plural.clone(),
+            group => format!("{}.{group}", self.plural),
+        }
+    }
+
+    /// The path of its objects in a namespace or, where that is empty, in all.
+    pub(crate) fn path(&self, namespace: &str) -> String {
+        let root = if self.group.is_empty() { "api" } else { "apis" };
+        let (version, plural) = (self.api_version(), &self.plural);
+        if self.namespaced && !namespace.is_empty() {
+            format!("/{root}/{version}/namespaces/{namespace}/{plural}")
+        } else {
+            format!("/{root}/{version}/{plural}")
+        }
+    }
+
+    /// The key of its record.
+    pub(crate) fn record_key(&self) -> Key {
+        Key::new("", &self.name)
+    }
+
+    /// The record that tells the inventory of it.
+    pub(crate) fn record(&self, state: &ReadState) -> Custom {
+        Custom {
+            meta: Meta {
+                key: self.record_key(),
+                ..Meta::default()
+            },
+            kind: KIND_RECORD.into(),
+            // the description is read seldom, and as text it takes a tenth of the room
+            body: json!([state, json!(self).to_string()]),
+            ..Custom::default()
+        }
+    }
+
+    /// The kind that a record describes.
+    pub(crate) fn from_record(record: &Custom) -> Option<Self> {
+        serde_json::from_str(record.body.get(1)?.as_str()?).ok()
+    }
+}
+
+impl ReadState {
+    /// The state that a record holds.
+    pub(crate) fn from_record(record: &Custom) -> Option<Self> {
+        Self::deserialize(record.body.get(0)?).ok()
+    }
+
+    /// Why not all objects are known; `None` where they are, or where a freshness tells.
+    pub(crate) fn why_unread(&self) -> Option<String> {
+        Some(match self {
+            Self::Core | Self::Listed => return None,
+            Self::Loading => "still loading".into(),
+            Self::Forbidden => "forbidden: cannot list it in all namespaces".into(),
+            Self::Failed(why) => format!("failed: {why}"),
+            Self::TooLarge => "not watched: its list is too large".into(),
+            Self::NotWatched(why) => format!("not watched: {why}"),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_kind_is_called_as_kubectl_calls_it() {
+        let kind = ApiKind {
+            version: "v1".into(),
+            ..ApiKind::guessed("Gateway.networking.istio.io", "networking.istio.io")
+        };
+        for word in [
+            "GATEWAY",
+            "gateways",
+            "gtw",
+            "Gateway.networking.istio.io",
+            "gateways.v1.networking.istio.io",
+        ] {
+            assert!(kind.is_called(word), "{word}");
+        }
+        for word in ["", "gate", "gateway.apps", ".networking.istio.io"] {
+            assert!(!kind.is_called(word), "{word}");
+        }
+        assert_eq!(
+            ApiKind::guessed("ClusterPolicy", "").plural,
+            "clusterpolicies"
+        );
+        assert_eq!(
+            ApiKind::guessed("IngressClass", "").plural,
+            "ingressclasses"
+        );
+    }
+
+    #[test]
+    fn a_record_gives_back_what_was_put_in() {
+        let (kind, state) = (ApiKind::of(Kind::Job), ReadState::Failed("503".into()));
+        let record = kind.record(&state);
+        assert_eq!(ApiKind::from_record(&record), Some(kind));
+        assert_eq!(ReadState::from_record(&record), Some(state));
+    }
+}

@@ -1,0 +1,193 @@
+//! The scheduling rules of a pod spec: node selector, affinity, tolerations, spread, pod-level resources.
+
+use crate::domain::{
+    Extra, Labels, Meta, Node, NodeTerm, PodSpec, PodTerm, Port, Quantity, Requirement, Selector,
+    Spread, Taint,
+};
+
+impl NodeTerm {
+    /// Whether a node fulfils all of it. An empty term matches no node.
+    #[must_use]
+    pub fn accepts(&self, node: &Node) -> bool {
+        let label = |key: &str| node.meta.labels.get(key).map(|value| &**value);
+        !(self.labels.is_empty() && self.fields.is_empty())
+            && self.labels.iter().all(|one| one.accepts(label(&one.key)))
+            && self
+                .fields
+                .iter()
+                .all(|one| one.accepts(Some(node.meta.name())))
+    }
+}
+
+impl PodSpec {
+    /// Ports of its node that it wants for itself.
+    pub fn host_ports(&self) -> impl Iterator<Item = &Port> {
+        self.ports().filter(|port| port.host > 0)
+    }
+
+    /// The ports of its main containers and sidecars.
+    pub(crate) fn ports(&self) -> impl Iterator<Item = &Port> {
+        let sidecars = self.init_containers.iter().filter(|init| init.is_sidecar());
+        sidecars
+            .chain(&self.containers)
+            .flat_map(|container| &container.ports)
+    }
+
+    /// The pod-level requests or limits.
+    pub(crate) fn pod_level(&self, field: Extra) -> impl Iterator<Item = (&str, Quantity)> {
+        let pairs = self.node_selector.extra(field).unwrap_or_default();
+        pairs.split_whitespace().filter_map(|pair| {
+            let (name, amount) = pair.split_once('=')?;
+            Some((name, amount.parse().ok()?))
+        })
+    }
+
+    /// Whether its `preemptionPolicy` lets it evict pods of lower priority.
+    pub(crate) fn may_preempt(&self) -> bool {
+        self.node_selector.extra(Extra::NeverPreempts).is_none()
+    }
+
+    /// Whether it uses dynamic resource allocation.
+    pub(crate) fn has_resource_claims(&self) -> bool {
+        self.node_selector.extra(Extra::ResourceClaims).is_some()
+    }
+
+    /// The node that a workload's template assigns its pods to, without the scheduler.
+    pub(crate) fn template_node(&self) -> Option<&str> {
+        self.node_selector.extra(Extra::TemplateNode)
+    }
+
+    /// Whether its node selector and required affinity allow a node.
+    #[must_use]
+    pub fn selects(&self, node: &Node) -> bool {
+        let required = &self.affinity.node_required;
+        node.meta.labels.contains(&self.node_selector)
+            && (required.is_empty() || required.iter().any(|term| term.accepts(node)))
+    }
+
+    /// Whether a taint does not keep it away.
+    #[must_use]
+    pub fn tolerates(&self, taint: &Taint) -> bool {
+        &*taint.effect == "PreferNoSchedule"
+            || self.tolerations.iter().any(|one| {
+                (one.effect.is_empty() || one.effect == taint.effect)
+                    && (one.key.is_empty() || one.key == taint.key)
+                    && (&*one.operator == "Exists" || one.value == taint.value)
+            })
+    }
+}
+
+impl Selector {
+    /// The label keys of a field that the rule's pod has, each with that pod's value.
+    fn label_keys<'a>(
+        &'a self,
+        field: Extra,
+        own: &'a Labels,
+    ) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let keys = self
+            .labels
+            .extra(field)
+            .unwrap_or_default()
+            .split_whitespace();
+        keys.filter_map(|key| Some((key, &**own.get(key)?)))
+    }
+
+    /// Like [`Self::matches`], with `matchLabelKeys` and `mismatchLabelKeys` filled in from `own`.
+    fn matches_for(&self, own: &Labels, other: &Labels) -> bool {
+        let is_shared = |(key, value)| other.is(key, value);
+        self.matches(other)
+            && self.label_keys(Extra::MatchLabelKeys, own).all(is_shared)
+            && !self
+                .label_keys(Extra::MismatchLabelKeys, own)
+                .any(is_shared)
+    }
+}
+
+impl PodTerm {
+    /// Whether it has a `namespaceSelector`, even an empty one.
+    pub(crate) fn has_namespace_selector(&self) -> bool {
+        self.selector
+            .labels
+            .extra(Extra::NamespaceSelector)
+            .is_some()
+    }
+
+    /// The requirements of its `namespaceSelector`.
+    pub(crate) fn namespace_requirements(&self) -> impl Iterator<Item = Requirement> {
+        let lines = self.selector.labels.extra(Extra::NamespaceSelector);
+        lines.unwrap_or_default().lines().filter_map(|line| {
+            let mut words = line.split(' ');
+            Some(Requirement {
+                key: words.next()?.into(),
+                operator: words.next()?.into(),
+                values: words.map(Into::into).collect(),
+            })
+        })
+    }
+
+    /// Whether this term of the pod `own` selects the pod `other`, whose namespace has the labels that
+    /// `namespace_labels` returns.
+    pub(crate) fn selects<'a>(
+        &self,
+        own: &Meta,
+        other: &Meta,
+        namespace_labels: impl FnOnce() -> Option<&'a Labels>,
+    ) -> bool {
+        if !self.selector.matches_for(&own.labels, &other.labels) {
+            return false;
+        }
+        let namespace = other.namespace();
+        if self.namespaces.contains(namespace) {
+            return true;
+        }
+        if !self.has_namespace_selector() {
+            return self.namespaces.is_empty() && own.namespace() == namespace;
+        }
+        let labels = namespace_labels();
+        self.namespace_requirements().all(|wanted| {
+            let value = match &*wanted.key {
+                "kubernetes.io/metadata.name" => Some(namespace),
+                key => labels.and_then(|labels| labels.get(key)),
+            };
+            wanted.accepts(value.map(|value| &**value))
+        })
+    }
+}
+
+impl Spread {
+    /// Whether a pod stays Pending rather than break it.
+    pub(crate) fn is_required(&self) -> bool {
+        &*self.when != "ScheduleAnyway"
+    }
+
+    /// Whether this constraint of the pod `own` counts the pod `other`. An empty selector counts none.
+    pub(crate) fn counts(&self, own: &Meta, other: &Meta) -> bool {
+        let selector = &self.selector;
+        let is_empty = || {
+            let mut keys = selector.label_keys(Extra::MatchLabelKeys, &own.labels);
+            selector.labels.is_empty() && selector.expressions.is_empty() && keys.next().is_none()
+        };
+        own.namespace() == other.namespace()
+            && selector.matches_for(&own.labels, &other.labels)
+            && !is_empty()
+    }
+
+    /// `minDomains`.
+    pub(crate) fn min_domains(&self) -> usize {
+        let value = self.selector.labels.extra(Extra::MinDomains);
+        value.and_then(|value| value.parse().ok()).unwrap_or(1)
+    }
+
+    /// Whether nodes that the pod's node selector and affinity exclude are left out of the skew.
+    pub(crate) fn honors_node_affinity(&self) -> bool {
+        self.selector
+            .labels
+            .extra(Extra::IgnoresNodeAffinity)
+            .is_none()
+    }
+
+    /// Whether nodes with taints that the pod does not tolerate are left out of the skew.
+    pub(crate) fn honors_taints(&self) -> bool {
+        self.selector.labels.extra(Extra::HonorsTaints).is_some()
+    }
+}

@@ -1,0 +1,306 @@
+//! Backups of Proxmox VE guests: which ones count, and which backup failures are still unresolved.
+
+use std::fmt;
+
+use crate::domain::{Backup, Guest, GuestKind, PveState, PveTask, Text, Time};
+
+/// The size that Proxmox VE lists for a Proxmox Backup Server snapshot that has none yet.
+const UNFINISHED_SIZE: u64 = 1;
+
+/// Precedes the IDs of further failed guests in [`PveTask::error`].
+const ALSO_FAILED: &str = " (also failed: ";
+
+/// Whether a guest can be restored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum GuestBackup {
+    /// Its newest usable backup was started at this time.
+    Usable(Time),
+    /// It has no usable backup. If some are listed under its ID, the defect of the newest.
+    Missing(Option<BackupDefect>),
+    /// None is usable among those that were read, and not every storage could be read.
+    Unknown,
+}
+
+/// The reason why a backup listed under a guest's ID does not count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum BackupDefect {
+    /// It is of a container and the guest is a VM, or the reverse.
+    OtherType(GuestKind),
+    /// It is older than the VM, so the ID was reused.
+    EarlierGuest,
+    /// It is still being written, or was interrupted.
+    Unfinished,
+    /// Proxmox Backup Server found it corrupt.
+    VerificationFailed,
+}
+
+/// A predicate, to follow "the backup".
+impl fmt::Display for BackupDefect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::OtherType(GuestKind::Lxc) => "is of a container with the same ID",
+            Self::OtherType(GuestKind::Qemu) => "is of a VM with the same ID",
+            Self::EarlierGuest => "is of an earlier VM with the same ID",
+            Self::Unfinished => "is unfinished",
+            Self::VerificationFailed => "failed verification",
+        })
+    }
+}
+
+impl GuestBackup {
+    /// Describes [`Self::Missing`].
+    pub(crate) fn describe_missing(defect: Option<BackupDefect>) -> String {
+        defect.map_or_else(
+            || "no backup".into(),
+            |defect| format!("no usable backup: the newest one {defect}"),
+        )
+    }
+}
+
+impl Backup {
+    /// The guest type in its name: `backup/vm/100/TIME` or `backup/vzdump-qemu-100-TIME.vma.zst`.
+    fn guest_kind(&self) -> Option<GuestKind> {
+        let name = self.name.strip_prefix("backup/")?;
+        let name = name.strip_prefix("vzdump-").unwrap_or(name);
+        match name.split(['/', '-']).next()? {
+            "vm" | "qemu" => Some(GuestKind::Qemu),
+            "ct" | "lxc" | "openvz" => Some(GuestKind::Lxc),
+            _ => None,
+        }
+    }
+}
+
+impl Guest {
+    /// Whether it has a backup. The gate, the tables, the details, diagnosis and `policy` all ask this.
+    pub(crate) fn backup_status(&self) -> GuestBackup {
+        if let Some(at) = self.newest_usable_backup() {
+            return GuestBackup::Usable(at);
+        }
+        match (self.last_backup, self.backups.first()) {
+            (None, _) => GuestBackup::Unknown,
+            (Some(_), Some(newest)) => GuestBackup::Missing(self.backup_defect(newest)),
+            (Some(last), None) => last.map_or(GuestBackup::Missing(None), GuestBackup::Usable),
+        }
+    }
+
+    /// When the newest of its listed backups that counts was started.
+    pub(crate) fn newest_usable_backup(&self) -> Option<Time> {
+        let backups = self.backups.iter();
+        let usable = backups.filter(|backup| self.backup_defect(backup).is_none());
+        usable.filter_map(|backup| backup.at).max()
+    }
+
+    /// Why a backup that is listed under its ID does not count.
+    pub(crate) fn backup_defect(&self, backup: &Backup) -> Option<BackupDefect> {
+        let times = backup.at.zip(self.created());
+        if let Some(kind) = backup.guest_kind().filter(|kind| *kind != self.kind) {
+            Some(BackupDefect::OtherType(kind))
+        } else if times.is_some_and(|(backed_up, created)| backed_up < created) {
+            Some(BackupDefect::EarlierGuest)
+        } else if backup.size.is_some_and(|size| size <= UNFINISHED_SIZE) {
+            Some(BackupDefect::Unfinished)
+        } else if !matches!(&*backup.verified, "" | "ok") {
+            Some(BackupDefect::VerificationFailed)
+        } else {
+            None
+        }
+    }
+
+    /// When a VM was created, from `meta: creation-qemu=…,ctime=…`. Containers do not record it.
+    fn created(&self) -> Option<Time> {
+        let (_, meta) = self.config.iter().find(|(key, _)| &**key == "meta")?;
+        let mut parts = meta.split(',');
+        let second = parts.find_map(|part| part.strip_prefix("ctime="))?;
+        Time::from_second(second.parse().ok()?).ok()
+    }
+}
+
+impl PveTask {
+    /// Whether it is a backup task that has ended.
+    pub(crate) fn is_ended_backup(&self) -> bool {
+        &*self.kind == "vzdump" && self.ended.is_some()
+    }
+
+    /// Whether it ended with `OK` or with warnings.
+    pub(crate) fn succeeded(&self) -> bool {
+        &*self.status == "OK" || self.status.starts_with("WARNINGS")
+    }
+
+    /// Condenses the errors of a backup log for [`Self::error`]: the first guest's failure, or else
+    /// the first error, followed by the IDs of the other guests that failed.
+    pub(crate) fn summarize_errors(errors: &[&str]) -> Text {
+        let mut failures = errors
+            .iter()
+            .filter_map(|line| Some((*line, failed_guest(line)?)));
+        let Some((first, _)) = failures.next() else {
+            return errors.first().copied().unwrap_or_default().into();
+        };
+        let others: Vec<&str> = failures.map(|(_, id)| id).collect();
+        if others.is_empty() {
+            first.into()
+        } else {
+            format!("{first}{ALSO_FAILED}{})", others.join(", ")).into()
+        }
+    }
+
+    /// IDs of the guests that this failed task did not back up; empty where they are not known.
+    fn failed_guests(&self) -> Vec<&str> {
+        if !self.about.is_empty() {
+            return vec![&self.about];
+        }
+        let others = self.error.rsplit_once(ALSO_FAILED).into_iter();
+        let others = others.flat_map(|(_, ids)| ids.trim_end_matches(')').split(", "));
+        failed_guest(&self.error)
+            .into_iter()
+            .chain(others)
+            .collect()
+    }
+}
+
+/// The ID in `Backup of VM 213 failed - …`. The log says "VM" of containers too.
+fn failed_guest(line: &str) -> Option<&str> {
+    let (id, _) = line.strip_prefix("Backup of VM ")?.split_once(" failed")?;
+    Some(id)
+}
+
+impl PveState {
+    /// The newest failed backup task of a node that no later backup has made up for.
+    pub(crate) fn failed_backup(&self, node: &str) -> Option<&PveTask> {
+        self.ended_backups(node)
+            .find(|task| task.failed() && !self.is_superseded(task))
+    }
+
+    fn ended_backups<'a>(&'a self, node: &str) -> impl Iterator<Item = &'a PveTask> {
+        let tasks = self.tasks.iter();
+        tasks.filter(move |task| *task.node == *node && task.is_ended_backup())
+    }
+
+    /// Whether every guest that a task failed to back up has been backed up since. A task that backs
+    /// up several guests has an empty `about`.
+    fn is_superseded(&self, failed: &PveTask) -> bool {
+        let successes = || {
+            let tasks = self.ended_backups(&failed.node);
+            tasks.filter(|task| task.succeeded() && task.started > failed.started)
+        };
+        let succeeded_for = |about: &str| successes().any(|task| *task.about == *about);
+        let is_backed_up = |id: &&str| {
+            let mut guests = self.guests.iter();
+            let guest = guests.find(|guest| guest.id.to_string() == *id);
+            match guest.map(Guest::backup_status) {
+                _ if succeeded_for(id) => true,
+                Some(GuestBackup::Usable(at)) => Some(at) > failed.ended,
+                Some(GuestBackup::Missing(_)) => false,
+                Some(GuestBackup::Unknown) => succeeded_for(""),
+                None => successes().next().is_some(),
+            }
+        };
+        match failed.failed_guests().as_slice() {
+            [] => succeeded_for(""),
+            ids => ids.iter().all(is_backed_up),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(second: i64) -> Time {
+        Time::from_second(second).unwrap()
+    }
+
+    fn backup(name: &str, second: i64, size: u64, verified: &str) -> Backup {
+        Backup {
+            name: format!("backup/{name}").into(),
+            at: Some(at(second)),
+            size: Some(size),
+            verified: verified.into(),
+            ..Backup::default()
+        }
+    }
+
+    /// A VM created in second 50. `last_backup` is that of a capture from an older release.
+    fn vm(id: u32, backups: Vec<Backup>) -> Guest {
+        Guest {
+            id,
+            kind: GuestKind::Qemu,
+            config: vec![("meta".into(), "creation-qemu=10.1.2,ctime=50".into())],
+            last_backup: Some(backups.first().and_then(|backup| backup.at)),
+            backups,
+            ..Guest::default()
+        }
+    }
+
+    #[test]
+    fn a_defective_backup_does_not_count_and_an_older_good_one_does() {
+        let container = BackupDefect::OtherType(GuestKind::Lxc);
+        let corrupt = BackupDefect::VerificationFailed;
+        for (bad, defect) in [
+            (backup("vm/100/x", 200, 99, "failed"), corrupt),
+            (backup("vm/100/x", 200, 1, ""), BackupDefect::Unfinished),
+            (backup("ct/100/x", 200, 99, "ok"), container),
+            (backup("vzdump-lxc-100-x.tar.zst", 200, 99, ""), container),
+            (backup("vm/100/x", 40, 99, ""), BackupDefect::EarlierGuest),
+        ] {
+            let mut guest = vm(100, vec![bad]);
+            assert_eq!(guest.backup_status(), GuestBackup::Missing(Some(defect)));
+            guest.last_backup = None;
+            assert_eq!(guest.backup_status(), GuestBackup::Unknown);
+            let good = backup("vzdump-qemu-100-x.vma.zst", 100, 99, "");
+            guest.backups.push(good);
+            assert_eq!(guest.backup_status(), GuestBackup::Usable(at(100)));
+        }
+    }
+
+    fn vzdump(about: &str, second: i64, status: &str) -> PveTask {
+        PveTask {
+            kind: "vzdump".into(),
+            about: about.into(),
+            started: Some(at(second)),
+            ended: Some(at(second + 5)),
+            status: status.into(),
+            ..PveTask::default()
+        }
+    }
+
+    #[test]
+    fn a_failure_stays_until_each_failed_guest_is_backed_up() {
+        let failed = PveTask {
+            error: PveTask::summarize_errors(&[
+                "job failed with err -5",
+                "Backup of VM 100 failed - no space",
+                "Backup of VM 101 failed - no space",
+            ]),
+            ..vzdump("", 100, "job errors")
+        };
+        let summary = "Backup of VM 100 failed - no space (also failed: 101)";
+        assert_eq!(&*failed.error, summary);
+        let mut state = PveState {
+            guests: vec![vm(100, Vec::new()), vm(101, Vec::new())],
+            tasks: vec![failed],
+            ..PveState::default()
+        };
+        for later in [
+            vzdump("102", 200, "OK"),
+            vzdump("", 300, "OK"),
+            vzdump("101", 400, "unexpected status"),
+            vzdump("100", 500, "OK"),
+        ] {
+            state.tasks.insert(0, later);
+            assert!(state.failed_backup("").is_some(), "{:?}", state.tasks[0]);
+        }
+        state.guests[1] = vm(101, vec![backup("vm/101/x", 600, 99, "")]);
+        assert_eq!(state.failed_backup(""), None);
+    }
+
+    #[test]
+    fn a_job_that_failed_as_a_whole_needs_a_later_job() {
+        let mut state = PveState {
+            tasks: vec![vzdump("100", 200, "OK"), vzdump("", 100, "storage is off")],
+            ..PveState::default()
+        };
+        assert!(state.failed_backup("").is_some());
+        state.tasks.insert(0, vzdump("", 300, "WARNINGS: 1"));
+        assert_eq!(state.failed_backup(""), None);
+    }
+}

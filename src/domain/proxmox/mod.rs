@@ -1,0 +1,5 @@
+//! Proxmox VE hosts, guests, storages and tasks.
+
+pub(super) mod backup;
+pub(super) mod guest;
+pub(super) mod state;

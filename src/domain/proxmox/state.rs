@@ -1,0 +1,115 @@
+//! The run state of a Proxmox VE guest.
+//!
+//! A container is `running` or `stopped`. For a VM, Proxmox VE passes on QEMU's run state: as `status`
+//! in `/cluster/resources`, and as `qmpstatus` in `status/current`.
+
+use crate::domain::Guest;
+
+/// The lock of a VM whose memory is saved on disk. It stays until the VM is started.
+const HIBERNATION_LOCK: &str = "suspended";
+
+/// The run state of a guest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum GuestState {
+    Running,
+    Stopped,
+    /// Stopped, with its memory saved on disk. Starting it restores that.
+    Hibernated,
+    /// Not executing, and can be resumed: `paused`, `suspended` (to RAM) or `prelaunch`.
+    Paused,
+    /// Frozen by QEMU after a disk request failed. Resuming retries the request.
+    IoError,
+    /// `internal-error`, `guest-panicked` or `watchdog`.
+    Crashed,
+    /// Any other state of a live QEMU process, such as `shutdown` or `inmigrate`.
+    Halted,
+    /// Its host reports nothing.
+    Unknown,
+}
+
+impl GuestState {
+    /// The state of a guest with this status and lock.
+    pub(crate) fn new(status: &str, lock: &str) -> Self {
+        match status {
+            "running" => Self::Running,
+            "stopped" if lock == HIBERNATION_LOCK => Self::Hibernated,
+            "stopped" => Self::Stopped,
+            "paused" | "suspended" | "prelaunch" => Self::Paused,
+            "io-error" => Self::IoError,
+            "internal-error" | "guest-panicked" | "watchdog" => Self::Crashed,
+            "unknown" | "" => Self::Unknown,
+            _ => Self::Halted,
+        }
+    }
+
+    /// Whether the guest is powered on, executing or not.
+    pub(crate) const fn is_powered_on(self) -> bool {
+        !matches!(self, Self::Stopped | Self::Hibernated | Self::Unknown)
+    }
+}
+
+impl Guest {
+    /// Its run state.
+    pub(crate) fn state(&self) -> GuestState {
+        GuestState::new(&self.status, &self.lock)
+    }
+
+    /// Its status for display. The API calls a hibernated VM `stopped`.
+    pub(crate) fn status_label(&self) -> &str {
+        match self.state() {
+            GuestState::Hibernated => "hibernated",
+            _ => &self.status,
+        }
+    }
+
+    /// The lock that a task set; `None` for the lock that marks a hibernated VM.
+    pub(crate) fn task_lock(&self) -> Option<&str> {
+        let is_locked = !self.lock.is_empty() && self.state() != GuestState::Hibernated;
+        is_locked.then_some(&self.lock)
+    }
+
+    /// Whether its run state is an incident: it has failed, or it starts at boot and is not running.
+    /// A task that holds a lock may pause a VM, so that is no incident.
+    pub(crate) fn is_down(&self) -> bool {
+        let should_run = self.onboot == Some(true) && !self.template;
+        match self.state() {
+            GuestState::IoError | GuestState::Crashed => true,
+            GuestState::Stopped | GuestState::Hibernated => should_run,
+            GuestState::Paused | GuestState::Halted => should_run && self.lock.is_empty(),
+            GuestState::Running | GuestState::Unknown => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_vm_is_always_down_and_an_idle_one_only_if_it_should_run() {
+        for (status, lock, onboot, is_down) in [
+            ("io-error", "", false, true),
+            ("io-error", "backup", false, true),
+            ("internal-error", "", false, true),
+            ("guest-panicked", "", false, true),
+            ("watchdog", "", false, true),
+            ("paused", "", true, true),
+            ("paused", "", false, false),
+            ("shutdown", "", true, true),
+            ("prelaunch", "backup", true, false),
+            ("inmigrate", "migrate", true, false),
+            ("stopped", "suspended", true, true),
+            ("stopped", "suspended", false, false),
+            ("running", "", true, false),
+            ("unknown", "", true, false),
+        ] {
+            let guest = Guest {
+                status: status.into(),
+                lock: lock.into(),
+                onboot: Some(onboot),
+                ..Guest::default()
+            };
+            assert_eq!(guest.is_down(), is_down, "{status} {lock} {onboot}");
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! The garbage collector of the simulation: what an object made goes with it.
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use crate::lab::{kube::kinds::of_kind, objects::stamp, world::World};
+
+/// Kinds whose objects are made by others.
+const MADE: [&str; 4] = ["ReplicaSet", "Job", "VirtualMachineInstance", "Pod"];
+
+/// Takes an object away with what it made. A pod is given time to end, and what has finalizers waits for
+/// them; the rest of the simulation does that.
+pub fn remove(world: &World, kind: &str, namespace: &str, name: &str, now: Timestamp) {
+    let (Some(served), Some(object)) = (of_kind(kind), world.find(kind, namespace, name)) else {
+        return;
+    };
+    let held = object["metadata"]["finalizers"]
+        .as_array()
+        .is_some_and(|all| !all.is_empty());
+    if held || kind == "Pod" {
+        return world.edit(kind, namespace, name, |held| {
+            if held["metadata"]["deletionTimestamp"].is_null() {
+                held["metadata"]["deletionTimestamp"] = json!(stamp(now));
+                held["metadata"]["deletionGracePeriodSeconds"] = json!(30);
+            }
+        });
+    }
+    world.remove(served, namespace, name);
+    let uid = &object["metadata"]["uid"];
+    for below in MADE {
+        let made: Vec<Value> = world.some(below, |one| {
+            one["metadata"]["ownerReferences"][0]["uid"] == *uid
+        });
+        for one in made {
+            let name = one["metadata"]["name"].as_str().unwrap_or_default();
+            remove(world, below, namespace, name, now);
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! Live migrations: a running guest goes to another node, its new launcher with it.
+
+use axum::response::Response;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use super::launcher;
+use crate::lab::{
+    kube::response,
+    objects::{put, stamp, text},
+    world::World,
+};
+
+const KIND: &str = "VirtualMachineInstanceMigration";
+const VMI: &str = "VirtualMachineInstance";
+/// Seconds until a target that finds no node is given up.
+const PATIENCE: i64 = 300;
+
+fn is_over(migration: &Value) -> bool {
+    matches!(text(migration, "/status/phase"), "Succeeded" | "Failed")
+}
+
+/// Why a migration may not be made: KubeVirt's webhook says it.
+pub fn objection(world: &World, migration: &Value) -> Option<Response> {
+    let (namespace, name) = (
+        text(migration, "/metadata/namespace"),
+        text(migration, "/spec/vmiName"),
+    );
+    let deny = |why: &str| {
+        let message = format!(
+            "admission webhook \"migration-create-validator.kubevirt.io\" denied the request: {why}"
+        );
+        Some(response::failure(403, "Forbidden", &message, json!({})))
+    };
+    let Some(vmi) = world.find(VMI, namespace, name) else {
+        return deny(&format!(
+            "the VMI \"{name}\" does not exist under the cluster"
+        ));
+    };
+    let fixed = vmi["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .find(|one| one["type"] == "LiveMigratable" && one["status"] == "False");
+    if let Some(fixed) = fixed {
+        return deny(&format!(
+            "Cannot migrate VMI, Reason: {}, Message: {}",
+            text(fixed, "/reason"),
+            text(fixed, "/message")
+        ));
+    }
+    let busy = world.all(KIND).into_iter().find(|other| {
+        text(other, "/metadata/namespace") == namespace
+            && text(other, "/spec/vmiName") == name
+            && !is_over(other)
+    });
+    busy.and_then(|other| {
+        deny(&format!(
+            "in-flight migration detected. Active migration job ({}) is currently already in progress for VMI {name}.",
+            text(&other, "/metadata/uid")
+        ))
+    })
+}
+
+/// One step of all migrations.
+pub fn tick(world: &World, at: Timestamp) {
+    evacuate(world, at);
+    for migration in world.all(KIND) {
+        if !is_over(&migration) {
+            step(world, &migration, at);
+        }
+    }
+}
+
+/// Machines whose pods were to be evicted migrate.
+fn evacuate(world: &World, at: Timestamp) {
+    for instance in world.some(VMI, |one| one["status"]["evacuationNodeName"].is_string()) {
+        let (namespace, name) = (
+            text(&instance, "/metadata/namespace"),
+            text(&instance, "/metadata/name"),
+        );
+        let node = &instance["status"]["evacuationNodeName"];
+        let migration = json!({"kind": KIND, "metadata": {"namespace": namespace, "generateName": "kubevirt-evacuation-", "annotations": {"kubevirt.io/evacuationMigration": node}}, "spec": {"vmiName": name}, "status": {}});
+        if objection(world, &migration).is_none() {
+            put(world, migration, at);
+        }
+    }
+}
+
+fn step(world: &World, migration: &Value, at: Timestamp) {
+    let (namespace, name) = (
+        text(migration, "/metadata/namespace"),
+        text(migration, "/metadata/name"),
+    );
+    let machine = text(migration, "/spec/vmiName");
+    let phase = match (
+        text(migration, "/status/phase"),
+        world.find(VMI, namespace, machine),
+    ) {
+        (_, None) => "Failed",
+        ("", _) => "Pending",
+        ("Pending", Some(instance)) => {
+            launcher::make(world, &instance, Some(migration), at);
+            "Scheduling"
+        }
+        ("Scheduling", _) => match target(world, migration) {
+            Some(pod) if pod["status"]["phase"] == "Running" => "TargetReady",
+            Some(pod) if is_late(migration, at) => {
+                launcher::stop(world, &[pod], at);
+                "Failed"
+            }
+            Some(_) => return,
+            None => "Failed",
+        },
+        ("TargetReady", _) => "Running",
+        (_, Some(instance)) => match target(world, migration) {
+            Some(pod) => arrive(world, &instance, &pod, at),
+            None => "Failed",
+        },
+    };
+    world.edit(KIND, namespace, name, |held| {
+        held["status"]["phase"] = json!(phase);
+    });
+}
+
+/// Nowhere was room for the target until now: KubeVirt gives up.
+fn is_late(migration: &Value, at: Timestamp) -> bool {
+    let made: Option<Timestamp> = text(migration, "/metadata/creationTimestamp").parse().ok();
+    made.is_some_and(|made| at.as_second() - made.as_second() > PATIENCE)
+}
+
+/// The pod that a machine migrates to.
+fn target(world: &World, migration: &Value) -> Option<Value> {
+    let pods = launcher::of(
+        world,
+        text(migration, "/metadata/namespace"),
+        text(migration, "/spec/vmiName"),
+    );
+    pods.into_iter().find(|pod| {
+        pod["metadata"]["labels"]["kubevirt.io/migrationJobUID"] == migration["metadata"]["uid"]
+            && launcher::lives(pod)
+    })
+}
+
+/// The guest runs in its new pod from now on, and the old one ends.
+fn arrive(world: &World, instance: &Value, target: &Value, at: Timestamp) -> &'static str {
+    let (namespace, name) = (
+        text(instance, "/metadata/namespace"),
+        text(instance, "/metadata/name"),
+    );
+    for old in launcher::of(world, namespace, name) {
+        if launcher::lives(&old) && old["metadata"]["uid"] != target["metadata"]["uid"] {
+            launcher::complete(world, &old, at);
+        }
+    }
+    let node = &target["spec"]["nodeName"];
+    world.edit(VMI, namespace, name, |held| {
+        let status = &mut held["status"];
+        status["migrationState"] = json!({"sourceNode": status["nodeName"], "targetNode": node, "targetPod": target["metadata"]["name"], "completed": true, "endTimestamp": stamp(at)});
+        status["nodeName"] = node.clone();
+        status["activePods"] = json!({text(target, "/metadata/uid"): node});
+        if let Some(fields) = status.as_object_mut() {
+            fields.remove("evacuationNodeName");
+        }
+    });
+    "Succeeded"
+}

@@ -1,0 +1,12 @@
+//! The simulated controllers, scheduler and kubelets.
+
+pub(super) mod apps;
+pub(super) mod controllers;
+pub(super) mod garbage_collector;
+pub(super) mod jobs;
+mod kubelet;
+pub(super) mod kubevirt;
+pub(super) mod launcher;
+pub(super) mod migrate;
+pub(super) mod provision;
+pub(super) mod schedule;

@@ -1,0 +1,253 @@
+//! The provisioners of the simulation: they make volumes for claims.
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use super::schedule::mebi;
+use crate::lab::{
+    objects::{event, put, text},
+    world::World,
+};
+
+const CLAIM: &str = "PersistentVolumeClaim";
+const VOLUME: &str = "PersistentVolume";
+/// The driver whose volumes lie on the disks of one node.
+const LOCAL: &str = "topolvm.io";
+/// Keeps a volume for as long as it is bound.
+pub const PROTECTION: &str = "kubernetes.io/pv-protection";
+
+/// Makes volumes for claims whose driver works; says why not for the others. Lets claims go that
+/// are deleted and no longer used.
+pub fn claims(world: &World, at: Timestamp) {
+    for claim in world.all(CLAIM) {
+        let (namespace, name) = (
+            text(&claim, "/metadata/namespace"),
+            text(&claim, "/metadata/name"),
+        );
+        if !claim["metadata"]["deletionTimestamp"].is_null() {
+            release(world, &claim, namespace, name);
+            continue;
+        }
+        if claim["status"]["phase"] == "Bound" {
+            grow(world, &claim);
+            continue;
+        }
+        let Some(class) = world.find("StorageClass", "", text(&claim, "/spec/storageClassName"))
+        else {
+            continue;
+        };
+        let driver = text(&class, "/provisioner");
+        let fault = world.fault(&class).unwrap_or_default();
+        match fault.as_str() {
+            "" if made(world, driver) => bind(world, &claim, driver, at),
+            "csi-unreachable" => fails(world, &claim, at),
+            _ => waits(world, &claim, driver, at),
+        }
+    }
+}
+
+/// Lets volumes go that are deleted and no longer bound.
+pub fn volumes(world: &World) {
+    let may_go = |one: &Value| {
+        let meta = &one["metadata"];
+        meta["deletionTimestamp"].is_string()
+            && meta["finalizers"] == json!([PROTECTION])
+            && one["status"]["phase"] != "Bound"
+    };
+    for volume in world.some(VOLUME, may_go) {
+        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |held| {
+            held["metadata"]["finalizers"] = json!([])
+        });
+    }
+}
+
+/// The names of the claims that a pod mounts.
+pub fn claims_of(pod: &Value) -> impl Iterator<Item = &str> {
+    let volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
+    volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
+}
+
+fn local_volumes<'a>(world: &'a World, pod: &'a Value) -> impl Iterator<Item = Value> + 'a {
+    claims_of(pod)
+        .filter_map(|name| world.find(CLAIM, text(pod, "/metadata/namespace"), name))
+        .filter_map(|claim| world.find(VOLUME, "", text(&claim, "/spec/volumeName")))
+        .filter(|volume| volume["spec"]["csi"]["driver"] == LOCAL)
+}
+
+/// The node on whose disks a volume of the pod lies.
+pub fn pinned_to(world: &World, pod: &Value) -> Option<String> {
+    let node = "/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0/values/0";
+    local_volumes(world, pod).find_map(|volume| Some(volume.pointer(node)?.as_str()?.to_owned()))
+}
+
+/// A local volume lies where its first pod was placed, for good.
+pub fn pin(world: &World, pod: &Value, node: &str) {
+    let rule = json!({"key": "topology.topolvm.io/node", "operator": "In", "values": [node]});
+    for volume in local_volumes(world, pod).filter(|one| one["spec"]["nodeAffinity"].is_null()) {
+        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |held| {
+            held["spec"]["nodeAffinity"] =
+                json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [rule]}]}});
+        });
+    }
+}
+
+/// The driver takes the claim up and does not get through to its back end.
+fn fails(world: &World, claim: &Value, at: Timestamp) {
+    let (namespace, name) = (
+        text(claim, "/metadata/namespace"),
+        text(claim, "/metadata/name"),
+    );
+    event(
+        world,
+        claim,
+        false,
+        "Provisioning",
+        &format!("External provisioner is provisioning volume for claim \"{namespace}/{name}\""),
+        at,
+    );
+    event(
+        world,
+        claim,
+        true,
+        "ProvisioningFailed",
+        &format!(
+            "failed to provision volume with StorageClass \"{}\": rpc error: code = DeadlineExceeded desc = context deadline exceeded",
+            text(claim, "/spec/storageClassName")
+        ),
+        at,
+    );
+}
+
+/// Binds a claim whose class has a driver, whether or not anybody works for that driver now.
+pub fn bind_by_class(world: &World, namespace: &str, name: &str, at: Timestamp) {
+    let Some(claim) = world.find(CLAIM, namespace, name) else {
+        return;
+    };
+    if let Some(class) = world.find("StorageClass", "", text(&claim, "/spec/storageClassName")) {
+        bind(world, &claim, text(&class, "/provisioner"), at);
+    }
+}
+
+/// A size in Mi; 0 where there is none.
+fn size(text: &Value) -> i64 {
+    mebi(text.as_str().unwrap_or_default())
+}
+
+/// Why a claim cannot be given a size, in the API server's words: it never shrinks.
+pub fn shrinks(wanted: &Value, live: &Value) -> Option<String> {
+    let asked = size(&wanted["spec"]["resources"]["requests"]["storage"]);
+    let less = asked > 0 && asked < size(&live["status"]["capacity"]["storage"]);
+    (less && wanted["kind"] == CLAIM).then(|| {
+        let name = text(live, "/metadata/name");
+        format!(
+            "{CLAIM} \"{name}\" is invalid: spec.resources.requests.storage: Forbidden: field can not be less than status.capacity"
+        )
+    })
+}
+
+/// Whether a claim may grow: its class made its volume, and lets volumes grow.
+pub fn may_grow(world: &World, claim: &Value) -> bool {
+    let class = text(claim, "/spec/storageClassName");
+    let class = world.find("StorageClass", "", class);
+    class.is_some_and(|class| class["allowVolumeExpansion"] == true)
+}
+
+/// A bound claim that asks for more gets it.
+fn grow(world: &World, claim: &Value) {
+    let wanted = &claim["spec"]["resources"]["requests"]["storage"];
+    if size(wanted) > size(&claim["status"]["capacity"]["storage"]) {
+        let (namespace, name) = (
+            text(claim, "/metadata/namespace"),
+            text(claim, "/metadata/name"),
+        );
+        world.edit(VOLUME, "", text(claim, "/spec/volumeName"), |held| {
+            held["spec"]["capacity"]["storage"] = wanted.clone();
+        });
+        world.edit(CLAIM, namespace, name, |held| {
+            held["status"]["capacity"]["storage"] = wanted.clone();
+        });
+    }
+}
+
+/// Whether somebody makes volumes for a driver.
+fn made(world: &World, driver: &str) -> bool {
+    let stem = driver.rsplit('.').next().unwrap_or(driver);
+    let maker = if driver == LOCAL {
+        "lvms-operator".to_owned()
+    } else {
+        format!("{stem}-democratic-csi-controller")
+    };
+    world.all("Deployment").iter().any(|one| {
+        text(one, "/metadata/name") == maker
+            && one["status"]["readyReplicas"].as_i64().unwrap_or(0) > 0
+    })
+}
+
+fn waits(world: &World, claim: &Value, driver: &str, at: Timestamp) {
+    event(
+        world,
+        claim,
+        false,
+        "ExternalProvisioning",
+        &format!(
+            "Waiting for a volume to be created either by the external provisioner '{driver}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered."
+        ),
+        at,
+    );
+}
+
+fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
+    let used = world.all("Pod").iter().any(|pod| {
+        // one without a node holds nothing
+        text(pod, "/metadata/namespace") == namespace
+            && pod["spec"]["nodeName"].is_string()
+            && claims_of(pod).any(|one| one == name)
+    });
+    if used {
+        return;
+    }
+    let volume = text(claim, "/spec/volumeName").to_owned();
+    world.edit(CLAIM, namespace, name, |claim| {
+        claim["metadata"]["finalizers"] = json!([])
+    });
+    let retained = world
+        .find(VOLUME, "", &volume)
+        .is_some_and(|held| held["spec"]["persistentVolumeReclaimPolicy"] == "Retain");
+    if retained {
+        world.edit(VOLUME, "", &volume, |held| {
+            held["status"]["phase"] = json!("Released")
+        });
+    } else if let Some(kind) = crate::lab::kube::kinds::of_kind(VOLUME) {
+        world.remove(kind, "", &volume);
+    }
+}
+
+fn bind(world: &World, claim: &Value, driver: &str, at: Timestamp) {
+    let (namespace, name) = (
+        text(claim, "/metadata/namespace"),
+        text(claim, "/metadata/name"),
+    );
+    let volume = format!("pvc-{}", text(claim, "/metadata/uid"));
+    let size = claim["spec"]["resources"]["requests"]["storage"].clone();
+    let mut backend = json!({"driver": driver, "volumeHandle": volume});
+    if driver.contains("nfs") {
+        backend["volumeAttributes"] = json!({"server": "172.16.160.100", "share": format!("/mnt/tank/k8s/{volume}"), "node_attach_driver": "nfs"});
+    }
+    put(
+        world,
+        json!({"kind": VOLUME, "metadata": {"name": volume, "annotations": {"pv.kubernetes.io/provisioned-by": driver}, "finalizers": [PROTECTION]}, "spec": {"accessModes": claim["spec"]["accessModes"], "capacity": {"storage": size}, "claimRef": {"kind": CLAIM, "namespace": namespace, "name": name, "uid": claim["metadata"]["uid"]}, "csi": backend, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": claim["spec"]["storageClassName"], "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
+        at,
+    );
+    world.edit(CLAIM, namespace, name, |claim| {
+        claim["spec"]["volumeName"] = json!(volume);
+        claim["status"] = json!({"phase": "Bound", "accessModes": claim["spec"]["accessModes"], "capacity": {"storage": size}});
+    });
+    event(
+        world,
+        claim,
+        false,
+        "ProvisioningSucceeded",
+        &format!("Successfully provisioned volume {volume}"),
+        at,
+    );
+}

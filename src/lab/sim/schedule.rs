@@ -1,0 +1,336 @@
+//! The scheduler of the simulation.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use super::provision;
+use crate::lab::{
+    objects::{event, stamp, text},
+    world::World,
+};
+
+fn milli(text: &str) -> i64 {
+    text.strip_suffix('m').map_or_else(
+        || text.parse::<i64>().unwrap_or(0) * 1000,
+        |milli| milli.parse().unwrap_or(0),
+    )
+}
+
+/// A size in MiB.
+pub fn mebi(text: &str) -> i64 {
+    text.strip_suffix("Gi").map_or_else(
+        || text.trim_end_matches("Mi").parse().unwrap_or(0),
+        |gibi| gibi.parse::<i64>().unwrap_or(0) * 1024,
+    )
+}
+
+/// CPU in millicores and memory in MiB that a container asks for.
+pub fn wanted(container: &Value) -> (i64, i64) {
+    let wanted = &container["resources"]["requests"];
+    (
+        milli(wanted["cpu"].as_str().unwrap_or("0")),
+        mebi(wanted["memory"].as_str().unwrap_or("0")),
+    )
+}
+
+fn sum(a: (i64, i64), b: (i64, i64)) -> (i64, i64) {
+    (a.0 + b.0, a.1 + b.1)
+}
+
+fn items<'a>(object: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    object
+        .pointer(pointer)
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten()
+}
+
+/// The same of a pod: its pod-level requests, else those of its containers.
+fn request(pod: &Value) -> (i64, i64) {
+    let containers = items(pod, "/spec/containers").map(wanted).fold((0, 0), sum);
+    let own = wanted(&pod["spec"]);
+    (own.0.max(containers.0), own.1.max(containers.1))
+}
+
+/// Gives pods without a node one, or says why not.
+pub fn pods(world: &World, at: Timestamp) {
+    let waiting = world.some("Pod", |pod| {
+        pod["spec"]["nodeName"].is_null()
+            && pod["metadata"]["deletionTimestamp"].is_null()
+            && pod["status"]["phase"] == "Pending"
+    });
+    for pod in waiting {
+        place(world, &pod, at);
+    }
+}
+
+fn place(world: &World, pod: &Value, at: Timestamp) {
+    let nodes = world.all("Node");
+    let all = nodes.len();
+    let nowhere = |why: &str| {
+        format!(
+            "0/{all} nodes are available: {why}. preemption: 0/{all} nodes are available: {all} Preemption is not helpful for scheduling."
+        )
+    };
+    if unbound(world, pod) {
+        let why = "pod has unbound immediate PersistentVolumeClaims";
+        return refuse(world, pod, &nowhere(why), at);
+    }
+    let others = world.some("Pod", |other| {
+        !matches!(text(other, "/status/phase"), "Succeeded" | "Failed")
+    });
+    let mut why: Vec<(usize, &str)> = Vec::new();
+    let mut best: Option<((bool, i64), &str)> = None;
+    let pinned = provision::pinned_to(world, pod);
+    for node in &nodes {
+        let verdict = room(node, pod, &others, pinned.as_deref()).and_then(|free| {
+            keeps_spread(node, pod, &nodes, &others)
+                .then_some(free)
+                .ok_or("node(s) didn't match pod topology spread constraints")
+        });
+        match verdict {
+            // a preferred node, then the emptiest by memory
+            Ok(free) => {
+                let score = (is_preferred(node, pod), free);
+                if best.is_none_or(|(held, _)| score > held) {
+                    best = Some((score, text(node, "/metadata/name")));
+                }
+            }
+            Err(reason) => match why.iter_mut().find(|(_, held)| *held == reason) {
+                Some((count, _)) => *count += 1,
+                None => why.push((1, reason)),
+            },
+        }
+    }
+    if let Some((_, node)) = best {
+        return bind(world, pod, node, at);
+    }
+    let clauses: Vec<String> = why
+        .iter()
+        .map(|(count, reason)| format!("{count} {reason}"))
+        .collect();
+    refuse(world, pod, &nowhere(&clauses.join(", ")), at);
+}
+
+/// Memory that a node has left with a pod on it, or why it cannot have the pod.
+fn room(
+    node: &Value,
+    pod: &Value,
+    others: &[Value],
+    pinned: Option<&str>,
+) -> Result<i64, &'static str> {
+    if node["spec"]["unschedulable"] == true {
+        return Err("node(s) were unschedulable");
+    }
+    if !items(node, "/spec/taints").all(|taint| tolerates(pod, taint)) {
+        return Err("node(s) had untolerated taint(s)");
+    }
+    let labels = &node["metadata"]["labels"];
+    let selector = pod["spec"]["nodeSelector"].as_object();
+    if selector
+        .into_iter()
+        .flatten()
+        .any(|(key, value)| labels[key] != *value)
+    {
+        return Err("node(s) didn't match Pod's node affinity/selector");
+    }
+    let own = text(node, "/metadata/name");
+    let here = || {
+        others
+            .iter()
+            .filter(|other| text(other, "/spec/nodeName") == own)
+    };
+    if here().any(|other| keeps_away(pod, other)) {
+        return Err("node(s) didn't match pod anti-affinity rules");
+    }
+    if here().any(|other| keeps_away(other, pod)) {
+        return Err("node(s) didn't satisfy existing pods anti-affinity rules");
+    }
+    if text(node, "/status/allocatable/pods")
+        .parse()
+        .is_ok_and(|most: usize| here().count() >= most)
+    {
+        return Err("Too many pods");
+    }
+    let used = here().map(request).fold(request(pod), sum);
+    if milli(text(node, "/status/allocatable/cpu")) < used.0 {
+        return Err("Insufficient cpu");
+    }
+    let left = mebi(text(node, "/status/allocatable/memory")) - used.1;
+    if left < 0 {
+        return Err("Insufficient memory");
+    }
+    if pinned.is_some_and(|pinned| pinned != own) {
+        return Err("node(s) didn't match PersistentVolume's node affinity");
+    }
+    Ok(left)
+}
+
+fn tolerates(pod: &Value, taint: &Value) -> bool {
+    taint["effect"] == "PreferNoSchedule"
+        || items(pod, "/spec/tolerations").any(|toleration| {
+            let agrees = |field| text(toleration, field) == text(taint, field);
+            let covers = |field| text(toleration, field).is_empty() || agrees(field);
+            covers("/key")
+                && covers("/effect")
+                && (toleration["operator"] == "Exists" || agrees("/value"))
+        })
+}
+
+/// Whether the `matchLabels` of a pod's rule select another pod of its namespace.
+fn selects(rule: &Value, pod: &Value, other: &Value) -> bool {
+    let labels = &other["metadata"]["labels"];
+    let wanted = rule["labelSelector"]["matchLabels"].as_object();
+    pod["metadata"]["namespace"] == other["metadata"]["namespace"]
+        && wanted.is_some_and(|wanted| wanted.iter().all(|(key, value)| labels[key] == *value))
+}
+
+/// Whether a pod may not be on the node of another one.
+fn keeps_away(pod: &Value, other: &Value) -> bool {
+    let rules = "/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution";
+    items(pod, rules).any(|rule| selects(rule, pod, other))
+}
+
+/// Whether a pod on this node stays within the skew of its constraints. Cordoned nodes count as domains.
+fn keeps_spread(node: &Value, pod: &Value, nodes: &[Value], others: &[Value]) -> bool {
+    let rules = items(pod, "/spec/topologySpreadConstraints");
+    rules
+        .filter(|rule| rule["whenUnsatisfiable"] == "DoNotSchedule")
+        .all(|rule| {
+            let key = text(rule, "/topologyKey");
+            let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
+            for node in nodes {
+                let counted = others.iter().filter(|other| {
+                    other["spec"]["nodeName"] == node["metadata"]["name"]
+                        && other["metadata"]["deletionTimestamp"].is_null()
+                        && selects(rule, pod, other)
+                });
+                if let Some(domain) = node["metadata"]["labels"][key].as_str() {
+                    *counts.entry(domain).or_default() += counted.count() as u64;
+                }
+            }
+            let here = node["metadata"]["labels"][key]
+                .as_str()
+                .and_then(|domain| counts.get(domain));
+            here.zip(counts.values().min())
+                .is_some_and(|(here, least)| {
+                    Some(here + u64::from(selects(rule, pod, pod)) - least)
+                        <= rule["maxSkew"].as_u64()
+                })
+        })
+}
+
+/// Whether the pod would rather be on this node than on others.
+fn is_preferred(node: &Value, pod: &Value) -> bool {
+    let labels = &node["metadata"]["labels"];
+    let terms = pod
+        .pointer("/spec/affinity/nodeAffinity/preferredDuringSchedulingIgnoredDuringExecution")
+        .and_then(Value::as_array);
+    terms.into_iter().flatten().any(|term| {
+        let rules = term["preference"]["matchExpressions"].as_array();
+        rules.into_iter().flatten().all(|rule| {
+            let key = rule["key"].as_str().unwrap_or_default();
+            rule["operator"] == "In"
+                && rule["values"]
+                    .as_array()
+                    .is_some_and(|values| values.contains(&labels[key]))
+        })
+    })
+}
+
+fn bind(world: &World, pod: &Value, node: &str, at: Timestamp) {
+    let (namespace, name) = (
+        text(pod, "/metadata/namespace"),
+        text(pod, "/metadata/name"),
+    );
+    provision::pin(world, pod, node);
+    world.edit("Pod", namespace, name, |pod| {
+        pod["spec"]["nodeName"] = json!(node);
+        pod["status"]["conditions"] =
+            json!([{"type": "PodScheduled", "status": "True", "lastTransitionTime": stamp(at)}]);
+    });
+    event(
+        world,
+        pod,
+        false,
+        "Scheduled",
+        &format!("Successfully assigned {namespace}/{name} to {node}"),
+        at,
+    );
+}
+
+fn unbound(world: &World, pod: &Value) -> bool {
+    let namespace = text(pod, "/metadata/namespace");
+    provision::claims_of(pod).any(|name| {
+        let claim = world.find("PersistentVolumeClaim", namespace, name);
+        claim.is_none_or(|claim| claim["status"]["phase"] != "Bound")
+    })
+}
+
+fn refuse(world: &World, pod: &Value, message: &str, at: Timestamp) {
+    let known = pod["status"]["conditions"]
+        .as_array()
+        .is_some_and(|list| list.iter().any(|one| one["message"] == message));
+    if known {
+        return;
+    }
+    world.edit("Pod", text(pod, "/metadata/namespace"), text(pod, "/metadata/name"), |pod| {
+        pod["status"]["conditions"] = json!([{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message, "lastTransitionTime": stamp(at)}]);
+    });
+    event(world, pod, true, "FailedScheduling", message, at);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn node(name: &str) -> Value {
+        json!({"metadata": {"name": name, "labels": {"host": name}}, "status": {"allocatable": {"cpu": "4", "memory": "4Gi", "pods": "2"}}})
+    }
+
+    fn pod(spec: Value) -> Value {
+        json!({"metadata": {"namespace": "a", "labels": {"app": "web"}}, "spec": spec})
+    }
+
+    #[test]
+    fn taints_pod_level_requests_pod_count_and_the_rules_of_running_pods_count() {
+        let refusal =
+            |node: &Value, spec, others: &[Value]| room(node, &pod(spec), others, None).err();
+        let mut tainted = node("a");
+        tainted["spec"] = json!({"taints": [{"key": "gpu", "effect": "NoSchedule"}]});
+        assert_eq!(
+            refusal(&tainted, json!({}), &[]),
+            Some("node(s) had untolerated taint(s)")
+        );
+        assert_eq!(
+            refusal(&tainted, json!({"tolerations": [{"key": "gpu"}]}), &[]),
+            None
+        );
+        let large = json!({"resources": {"requests": {"memory": "5Gi"}}});
+        assert_eq!(refusal(&node("a"), large, &[]), Some("Insufficient memory"));
+        let running = pod(json!({"nodeName": "a"}));
+        assert_eq!(
+            refusal(&node("a"), json!({}), &[running.clone(), running]),
+            Some("Too many pods")
+        );
+        let rules = json!([{"labelSelector": {"matchLabels": {"app": "web"}}}]);
+        let guard = pod(
+            json!({"nodeName": "a", "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": rules}}}),
+        );
+        assert!(
+            refusal(&node("a"), json!({}), &[guard])
+                .is_some_and(|reason| reason.contains("existing pods"))
+        );
+    }
+
+    #[test]
+    fn an_empty_domain_limits_the_others() {
+        let rule = json!({"maxSkew": 1, "topologyKey": "host", "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {"matchLabels": {"app": "web"}}});
+        let new = pod(json!({"topologySpreadConstraints": [rule]}));
+        let (nodes, running) = ([node("a"), node("b")], [pod(json!({"nodeName": "b"}))]);
+        assert!(keeps_spread(&nodes[0], &new, &nodes, &running));
+        assert!(!keeps_spread(&nodes[1], &new, &nodes, &running));
+    }
+}

@@ -1,0 +1,198 @@
+//! Which kinds the server has, and in which version.
+
+use std::collections::BTreeMap;
+
+use futures::{StreamExt, stream};
+use serde_json::Value;
+
+use super::http::{Getter, ReadError};
+use crate::{
+    domain::{ApiKind, Kind, kind_name_among},
+    sources::kube::decode::crd::Json,
+};
+
+/// Groups that are asked for their resources at once, where discovery is not aggregated.
+const AT_ONCE: usize = 8;
+
+const AGGREGATED: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json";
+
+/// The kinds a server has, each with its path prefix, as `/apis/apps/v1`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Served {
+    prefixes: BTreeMap<Kind, String>,
+    /// Whether metrics.k8s.io is served.
+    pub metrics: bool,
+    /// Every kind in its preferred version; complete only after [`discover_all`].
+    pub kinds: Vec<ApiKind>,
+}
+
+impl Served {
+    /// The path of all objects of a kind, in a namespace or in all; `None` where the server has no such kind.
+    pub(crate) fn path(&self, kind: Kind, namespace: Option<&str>) -> Option<String> {
+        let prefix = self.prefixes.get(&kind)?;
+        let plural = kind.resource().plural;
+        Some(match namespace {
+            Some(namespace) => format!("{prefix}/namespaces/{namespace}/{plural}"),
+            None => format!("{prefix}/{plural}"),
+        })
+    }
+}
+
+/// Asks the server which of [`Kind::ALL`] it has.
+pub(crate) async fn discover(getter: &Getter) -> Result<Served, ReadError> {
+    let is_known = |group: &str| Kind::ALL.iter().any(|kind| kind.resource().group == group);
+    discover_groups(getter, is_known).await
+}
+
+/// Asks the server for all its kinds.
+pub(in crate::sources::kube) async fn discover_all(getter: &Getter) -> Result<Served, ReadError> {
+    let (served, core) = tokio::join!(discover_groups(getter, |_| true), getter.json("/api/v1"));
+    let mut served = served?;
+    resource_list(&mut served, "", "v1", Json(&core?));
+    let name = |kind: &ApiKind| {
+        let all = served.kinds.iter().map(|one| (&*one.kind, &*one.group));
+        kind_name_among(&kind.kind, &kind.group, all)
+    };
+    let named = served.kinds.iter().map(|kind| ApiKind {
+        name: name(kind).into(),
+        ..kind.clone()
+    });
+    served.kinds = named.collect();
+    Ok(served)
+}
+
+/// Where each group takes a request of its own, only those that are wanted are asked.
+async fn discover_groups(
+    getter: &Getter,
+    is_wanted: fn(&str) -> bool,
+) -> Result<Served, ReadError> {
+    let mut served = Served::default();
+    for kind in Kind::ALL
+        .iter()
+        .copied()
+        .filter(|kind| kind.resource().group.is_empty())
+    {
+        served.prefixes.insert(kind, "/api/v1".into());
+    }
+    let (_, body) = getter.get("/apis", AGGREGATED).await?;
+    let groups: Value = serde_json::from_slice(&body)
+        .map_err(|why| ReadError::Unreadable(why.to_string().into()))?;
+    let groups = Json(&groups);
+    if groups.text("kind") == "APIGroupDiscoveryList" {
+        aggregated(groups, &mut served);
+    } else {
+        legacy(getter, groups, is_wanted, &mut served).await;
+    }
+    Ok(served)
+}
+
+fn aggregated(groups: Json<'_>, served: &mut Served) {
+    for group in groups.list("items") {
+        let name = group.text("metadata.name");
+        served.metrics |= name == "metrics.k8s.io";
+        // versions come in the server's order of preference
+        for version in group.list("versions") {
+            for resource in version.list("resources") {
+                let mut subresources = resource.list("subresources");
+                let kind = ApiKind {
+                    kind: resource.text("responseKind.kind").into(),
+                    namespaced: resource.text("scope") == "Namespaced",
+                    has_status: subresources.any(|one| one.text("subresource") == "status"),
+                    ..described(
+                        name,
+                        version.text("version"),
+                        resource.text("resource"),
+                        resource,
+                    )
+                };
+                add(served, kind, resource);
+            }
+        }
+    }
+}
+
+/// What both forms of discovery say in the same way.
+fn described(group: &str, version: &str, plural: &str, resource: Json<'_>) -> ApiKind {
+    ApiKind {
+        group: group.into(),
+        version: version.into(),
+        plural: plural.into(),
+        short_names: resource.texts("shortNames").map(String::from).collect(),
+        listable: resource.texts("verbs").any(|verb| verb == "list"),
+        ..ApiKind::default()
+    }
+}
+
+fn add(served: &mut Served, kind: ApiKind, resource: Json<'_>) {
+    note(served, &kind.group, &kind.version, &kind.plural);
+    let is_same = |old: &ApiKind| old.kind == kind.kind && old.group == kind.group;
+    // the events of that group are those of the core group in another form
+    let is_repeated = kind.group == "events.k8s.io" || served.kinds.iter().any(is_same);
+    let is_readable = kind.listable || resource.texts("verbs").any(|verb| verb == "get");
+    if is_readable && !is_repeated && !kind.kind.is_empty() {
+        served.kinds.push(kind);
+    }
+}
+
+fn note(served: &mut Served, group: &str, version: &str, plural: &str) {
+    let found = Kind::ALL
+        .iter()
+        .find(|kind| kind.resource().group == group && kind.resource().plural == plural);
+    let Some(kind) = found.copied().filter(|_| !group.is_empty()) else {
+        return;
+    };
+    let wanted = kind.resource().version;
+    // the version that the decoder was written for wins over the server's preferred one
+    if version == wanted || !served.prefixes.contains_key(&kind) {
+        served
+            .prefixes
+            .insert(kind, format!("/apis/{group}/{version}"));
+    }
+}
+
+async fn legacy(
+    getter: &Getter,
+    groups: Json<'_>,
+    is_wanted: fn(&str) -> bool,
+    served: &mut Served,
+) {
+    let mut versions = Vec::new();
+    for group in groups.list("groups") {
+        let name = group.text("name");
+        served.metrics |= name == "metrics.k8s.io";
+        if is_wanted(name) {
+            let all = group.list("versions");
+            versions.extend(all.map(|one| (name.to_owned(), one.text("version").to_owned())));
+        }
+    }
+    let mut answers = stream::iter(versions)
+        .map(|(group, version)| async move {
+            let answer = getter.json(&format!("/apis/{group}/{version}")).await;
+            (group, version, answer)
+        })
+        .buffered(AT_ONCE);
+    while let Some((group, version, answer)) = answers.next().await {
+        // one broken aggregated API must not hide the others
+        if let Ok(list) = answer {
+            resource_list(served, &group, &version, Json(&list));
+        }
+    }
+}
+
+/// Takes in an `APIResourceList`, where subresources stand beside their resources.
+fn resource_list(served: &mut Served, group: &str, version: &str, list: Json<'_>) {
+    for resource in list.list("resources") {
+        let plural = resource.text("name");
+        if plural.contains('/') {
+            continue;
+        }
+        let status = format!("{plural}/status");
+        let kind = ApiKind {
+            kind: resource.text("kind").into(),
+            namespaced: resource.flag("namespaced"),
+            has_status: list.list("resources").any(|one| one.text("name") == status),
+            ..described(group, version, plural, resource)
+        };
+        add(served, kind, resource);
+    }
+}

@@ -1,0 +1,9 @@
+//! Connecting and authenticating to an API server.
+
+pub(super) mod access_review;
+pub(super) mod discovery;
+mod exec_plugin;
+pub(super) mod health;
+pub(super) mod http;
+pub(super) mod kubeconfig;
+pub(super) mod refresh;

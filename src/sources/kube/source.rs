@@ -1,0 +1,359 @@
+//! Starts everything that follows a cluster.
+
+use std::{sync::Arc, time::Duration};
+
+use tokio::{
+    sync::{Notify, OnceCell, RwLock, mpsc, oneshot, watch},
+    task::JoinSet,
+    time::Instant,
+};
+
+use super::{
+    client::{
+        access_review,
+        discovery::{Served, discover},
+        health::{Doorbell, Health, gone, pause},
+        http::{Getter, ReadError},
+        kubeconfig::{self, ConnectError, Context, KubeSettings},
+        refresh::{self, Standing},
+    },
+    metrics,
+    other_kinds::OtherKinds,
+    reader::KubeReader,
+    translate::SharedTranslator,
+    watch::{Partly, Watcher, pod_table},
+};
+use crate::{
+    domain::{Freshness, Kind, Text, Time},
+    inventory::{Identity, Update},
+};
+
+/// What was denied or absent is asked for again after this time: rights and kinds come and go.
+const ASK_AGAIN: Duration = Duration::from_secs(60);
+/// So long the lists of objects wait for the first screen: both at once would only make it later.
+const FIRST_SCREEN: Duration = Duration::from_secs(2);
+/// Between two tries to find out what the server has.
+const DISCOVER_AGAIN: Duration = Duration::from_secs(2);
+
+/// A cluster that is being followed. Dropping it ends that.
+pub struct KubeSource {
+    /// Reads single things on demand.
+    pub reader: KubeReader,
+    /// Context that is followed.
+    pub context: String,
+    _tasks: JoinSet<()>,
+}
+
+/// Follows a cluster.
+///
+/// # Errors
+/// When no client can be made. A server that does not answer is no error: it is tried for ever.
+pub fn follow(
+    settings: KubeSettings,
+    tx: mpsc::Sender<Update>,
+) -> Result<KubeSource, ConnectError> {
+    let connection = kubeconfig::context(&settings)?;
+    let getter = Getter::waiting();
+    let reader = KubeReader {
+        getter: getter.clone(),
+        served: Arc::new(RwLock::new(Served::default())),
+    };
+    let context = connection.name.clone();
+    let (health_tx, health) = watch::channel(Health::Unknown);
+    let (standing_tx, standing) = watch::channel(Standing::Fine);
+    let mut tasks = JoinSet::new();
+    tasks.spawn(refresh::keep(
+        settings.clone(),
+        connection.clone(),
+        getter.clone(),
+        standing,
+    ));
+    let doorbell = Doorbell {
+        getter: getter.clone(),
+        tx: tx.clone(),
+        health: health_tx,
+        standing: standing_tx,
+        address: connection.server.as_str().into(),
+    };
+    tasks.spawn(doorbell.ring());
+    let run = Run {
+        settings,
+        connection,
+        getter,
+        tx,
+        health,
+        served: reader.served.clone(),
+        translator: SharedTranslator::default(),
+        projects: OnceCell::new(),
+        discovered: Arc::default(),
+    };
+    tasks.spawn(Arc::new(run).all());
+    Ok(KubeSource {
+        reader,
+        context,
+        _tasks: tasks,
+    })
+}
+
+struct Run {
+    settings: KubeSettings,
+    connection: Context,
+    getter: Getter,
+    tx: mpsc::Sender<Update>,
+    health: watch::Receiver<Health>,
+    served: Arc<RwLock<Served>>,
+    /// Notified whenever `served` was read again.
+    discovered: Arc<Notify>,
+    translator: SharedTranslator,
+    /// What OpenShift shows one, asked once.
+    projects: OnceCell<Vec<Text>>,
+}
+
+impl Run {
+    async fn all(self: Arc<Self>) {
+        // the kubeconfig says where one is, whatever the server will say
+        self.tx.send(Update::Identity(self.place())).await.ok();
+        let mut tasks = JoinSet::new();
+        let (done, shown) = oneshot::channel();
+        tasks.spawn(self.clone().first_screen(done));
+        let shown = tokio::time::timeout(FIRST_SCREEN, shown);
+        let (served, _) = tokio::join!(self.first_discovery(), shown);
+        let Some(served) = served else {
+            return;
+        };
+        *self.served.write().await = served;
+        let others = OtherKinds::new(
+            self.getter.clone(),
+            self.tx.clone(),
+            self.health.clone(),
+            self.translator.clone(),
+        );
+        others.announce().await;
+        tasks.spawn(self.clone().usage());
+        if self.settings.kubelets {
+            tasks.spawn(metrics::kubelets(
+                self.getter.clone(),
+                self.tx.clone(),
+                self.health.clone(),
+            ));
+        }
+        tasks.spawn(self.clone().identify());
+        for kind in Kind::ALL.iter().copied() {
+            tasks.spawn(self.clone().kind(kind));
+        }
+        tasks.spawn(others.run(self.served.clone(), self.discovered.clone()));
+        while tasks.join_next().await.is_some() {}
+    }
+
+    async fn first_discovery(&self) -> Option<Served> {
+        let mut health = self.health.clone();
+        loop {
+            let found = tokio::select! {
+                why = gone(&mut health) => Err(ReadError::Transport(why)),
+                found = discover(&self.getter) => found,
+            };
+            match found {
+                Ok(served) => return Some(served),
+                Err(why) => {
+                    let retry = Time::now().checked_add(DISCOVER_AGAIN).ok();
+                    let freshness = match &why {
+                        ReadError::Forbidden(denial, _) => Freshness::Forbidden(denial.clone()),
+                        why => Freshness::Unreachable {
+                            why: why.to_string().into(),
+                            retry,
+                        },
+                    };
+                    for kind in Kind::ALL.iter().copied() {
+                        self.tx
+                            .send(Update::Freshness(kind, freshness.clone()))
+                            .await
+                            .ok()?;
+                    }
+                    pause(&mut health, DISCOVER_AGAIN).await;
+                }
+            }
+        }
+    }
+
+    /// Waits until the server may have kinds that it did not have before.
+    async fn next_discovery(&self) {
+        // either end is a reason to look
+        drop(tokio::time::timeout(ASK_AGAIN, self.discovered.notified()).await);
+    }
+
+    /// Reads usage, once there is any: metrics may be installed later, or be down at the start.
+    async fn usage(self: Arc<Self>) {
+        if !self.settings.metrics {
+            return metrics::none(&self.tx, "switched off").await;
+        }
+        while !self.served.read().await.metrics {
+            metrics::none(&self.tx, "the server has no metrics.k8s.io").await;
+            self.next_discovery().await;
+            if self.tx.is_closed() {
+                return;
+            }
+        }
+        metrics::metrics(self.getter.clone(), self.tx.clone(), self.health.clone()).await;
+    }
+
+    /// The table of all pods. Whatever goes wrong here, the watch will say.
+    async fn first_screen(self: Arc<Self>, done: oneshot::Sender<()>) {
+        if let Ok(rows) = pod_table::pod_rows(&self.getter).await {
+            self.tx.send(Update::PodRows(rows)).await.ok();
+        }
+        done.send(()).ok();
+    }
+
+    /// Where one is, before it is known who one is there.
+    fn place(&self) -> Identity {
+        Identity {
+            context: self.connection.name.as_str().into(),
+            cluster: self.connection.cluster.as_str().into(),
+            namespace: self.connection.namespace.as_str().into(),
+            ..Identity::default()
+        }
+    }
+
+    async fn identify(self: Arc<Self>) {
+        let (user, groups) = access_review::who(&self.getter).await.unwrap_or_default();
+        let admin = access_review::may(&self.getter, "*", "*", "*", "")
+            .await
+            .unwrap_or_default();
+        let version = self.getter.json("/version").await.ok();
+        let version = version
+            .as_ref()
+            .and_then(|version| version.get("gitVersion")?.as_str());
+        let identity = Identity {
+            kubernetes: version.unwrap_or_default().into(),
+            openshift: self.openshift().await.unwrap_or_default(),
+            user,
+            groups,
+            admin,
+            server: self.connection.server.as_str().into(),
+            ..self.place()
+        };
+        self.tx.send(Update::Identity(identity)).await.ok();
+    }
+
+    async fn openshift(&self) -> Option<Text> {
+        let path = self.served.read().await.path(Kind::ClusterVersion, None)?;
+        let version = self.getter.json(&format!("{path}/version")).await.ok()?;
+        let version = super::decode::crd::Json(&version);
+        Some(version.text("status.desired.version").into())
+    }
+
+    /// Follows one kind for ever, in all namespaces or in those that may be read.
+    async fn kind(self: Arc<Self>, kind: Kind) {
+        // configuration objects may hold secrets and are named by the events that matter
+        if matches!(kind, Kind::ConfigMap | Kind::Secret) {
+            self.tx
+                .send(Update::Freshness(kind, Freshness::NotConfigured))
+                .await
+                .ok();
+            return;
+        }
+        loop {
+            let path = self.served.read().await.path(kind, None);
+            let denied = match path {
+                Some(path) => {
+                    self.watcher(kind, path, None, Partly::default())
+                        .run()
+                        .await
+                }
+                None => Some(ReadError::NotFound(Text::default())),
+            };
+            match denied {
+                None => return,
+                Some(ReadError::Forbidden(denial, _)) => self.by_namespace(kind, denial).await,
+                Some(_) => {
+                    self.tx
+                        .send(Update::Freshness(kind, Freshness::NotInstalled))
+                        .await
+                        .ok();
+                    self.next_discovery().await;
+                }
+            }
+            if self.tx.is_closed() {
+                return;
+            }
+        }
+    }
+
+    fn watcher(
+        &self,
+        kind: Kind,
+        path: String,
+        namespace: Option<Text>,
+        partly: Partly,
+    ) -> Watcher {
+        let live = if partly.namespaces.is_empty() {
+            |now: Time, _: &Partly| Freshness::Live(now)
+        } else {
+            |_: Time, partly: &Partly| {
+                Freshness::Partial(partly.namespaces.clone(), partly.denial.clone())
+            }
+        };
+        Watcher {
+            getter: self.getter.clone(),
+            kind,
+            path,
+            namespace,
+            tx: self.tx.clone(),
+            health: self.health.clone(),
+            live,
+            partly,
+            translator: self.translator.clone(),
+        }
+    }
+
+    async fn by_namespace(&self, kind: Kind, denial: crate::domain::Denial) {
+        let mut candidates: Vec<Text> = self
+            .settings
+            .namespaces
+            .iter()
+            .map(|name| name.as_str().into())
+            .collect();
+        if candidates.is_empty() {
+            let projects = self
+                .projects
+                .get_or_init(|| access_review::projects(&self.getter));
+            candidates.clone_from(projects.await);
+        }
+        let own: Text = self.connection.namespace.as_str().into();
+        if !candidates.contains(&own) {
+            candidates.push(own);
+        }
+        let namespaces = if kind.resource().namespaced {
+            access_review::allowed(&self.getter, kind, &candidates).await
+        } else {
+            Vec::new()
+        };
+        if namespaces.is_empty() {
+            self.tx
+                .send(Update::Freshness(kind, Freshness::Forbidden(denial)))
+                .await
+                .ok();
+            tokio::time::sleep(ASK_AGAIN).await;
+            return;
+        }
+        let partly = Partly {
+            namespaces: namespaces.clone(),
+            denial,
+        };
+        let mut watchers = JoinSet::new();
+        for namespace in namespaces {
+            let Some(path) = self.served.read().await.path(kind, Some(&namespace)) else {
+                continue;
+            };
+            watchers.spawn(
+                self.watcher(kind, path, Some(namespace), partly.clone())
+                    .run(),
+            );
+        }
+        let begun = Instant::now();
+        // the first one that ends (its right was withdrawn) has all of them begin anew, but not at once:
+        // a server may refuse what it says is allowed
+        watchers.join_next().await;
+        tokio::time::sleep_until(begun + ASK_AGAIN).await;
+    }
+}

@@ -1,0 +1,61 @@
+//! What stands there where there is nothing to look at.
+
+use ratatui::{
+    Frame,
+    layout::Rect,
+    text::{Line, Span},
+    widgets::{Paragraph, Wrap},
+};
+
+use crate::tui::{
+    app::App,
+    text::clean,
+    widgets::{centred, panel},
+};
+
+/// What can be typed, and what comes of it.
+const WAYS: [(&str, &str); 4] = [
+    ("redbutton --demo", "a simulated lab; nothing is needed"),
+    (
+        "redbutton --kubeconfig FILE",
+        "your own cluster (or set KUBECONFIG)",
+    ),
+    (
+        "redbutton --dump PATH",
+        "a must-gather, or files of `oc get`",
+    ),
+    (
+        "redbutton config init",
+        "a configuration with every option explained",
+    ),
+];
+
+/// Draws it.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, why: &str) {
+    let theme = &app.theme;
+    let place = centred(area, 84, 16);
+    let y = area.y + (area.height - place.height) / 3;
+    let place = Rect { y, ..place };
+    let inner = panel(frame, place, theme, "redbutton", "", true);
+    let mut lines = vec![
+        Line::raw(""),
+        Line::styled("There is nothing to look at yet.", theme.text()),
+        Line::styled(clean(why).into_owned(), theme.dim()),
+        Line::raw(""),
+        Line::styled("Four ways on:", theme.accent()),
+        Line::raw(""),
+    ];
+    lines.extend(WAYS.map(|(command, what)| {
+        Line::from(vec![
+            Span::styled(format!("  {command:<29}"), theme.text()),
+            Span::styled(what, theme.dim()),
+        ])
+    }));
+    lines.extend([Line::raw(""), Line::styled("q quits", theme.dim())]);
+    let room = Rect {
+        x: inner.x + 2,
+        width: inner.width.saturating_sub(4),
+        ..inner
+    };
+    frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: false }), room);
+}

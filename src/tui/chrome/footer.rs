@@ -1,0 +1,112 @@
+//! The line at the bottom: what was said, and the next keys.
+
+use ratatui::{
+    Frame,
+    layout::Rect,
+    text::{Line, Span},
+    widgets::{Clear, Paragraph},
+};
+
+use super::hints::hints;
+use crate::tui::{
+    app::App,
+    modal::key_hints,
+    text::{clean, width, wrap_within},
+    theme::Theme,
+};
+
+/// Lines that a notice may take.
+const MOST_LINES: usize = 6;
+/// Seconds that it stays.
+const STAYS: i64 = 8;
+
+/// Draws the next keys, or in their place what was said. What stands in front of the screen keeps its
+/// keys: there it is said above them.
+pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
+    let said = said(app, area.width);
+    let in_front = key_hints::in_front(app);
+    if !said.is_empty() {
+        let above = u16::from(in_front.is_some());
+        let last = Rect {
+            y: area.y.saturating_sub(above),
+            ..area
+        };
+        upwards(frame, last, app, said);
+    }
+    let next = match in_front {
+        Some(keys) => keys,
+        None if notice(app).is_some() => return,
+        None => hints(app)
+            .into_iter()
+            .map(|(act, word)| (app.keys.key(act), word.to_owned()))
+            .collect(),
+    };
+    frame.render_widget(keys(&app.theme, &next, usize::from(area.width)), area);
+}
+
+/// Lines above the keys that a modal leaves to what was said.
+pub(crate) fn kept(app: &App, width: u16) -> u16 {
+    u16::try_from(said(app, width).len()).unwrap_or_default()
+}
+
+/// What was said, as long as that is not old.
+fn notice(app: &App) -> Option<&str> {
+    let (words, at) = app.notice.as_ref()?;
+    (app.now.duration_since(*at).as_secs() < STAYS).then_some(words)
+}
+
+/// The same on as many lines as it takes.
+fn said(app: &App, width: u16) -> Vec<Line<'static>> {
+    let width = usize::from(width).saturating_sub(2);
+    let lines = notice(app).map(|words| wrap_within(&clean(words), width, MOST_LINES));
+    let lines = lines.into_iter().flatten();
+    lines
+        .map(|line| Line::styled(format!(" {line}"), app.theme.warning()))
+        .collect()
+}
+
+/// Draws lines of which the last one stands on this one; gives back where they are.
+pub(super) fn upwards(
+    frame: &mut Frame<'_>,
+    last: Rect,
+    app: &App,
+    mut lines: Vec<Line<'static>>,
+) -> Rect {
+    let high = u16::try_from(lines.len())
+        .unwrap_or(u16::MAX)
+        .min(last.y + 1);
+    let place = Rect {
+        y: last.y + 1 - high,
+        height: high,
+        ..last
+    };
+    lines.drain(..lines.len() - usize::from(high));
+    frame.render_widget(Clear, place);
+    frame.render_widget(Paragraph::new(lines).style(app.theme.text()), place);
+    place
+}
+
+/// A key, and what it does.
+pub(crate) type Key<'a> = (&'a str, String);
+
+/// The next keys, as many as there is room for; the last one, which leads out or shows them all, always.
+fn keys(theme: &Theme, hints: &[Key<'_>], room: usize) -> Line<'static> {
+    let Some((last, others)) = hints.split_last() else {
+        return Line::default();
+    };
+    // in `1-6 zoom` the word goes on with the key
+    let gap = |word: &str| if word.starts_with('-') { "" } else { " " };
+    let cells = |(key, word): &Key<'_>| width(key) + gap(word).len() + width(word);
+    let mut left = room.saturating_sub(1 + cells(last));
+    let fitting = others.iter().take_while(|hint| {
+        let rest = left.checked_sub(cells(hint) + 3);
+        left = rest.unwrap_or_default();
+        rest.is_some()
+    });
+    let mut spans = vec![Span::raw(" ")];
+    for (key, word) in fitting.chain([last]) {
+        spans.push(Span::styled((*key).to_owned(), theme.accent()));
+        spans.push(Span::styled(format!("{}{word}   ", gap(word)), theme.dim()));
+    }
+    Line::from(spans)
+}

@@ -1,0 +1,233 @@
+//! The help, made from the keymap.
+
+use ratatui::{
+    Frame,
+    layout::Rect,
+    style::Modifier,
+    text::{Line, Span},
+    widgets::{Clear, Paragraph},
+};
+
+use crate::tui::{
+    app::App,
+    keymap::{Act, Place, defaults::Binding},
+    table::kinds::View,
+    text::{pad, width, wrap},
+    update::place,
+    widgets::{centred, panel},
+};
+
+/// Cells of a key.
+const KEY: usize = 12;
+/// Cells of a column of keys.
+const COLUMN: u16 = 39;
+/// Most columns.
+const COLUMNS: u16 = 3;
+
+/// Where the help begins after a key, if it stays: it can be scrolled, and everything else closes it.
+pub(crate) fn turned(from: usize, act: Act, page: usize) -> Option<usize> {
+    match act {
+        Act::Up => Some(from.saturating_sub(1)),
+        Act::Down => Some(from.saturating_add(1)),
+        Act::PageUp => Some(from.saturating_sub(page)),
+        Act::PageDown => Some(from.saturating_add(page)),
+        Act::Top => Some(0),
+        Act::Bottom => Some(usize::MAX),
+        _ => None,
+    }
+}
+
+/// Draws the help over the screen, from a line on; gives back from which, where that was too far.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, from: usize) -> usize {
+    let columns = ((area.width.saturating_sub(2)) / COLUMN).clamp(1, COLUMNS);
+    let cells = COLUMN.min(area.width.saturating_sub(2));
+    let width = columns * cells + 2;
+    let mut lines = side_by_side(keys(app, usize::from(cells)), columns, usize::from(cells));
+    lines.extend(notes(app, usize::from(width.saturating_sub(4))));
+    let height = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
+    let area = centred(area, width, height);
+    frame.render_widget(Clear, area);
+    let below = lines
+        .len()
+        .saturating_sub(usize::from(area.height.saturating_sub(2)));
+    let from = from.min(below);
+    let mark = match below - from {
+        _ if below == 0 => "esc closes".to_owned(),
+        0 => "↑ more · esc closes".to_owned(),
+        more => format!("↓ {more} more lines · esc closes"),
+    };
+    let inner = panel(frame, area, &app.theme, "Keys", &mark, true);
+    frame.render_widget(Paragraph::new(lines.split_off(from)), inner);
+    from
+}
+
+/// Lays lines out in columns, each of which is read downwards. No heading ends one.
+fn side_by_side(mut lines: Vec<Line<'static>>, columns: u16, cells: usize) -> Vec<Line<'static>> {
+    let columns = usize::from(columns);
+    let rows = (lines.len() + columns - 1).div_ceil(columns).max(1);
+    for end in (1..columns).map(|column| column * rows - 1) {
+        let is_heading = |line: &Line<'_>| line.spans.len() == 1;
+        if lines.get(end).is_some_and(is_heading) {
+            lines.insert(end, Line::default());
+        }
+    }
+    let mut out = vec![Line::default(); rows];
+    for (at, line) in lines.into_iter().enumerate() {
+        let row = &mut out[at % rows];
+        let space = (at / rows * cells).saturating_sub(row.width());
+        row.push_span(Span::raw(" ".repeat(space)));
+        row.extend(line.spans);
+    }
+    out
+}
+
+/// Keys that belong together, and what they do.
+const GROUPS: [(&[&str], &str); 9] = [
+    (
+        &["pane-1", "pane-2", "pane-3", "pane-4", "pane-5", "pane-6"],
+        "a pane as a table",
+    ),
+    (&["next-pane", "previous-pane"], "next, previous pane"),
+    (&["up", "down"], "up, down"),
+    (&["page-up", "page-down"], "a page up, down"),
+    (&["top", "bottom"], "to the top, the end"),
+    (&["left", "right"], "left, right"),
+    (&["sort", "reverse"], "sort by next, reverse"),
+    (&["search-next", "search-previous"], "next, previous match"),
+    (&["timeline", "policy"], "changes; broken rules"),
+];
+
+/// What keys mean in the guided view.
+const GUIDE: [(Act, &str); 10] = [
+    (Act::NextPane, "evidence and fix, or the checks"),
+    (Act::Down, "the next cause"),
+    (Act::Up, "the cause before"),
+    (Act::Right, "scroll"),
+    (Act::Container, "copy the next command"),
+    (Act::Order, "go to what it blocks"),
+    (Act::Logs, "the log with the proof"),
+    (Act::Timeline, "what changed, and when"),
+    (Act::Change, "what can be done to the cause"),
+    (Act::WhatIf, "what if: would it fit?"),
+];
+
+/// What a key does.
+struct Entry {
+    keys: String,
+    what: &'static str,
+    group: Option<usize>,
+}
+
+/// The keys with their meaning, those of the screen that is looked at first.
+fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
+    let of = |place| entries(app, |one| one.place == place);
+    let everywhere = |without: &[(Act, &str)]| {
+        let is_told = |one: &Binding| without.iter().any(|(act, _)| *act == one.act);
+        entries(app, |one| one.place == Place::Everywhere && !is_told(one))
+    };
+    let lists = ("In panes, tables and details", of(Place::Lists));
+    let texts = ("In logs and other texts", of(Place::Texts));
+    let sections = match place(app) {
+        Place::Guide => vec![
+            ("In the guided view", in_guide(app)),
+            ("Everywhere", everywhere(&GUIDE)),
+        ],
+        Place::Texts => vec![texts, ("Everywhere", everywhere(&[])), lists],
+        Place::Lists | Place::Everywhere => vec![("Everywhere", everywhere(&[])), lists, texts],
+    };
+    let bold = app.theme.text().add_modifier(Modifier::BOLD);
+    let mut lines = Vec::new();
+    for (title, entries) in sections {
+        lines.push(Line::styled(format!(" {title}"), bold));
+        let told = entries.iter();
+        lines.extend(told.flat_map(|entry| drawn(app, entry, cells)));
+    }
+    lines
+}
+
+fn in_guide(app: &App) -> Vec<Entry> {
+    let told = GUIDE.iter().map(|(act, what)| Entry {
+        keys: short(app.keys.key(*act)),
+        what,
+        group: None,
+    });
+    told.filter(|entry| !entry.keys.is_empty()).collect()
+}
+
+/// Keys of the table; those that belong together in one entry.
+fn entries(app: &App, is_meant: impl Fn(&Binding) -> bool) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = Vec::new();
+    for binding in app.keys.help().filter(|one| is_meant(one)) {
+        let key = short(app.keys.key(binding.act));
+        let mut groups = GROUPS.iter();
+        let group = groups.position(|(names, _)| names.contains(&binding.name));
+        let mut same = entries.iter_mut();
+        match same.find(|entry| group.is_some() && entry.group == group) {
+            Some(entry) => entry.keys.push_str(&format!(" {key}")),
+            None => entries.push(Entry {
+                keys: key,
+                what: group.map_or(binding.what, |at| GROUPS[at].1),
+                group,
+            }),
+        }
+    }
+    entries
+}
+
+/// A key and its meaning, on as many lines as it takes.
+fn drawn(app: &App, entry: &Entry, cells: usize) -> Vec<Line<'static>> {
+    let head = KEY.max(width(&entry.keys) + 1);
+    let mut key = Some(Span::styled(
+        pad(&entry.keys, head, false),
+        app.theme.accent(),
+    ));
+    let rows = wrap(entry.what, cells.saturating_sub(head + 2)).into_iter();
+    rows.map(|text| {
+        Line::from(vec![
+            Span::raw(" "),
+            key.take().unwrap_or_else(|| Span::raw(" ".repeat(head))),
+            Span::styled(text, app.theme.text()),
+        ])
+    })
+    .collect()
+}
+
+/// A key in the few cells that there are.
+fn short(key: &str) -> String {
+    key.replace("page", "pg").replace("shift-", "S-")
+}
+
+/// What is typed rather than pressed.
+fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
+    let words: Vec<&str> = View::words().collect();
+    let notes = [
+        ("/", "word  !word  column:value  -l label=value".to_owned()),
+        (
+            ":",
+            "ns NAME  ns all  ctx NAME  journal  q, or a command such as oc …".to_owned(),
+        ),
+        (
+            ":",
+            "approved commands run unasked; with `redbutton run`, changes too run without the glass".to_owned(),
+        ),
+        (
+            ":",
+            format!("{}; any kind by its plural, as :routes", words.join(" ")),
+        ),
+    ];
+    let rule = format!(" {}", "─".repeat(width));
+    let mut lines = vec![Line::styled(rule, app.theme.border(false))];
+    for (key, text) in notes {
+        let mut key = Some(key);
+        for text in wrap(&text, width.saturating_sub(2)) {
+            lines.push(Line::from(vec![
+                Span::styled(
+                    format!(" {} ", key.take().unwrap_or(" ")),
+                    app.theme.accent(),
+                ),
+                Span::styled(text, app.theme.dim()),
+            ]));
+        }
+    }
+    lines
+}

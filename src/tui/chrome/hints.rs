@@ -1,0 +1,266 @@
+//! The next keys of each screen, and which of them do anything for what is looked at.
+
+use crate::{
+    domain::{Kind, ObjectRef},
+    redbutton::Verb,
+    tui::{
+        app::{App, Screen},
+        diagnosis::{affected, guide::Guide},
+        keymap::Act,
+        modal::confirm::command,
+        navigation::current,
+        overview,
+        pager::logs::{self, has_log},
+        table::kinds::View,
+    },
+};
+
+/// A key and what it does, in a word.
+pub(crate) type Hint = (Act, &'static str);
+
+/// What one does next, most wanted first; the last one is always shown.
+pub(crate) fn hints(app: &App) -> Vec<Hint> {
+    let all = of_screen(app.stack.last()).iter().copied();
+    match app.stack.last() {
+        None => all
+            .filter(|(act, _)| {
+                *act != Act::Logs || overview::selected(app).is_some_and(|one| has_log(app, &one))
+            })
+            .collect(),
+        Some(Screen::Table(table)) => {
+            let object = table.object();
+            all.filter(|(act, _)| match (act, &object) {
+                (Act::Side, _) => table.has_room,
+                // incidents and the symptoms that they were found from share a key
+                (Act::Pane(2), _) => matches!(table.view, View::Incidents | View::Symptoms),
+                (_, None) => !needs_object(*act),
+                (_, Some(object)) => works(app, *act, object),
+            })
+            .collect()
+        }
+        Some(Screen::Detail(detail)) => all
+            .filter(|(act, _)| match act {
+                Act::Mark => &*detail.object.kind == Kind::App.as_str(),
+                act => works(app, *act, &detail.object),
+            })
+            .collect(),
+        Some(Screen::Guide(guide)) => all
+            .filter(|(act, _)| match act {
+                Act::Right => guide.scrolls,
+                Act::Order => !affected::held_up(app).is_empty(),
+                Act::Container => guide.has_command(),
+                Act::Change => current(app).is_some_and(|object| can_change(app, &object)),
+                Act::Logs => guide.logged().is_some() || logs::is_there(app),
+                _ => true,
+            })
+            .collect(),
+        Some(Screen::Text(view)) => {
+            let log = view.log.as_ref();
+            let several = log.is_some_and(|log| log.containers.len() > 1);
+            all.filter(|(act, _)| *act != Act::Container || several)
+                .collect()
+        }
+    }
+}
+
+const fn needs_object(act: Act) -> bool {
+    matches!(
+        act,
+        Act::Open
+            | Act::Diagnose
+            | Act::Change
+            | Act::Timeline
+            | Act::Yaml
+            | Act::Logs
+            | Act::Mark
+            | Act::Copy
+    )
+}
+
+/// Whether a key does anything for an object.
+fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
+    match act {
+        Act::Yaml => Kind::parse(&object.kind).is_some(),
+        Act::Logs => has_log(app, object),
+        // rows are marked to be changed together
+        Act::Change | Act::Mark => can_change(app, object),
+        Act::Diagnose | Act::Timeline => !matches!(&*object.kind, "task" | "probe"),
+        _ => true,
+    }
+}
+
+fn can_change(app: &App, object: &ObjectRef) -> bool {
+    let inventory = &app.inventory;
+    let known = inventory.object(object);
+    let verbs = known.map(|known| Verb::for_object(&known));
+    let verbs = verbs.or_else(|| inventory.guest(object).map(Verb::for_guest));
+    verbs.is_some_and(|verbs| !verbs.is_empty())
+}
+
+const OVERVIEW: &[Hint] = &[
+    (Act::Open, "open"),
+    (Act::Diagnose, "why"),
+    (Act::Timeline, "when"),
+    (Act::NextPane, "pane"),
+    (Act::Pane(1), "-6 zoom"),
+    (Act::Filter, "filter"),
+    (Act::Command, "command"),
+    (Act::WhatIf, "what if"),
+    (Act::Logs, "logs"),
+    (Act::Quit, "quit"),
+    (Act::Help, "keys"),
+];
+const TABLE: &[Hint] = &[
+    (Act::Open, "open"),
+    (Act::Diagnose, "why"),
+    (Act::Pane(2), "incidents"),
+    (Act::Change, "change"),
+    (Act::Timeline, "when"),
+    (Act::Filter, "filter"),
+    (Act::Sort, "sort"),
+    (Act::Side, "details"),
+    (Act::Yaml, "yaml"),
+    (Act::Logs, "logs"),
+    (Act::Mark, "mark"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+const INCIDENTS: &[Hint] = &[
+    (Act::Open, "why"),
+    (Act::Pane(2), "symptoms"),
+    (Act::Timeline, "when"),
+    (Act::Change, "change"),
+    (Act::Filter, "filter"),
+    (Act::Sort, "sort"),
+    (Act::Side, "details"),
+    (Act::Yaml, "yaml"),
+    (Act::Logs, "logs"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+const OBJECT: &[Hint] = &[
+    (Act::Open, "go to"),
+    (Act::Diagnose, "why"),
+    (Act::Timeline, "when"),
+    (Act::Mark, "fold"),
+    (Act::Yaml, "yaml"),
+    (Act::Logs, "logs"),
+    (Act::Change, "change"),
+    (Act::Copy, "copy"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+const LOG: &[Hint] = &[
+    (Act::Filter, "search"),
+    (Act::SearchNext, "next"),
+    (Act::Container, "container"),
+    (Act::Previous, "previous"),
+    (Act::Follow, "follow"),
+    (Act::Wrap, "wrap"),
+    (Act::Timestamps, "times"),
+    (Act::Save, "save"),
+    (Act::Back, "back"),
+];
+const OUTPUT: &[Hint] = &[
+    (Act::Filter, "search"),
+    (Act::SearchNext, "next"),
+    (Act::Wrap, "wrap"),
+    (Act::Save, "save"),
+    (Act::Back, "end it and go back"),
+];
+const TEXT: &[Hint] = &[
+    (Act::Filter, "search"),
+    (Act::SearchNext, "next"),
+    (Act::Wrap, "wrap"),
+    (Act::Save, "save"),
+    (Act::Back, "back"),
+];
+const FINDINGS: &[Hint] = &[
+    (Act::Open, "why, and the patch"),
+    (Act::Copy, "copy patch"),
+    (Act::Filter, "filter"),
+    (Act::Sort, "sort"),
+    (Act::Namespace, "namespace"),
+    (Act::Side, "details"),
+    (Act::Yaml, "yaml"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+const FINDING: &[Hint] = &[
+    (Act::Copy, "copy patch"),
+    (Act::Open, "go to"),
+    (Act::Yaml, "yaml"),
+    (Act::Change, "change"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+
+fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
+    match top {
+        None => OVERVIEW,
+        Some(Screen::Table(table)) => match table.view {
+            View::Findings => FINDINGS,
+            View::Incidents => INCIDENTS,
+            _ => TABLE,
+        },
+        Some(Screen::Detail(detail)) if detail.finding.is_some() => FINDING,
+        Some(Screen::Detail(_)) => OBJECT,
+        Some(screen @ Screen::Text(_)) if command::is_running(screen) => OUTPUT,
+        Some(Screen::Text(view)) if command::is_output(&view.about) => TEXT,
+        Some(Screen::Text(view)) if logs::is_task(&view.about) => TEXT,
+        Some(Screen::Text(view)) if view.log.is_some() => LOG,
+        Some(Screen::Text(_)) => TEXT,
+        Some(Screen::Guide(guide)) => of_guide(guide),
+    }
+}
+
+const WELL: &[Hint] = &[
+    (Act::Open, "object"),
+    (Act::Timeline, "when"),
+    (Act::Right, "scroll"),
+    (Act::Logs, "logs"),
+    (Act::Change, "change"),
+    (Act::Back, "back"),
+];
+const ONE_CAUSE: &[Hint] = &[
+    (Act::Container, "copy command"),
+    (Act::NextPane, "checks"),
+    (Act::Order, "blocked"),
+    (Act::Logs, "log"),
+    (Act::Right, "scroll"),
+    (Act::Open, "object"),
+    (Act::Change, "change"),
+    (Act::Timeline, "when"),
+    (Act::Back, "back"),
+];
+const SEVERAL_CAUSES: &[Hint] = &[
+    (Act::Container, "copy command"),
+    (Act::NextPane, "checks"),
+    (Act::Order, "blocked"),
+    (Act::Down, "next cause"),
+    (Act::Logs, "log"),
+    (Act::Right, "scroll"),
+    (Act::Open, "object"),
+    (Act::Change, "change"),
+    (Act::Back, "back"),
+];
+const CHECKS: &[Hint] = &[
+    (Act::NextPane, "evidence and fix"),
+    (Act::Order, "blocked"),
+    (Act::Right, "scroll"),
+    (Act::Open, "object"),
+    (Act::Change, "change"),
+    (Act::Back, "back"),
+];
+
+fn of_guide(guide: &Guide) -> &'static [Hint] {
+    let causes = match &guide.answer {
+        Some(answer) if answer.fault && !guide.unknown => answer.causes.len(),
+        _ => return WELL,
+    };
+    match causes {
+        _ if guide.aside => CHECKS,
+        0 | 1 => ONE_CAUSE,
+        _ => SEVERAL_CAUSES,
+    }
+}

@@ -1,0 +1,10 @@
+//! The header, the footer and the other parts that surround every screen.
+
+pub(super) mod command_bar;
+pub(super) mod empty_state;
+pub(super) mod footer;
+pub(super) mod header;
+pub(super) mod help;
+mod hints;
+pub(super) mod picker;
+pub(super) mod progress_tray;

@@ -1,0 +1,331 @@
+//! What is told of each kind of object beyond what all have.
+
+use super::{DetailLine, Lines};
+use crate::{
+    domain::{
+        Container, ContainerState, ContainerStatus, Kind, Node, Pod, Quantity, ResourceList, Text,
+        Workload,
+    },
+    insight::capacity::{Forecast, Level, Verdict, is_small},
+    tui::{
+        table::kinds::amount,
+        text::{age, bytes},
+    },
+};
+
+impl Lines<'_> {
+    pub(crate) fn pod(&mut self, pod: &Pod) {
+        let namespace = &pod.meta.key.namespace;
+        self.head("Status");
+        let (word, level) = crate::tui::table::kinds::pod_state(pod);
+        self.field_at("status", word, level);
+        self.note(&*pod.message, Level::Warning);
+        self.field("address", &*pod.ip);
+        self.field("QoS class", &*pod.qos);
+        if let Some(usage) = self.inventory.usage_of(&pod.meta.key) {
+            self.field(
+                "uses",
+                format!(
+                    "cpu {}m, memory {}",
+                    usage.cpu().milli(),
+                    bytes(usage.memory().value().unsigned_abs())
+                ),
+            );
+        }
+        if let Some(node) = &pod.node {
+            self.link("blade", "Node", "", node);
+        }
+        // the pod of a machine is the machine's business
+        if let Some(machine) = pod.meta.labels.get("vm.kubevirt.io/name") {
+            self.link("machine", "VirtualMachine", namespace, machine);
+        }
+        self.head("Containers");
+        for status in pod.all_statuses() {
+            self.container(pod, status);
+        }
+        // before a pod has a node nothing is told of its containers but what they are to be
+        let specs = pod.spec.all_containers();
+        for spec in specs.filter(|one| pod.status_of(&one.name).is_none()) {
+            self.field(&spec.name, "not started");
+            self.made_of(spec);
+        }
+        let claims: Vec<Text> = pod.spec.claims().cloned().collect();
+        if !claims.is_empty() {
+            self.head("Claims");
+        }
+        for claim in claims {
+            self.link("mounts", "PersistentVolumeClaim", namespace, &claim);
+        }
+        self.conditions(&pod.conditions);
+    }
+
+    fn container(&mut self, pod: &Pod, status: &ContainerStatus) {
+        let (state, level) = match &status.state {
+            ContainerState::Running(since) => {
+                let level = if status.ready {
+                    Level::Ok
+                } else {
+                    Level::Warning
+                };
+                (
+                    format!(
+                        "running {}{}",
+                        age(since.time(), self.now),
+                        if status.ready { "" } else { ", not ready" }
+                    ),
+                    level,
+                )
+            }
+            ContainerState::Waiting { reason, message } => {
+                (format!("waiting: {reason} {message}"), Level::Critical)
+            }
+            ContainerState::Terminated(end) => {
+                let level = if end.exit_code == 0 {
+                    Level::Ok
+                } else {
+                    Level::Critical
+                };
+                (
+                    format!(
+                        "ended {} ago: {} exit code {}",
+                        age(end.finished, self.now),
+                        end.reason,
+                        end.exit_code
+                    ),
+                    level,
+                )
+            }
+            ContainerState::Unknown => ("not said".into(), Level::Ok),
+        };
+        self.field_at(&status.name, state, level);
+        if let Some(last) = &status.last {
+            let text = format!(
+                "before: {} exit code {}, {} ago, {} restarts {}",
+                last.reason,
+                last.exit_code,
+                age(last.finished, self.now),
+                status.restarts,
+                last.message
+            );
+            self.note(text.trim_end(), Level::Warning);
+        }
+        if let Some(spec) = pod.spec.container(&status.name) {
+            self.made_of(spec);
+        }
+    }
+
+    /// The image of a container, and what it asks for.
+    fn made_of(&mut self, spec: &Container) {
+        let told = |word: &str, list: &ResourceList| {
+            let each = list.iter().map(|(name, quantity)| match &**name {
+                "cpu" => format!("cpu {quantity}"),
+                name => format!("{name} {}", amount(name, quantity)),
+            });
+            let each: Vec<String> = each.collect();
+            match each.as_slice() {
+                [] => format!("no {word}"),
+                some => format!("{word} {}", some.join(", ")),
+            }
+        };
+        let requests = told("requests", &spec.requests);
+        let limits = told("limits", &spec.limits);
+        let words = format!("{} · {requests} · {limits}", spec.image);
+        self.note(words, Level::Ok);
+    }
+
+    pub(crate) fn node(&mut self, node: &Node) {
+        self.head("Machine");
+        self.field("roles", node.roles().join(", "));
+        self.field("address", &*node.address);
+        self.field(
+            "system",
+            format!(
+                "{} · {} · {}",
+                node.os_image, node.kernel, node.architecture
+            ),
+        );
+        self.field("kubelet", format!("{} · {}", node.kubelet, node.runtime));
+        self.node_shares(node);
+        self.if_lost(node);
+        for taint in &node.taints {
+            self.field_at(
+                "taint",
+                format!("{}={}:{}", taint.key, taint.value, taint.effect),
+                Level::Warning,
+            );
+        }
+        self.conditions(&node.conditions);
+        let mut pods: Vec<_> = self
+            .inventory
+            .pods_on(node.meta.name())
+            .filter(|pod| !pod.is_finished())
+            .cloned()
+            .collect();
+        pods.sort_by_key(|pod| std::cmp::Reverse(pod.request("memory")));
+        self.head(format!("Pods · {}", pods.len()));
+        for pod in pods {
+            let asks = format!(
+                "{:>8} {:>6}",
+                bytes(pod.request("memory").value().unsigned_abs()),
+                format!("{}m", pod.request("cpu").milli())
+            );
+            self.link(&asks, "Pod", pod.meta.namespace(), pod.meta.name());
+        }
+    }
+
+    /// Whether the other blades would take its pods, and which ones they would not.
+    fn if_lost(&mut self, node: &Node) {
+        if !is_small(self.inventory) {
+            return;
+        }
+        let forecast = Forecast::of_loss(self.inventory, node.meta.name());
+        let loss = &forecast.loss;
+        let all = loss.moves.len() + loss.stranded.len();
+        let (level, words) = match forecast.verdict() {
+            Verdict::Fits => (
+                Level::Ok,
+                format!("the others take all {all} pods that move"),
+            ),
+            Verdict::Unknown => (
+                Level::Off,
+                format!("not checked: {}", forecast.unchecked.join("; ")),
+            ),
+            Verdict::Tight if !forecast.preemptions.is_empty() => {
+                (Level::Warning, "tight: pods would be preempted".into())
+            }
+            Verdict::Tight => (
+                Level::Warning,
+                "tight: it depends on the scheduler's order".into(),
+            ),
+            Verdict::No => (
+                Level::Warning,
+                format!("no place for {} of {all} pods", loss.stranded.len()),
+            ),
+        };
+        self.field_at("if it is lost", words, level);
+        let stranded = loss
+            .stranded
+            .iter()
+            .map(|one| ("no place", &one.pod, one.why.clone()));
+        let tight = forecast
+            .tight
+            .iter()
+            .map(|(pod, reason)| ("tight", pod, reason.clone()));
+        let preempted = forecast
+            .preemptions
+            .iter()
+            .map(|one| ("preempted", &one.victim, format!("by {}", one.by)));
+        let moved = tight
+            .chain(preempted)
+            .filter(|(_, pod, _)| forecast.target(pod).is_some());
+        for (label, pod, reason) in stranded.chain(moved) {
+            self.out.push(DetailLine::Link(
+                label.into(),
+                Kind::Pod.at(pod),
+                reason,
+                Level::Warning,
+            ));
+        }
+    }
+
+    /// What of a node is used and asked for.
+    fn node_shares(&mut self, node: &Node) {
+        let pods = || {
+            self.inventory
+                .pods_on(node.meta.name())
+                .filter(|pod| !pod.is_finished())
+        };
+        let asked = [
+            pods().map(|pod| pod.request("cpu")).sum::<Quantity>(),
+            pods().map(|pod| pod.request("memory")).sum::<Quantity>(),
+        ];
+        let usage = self.inventory.node_usage.get(node.meta.name());
+        let used = usage.map(|usage| [usage.cpu, usage.memory]);
+        let words = |quantity: Quantity, cpu: bool| {
+            if cpu {
+                format!("{:.1}", quantity.as_f64())
+            } else {
+                bytes(quantity.value().unsigned_abs())
+            }
+        };
+        let share = |cpu: bool, all: Quantity| {
+            let at = usize::from(!cpu);
+            let used = used.map_or_else(String::new, |used| {
+                format!("{} used, ", words(used[at], cpu))
+            });
+            let asked = words(asked[at], cpu);
+            format!("{used}{asked} asked for, of {}", words(all, cpu))
+        };
+        let (cpu, memory) = (
+            share(true, node.allocatable.cpu()),
+            share(false, node.allocatable.memory()),
+        );
+        self.field("cpu", cpu);
+        self.field("memory", memory);
+    }
+
+    pub(super) fn workload(&mut self, one: &Workload) {
+        self.head("Status");
+        let level = crate::tui::table::kinds::workload_level(one);
+        self.field_at("ready", format!("{} of {}", one.ready, one.desired), level);
+        self.field("updated", one.updated.to_string());
+        self.field("strategy", &*one.strategy);
+        for container in one.template.all_containers() {
+            self.field(&container.name, &*container.image);
+        }
+        self.conditions(&one.conditions);
+        let namespace = one.meta.namespace().clone();
+        let pods: Vec<Text> = self
+            .inventory
+            .pods
+            .in_namespace(&namespace)
+            .filter(|pod| one.selector.matches(&pod.meta.labels))
+            .map(|pod| pod.meta.key.name.clone())
+            .collect();
+        self.head(format!("Pods · {}", pods.len()));
+        for pod in pods {
+            self.link("pod", "Pod", &namespace, &pod);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::{
+        domain::{Condition, Key, Object, ObjectRef, Said, Time, Truth},
+        inventory::Inventory,
+        tui::detail::{Detail, DetailLine},
+    };
+
+    #[test]
+    fn a_healthy_node_shows_no_warning() {
+        let conditions = [
+            ("Ready", Truth::True),
+            ("DiskPressure", Truth::False),
+            ("NetworkUnavailable", Truth::False),
+            ("KernelDeadlock", Truth::False),
+        ];
+        let conditions = conditions.map(|(kind, status)| Condition {
+            said: Arc::new(Said {
+                kind: kind.into(),
+                status,
+                ..Said::default()
+            }),
+            ..Condition::default()
+        });
+        let mut node = Node {
+            conditions: conditions.into_iter().collect(),
+            ..Node::default()
+        };
+        node.meta.key = Key::new("", "w1");
+        let mut inventory = Inventory::new();
+        inventory.put(Object::Node(Arc::new(node)));
+        let detail = Detail::new(ObjectRef::new("Node", "", "w1"));
+        let lines = detail.lines(&inventory, &Default::default(), Time::UNIX_EPOCH);
+        let warns = |line: &&DetailLine| matches!(line, DetailLine::Field(.., Level::Warning));
+        assert_eq!(lines.iter().find(warns), None);
+    }
+}

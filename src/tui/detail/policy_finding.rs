@@ -1,0 +1,60 @@
+//! One finding: why it matters, what shows it, the patch that mends it, and whose object it is.
+
+use super::{DetailLine, Lines};
+use crate::insight::{
+    capacity::Level,
+    policy::{Finding, Severity},
+};
+
+/// How bad a finding is on the screen.
+pub(crate) const fn finding_level(finding: &Finding) -> Level {
+    match (finding.severity, &finding.suppressed) {
+        (_, Some(_)) | (Severity::Low, _) => Level::Ok,
+        (Severity::Medium, _) => Level::Warning,
+        (Severity::High | Severity::Critical, _) => Level::Critical,
+    }
+}
+
+impl Lines<'_> {
+    pub(crate) fn finding(&mut self, finding: &Finding) {
+        self.head(&*finding.title);
+        self.field_at(
+            "severity",
+            finding.severity.as_str(),
+            finding_level(finding),
+        );
+        self.field("rule", &*finding.id);
+        self.field("why", &*finding.why);
+        if let Some(accepted) = &finding.suppressed {
+            let words = format!("until {}: {}", accepted.until, accepted.reason);
+            self.field("accepted", words);
+        }
+        self.head("Shown by");
+        for one in &finding.evidence {
+            self.field("where", &*one.at);
+            self.field("there", &*one.quote);
+        }
+        self.head("Where it belongs");
+        let object = &finding.object;
+        self.link("object", &object.kind, &object.namespace, &object.name);
+        if let Some(container) = &object.container {
+            self.field("container", &**container);
+        }
+        if let Some(name) = &finding.owner.app {
+            let app = self
+                .inventory
+                .apps
+                .iter()
+                .find(|app| app.meta.key.name == *name);
+            if let Some(app) = app.cloned() {
+                self.link("Argo CD", "Application", app.meta.namespace(), name);
+            }
+            self.field("in Git", finding.owner.path.as_deref().unwrap_or_default());
+        }
+        self.head("What to do");
+        self.field("fix", &*finding.fix.summary);
+        for line in finding.fix.patch.iter().flat_map(|patch| patch.lines()) {
+            self.out.push(DetailLine::Code(line.to_owned()));
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! The guided view's checks, and the provisioning steps of a PVC.
+
+use ratatui::text::{Line, Span};
+
+use crate::{
+    insight::{
+        Stand,
+        diagnosis::{CheckResult, Diagnosis},
+        storage_path,
+    },
+    tui::{
+        app::App,
+        text::{clean, fit, width as cells, wrap, wrap_within},
+        theme::Theme,
+    },
+};
+
+/// Lines that the detail of a check may take.
+const DETAIL_LINES: usize = 3;
+
+/// The checks with what came out: those that failed first, those that could not be run last.
+pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    let mut checks: Vec<_> = answer.checks.iter().collect();
+    checks.sort_by_key(|check| match check.result {
+        CheckResult::Fail => 0,
+        CheckResult::Pass => 1,
+        CheckResult::Unknown | CheckResult::Skipped => 2,
+    });
+    for check in checks {
+        let (mark, style) = match check.result {
+            CheckResult::Pass => ("●", theme.good()),
+            CheckResult::Fail => ("✖", theme.broken()),
+            CheckResult::Unknown => ("?", theme.warning()),
+            CheckResult::Skipped => ("-", theme.dim()),
+        };
+        let passed = check.result == CheckResult::Pass;
+        let title_style = if passed { theme.dim() } else { theme.text() };
+        let title = clean(&check.title);
+        let detail = clean(&check.detail);
+        let beside = cells(&title) + cells(&detail) + 6 <= width;
+        let mut titles = wrap(&title, width.saturating_sub(4)).into_iter();
+        let mut spans = vec![
+            Span::styled(format!(" {mark} "), style),
+            Span::styled(titles.next().unwrap_or_default(), title_style),
+        ];
+        if beside {
+            spans.push(Span::styled(format!("  {detail}"), theme.dim()));
+        }
+        lines.push(Line::from(spans));
+        lines.extend(titles.map(|text| Line::styled(format!("   {text}"), title_style)));
+        if !beside && !detail.is_empty() {
+            let rest = wrap_within(&detail, width.saturating_sub(6), DETAIL_LINES);
+            lines.extend(
+                rest.into_iter()
+                    .map(|text| Line::styled(format!("     {text}"), theme.dim())),
+            );
+        }
+    }
+    lines
+}
+
+/// The provisioning steps of a PVC, and the one it has reached.
+pub(crate) fn way(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
+    let theme = &app.theme;
+    let claim = app
+        .inventory
+        .claims
+        .get(&answer.subject.key)
+        .filter(|_| &*answer.subject.kind == "PersistentVolumeClaim");
+    let Some(claim) = claim else {
+        return Vec::new();
+    };
+    let mut lines = Vec::new();
+    for stage in storage_path(&app.inventory, claim, answer) {
+        let (mark, style, words) = match stage.stand {
+            Stand::Passed => ("●", theme.good(), clean(&stage.answer).into_owned()),
+            Stand::Stuck => ("✖", theme.broken(), "no ◀ stuck here".into()),
+            Stand::Waits => ("◌", theme.accent(), "◀ waiting here".into()),
+            Stand::Ahead => ("○", theme.dim(), String::new()),
+        };
+        let asked = if stage.stand == Stand::Ahead {
+            theme.dim()
+        } else {
+            theme.text()
+        };
+        let held = matches!(stage.stand, Stand::Stuck | Stand::Waits);
+        lines.push(Line::from(vec![
+            Span::styled(format!(" {mark} "), style),
+            Span::styled(format!("{:<19}", stage.question), asked),
+            Span::styled(
+                fit(&words, width.saturating_sub(23)),
+                if held { style } else { theme.dim() },
+            ),
+        ]));
+        if held {
+            let rest = wrap_within(&clean(&stage.answer), width.saturating_sub(7), DETAIL_LINES);
+            lines.extend(rest.into_iter().enumerate().map(|(at, text)| {
+                let branch = if at == 0 { "└─" } else { "  " };
+                Line::styled(format!("   {branch} {text}"), theme.text())
+            }));
+        }
+    }
+    lines
+}

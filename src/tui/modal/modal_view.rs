@@ -1,0 +1,75 @@
+//! How what stands in front of the screen looks.
+
+use ratatui::{
+    Frame,
+    layout::Rect,
+    text::Line,
+    widgets::{Clear, Paragraph},
+};
+
+use super::{
+    Modal, action_menu, argocd_forms, break_glass,
+    confirm::{command_view, dialog::breadth, plan_view},
+    interrupted, progress_note, what_if,
+};
+use crate::{
+    redbutton::Plan,
+    tui::{
+        app::App,
+        text::fit,
+        widgets::{centred, panel},
+    },
+};
+
+/// Widest box.
+const WIDEST: u16 = 96;
+
+/// Draws it over the screen. Only how far it is scrolled is written back.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Modal) {
+    match modal {
+        Modal::Ask(ask) => return plan_view::draw(frame, area, app, ask),
+        Modal::Command(ask) => return command_view::draw(frame, area, app, ask),
+        _ => {}
+    }
+    let wide = breadth(area, WIDEST);
+    let room = usize::from(wide.saturating_sub(2));
+    let height = usize::from(area.height.saturating_sub(2));
+    let (title, lines) = match modal {
+        Modal::Menu(menu) => action_menu::lines(app, menu, height),
+        Modal::Reason(reason) => (
+            "break the glass".into(),
+            break_glass::lines(app, reason, room),
+        ),
+        Modal::Glass => (
+            "the glass is open".into(),
+            break_glass::glass_lines(app, room),
+        ),
+        Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
+        Modal::Past(list) => argocd_forms::past_lines(app, list, room, height),
+        Modal::Waiting(plan) => ("asking the server".into(), waiting_lines(app, plan, room)),
+        Modal::Ask(_) | Modal::Command(_) => return,
+        Modal::Unsettled(list) => (
+            "outcome unknown".into(),
+            interrupted::lines(app, list, room, height),
+        ),
+        Modal::Note(note) => ("PROGRESS.md".into(), progress_note::lines(app, note, room)),
+        Modal::WhatIf(form) => ("what if".into(), what_if::lines(app, form, room, height)),
+    };
+    let high = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
+    let place = centred(area, wide, high);
+    frame.render_widget(Clear, place);
+    let inner = panel(frame, place, &app.theme, &title, "", true);
+    frame.render_widget(Paragraph::new(lines), inner);
+}
+
+fn waiting_lines(app: &App, plan: &Plan, room: usize) -> Vec<Line<'static>> {
+    let first = plan.commands.first().map_or("", String::as_str);
+    vec![
+        Line::raw(""),
+        Line::styled(
+            fit(&format!("  ◌ dry run of {first}"), room),
+            app.theme.text(),
+        ),
+        Line::raw(""),
+    ]
+}

@@ -1,0 +1,173 @@
+//! The changes of this session that have no entry in PROGRESS.md yet.
+
+use crate::{
+    domain::masked,
+    redbutton::{Outcome, Plan, Tier, command::Cleared},
+};
+
+/// The start of the notice that confirms an entry was appended.
+pub(crate) const NOTED: &str = "noted";
+
+/// A change that deserves an entry.
+struct Change {
+    id: u64,
+    /// The first half of the entry: what was done.
+    task: String,
+    /// Why the glass was broken when it was confirmed.
+    reason: String,
+    /// A batch that fails may have changed some of its objects.
+    is_batch: bool,
+    /// How it ended; `None` while it runs.
+    result: Option<String>,
+}
+
+/// A finished change and the entry proposed for it.
+pub(crate) struct Proposal {
+    pub id: u64,
+    pub entry: String,
+}
+
+/// Changes without an entry, oldest first. Routine ones, such as a refresh, are left out.
+#[derive(Default)]
+pub(crate) struct NoteQueue {
+    changes: Vec<Change>,
+    /// The change whose entry is being appended.
+    writing: Option<u64>,
+}
+
+impl NoteQueue {
+    /// Adds a confirmed plan.
+    pub(super) fn begin_plan(&mut self, id: u64, plan: &Plan, reason: &str) {
+        let Some(first) = plan.targets.first().filter(|_| plan.tier > Tier::Nudge) else {
+            return;
+        };
+        let more = match plan.targets.len() - 1 {
+            0 => String::new(),
+            more => format!(" and {more} more"),
+        };
+        let action = plan.verb.words();
+        let (head, rest) = action.split_at(action.chars().next().map_or(0, char::len_utf8));
+        self.changes.push(Change {
+            id,
+            task: format!("{}{rest}: {}{more}", head.to_uppercase(), first.title),
+            reason: reason.into(),
+            is_batch: plan.targets.len() > 1,
+            result: None,
+        });
+    }
+
+    /// Adds a typed command.
+    pub(super) fn begin_command(&mut self, id: u64, command: &Cleared) {
+        if command.tier() > Tier::Nudge {
+            self.changes.push(Change {
+                id,
+                task: format!("Run: {}", masked(command.line())),
+                reason: command.reason().into(),
+                is_batch: false,
+                result: None,
+            });
+        }
+    }
+
+    /// Records how a change ended. One that was not sent, or was refused, is dropped.
+    pub(crate) fn finish(&mut self, id: u64, outcome: &Result<Outcome, String>) {
+        let Some(change) = self.changes.iter_mut().find(|change| change.id == id) else {
+            return;
+        };
+        change.result = match outcome {
+            Ok(Outcome::Done(state)) => Some(format!("now {state}")),
+            Ok(Outcome::Failed(_)) if !change.is_batch => return self.remove(id),
+            Ok(outcome) => Some(outcome.words()),
+            Err(_) => return self.remove(id),
+        };
+    }
+
+    /// The entries for the finished changes, newest first.
+    pub(super) fn proposals(&self) -> Vec<Proposal> {
+        let proposal = |change: &Change| {
+            let result = change.result.as_ref()?;
+            let entry = match change.reason.as_str() {
+                "" => format!("{} - {result}", change.task),
+                reason => format!("{} - {reason}; {result}", change.task),
+            };
+            let id = change.id;
+            Some(Proposal { id, entry })
+        };
+        let changes = self.changes.iter().rev();
+        let unwritten = changes.filter(|change| self.writing != Some(change.id));
+        unwritten.filter_map(proposal).collect()
+    }
+
+    /// Whether an entry is offered for a change.
+    pub(crate) fn offers(&self, id: u64) -> bool {
+        let mut changes = self.changes.iter();
+        self.writing != Some(id) && changes.any(|change| change.id == id && change.result.is_some())
+    }
+
+    /// The entry for a change was sent to be appended.
+    pub(crate) fn write(&mut self, id: u64) {
+        self.writing = Some(id);
+    }
+
+    /// Reads the worker's answer to [`Self::write`]. If the entry could not be appended, the change is
+    /// offered again.
+    pub(crate) fn on_notice(&mut self, notice: &str) {
+        if let Some(id) = self.writing.take()
+            && notice.starts_with(NOTED)
+        {
+            self.remove(id);
+        }
+    }
+
+    fn remove(&mut self, id: u64) {
+        self.changes.retain(|change| change.id != id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        domain::ObjectRef,
+        redbutton::{Target, Verb},
+    };
+
+    fn plan(verb: Verb, names: &[&str]) -> Plan {
+        let target = |name: &&str| Target::new(ObjectRef::new("Node", "", name), *name, "1");
+        Plan {
+            targets: names.iter().map(target).collect(),
+            ..Plan::new(verb, "lab".into())
+        }
+    }
+
+    #[test]
+    fn offers_what_finished_and_may_have_changed_something() {
+        let failed = || Some(Ok(Outcome::Failed("403".into())));
+        let stopped = Some(Ok(Outcome::Stopped("2 pods left".into())));
+        let done = || Some(Ok(Outcome::Done("cordoned".into())));
+        let mut queue = NoteQueue::default();
+        for (id, (verb, names, outcome)) in (1..).zip([
+            (Verb::Cordon, &["a"][..], done()),
+            (Verb::Drain, &["b"], stopped),
+            (Verb::Cordon, &["c", "d"], failed()),
+            (Verb::Cordon, &["refused"], failed()),
+            (Verb::Cordon, &["unsent"], Some(Err("no journal".into()))),
+            (Verb::Cordon, &["running"], None),
+            (Verb::Refresh, &["routine"], done()),
+        ]) {
+            queue.begin_plan(id, &plan(verb, names), &format!("reason {id}"));
+            if let Some(outcome) = outcome {
+                queue.finish(id, &outcome);
+            }
+        }
+        let entries: Vec<String> = queue.proposals().into_iter().map(|p| p.entry).collect();
+        assert_eq!(
+            entries,
+            [
+                "Cordon: node/c and 1 more - reason 3; failed: 403",
+                "Drain: node/b - reason 2; stopped: 2 pods left",
+                "Cordon: node/a - reason 1; now cordoned",
+            ]
+        );
+    }
+}

@@ -1,0 +1,117 @@
+//! The dialog that appends an entry to PROGRESS.md. It offers every finished change that has none yet.
+
+use crossterm::event::{KeyCode, KeyEvent};
+use ratatui::text::Line;
+use tui_textarea::{CursorMove, TextArea};
+
+use super::{Modal, note_queue::Proposal};
+use crate::tui::{
+    app::App,
+    msg::Effect,
+    text::{clean, fit},
+    widgets::text_area::Draft,
+};
+
+/// Other changes that are listed below the entry.
+const MAX_LISTED: usize = 5;
+
+/// The state of the dialog.
+pub(crate) struct Note {
+    /// The change whose entry is being edited.
+    id: u64,
+    pub draft: Draft,
+    /// The other changes, in the order in which Tab reaches them.
+    others: Vec<Proposal>,
+}
+
+impl Note {
+    /// Edits the first of these entries; `None` if there is none.
+    fn new(mut proposals: Vec<Proposal>) -> Option<Self> {
+        let Proposal { id, entry } = (!proposals.is_empty()).then(|| proposals.remove(0))?;
+        let mut draft = Draft {
+            text: TextArea::new(vec![entry]),
+            ..Draft::default()
+        };
+        draft.text.move_cursor(CursorMove::End);
+        Some(Self {
+            id,
+            draft,
+            others: proposals,
+        })
+    }
+
+    /// Moves to the next or the previous change, and keeps what was typed.
+    fn cycle(self, backwards: bool) -> Option<Self> {
+        let (id, entry) = (self.id, self.draft.line());
+        let mut proposals = self.others;
+        proposals.insert(0, Proposal { id, entry });
+        if backwards {
+            proposals.rotate_right(1);
+        } else {
+            proposals.rotate_left(1);
+        }
+        Self::new(proposals)
+    }
+
+    /// Whether there are other changes to choose from.
+    pub(super) fn has_others(&self) -> bool {
+        !self.others.is_empty()
+    }
+}
+
+fn show(app: &mut App, note: Option<Note>) {
+    app.modal = note.map(|note| Modal::Note(Box::new(note)));
+}
+
+/// Opens the dialog on the newest change.
+pub(crate) fn open(app: &mut App) {
+    if !app.scribes {
+        return app.say("the configuration names no PROGRESS.md: [journal] progress");
+    }
+    match Note::new(app.notes.proposals()) {
+        None => app.say("nothing was done that is worth a note"),
+        note => show(app, note),
+    }
+}
+
+/// Handles a key in the dialog.
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) -> Vec<Effect> {
+    match key.code {
+        KeyCode::Esc => {}
+        KeyCode::Tab | KeyCode::Down => show(app, note.cycle(false)),
+        KeyCode::BackTab | KeyCode::Up => show(app, note.cycle(true)),
+        _ if note.draft.press(key) => return append(app, note),
+        _ => app.modal = Some(Modal::Note(note)),
+    }
+    Vec::new()
+}
+
+fn append(app: &mut App, note: Box<Note>) -> Vec<Effect> {
+    let line = note.draft.line();
+    let Some((task, description)) = line.split_once(" - ") else {
+        app.say("an entry is: what was done - how and why");
+        app.modal = Some(Modal::Note(note));
+        return Vec::new();
+    };
+    app.notes.write(note.id);
+    vec![Effect::Note {
+        task: task.into(),
+        description: description.into(),
+    }]
+}
+
+/// The entry's date, its text, and the other changes.
+pub(crate) fn lines(app: &App, note: &Note, room: usize) -> Vec<Line<'static>> {
+    let date = app.now.strftime(" - [%Y-%m-%d]:").to_string();
+    let mut lines = vec![Line::styled(date, app.theme.text())];
+    lines.extend(note.draft.lines(&app.theme, room));
+    if note.has_others() {
+        let heading = format!(" {} more without a note:", note.others.len());
+        lines.extend([Line::default(), Line::styled(heading, app.theme.text())]);
+        lines.extend(note.others.iter().take(MAX_LISTED).map(|other| {
+            let text = format!("   {}", clean(&other.entry));
+            Line::styled(fit(&text, room), app.theme.dim())
+        }));
+    }
+    lines
+}

@@ -1,0 +1,378 @@
+//! What if: a number and a size are typed or picked, and at once it is seen whether that fits, where
+//! it lands and what the blades look like then. Nothing is changed.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use ratatui::text::{Line, Span};
+
+use super::Modal;
+use crate::{
+    domain::Kind,
+    insight::capacity::{
+        Answer, Blade, Footprint, Landing, Level, Reason, Share, Wish, sizes, what_if, with_reserve,
+    },
+    tui::{
+        app::App,
+        msg::Effect,
+        text::{bytes, clean, pad, percent, width, wrap},
+        theme::Theme,
+        widgets::{bar, entry},
+    },
+};
+
+/// Cells of `100→100%` with a blank before it.
+const FIGURES: usize = 9;
+/// Lines that are kept for reasons, so that the keys below stay where they are.
+const REASONS: usize = 5;
+
+/// Characters of a paste that are taken.
+const LONGEST: usize = 200;
+
+/// What is asked, and the answer to it.
+pub(crate) struct WhatIf {
+    text: String,
+    /// It was picked, not typed: the next letter begins anew, a blank adds to it.
+    picked: bool,
+    answer: Result<Answer, String>,
+    /// What was known when the answer was made.
+    facts: u64,
+    /// The loss of each blade was tried too.
+    whole: bool,
+}
+
+/// Opens it with the smallest size.
+pub(crate) fn open(app: &mut App) {
+    let has_rows = |kind| app.inventory.freshness(kind).has_rows();
+    if !has_rows(Kind::Node) || !has_rows(Kind::Pod) {
+        return app.say("blades and their pods are not known: nothing can be calculated");
+    }
+    let size = sizes(&app.profile).into_iter().next();
+    let mut form = WhatIf {
+        text: size.map_or_else(String::new, |size| format!("1 x {size}")),
+        picked: true,
+        answer: Err(String::new()),
+        facts: 0,
+        whole: false,
+    };
+    form.ask(app, false);
+    app.modal = Some(Modal::WhatIf(Box::new(form)));
+}
+
+impl WhatIf {
+    /// Whether a part of the answer waits until no key comes for a moment.
+    pub(crate) const fn waits(&self) -> bool {
+        !self.whole
+    }
+
+    fn wish(&self, app: &App) -> Result<Wish, String> {
+        let wish = Wish::parse(&self.text, &app.profile)?;
+        let namespace = app.namespace.as_deref().unwrap_or_default().into();
+        Ok(Wish { namespace, ..wish })
+    }
+
+    fn ask(&mut self, app: &App, whole: bool) {
+        let reckon = if whole { with_reserve } else { what_if };
+        let wish = self.wish(app);
+        self.whole = whole || wish.is_err();
+        self.answer = wish.map(|wish| reckon(&app.inventory, &app.profile, &wish));
+        self.facts = app.inventory.facts();
+    }
+
+    /// Takes a wish that was put together by keys.
+    fn pick(&mut self, wish: &Wish) {
+        self.text = wish.to_string();
+        self.picked = true;
+    }
+
+    /// So many replicas more or fewer.
+    fn count(&mut self, app: &App, change: i64) {
+        if let Ok(mut wish) = self.wish(app) {
+            let count = i64::from(wish.count) + change;
+            wish.count = u32::try_from(count.max(1)).unwrap_or(1);
+            self.pick(&wish);
+        }
+    }
+
+    /// The next size of the profile, or the one before.
+    fn size(&mut self, app: &App, back: bool) {
+        let sizes = sizes(&app.profile);
+        let mut wish = self.wish(app).unwrap_or(Wish {
+            count: 1,
+            ..Wish::default()
+        });
+        let at = sizes.iter().position(|size| *size == wish.size);
+        let next = match (at, back) {
+            (None, false) => 0,
+            (None | Some(0), true) => sizes.len().saturating_sub(1),
+            (Some(at), true) => at - 1,
+            (Some(at), false) => (at + 1) % sizes.len(),
+        };
+        if let Some(size) = sizes.into_iter().nth(next) {
+            wish.size = size;
+            self.pick(&wish);
+        }
+    }
+
+    fn type_letter(&mut self, letter: char) {
+        if self.picked && letter != ' ' {
+            self.text.clear();
+        }
+        self.picked = false;
+        self.text.push(letter);
+    }
+}
+
+/// Does something to the form, where it is open.
+fn with_form(app: &mut App, how: impl FnOnce(&mut WhatIf, &App)) {
+    let is_form = |one: &mut Modal| matches!(one, Modal::WhatIf(_));
+    if let Some(Modal::WhatIf(mut form)) = app.modal.take_if(is_form) {
+        how(&mut form, app);
+        app.modal = Some(Modal::WhatIf(form));
+    }
+}
+
+/// The answer is made whole once no key comes, and anew where the cluster changed.
+pub(crate) fn look_again(app: &mut App) {
+    with_form(app, |form, app| {
+        if form.waits() || form.facts != app.inventory.facts() {
+            form.ask(app, true);
+        }
+    });
+}
+
+/// Text was pasted: it is taken as if it were typed.
+pub(crate) fn paste(app: &mut App, text: &str) {
+    with_form(app, |form, app| {
+        let harmless = text.chars().filter(|letter| !letter.is_control());
+        for letter in harmless.take(LONGEST) {
+            form.type_letter(letter);
+        }
+        form.ask(app, false);
+    });
+}
+
+/// A key while it is open.
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Effect> {
+    let plain = !(key.modifiers).intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
+    match key.code {
+        KeyCode::Esc | KeyCode::Enter => return Vec::new(),
+        KeyCode::Up => form.count(app, 1),
+        KeyCode::Down => form.count(app, -1),
+        KeyCode::PageUp => form.count(app, 10),
+        KeyCode::PageDown => form.count(app, -10),
+        KeyCode::Tab | KeyCode::Right => form.size(app, false),
+        KeyCode::BackTab | KeyCode::Left => form.size(app, true),
+        KeyCode::Backspace => {
+            form.text.pop();
+            form.picked = false;
+        }
+        KeyCode::Char('u') if !plain => form.text.clear(),
+        KeyCode::Char(letter) if plain => form.type_letter(letter),
+        _ => {}
+    }
+    form.ask(app, false);
+    app.modal = Some(Modal::WhatIf(form));
+    Vec::new()
+}
+
+/// How it looks.
+pub(crate) fn lines(app: &App, form: &WhatIf, room: usize, height: usize) -> Vec<Line<'static>> {
+    let theme = &app.theme;
+    let mut lines = typed(theme, form, room);
+    lines.extend([choices(app, form, room), Line::raw("")]);
+    // what is above, the head, the sum and a line between
+    let fixed = lines.len() + 4;
+    let most = height.saturating_sub(fixed + REASONS).max(1);
+    match &form.answer {
+        Ok(answer) => {
+            lines.push(verdict(theme, answer, room));
+            lines.push(Line::raw(""));
+            lines.extend(blades(app, answer, room, most));
+            let left = height.saturating_sub(lines.len());
+            lines.extend(reasons(theme, &answer.reasons, room, left.min(REASONS)));
+        }
+        Err(why) => {
+            let why = wrap(&clean(why), room.saturating_sub(4));
+            let said = why.into_iter().map(|line| format!("   {line}"));
+            lines.extend(said.map(|line| Line::styled(line, theme.warning())));
+            let blades = app.derived.blades.len().min(most);
+            lines.resize(fixed + blades + REASONS, Line::raw(""));
+        }
+    }
+    lines
+}
+
+fn typed(theme: &Theme, form: &WhatIf, room: usize) -> Vec<Line<'static>> {
+    let style = if form.picked {
+        theme.selected()
+    } else {
+        theme.text()
+    };
+    let head = Span::styled(" would this fit?  ", theme.dim());
+    entry(theme, head, (&form.text, Some(usize::MAX)), style, room)
+}
+
+/// The sizes that can be picked, with the chosen one marked.
+fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
+    let theme = &app.theme;
+    let chosen = form.wish(app).ok().map(|wish| wish.size);
+    let mut spans = vec![Span::styled(" pods", theme.dim())];
+    let mut machines = false;
+    for size in sizes(&app.profile) {
+        if size.machine && !machines {
+            spans.push(Span::styled("    machines", theme.dim()));
+            machines = true;
+        }
+        let style = if chosen.as_ref() == Some(&size) {
+            theme.accent()
+        } else {
+            theme.text()
+        };
+        spans.push(Span::styled(format!("  {}", size.name), style));
+    }
+    if let Some(size) = chosen.filter(|size| !size.name.is_empty()) {
+        let taken: usize = spans.iter().map(|span| width(&span.content)).sum();
+        let words = amounts(&size);
+        if taken + width(&words) + 4 <= room {
+            spans.push(Span::styled(format!("    {words}"), theme.dim()));
+        }
+    }
+    Line::from(spans)
+}
+
+fn amounts(size: &Footprint) -> String {
+    let memory = bytes(size.memory.value().unsigned_abs());
+    let unit = if size.machine { "vCPU" } else { "CPU" };
+    format!("{} {unit}, {memory}", size.cpu)
+}
+
+fn verdict(theme: &Theme, answer: &Answer, room: usize) -> Line<'static> {
+    let (symbol, style) = theme.symbol(answer.level);
+    let memory = bytes(answer.each[1].value().unsigned_abs());
+    let takes = format!("takes {}", answer.consumes());
+    let each = format!("   each asks for {} CPU, {memory}", answer.each[0]);
+    let words = match width(&takes) + width(&each) + 14 <= room {
+        true => takes + &each,
+        false => takes,
+    };
+    let style = style.add_modifier(ratatui::style::Modifier::BOLD);
+    Line::from(vec![
+        Span::styled(format!(" {symbol} {:8}", answer.verdict()), style),
+        Span::styled(format!(" {words}"), theme.text()),
+    ])
+}
+
+/// The blades before and after, those first to which anything comes; then the sum.
+fn blades(app: &App, answer: &Answer, room: usize, most: usize) -> Vec<Line<'static>> {
+    let theme = &app.theme;
+    let mut landings: Vec<&Landing> = answer.landings.iter().collect();
+    if landings.len() > most {
+        landings.sort_by_key(|one| std::cmp::Reverse(one.count));
+    }
+    let hidden = landings.len().saturating_sub(most);
+    landings.truncate(most);
+    let labels = landings.iter().map(|one| width(&one.before.label));
+    let names = labels.max().unwrap_or(0).clamp(5, 16);
+    let taken = 3 + names + 1 + 2 * FIGURES + 2 + 6;
+    let cells = (room.saturating_sub(taken) / 2).clamp(4, 30);
+    let head = format!(
+        "{}{}{}",
+        " ".repeat(names + 4),
+        pad("cpu  ▓ now ▒ more", cells + FIGURES + 2, false),
+        pad("memory", cells + FIGURES, false),
+    );
+    let mut lines = vec![Line::styled(head, theme.dim())];
+    let bounds = &app.profile.thresholds;
+    for one in landings {
+        let share = |of: fn(&Blade) -> &Share| {
+            let bounds = [bounds.blade_warning, bounds.blade_critical];
+            change(theme, cells, [of(&one.before), of(&one.after)], bounds)
+        };
+        let level = one.after.level.min(Level::Warning);
+        let shares = [share(|blade| &blade.cpu), share(|blade| &blade.memory)];
+        let name = pad(&one.after.label, names, false);
+        lines.push(row(theme, level, name, shares, one.count));
+    }
+    let bounds = [bounds.cluster_warning, bounds.cluster_critical];
+    let (before, after) = (&answer.before, &answer.after);
+    let shares = [
+        change(theme, cells, [&before.cpu, &after.cpu], bounds),
+        change(theme, cells, [&before.memory, &after.memory], bounds),
+    ];
+    let name = if hidden > 0 {
+        "all, with others"
+    } else {
+        "all"
+    };
+    let name = pad(name, names, false);
+    lines.push(row(theme, after.level, name, shares, 0));
+    lines
+}
+
+/// A blade, or all of them: how it is then, both bars, and how many come there.
+fn row(
+    theme: &Theme,
+    level: Level,
+    name: String,
+    [cpu, memory]: [Vec<Span<'static>>; 2],
+    count: usize,
+) -> Line<'static> {
+    let (symbol, style) = theme.symbol(level);
+    let mut spans = vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(name + " ", theme.text()),
+    ];
+    spans.extend(cpu);
+    spans.push(Span::raw("  "));
+    spans.extend(memory);
+    let came = if count > 0 {
+        format!("+{count}")
+    } else {
+        String::new()
+    };
+    spans.push(Span::styled(pad(&came, 6, true), theme.accent()));
+    Line::from(spans)
+}
+
+/// A bar of what is asked for now and what comes on top, and both in figures.
+fn change(
+    theme: &Theme,
+    cells: usize,
+    [before, after]: [&Share; 2],
+    [warning, critical]: [f64; 2],
+) -> Vec<Span<'static>> {
+    let (now, then) = (before.requested_share(), after.requested_share());
+    let cells = u16::try_from(cells).unwrap_or(4);
+    let mut spans = bar(theme, cells, then, now, critical);
+    let (from, to) = (percent(now), percent(then));
+    let figures = if from == to {
+        to.trim().to_owned()
+    } else {
+        format!("{}→{}", from.trim().trim_end_matches('%'), to.trim())
+    };
+    let level = Level::of(then, warning, critical).min(Level::Warning);
+    spans.push(Span::styled(
+        pad(&figures, FIGURES, true),
+        theme.level(level),
+    ));
+    spans
+}
+
+/// What speaks against it: always on as many lines, so that nothing below moves.
+fn reasons(theme: &Theme, reasons: &[Reason], room: usize, most: usize) -> Vec<Line<'static>> {
+    let mut lines = vec![Line::raw("")];
+    for reason in reasons {
+        let (symbol, style) = match reason.level {
+            Level::Ok => ("·", theme.dim()),
+            level => theme.symbol(level),
+        };
+        let mut symbol = Some(symbol);
+        for text in wrap(&clean(&reason.text), room.saturating_sub(4)) {
+            lines.push(Line::from(vec![
+                Span::styled(format!(" {} ", symbol.take().unwrap_or(" ")), style),
+                Span::styled(text, theme.text()),
+            ]));
+        }
+    }
+    lines.resize(most, Line::raw(""));
+    lines
+}

@@ -1,0 +1,245 @@
+//! Moving about: the cursor, panes, in and back, and the mouse.
+
+use super::{
+    app::{App, PANES, Screen},
+    chrome::command_bar::set_filter,
+    detail::Detail,
+    diagnosis::scan::diagnose,
+    modal::confirm::command,
+    msg::Effect,
+    overview,
+    pager::{
+        journal,
+        logs::{is_task, task_log},
+    },
+    table::{kinds::View, ordering::set_namespace, screen::TableScreen},
+};
+use crate::domain::ObjectRef;
+
+/// Goes back: out of a filter, or of the screen. On the overview, from where nothing leads back, what came
+/// of changes is taken as read.
+pub(super) fn back(app: &mut App) {
+    if let Some(Screen::Table(table)) = app.stack.last_mut()
+        && !table.filter.text.is_empty()
+    {
+        set_filter(app, "");
+        return;
+    }
+    if let Some(screen) = app.stack.pop() {
+        remember(app, &screen);
+    } else {
+        app.tray.dismiss();
+    }
+}
+
+/// The order of a table that is left is that of the next one of its kind.
+fn remember(app: &mut App, screen: &Screen) {
+    if let Screen::Table(table) = screen {
+        app.orders.insert(table.view, (table.sort, table.reverse));
+    }
+}
+
+pub(super) fn go(app: &mut App, by: isize) {
+    let page = app.page;
+    let lines = match app.stack.last() {
+        Some(Screen::Detail(detail)) => detail.lines(&app.inventory, &app.profile, app.now).len(),
+        _ => 0,
+    };
+    match app.stack.last_mut() {
+        None => {
+            let last = overview::objects(app, app.pane).len().saturating_sub(1);
+            app.cursors[app.pane] = app.cursors[app.pane].saturating_add_signed(by).min(last);
+        }
+        Some(Screen::Table(table)) => table.go(by),
+        Some(Screen::Detail(detail)) => {
+            detail.cursor = detail
+                .cursor
+                .saturating_add_signed(by)
+                .min(lines.saturating_sub(1))
+        }
+        Some(Screen::Text(view)) => view.go(by, page),
+        Some(Screen::Guide(guide)) if by.unsigned_abs() > 1 => {
+            guide.offset = guide.offset.saturating_add_signed(by / 2);
+        }
+        Some(Screen::Guide(guide)) => guide.go(by),
+    }
+}
+
+pub(super) fn turn(app: &mut App, by: usize) {
+    match app.stack.last_mut() {
+        None => app.pane = (app.pane + by) % PANES.len(),
+        Some(Screen::Guide(guide)) => guide.turn(),
+        _ => {}
+    }
+}
+
+/// Fills the screen with the table of a pane. From the incidents the same key goes on to the symptoms
+/// that they were found from, and back.
+pub(super) fn zoom(app: &mut App, pane: usize) {
+    let is_open =
+        |view| matches!(app.stack.last(), Some(Screen::Table(table)) if table.view == view);
+    let view = match PANES[pane] {
+        View::Incidents if is_open(View::Incidents) => View::Symptoms,
+        view => view,
+    };
+    app.pane = pane;
+    // a command ends with its screen
+    let screens = std::mem::take(&mut app.stack).into_iter();
+    let (running, left): (Vec<_>, Vec<_>) = screens.partition(command::is_running);
+    app.stack = running;
+    for screen in &left {
+        remember(app, screen);
+    }
+    open_view(app, view);
+}
+
+pub(super) fn open_view(app: &mut App, view: View) {
+    let mut table = TableScreen::new(view);
+    if let Some((sort, reverse)) = app.orders.get(&view) {
+        (table.sort, table.reverse) = (*sort, *reverse);
+    }
+    app.stack.push(Screen::Table(Box::new(table)));
+}
+
+pub(super) fn sideways(app: &mut App, right: bool) {
+    match app.stack.last_mut() {
+        // wrapped lines have nothing beside the screen
+        Some(Screen::Text(view)) if view.wrap => {}
+        Some(Screen::Text(view)) => {
+            view.sideways = if right {
+                view.sideways + 8
+            } else {
+                view.sideways.saturating_sub(8)
+            }
+        }
+        None => turn(app, if right { 1 } else { PANES.len() - 1 }),
+        Some(Screen::Guide(guide)) => {
+            guide.offset = if right {
+                guide.offset.saturating_add(3)
+            } else {
+                guide.offset.saturating_sub(3)
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The object under the cursor.
+pub(super) fn current(app: &App) -> Option<ObjectRef> {
+    match app.stack.last() {
+        None => overview::selected(app),
+        Some(Screen::Table(table)) => table.object(),
+        Some(Screen::Detail(detail)) => {
+            let lines = detail.lines(&app.inventory, &app.profile, app.now);
+            Some(
+                lines
+                    .get(detail.cursor)
+                    .and_then(|line| line.link())
+                    .unwrap_or(&detail.object)
+                    .clone(),
+            )
+        }
+        Some(Screen::Text(view)) => Some(view.about.clone()),
+        Some(Screen::Guide(guide)) => Some(
+            guide
+                .current()
+                .map_or_else(|| guide.subject.clone(), |cause| cause.object.clone()),
+        ),
+    }
+}
+
+/// Goes into what is under the cursor: an incident is explained, a task shows its log, a deed its record.
+pub(super) fn open(app: &mut App) -> Vec<Effect> {
+    let is_incident = match app.stack.last() {
+        None => PANES[app.pane] == View::Incidents && app.surveys.found.is_some(),
+        Some(Screen::Table(table)) => table.view == View::Incidents,
+        _ => false,
+    };
+    if is_incident {
+        return diagnose(app);
+    }
+    if let Some(deed) = journal::deed(app) {
+        return journal::open(app, Some(deed));
+    }
+    match current(app).filter(is_task) {
+        Some(_) if matches!(app.stack.last(), Some(Screen::Text(_))) => Vec::new(),
+        Some(task) => task_log(app, task),
+        None => {
+            go_into(app);
+            Vec::new()
+        }
+    }
+}
+
+/// Goes into an object or a namespace, or from a pane without objects to its table.
+fn go_into(app: &mut App) {
+    let Some(object) = current(app) else {
+        if app.stack.is_empty() {
+            zoom(app, app.pane);
+        }
+        return;
+    };
+    match app.stack.last() {
+        Some(Screen::Detail(detail)) if detail.object == object && detail.finding.is_none() => {}
+        Some(Screen::Text(_)) => {}
+        Some(Screen::Table(table)) if table.view == View::Namespaces => {
+            app.stack.pop();
+            set_namespace(app, Some(object.key.name.to_string()));
+            open_view(app, View::Pods);
+        }
+        Some(Screen::Table(table)) => {
+            if let Some(detail) = table.detail() {
+                app.stack.push(Screen::Detail(Box::new(detail)));
+            }
+        }
+        _ => app
+            .stack
+            .push(Screen::Detail(Box::new(Detail::new(object)))),
+    }
+}
+
+/// A click on a line of the overview.
+fn click_pane(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
+    let mut panes = app.panes.iter();
+    let Some(clicked) = panes.find(|place| place.area.contains((x, y).into())) else {
+        return Vec::new();
+    };
+    let number = clicked.number;
+    let object = clicked.object_at(y);
+    let selected = app.pane == number && object == Some(app.cursors[number]);
+    app.pane = number;
+    if selected {
+        return open(app);
+    }
+    if let Some(object) = object {
+        app.cursors[number] = object;
+    }
+    Vec::new()
+}
+
+/// Goes to the pane or row that was clicked on; a click on the selected row opens it, one on a head
+/// sorts by it.
+pub(super) fn click(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
+    let table = match app.stack.last_mut() {
+        Some(Screen::Table(table)) => table,
+        Some(_) => return Vec::new(),
+        None => return click_pane(app, x, y),
+    };
+    let rows = table.drawn.rows;
+    if y + 1 == rows.y {
+        let heads = &table.drawn.heads;
+        let head = heads.iter().find(|(from, to, _)| (*from..*to).contains(&x));
+        if let Some(name) = head.map(|(.., name)| *name) {
+            table.sort_by(Some(name));
+        }
+    } else if rows.contains((x, y).into()) {
+        let at = table.offset + usize::from(y - rows.y);
+        if at == table.cursor {
+            return open(app);
+        }
+        if at < table.len() {
+            table.go_to(at);
+        }
+    }
+    Vec::new()
+}

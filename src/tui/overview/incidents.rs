@@ -1,0 +1,279 @@
+//! What is wrong, worst first.
+
+use ratatui::text::{Line, Span};
+
+use super::{Pane, PaneLine, spread};
+use crate::{
+    domain::{Freshness, Kind, ObjectRef, Time},
+    insight::{
+        capacity::Level,
+        incidents::{Incident, Severity, Survey},
+        troubles::Trouble,
+    },
+    tui::{
+        app::App,
+        table::kinds::{concerns, incident_level as level, place},
+        text::{age, clean, width as cells, wrap},
+        widgets::{fresh_mark, fresh_message},
+    },
+};
+
+/// Lines that a title may take.
+const TITLE_LINES: usize = 2;
+/// Cells before the words of a line.
+const INDENT: usize = 3;
+
+/// The pane with so many of the incidents; a roomy one tells of each what to do about it.
+pub(super) fn pane(app: &App, width: u16, most: usize, roomy: bool) -> Pane {
+    let width = usize::from(width);
+    let (count, mut lines) = match &app.surveys.found {
+        Some(survey) => (
+            incidents(app, survey).count(),
+            surveyed(app, survey, (width, most), roomy),
+        ),
+        None => (troubles(app).count(), unsurveyed(app, (width, most))),
+    };
+    if let Some(line) = closed(app, width) {
+        lines.insert(0, PaneLine::plain(line));
+    }
+    let title = format!("Incidents{}", counted(app).unwrap_or_default());
+    Pane {
+        title,
+        mark: if app.surveys.found.is_none() && !app.inventory.pods.is_empty() {
+            "◌ first scan".into()
+        } else {
+            fresh_mark(app.inventory.freshness(Kind::Pod), app.now)
+        },
+        brief: worst(app),
+        lines,
+        spare: 0,
+        more: count.saturating_sub(most),
+        empty: empty(app),
+    }
+}
+
+/// The incidents of the namespace that is looked at, or all.
+fn incidents<'a>(app: &'a App, survey: &'a Survey) -> impl Iterator<Item = &'a Incident> {
+    let all = survey.incidents.iter();
+    all.filter(|one| concerns(one, app.namespace.as_deref()))
+}
+
+/// The same of what the cluster itself says.
+fn troubles(app: &App) -> impl Iterator<Item = &Trouble> {
+    let all = app.derived.troubles.iter();
+    all.filter(|one| app.looks_at(place(&one.object)))
+}
+
+/// How many are broken and how many need a look, for a title.
+pub(in crate::tui) fn counted(app: &App) -> Option<String> {
+    let (broken, warnings) = counts(app)?;
+    let word = if warnings == 1 { "warning" } else { "warnings" };
+    Some(format!(" · {broken} broken · {warnings} {word}"))
+}
+
+/// How many are broken, and how many need a look; `None` where nothing is known that could be wrong.
+pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
+    let (broken, all) = match &app.surveys.found {
+        Some(survey) => {
+            let all = || incidents(app, survey);
+            let broken = all().filter(|one| one.severity == Severity::Critical);
+            (broken.count(), all().count())
+        }
+        // signs are no incidents yet: what is one trouble would be counted many times
+        None if !app.inventory.pods.is_empty() => return None,
+        None => {
+            let broken = troubles(app).filter(|one| one.level == Level::Critical);
+            (broken.count(), troubles(app).count())
+        }
+    };
+    let seen = match app.inventory.freshness(Kind::Pod) {
+        // the first few say nothing of the rest
+        Freshness::Loading(..) => false,
+        // nothing wrong is a word for after the first look
+        freshness => {
+            freshness.has_rows() && (app.surveys.found.is_some() || app.inventory.pods.is_empty())
+        }
+    };
+    (all > 0 || seen).then_some((broken, all - broken))
+}
+
+/// The first of them, for where there is one line.
+fn worst(app: &App) -> Vec<Span<'static>> {
+    let survey = app.surveys.found.as_ref();
+    let Some(first) = survey.and_then(|survey| incidents(app, survey).next()) else {
+        return Vec::new();
+    };
+    let (symbol, style) = app.theme.symbol(level(first));
+    vec![
+        Span::styled(format!("{symbol} "), style),
+        Span::styled(clean(&first.title).into_owned(), app.theme.text()),
+    ]
+}
+
+/// What was over just now.
+fn closed(app: &App, width: usize) -> Option<Line<'static>> {
+    let first = app.surveys.closed.first()?;
+    let more = match app.surveys.closed.len() - 1 {
+        0 => String::new(),
+        more => format!("+{more}  "),
+    };
+    let left = vec![
+        Span::styled(" ● ", app.theme.good()),
+        Span::styled("resolved: ", app.theme.good()),
+        Span::styled(clean(&first.title).into_owned(), app.theme.dim()),
+    ];
+    let right = vec![Span::styled(
+        format!("{more}{}", age(Some(first.at), app.now)),
+        app.theme.dim(),
+    )];
+    Some(spread(left, right, width))
+}
+
+/// The incidents, each with what it blocks.
+fn surveyed(
+    app: &App,
+    survey: &Survey,
+    (width, most): (usize, usize),
+    roomy: bool,
+) -> Vec<PaneLine> {
+    let mut lines = Vec::new();
+    for one in incidents(app, survey).take(most) {
+        lines.extend(title(
+            app,
+            level(one),
+            &one.title,
+            one.since,
+            &one.subject,
+            width,
+        ));
+        lines.push(PaneLine::plain(second(app, survey, one, width)));
+        if roomy {
+            lines.extend(remedy(app, survey, one, width).map(PaneLine::plain));
+        }
+    }
+    lines
+}
+
+/// A title on as many lines as it takes, with how long it has been so.
+fn title(
+    app: &App,
+    level: Level,
+    title: &str,
+    since: Option<Time>,
+    object: &ObjectRef,
+    width: usize,
+) -> Vec<PaneLine> {
+    let (symbol, style) = app.theme.symbol(level);
+    let text_style = app.theme.title(level);
+    let since = since.map_or_else(String::new, |at| age(Some(at), app.now));
+    let room = width.saturating_sub(INDENT + cells(&since) + 1);
+    let title = clean(title);
+    let mut pieces = wrap(&title, room);
+    if pieces.len() > TITLE_LINES {
+        // the end of it is cut where the line ends
+        let rest = pieces.split_off(TITLE_LINES - 1).join(" ");
+        pieces.push(rest);
+    }
+    pieces
+        .into_iter()
+        .enumerate()
+        .map(|(at, text)| {
+            let first = at == 0;
+            let mark = if first {
+                format!(" {symbol} ")
+            } else {
+                " ".repeat(INDENT)
+            };
+            let left = vec![Span::styled(mark, style), Span::styled(text, text_style)];
+            let right = if first {
+                vec![Span::styled(since.clone(), app.theme.dim())]
+            } else {
+                Vec::new()
+            };
+            let line = spread(left, right, width);
+            if first {
+                PaneLine::about(line, object.clone())
+            } else {
+                PaneLine::plain(line)
+            }
+        })
+        .collect()
+}
+
+/// The second line: what an incident blocks, or its evidence; and its cause with the certainty.
+fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Line<'static> {
+    let held = one.holds_up_words();
+    let whose = whose(survey, one);
+    let left = match (held.as_str(), &one.evidence) {
+        // a single word proves nothing to a reader
+        ("", evidence) if !evidence.contains(' ') => String::new(),
+        ("", evidence) => format!("{whose}{}", clean(evidence)),
+        (held, _) => format!("blocks {held}"),
+    };
+    let label = one.cause_label();
+    let fits = INDENT + 2 + cells(&left) + 2 + cells(&label) <= width;
+    let label = if fits || one.known_cause().is_none() || held.is_empty() && whose.is_empty() {
+        label
+    } else {
+        one.certainty().to_owned()
+    };
+    let dim = app.theme.dim();
+    let left = vec![Span::styled(
+        format!("{}{left}", " ".repeat(INDENT + 2)),
+        dim,
+    )];
+    spread(left, vec![Span::styled(label, dim)], width)
+}
+
+/// The object of the cluster that the evidence of an incident is about, where that is not its own.
+fn whose(survey: &Survey, one: &Incident) -> String {
+    let cause = survey
+        .diagnoses
+        .get(&one.subject)
+        .and_then(|one| one.first());
+    let evidence = cause.and_then(|cause| cause.evidence.first());
+    let object = evidence.map(|evidence| &evidence.object);
+    let is_other = |object: &&ObjectRef| {
+        let is_own = **object == one.subject || **object == one.root;
+        !is_own && Kind::parse(&object.kind).is_some()
+    };
+    let other = object.filter(is_other);
+    other.map_or_else(String::new, |object| {
+        format!("{}: ", clean(&object.key.name))
+    })
+}
+
+/// The first step of the fix.
+fn remedy(app: &App, survey: &Survey, one: &Incident, width: usize) -> Option<Line<'static>> {
+    let fix = &survey.diagnoses.get(&one.subject)?.first()?.fix;
+    let text = format!("{}→ {}", " ".repeat(INDENT + 2), clean(&fix.summary));
+    let left = vec![Span::styled(text, app.theme.dim())];
+    (!fix.summary.is_empty()).then(|| spread(left, Vec::new(), width))
+}
+
+/// What the cluster itself says, until the first survey is through.
+fn unsurveyed(app: &App, (width, most): (usize, usize)) -> Vec<PaneLine> {
+    let mut lines = Vec::new();
+    for one in troubles(app).take(most) {
+        let words = format!("{} {}", one.object.short(), one.what);
+        lines.extend(title(app, one.level, &words, one.since, &one.object, width));
+        if !one.why.is_empty() {
+            let why = format!("{}{}", " ".repeat(INDENT + 2), clean(&one.why));
+            let left = vec![Span::styled(why, app.theme.dim())];
+            lines.push(PaneLine::plain(spread(left, Vec::new(), width)));
+        }
+    }
+    lines
+}
+
+/// The text of an empty pane. It claims "no incidents" only if the pods were read.
+fn empty(app: &App) -> String {
+    match app.inventory.freshness(Kind::Pod) {
+        Freshness::Live(_) => "● No incidents in the objects checked.".into(),
+        Freshness::Partial(namespaces, _) => format!(
+            "● No incidents in {}. Other namespaces were not checked (forbidden).",
+            namespaces.join(", ")
+        ),
+        other => fresh_message(other, "pods", app.now),
+    }
+}

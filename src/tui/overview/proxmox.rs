@@ -1,0 +1,285 @@
+//! Proxmox VE: hosts and guests of all installations.
+
+use ratatui::text::{Line, Span};
+
+use super::{Pane, PaneLine, column, source_status, tally};
+use crate::{
+    domain::{Guest, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage, Text},
+    insight::capacity::Level,
+    tui::{
+        app::App,
+        detail::pve_guest::task_words,
+        table::kinds::{guest_level, part, pve_level, storage_fill},
+        text::{age, bytes, fit, pad, percent, seconds, width as text_width},
+        widgets::bar,
+    },
+};
+
+/// From this width on, there is room for what guests are made of.
+const ROOMY: u16 = 62;
+/// Cells of a share of a host without its bar, as `cpu   30%`.
+const SHARE: usize = 9;
+/// Cells after each.
+const GAP: usize = 2;
+/// A shorter bar says nothing.
+const LEAST_BAR: usize = 4;
+
+pub(super) fn pane(app: &App, width: u16) -> Pane {
+    let mut guests: Vec<(&Text, &Guest)> = app
+        .inventory
+        .proxmox
+        .iter()
+        .flat_map(|(host, state)| state.guests.iter().map(move |guest| (host, guest)))
+        .collect();
+    guests.retain(|(_, guest)| !guest.template);
+    guests.sort_by_key(|(_, guest)| (std::cmp::Reverse(guest_level(guest)), guest.id));
+    let count = |kind: GuestKind| {
+        guests
+            .iter()
+            .filter(|(_, guest)| guest.kind == kind)
+            .count()
+    };
+    let title = match app.inventory.proxmox.len() {
+        0 => "Proxmox".to_owned(),
+        _ => format!(
+            "Proxmox · {} LXC {} VM",
+            count(GuestKind::Lxc),
+            count(GuestKind::Qemu)
+        ),
+    };
+    let names = column(guests.iter().map(|(_, guest)| &*guest.name), 6, 20);
+    let statuses = column(guests.iter().map(|(_, guest)| guest.status_label()), 8, 14);
+    let mut lines = source_status::pane_lines(app, source_status::proxmox, width);
+    lines.extend(hosts(app, width));
+    lines.extend(
+        guests
+            .iter()
+            .map(|(host, guest)| line(app, host, guest, (names, statuses), width)),
+    );
+    let (mark, empty) = state(app);
+    Pane {
+        title,
+        mark,
+        brief: tally(
+            &app.theme,
+            guests.iter().map(|(_, guest)| guest_level(guest)),
+        ),
+        lines,
+        spare: 0,
+        more: 0,
+        empty,
+    }
+}
+
+/// The hosts, each with those of its storages that need a look.
+fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
+    let states = app.inventory.proxmox.values();
+    states
+        .flat_map(|state| {
+            let hosts = state.nodes.iter();
+            let hosts = hosts.map(|node| host_line(app, state, node, width));
+            let storages = state.storages.iter();
+            hosts.chain(storages.filter_map(|one| storage_line(app, one, width)))
+        })
+        .collect()
+}
+
+/// A host: what of it is in use.
+fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLine {
+    let theme = &app.theme;
+    let version = if node.version.is_empty() {
+        &state.version
+    } else {
+        &node.version
+    };
+    let memory = part(node.memory, node.memory_max);
+    let level = pve_level(&app.profile, node);
+    let (symbol, style) = theme.symbol(level);
+    let object = ObjectRef::new("pve-node", &node.host, &node.name);
+    let name = fit(&place(app, &node.host, &node.name), 24);
+    let mut spans = vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(format!("{name}  "), theme.text()),
+    ];
+    if &*node.status != "online" {
+        spans.push(Span::styled(node.status.to_string(), theme.level(level)));
+        return PaneLine::about(Line::from(spans), object);
+    }
+    // figures are never cut: bars go first, then the version
+    let taken = text_width(&name) + 5 + 2 * SHARE + GAP;
+    let left = usize::from(width).saturating_sub(taken);
+    let version = format!("{}  ", fit(version, 10));
+    let left = match left.checked_sub(text_width(&version)) {
+        Some(left) => {
+            spans.push(Span::styled(version, theme.dim()));
+            left
+        }
+        None => left,
+    };
+    let cells = match left / 2 {
+        room @ LEAST_BAR.. => room.min(12),
+        _ => 0,
+    };
+    spans.extend(share(app, "cpu", node.cpu, cells));
+    spans.extend(share(app, "mem", memory, cells));
+    if let Some(up) = node.uptime {
+        let up = format!("up {}", seconds(up));
+        let fits = GAP + text_width(&up) + 2 * cells <= left;
+        spans.extend(fits.then(|| Span::styled(up, theme.dim())));
+    }
+    PaneLine::about(Line::from(spans), object)
+}
+
+/// What of a host is in use, with a bar of so many cells.
+fn share(app: &App, word: &str, share: Option<f64>, cells: usize) -> Vec<Span<'static>> {
+    let (theme, bounds) = (&app.theme, &app.profile.thresholds);
+    let cells = u16::try_from(cells).unwrap_or_default();
+    let mut spans = vec![Span::styled(format!("{word} "), theme.dim())];
+    spans.extend(bar(theme, cells, share, share, bounds.blade_critical));
+    let level = Level::of(share, bounds.blade_warning, bounds.blade_critical);
+    spans.push(Span::styled(
+        format!(" {}  ", percent(share)),
+        theme.level(level.min(Level::Warning)),
+    ));
+    spans
+}
+
+/// A storage, where it is nearly full or away.
+fn storage_line(app: &App, one: &PveStorage, width: u16) -> Option<PaneLine> {
+    let (share, level) = storage_fill(&app.profile, one);
+    if level == Level::Ok {
+        return None;
+    }
+    let (symbol, style) = app.theme.symbol(level);
+    let words = match (one.active, share) {
+        (Some(false), _) => "cannot be reached".to_owned(),
+        (_, Some(share)) => format!("{:.0} % full", share * 100.0),
+        _ => String::new(),
+    };
+    let text = format!(
+        "storage {} on {}: {words}",
+        one.name,
+        place(app, &one.host, &one.node)
+    );
+    let text = fit(&text, usize::from(width).saturating_sub(3));
+    Some(PaneLine::plain(Line::from(vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(text, app.theme.level(level)),
+    ])))
+}
+
+/// A word for the title, and what stands in place of guests where there are none.
+fn state(app: &App) -> (String, String) {
+    let Some(mark) = source_status::mark(app, source_status::proxmox) else {
+        let none = "No Proxmox VE is configured. `redbutton config init` shows how.";
+        return (String::new(), none.into());
+    };
+    let message = match mark.chars().next() {
+        None => "No guests.",
+        Some('◌') => "◌ Waiting for Proxmox VE.",
+        // what is the matter stands above
+        Some(_) => "",
+    };
+    (mark, message.into())
+}
+
+/// The name of an installation before what is in it, where there are several.
+fn place(app: &App, host: &str, name: &str) -> String {
+    if app.inventory.proxmox.len() > 1 && host != name {
+        format!("{host}/{name}")
+    } else {
+        name.to_owned()
+    }
+}
+
+fn line(
+    app: &App,
+    host: &Text,
+    guest: &Guest,
+    (names, statuses): (usize, usize),
+    width: u16,
+) -> PaneLine {
+    let theme = &app.theme;
+    let level = guest_level(guest);
+    let (symbol, style) = theme.symbol(level);
+    let memory = guest.memory_max.map_or_else(|| "-".into(), bytes);
+    let cores = guest
+        .cores
+        .map_or_else(|| "-".into(), |cores| format!("{cores:.0}c"));
+    // where there is little room, where a guest is found matters more than what it is made of
+    let made_of = if width < ROOMY {
+        String::new()
+    } else {
+        format!("{}{}", pad(&cores, 4, true), pad(&memory, 8, true))
+    };
+    let several = app.inventory.proxmox.len() > 1;
+    let of = if several {
+        pad(&fit(host, 14), 15, false)
+    } else {
+        String::new()
+    };
+    let rest = usize::from(width).saturating_sub(names + statuses + 12 + made_of.len() + of.len());
+    let tail_style = if level == Level::Ok {
+        theme.dim()
+    } else {
+        theme.level(level)
+    };
+    let line = Line::from(vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(pad(&guest.id.to_string(), 5, false), theme.dim()),
+        Span::styled(pad(&guest.name, names + 1, false), theme.text()),
+        Span::styled(
+            pad(guest.status_label(), statuses + 1, false),
+            theme.level(level),
+        ),
+        Span::styled(format!("{of}{made_of}"), theme.dim()),
+        Span::styled(
+            format!("  {}", fit(&tail(app, guest, rest), rest)),
+            tail_style,
+        ),
+    ]);
+    PaneLine::about(
+        line,
+        ObjectRef::new(guest.kind.as_str(), host, &guest.id.to_string()),
+    )
+}
+
+/// Where a guest is found and for how long it runs; or since when it does not.
+fn tail(app: &App, guest: &Guest, room: usize) -> String {
+    let address = guest
+        .addresses
+        .as_ref()
+        .and_then(|all| all.first())
+        .map_or("", |address| address);
+    match (guest.state(), &guest.last_change) {
+        (GuestState::IoError, _) => "frozen by a disk error".into(),
+        (GuestState::Crashed, _) => "crashed".into(),
+        (GuestState::Running, _) => {
+            let up = guest
+                .uptime
+                .map_or_else(String::new, |up| format!("up {}", seconds(up)));
+            let both = format!("{address:<15}  {up}");
+            if both.len() <= room {
+                both
+            } else {
+                address.to_owned()
+            }
+        }
+        (_, Some(change)) => {
+            let when = format!(
+                "{} {} ago",
+                task_words(&change.task),
+                age(change.at, app.now)
+            );
+            // who did it is told whole or not at all
+            let whole = format!("{when} by {}", change.user);
+            if text_width(&whole) <= room {
+                whole
+            } else {
+                when
+            }
+        }
+        _ if guest.onboot == Some(true) => "should run".into(),
+        _ => String::new(),
+    }
+}

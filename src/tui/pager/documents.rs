@@ -1,0 +1,166 @@
+//! Keys of long texts, and what comes in for them.
+
+use super::{
+    journal::is_journal,
+    log_view::TextView,
+    logs::{is_task, restart_log},
+};
+use crate::{
+    domain::{Kind, ObjectRef},
+    tui::{
+        app::{App, Screen},
+        chrome::picker,
+        detail::DetailLine,
+        keymap::Act,
+        modal::confirm::command::is_output,
+        msg::Effect,
+        navigation::current,
+        policy,
+        text::fit,
+    },
+};
+
+pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
+    let Some(object) = current(app).filter(|object| Kind::parse(&object.kind).is_some()) else {
+        app.say("there is no YAML of this");
+        return Vec::new();
+    };
+    app.stack.push(Screen::Text(Box::new(TextView::new(
+        format!("YAML · {object}"),
+        object.clone(),
+    ))));
+    vec![Effect::FetchYaml(object)]
+}
+
+/// The first text for which this holds; it may stand under other screens by now.
+fn text_where(app: &mut App, is: impl Fn(&TextView) -> bool) -> Option<&mut TextView> {
+    app.stack.iter_mut().find_map(|screen| match screen {
+        Screen::Text(view) if is(view) => Some(&mut **view),
+        _ => None,
+    })
+}
+
+/// The whole of a text came: the YAML of an object, or what the journal tells.
+pub(crate) fn yaml_came(app: &mut App, object: &ObjectRef, result: Result<String, String>) {
+    let is_meant = |view: &TextView| view.waiting && view.log.is_none() && view.about == *object;
+    match (text_where(app, is_meant), result) {
+        (Some(view), Ok(text)) => view.set(&text),
+        (Some(view), Err(why)) => {
+            view.waiting = false;
+            view.end = Some(why);
+        }
+        (None, _) => {}
+    }
+}
+
+/// A part or the end of a log came.
+pub(crate) fn of_log(app: &mut App, id: u64, change: impl FnOnce(&mut TextView, usize)) {
+    let page = app.page;
+    let is_meant = |view: &TextView| view.log.as_ref().is_some_and(|log| log.id == id);
+    if let Some(view) = text_where(app, is_meant) {
+        change(view, page);
+    }
+}
+
+/// Numbers of the logs and commands whose output has a screen.
+pub(crate) fn logs_shown(app: &App) -> Vec<u64> {
+    let logs = app.stack.iter().filter_map(|screen| match screen {
+        Screen::Text(view) => view.log.as_ref(),
+        _ => None,
+    });
+    logs.map(|log| log.id).collect()
+}
+
+/// Keys that only texts know.
+pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
+    let page = app.page;
+    let Some(Screen::Text(view)) = app.stack.last_mut() else {
+        return Vec::new();
+    };
+    match act {
+        Act::Wrap => {
+            view.wrap = !view.wrap;
+            view.sideways = 0;
+        }
+        Act::SearchNext | Act::SearchPrevious => {
+            if view.searched().is_empty() {
+                app.say("nothing is searched for yet");
+            } else if !view.find(act == Act::SearchNext, page) {
+                app.say("no match");
+            }
+        }
+        act => return log_act(app, act),
+    }
+    Vec::new()
+}
+
+/// What of the log is read changes: it is read anew.
+fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
+    let Some(Screen::Text(view)) = app.stack.last_mut() else {
+        return Vec::new();
+    };
+    // a task has one log, which is followed anyway; a command is not run again for its output
+    let is_one = is_task(&view.about) || is_output(&view.about);
+    let Some(log) = view.log.as_mut().filter(|_| !is_one) else {
+        return Vec::new();
+    };
+    match act {
+        Act::Previous => log.previous = !log.previous,
+        Act::Follow => log.follow = !log.follow,
+        Act::Timestamps => log.timestamps = !log.timestamps,
+        Act::Container if log.containers.len() < 2 => return Vec::new(),
+        // of two the other one is meant
+        Act::Container if log.containers.len() > 2 => {
+            picker::containers(app);
+            return Vec::new();
+        }
+        Act::Container => log.container = (log.container + 1) % log.containers.len(),
+        _ => return Vec::new(),
+    }
+    restart_log(app)
+}
+
+pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
+    if let Some(patch) = policy::patch(app) {
+        app.say("copied the patch");
+        return vec![Effect::Copy(patch)];
+    }
+    let text = match app.stack.last_mut() {
+        Some(Screen::Text(view)) => view.lines.get(view.hit().unwrap_or(view.offset)).cloned(),
+        Some(Screen::Guide(guide)) => guide.next_command(),
+        Some(Screen::Detail(detail)) => {
+            let lines = detail.lines(&app.inventory, &app.profile, app.now);
+            let value = lines.get(detail.cursor).and_then(DetailLine::copied);
+            value.or_else(|| Some(detail.object.key.to_string()))
+        }
+        _ => current(app).map(|object| object.key.to_string()),
+    };
+    let Some(text) = text else { return Vec::new() };
+    app.say(format!("copied {}", fit(&text, 60)));
+    vec![Effect::Copy(text)]
+}
+
+pub(crate) fn save(app: &mut App) -> Vec<Effect> {
+    let Some(Screen::Text(view)) = app.stack.last() else {
+        return Vec::new();
+    };
+    let kind = match &view.log {
+        Some(_) => "log",
+        None if is_journal(&view.about) => "txt",
+        None => "yaml",
+    };
+    let safe: String = view
+        .about
+        .key
+        .to_string()
+        .chars()
+        .map(|c| {
+            if c.is_ascii_alphanumeric() || c == '-' {
+                c
+            } else {
+                '-'
+            }
+        })
+        .collect();
+    vec![Effect::Save(format!("{safe}.{kind}"), view.whole())]
+}

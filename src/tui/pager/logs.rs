@@ -1,0 +1,260 @@
+//! Opening logs.
+
+use std::sync::Arc;
+
+use super::log_view::{LogState, TextView};
+use crate::{
+    domain::{ContainerState, ContainerStatus, Kind, LogKey, Object, ObjectRef, Pod, PveTask},
+    inventory::Inventory,
+    tui::{
+        app::{App, Screen},
+        msg::Effect,
+        navigation::current,
+    },
+};
+
+/// The pod whose log is meant: itself, or the first pod of a controller or machine.
+fn pod_of(inventory: &Inventory, object: &ObjectRef) -> Option<Arc<Pod>> {
+    match inventory.object(object)? {
+        Object::Pod(pod) => Some(pod),
+        Object::Workload(one) => {
+            let mut pods = inventory.pods.in_namespace(one.meta.namespace());
+            pods.find(|pod| one.selector.matches(&pod.meta.labels))
+                .cloned()
+        }
+        Object::Job(job) => inventory.pods_owned_by(&job.meta.uid).next().cloned(),
+        Object::Claim(claim) => inventory.pods_of_claim(&claim.meta.key).next().cloned(),
+        Object::Vm(vm) => {
+            let vmi = inventory.vmis.get(&vm.meta.key)?;
+            inventory.launchers(vmi).next().cloned()
+        }
+        _ => None,
+    }
+}
+
+/// Whether a reference is to a task of Proxmox VE.
+pub(crate) fn is_task(object: &ObjectRef) -> bool {
+    &*object.kind == "task"
+}
+
+/// Opens the log of a task.
+pub(crate) fn task_log(app: &mut App, task: ObjectRef) -> Vec<Effect> {
+    let log = LogState {
+        follow: true,
+        ..LogState::default()
+    };
+    show(app, TextView::new(String::new(), task), log)
+}
+
+/// Opens the text of a log and has it read.
+fn show(app: &mut App, mut view: TextView, log: LogState) -> Vec<Effect> {
+    view.log = Some(log);
+    app.stack.push(Screen::Text(Box::new(view)));
+    restart_log(app)
+}
+
+/// What has the log of an object.
+enum Behind {
+    Pod(Arc<Pod>),
+    /// A task of Proxmox VE.
+    Task(ObjectRef),
+}
+
+fn behind(inventory: &Inventory, object: &ObjectRef) -> Option<Behind> {
+    if is_task(object) {
+        return Some(Behind::Task(object.clone()));
+    }
+    let pod = pod_of(inventory, object).map(Behind::Pod);
+    pod.or_else(|| failed_task(inventory, object).map(Behind::Task))
+}
+
+/// The task that makes a guest or a host of Proxmox VE unwell: the last one of a guest, the last backup of
+/// a host, where it failed.
+fn failed_task(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
+    let (host, name) = (&object.key.namespace, &object.key.name);
+    let is_meant = |task: &&PveTask| match &*object.kind {
+        "pve-node" => task.node == *name && &*task.kind == "vzdump",
+        _ => object.is_guest() && task.about == *name,
+    };
+    let mut ended = inventory.proxmox.get(host)?.tasks.iter();
+    let newest = ended.find(|task| task.ended.is_some() && is_meant(task))?;
+    let task = ObjectRef::new("task", host, &newest.upid);
+    newest.failed().then_some(task)
+}
+
+/// Whether an object has a log.
+pub(crate) fn has_log(app: &App, object: &ObjectRef) -> bool {
+    behind(&app.inventory, object).is_some()
+}
+
+/// Whether there is a log behind what is under the cursor.
+pub(crate) fn is_there(app: &App) -> bool {
+    meant(app).is_some()
+}
+
+/// What has the log that is wanted: the object under the cursor or, where the cause lies with something
+/// that runs nothing, what was asked about.
+fn meant(app: &App) -> Option<Behind> {
+    let subject = match app.stack.last() {
+        Some(Screen::Guide(guide)) => Some(guide.subject.clone()),
+        _ => None,
+    };
+    let mut objects = current(app).into_iter().chain(subject);
+    objects.find_map(|object| behind(&app.inventory, &object))
+}
+
+/// The container whose log one wants to read: one that fails, else the first that ever ran. `None`
+/// where none did.
+fn telling(pod: &Pod) -> Option<String> {
+    let ran = |status: &&ContainerStatus| {
+        status.last.is_some() || !matches!(status.state, ContainerState::Waiting { .. })
+    };
+    let mains = pod.statuses.iter().filter(ran);
+    let failing = (pod.all_statuses()).find(|status| !status.ready && status.restarts > 0);
+    let first = failing.or_else(|| mains.min_by_key(|status| place(pod, status)));
+    let any = first.or_else(|| pod.all_statuses().filter(ran).last());
+    any.map(|status| status.name.to_string())
+}
+
+/// Where a container stands in its pod.
+fn place(pod: &Pod, status: &ContainerStatus) -> usize {
+    let mut containers = pod.spec.containers.iter();
+    let at = containers.position(|one| one.name == status.name);
+    at.unwrap_or(usize::MAX)
+}
+
+/// Why a pod has no log.
+fn why_silent(pod: &Pod) -> String {
+    let name = pod.meta.name();
+    let waits = pod.all_statuses().find_map(|status| match &status.state {
+        ContainerState::Waiting { reason, message } if !reason.is_empty() => {
+            Some((&status.name, reason, message))
+        }
+        _ => None,
+    });
+    match waits {
+        Some((container, reason, message)) if message.is_empty() => {
+            format!("{name} has no log: {container} never started ({reason})")
+        }
+        Some((container, reason, message)) => {
+            format!("{name} has no log: {container} never started ({reason}: {message})")
+        }
+        None if pod.node.is_none() => format!("{name} has no log: it waits for a node"),
+        None => format!("{name} has no log: none of its containers started yet"),
+    }
+}
+
+pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
+    if let Some((key, phrase)) = proof_in_log(app) {
+        return log_at(app, &key, phrase);
+    }
+    let pod = match meant(app) {
+        Some(Behind::Pod(pod)) => pod,
+        Some(Behind::Task(task)) => return task_log(app, task),
+        None => {
+            app.say("nothing behind this has a log");
+            return Vec::new();
+        }
+    };
+    let Some(first) = telling(&pod) else {
+        app.say(why_silent(&pod));
+        return Vec::new();
+    };
+    let view = TextView::new(String::new(), Kind::Pod.at(&pod.meta.key));
+    let log = LogState {
+        follow: true,
+        ..log_of(Some(&pod), &first)
+    };
+    show(app, view, log)
+}
+
+/// The log of a container, with the others of its pod to go on to.
+fn log_of(pod: Option<&Pod>, name: &str) -> LogState {
+    let containers = pod.into_iter().flat_map(|pod| pod.spec.all_containers());
+    let mut containers: Vec<String> = containers.map(|one| one.name.to_string()).collect();
+    let container = containers.iter().position(|one| one == name);
+    // of a pod that is gone no other is known
+    if container.is_none() {
+        containers = vec![name.to_owned()];
+    }
+    LogState {
+        containers,
+        container: container.unwrap_or_default(),
+        ..LogState::default()
+    }
+}
+
+/// The log in which the proof on the screen stands, and its telling phrase.
+fn proof_in_log(app: &App) -> Option<(LogKey, String)> {
+    let Some(Screen::Guide(guide)) = app.stack.last() else {
+        return None;
+    };
+    let proof = guide.logged()?;
+    let (from, to) = proof.telling.unwrap_or_default();
+    let phrase = proof.quote.get(from..to).unwrap_or_default();
+    let line = || proof.quote.lines().next().unwrap_or_default();
+    let phrase = if phrase.is_empty() { line() } else { phrase };
+    Some((proof.log.clone()?, phrase.trim().to_owned()))
+}
+
+/// Opens a log at the last line with a phrase.
+fn log_at(app: &mut App, key: &LogKey, phrase: String) -> Vec<Effect> {
+    let object = ObjectRef::new("Pod", &key.namespace, &key.pod);
+    let mut view = TextView::new(String::new(), object);
+    view.seek(&phrase);
+    // a telling phrase off the screen tells nothing
+    view.wrap = true;
+    let pod = app.inventory.pods.get(&view.about.key);
+    let log = LogState {
+        previous: key.previous,
+        // what was said is sought, not what will be
+        follow: false,
+        ..log_of(pod.map(|pod| &**pod), &key.container)
+    };
+    show(app, view, log)
+}
+
+/// Reads the log of the top screen anew, under a new number.
+pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
+    let id = app.next_id();
+    let Some(Screen::Text(view)) = app.stack.last_mut() else {
+        return Vec::new();
+    };
+    view.clear();
+    let Some(log) = &mut view.log else {
+        return Vec::new();
+    };
+    (log.id, log.ended) = (id, false);
+    if is_task(&view.about) {
+        view.title = format!("log of task · {}", task_title(&view.about));
+        let task = view.about.clone();
+        return vec![Effect::FetchTaskLog { id, task }];
+    }
+    let container = log
+        .containers
+        .get(log.container)
+        .cloned()
+        .unwrap_or_default();
+    // where room is short the end goes: which log it is comes first
+    view.title = format!(
+        "log · {container}{} · {}",
+        if log.previous { ", previous" } else { "" },
+        view.about.key
+    );
+    vec![Effect::FetchLog {
+        id,
+        pod: view.about.clone(),
+        container,
+        previous: log.previous,
+        follow: log.follow && !log.previous,
+        timestamps: log.timestamps,
+    }]
+}
+
+/// `vzdump 210 · wow-prox1`: from `UPID:node:pid:start:time:type:id:user:`.
+pub(crate) fn task_title(task: &ObjectRef) -> String {
+    let parts: Vec<&str> = task.key.name.split(':').collect();
+    let part = |at: usize| parts.get(at).copied().unwrap_or_default();
+    let what = format!("{} {}", part(5), part(6));
+    format!("{} · {}", what.trim_end(), part(1))
+}

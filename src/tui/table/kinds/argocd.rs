@@ -1,0 +1,136 @@
+//! Applications of Argo CD.
+
+use super::{Cell, Field, Level, Sheet, labels, name, since_cell};
+use crate::{
+    domain::{App, Health, Phase, SyncStatus, short_revision},
+    tui::table::spec::Asked,
+};
+
+pub(super) static APPS: Sheet<App> = Sheet {
+    fields: &[
+        Field::<App>::new("NAMESPACE", |_, app| Cell::text(app.namespace_there()))
+            .between(9, 30)
+            .rank(2),
+        name(),
+        Field::<App>::new("OF", |_, app| {
+            Cell::text(if app.instance.is_empty() {
+                "kubernetes"
+            } else {
+                &app.instance
+            })
+        })
+        .middle()
+        .between(8, 20)
+        .rank(1),
+        Field::<App>::new("SYNC", |_, app| {
+            Cell::text(app.sync.as_str()).level(if app.sync == SyncStatus::Synced {
+                Level::Ok
+            } else {
+                Level::Warning
+            })
+        })
+        .between(9, 9),
+        Field::<App>::new("HEALTH", |_, app| {
+            Cell::text(health_word(app)).level(app_level(app))
+        })
+        .between(8, 11),
+        Field::<App>::new("OPERATION", |_, app| Cell::text(operation_word(app)))
+            .between(9, 11)
+            .rank(1),
+        Field::<App>::new("POLICY", |_, app| {
+            Cell::text(match app.auto_sync {
+                None => "manual",
+                Some(auto) if auto.self_heal => "self-heal",
+                Some(_) => "auto",
+            })
+        })
+        .between(9, 9)
+        .rank(3),
+        Field::<App>::new("PROJECT", |_, app| Cell::text(&*app.project))
+            .between(8, 20)
+            .rank(5),
+        Field::<App>::new("PATH", |_, app| Cell::text(app.path()))
+            .middle()
+            .between(16, 60)
+            .rank(4),
+        Field::<App>::new("REVISION", |_, app| {
+            Cell::text(short_revision(app.deployed()))
+        })
+        .between(8, 8)
+        .rank(5),
+        Field::<App>::since("SYNCED", |source, app| {
+            since_cell(app.history.last().and_then(|last| last.at), source.now)
+        }),
+        Field::<App>::new("MESSAGE", |_, app| Cell::text(message(app)))
+            .between(24, 160)
+            .rank(6),
+        labels(),
+    ],
+    each: |source, _, row| source.inventory.apps.iter().for_each(row),
+    level: |_, app| app_level(app),
+    alone: true,
+    worst_first: true,
+    asked: Asked {
+        namespace: goes_to,
+        ..Asked::of_object(|app| super::about("Application", app))
+    },
+};
+
+/// The namespace that an application fills; its own where it names none.
+pub(crate) fn goes_to(app: &App) -> &str {
+    if app.namespace.is_empty() {
+        app.namespace_there()
+    } else {
+        &app.namespace
+    }
+}
+
+/// Its health in a word: one that is being deleted is that until it is gone.
+pub(crate) fn health_word(app: &App) -> &'static str {
+    if app.meta.deleting.is_some() {
+        "Terminating"
+    } else {
+        app.true_health().as_str()
+    }
+}
+
+/// How an application is doing, as one level.
+pub(crate) fn app_level(app: &App) -> Level {
+    let health = app.true_health();
+    if matches!(health, Health::Degraded | Health::Missing)
+        || app.error().is_some()
+        || app.is_retrying()
+    {
+        Level::Critical
+    } else if health != Health::Healthy
+        || app.sync != SyncStatus::Synced
+        || app.meta.deleting.is_some()
+    {
+        Level::Warning
+    } else {
+        Level::Ok
+    }
+}
+
+/// The operation in a word; a sync between two tries fails, whatever its phase says.
+pub(crate) fn operation_word(app: &App) -> &'static str {
+    match &app.operation {
+        _ if app.is_retrying() => "retrying",
+        Some(operation) if operation.phase != Phase::Succeeded => operation.phase.as_str(),
+        None if app.operation_filed => "waiting",
+        _ => "-",
+    }
+}
+
+/// What Argo CD says is the matter.
+fn message(app: &App) -> &str {
+    let failing = app
+        .operation
+        .as_ref()
+        .filter(|operation| operation.phase != Phase::Succeeded);
+    match (app.error(), failing) {
+        (Some(error), _) => &error.message,
+        (None, Some(operation)) => &operation.message,
+        (None, None) => &app.health_message,
+    }
+}

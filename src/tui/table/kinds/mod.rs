@@ -1,0 +1,324 @@
+//! The tables: for each kind its columns and rows.
+
+mod argocd;
+mod cluster;
+mod hosts;
+mod incidents;
+mod misc;
+mod policy;
+mod probes;
+mod proxmox;
+mod status;
+mod storage;
+mod timeline;
+mod vms;
+mod workloads;
+
+pub(crate) use argocd::{app_level, goes_to, health_word, operation_word};
+pub(crate) use hosts::{part, pve_level};
+pub(crate) use incidents::{concerns, incident_level, place};
+pub(crate) use misc::amount;
+pub(crate) use probes::past as probe_past;
+pub(crate) use proxmox::{guest_level, storage_fill};
+pub(crate) use status::{pod_state, state_at};
+pub(crate) use storage::{claim_level, claim_word};
+pub(crate) use vms::{status_level, vm_level};
+pub(crate) use workloads::workload_level;
+
+use std::sync::Arc;
+
+use super::{
+    listing::{List, Listing},
+    spec::{Cell, Field, Sheet},
+};
+use crate::{
+    domain::{HasMeta, Kind, Labels, ObjectRef, Profile, Time},
+    insight::{
+        capacity::{Blade, Level, Loss},
+        incidents::Incident,
+        policy::Finding,
+        timeline::TimedChange,
+        troubles::Trouble,
+    },
+    inventory::Inventory,
+};
+
+/// A table that can fill the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum View {
+    Blades,
+    Hosts,
+    /// What is wrong, with its causes.
+    Incidents,
+    /// Everything that is not as it should be, as the cluster itself tells it.
+    Symptoms,
+    Timeline,
+    Findings,
+    Pods,
+    Claims,
+    Volumes,
+    Classes,
+    Apps,
+    Machines,
+    Guests,
+    Tasks,
+    PveStorages,
+    Probes,
+    Deployments,
+    ReplicaSets,
+    StatefulSets,
+    DaemonSets,
+    Jobs,
+    CronJobs,
+    Events,
+    Namespaces,
+    Services,
+    Ingresses,
+    Budgets,
+    Quotas,
+    Policies,
+    Custom(Kind),
+}
+
+/// What a table needs to know.
+#[derive(Clone, Copy)]
+pub(crate) struct Source<'a> {
+    pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    pub blades: &'a [Blade],
+    /// What the loss of each blade would mean, in their order; none where that was not tried.
+    pub losses: &'a [Loss],
+    pub incidents: &'a [Incident],
+    pub troubles: &'a [Trouble],
+    /// What changed, where a timeline is looked at; oldest first.
+    pub changes: &'a [Arc<TimedChange>],
+    /// The one namespace that is looked at.
+    pub namespace: Option<&'a str>,
+    /// What breaks the rules, where that is looked at.
+    pub findings: &'a [Arc<Finding>],
+    pub now: Time,
+}
+
+/// Words of the command bar for a view, the first of which is its title.
+const WORDS: &[(View, &[&str])] = &[
+    (View::Blades, &["blades", "nodes", "node", "no"]),
+    (View::Hosts, &["hosts", "host"]),
+    (View::Incidents, &["incidents", "incident"]),
+    (View::Symptoms, &["symptoms", "troubles"]),
+    (View::Timeline, &["timeline", "changes"]),
+    (View::Findings, &["policy", "findings", "rules"]),
+    (View::Pods, &["pods", "pod", "po"]),
+    (
+        View::Claims,
+        &["claims", "pvc", "persistentvolumeclaims", "storage"],
+    ),
+    (View::Volumes, &["volumes", "pv", "persistentvolumes"]),
+    (View::Classes, &["classes", "sc", "storageclasses"]),
+    (View::Apps, &["applications", "apps", "app", "argo"]),
+    (View::Machines, &["machines", "vms", "vm", "vmi"]),
+    (View::Guests, &["guests", "lxc", "qemu", "proxmox", "pve"]),
+    (View::Tasks, &["tasks"]),
+    (View::PveStorages, &["pvestorages", "pve-storages"]),
+    (View::Deployments, &["deployments", "deploy"]),
+    (View::ReplicaSets, &["replicasets", "rs"]),
+    (View::StatefulSets, &["statefulsets", "sts"]),
+    (View::DaemonSets, &["daemonsets", "ds"]),
+    (View::Jobs, &["jobs", "job"]),
+    (View::CronJobs, &["cronjobs", "cj"]),
+    (View::Events, &["events", "event", "ev"]),
+    (View::Namespaces, &["namespaces"]),
+    (View::Services, &["services", "svc"]),
+    (View::Ingresses, &["ingresses", "ing"]),
+    (View::Budgets, &["budgets", "pdb"]),
+    (View::Quotas, &["quotas", "quota"]),
+    (View::Policies, &["networkpolicies", "netpol", "policies"]),
+    (View::Probes, &["probes", "probe"]),
+];
+
+impl View {
+    /// The view that a word of the command bar names.
+    pub(crate) fn named(word: &str) -> Option<Self> {
+        let word = word.to_lowercase();
+        WORDS
+            .iter()
+            .find(|(_, words)| words.contains(&word.as_str()))
+            .map(|(view, _)| *view)
+            .or_else(|| {
+                let custom = Kind::ALL.iter().copied().find(|kind| {
+                    let resource = kind.resource();
+                    resource.plural == word
+                        || kind.short() == word
+                        || resource.kind.to_lowercase() == word
+                })?;
+                let mut views = WORDS.iter().map(|(view, _)| *view);
+                Some(
+                    views
+                        .find(|view| view.kind() == Some(custom))
+                        .unwrap_or(Self::Custom(custom)),
+                )
+            })
+    }
+
+    /// All words that the command bar knows for views.
+    pub(crate) fn words() -> impl Iterator<Item = &'static str> {
+        WORDS.iter().map(|(_, words)| words[0])
+    }
+
+    /// Its title.
+    pub(crate) fn title(self) -> String {
+        match self {
+            Self::Custom(kind) => kind.resource().plural.to_owned(),
+            view => WORDS
+                .iter()
+                .find(|(known, _)| *known == view)
+                .map_or_else(String::new, |(_, words)| words[0].to_owned()),
+        }
+    }
+
+    /// The kind whose freshness it shows; `None` for tables of several sources.
+    pub(crate) const fn kind(self) -> Option<Kind> {
+        Some(match self {
+            Self::Blades => Kind::Node,
+            Self::Pods => Kind::Pod,
+            Self::Claims => Kind::Claim,
+            Self::Volumes => Kind::Volume,
+            Self::Classes => Kind::StorageClass,
+            Self::Apps => Kind::App,
+            Self::Machines => Kind::Vm,
+            Self::Deployments => Kind::Deployment,
+            Self::ReplicaSets => Kind::ReplicaSet,
+            Self::StatefulSets => Kind::StatefulSet,
+            Self::DaemonSets => Kind::DaemonSet,
+            Self::Jobs => Kind::Job,
+            Self::CronJobs => Kind::CronJob,
+            Self::Events => Kind::Event,
+            Self::Namespaces => Kind::Namespace,
+            Self::Services => Kind::Service,
+            Self::Ingresses => Kind::Ingress,
+            Self::Budgets => Kind::DisruptionBudget,
+            Self::Quotas => Kind::Quota,
+            Self::Policies => Kind::NetworkPolicy,
+            Self::Custom(kind) => kind,
+            Self::Hosts
+            | Self::Incidents
+            | Self::Symptoms
+            | Self::Timeline
+            | Self::Findings
+            | Self::Guests
+            | Self::Tasks
+            | Self::PveStorages
+            | Self::Probes => {
+                return None;
+            }
+        })
+    }
+
+    /// Whether its rows are of a namespace.
+    pub(super) fn is_namespaced(self) -> bool {
+        self.kind().map_or_else(
+            || {
+                matches!(
+                    self,
+                    Self::Incidents | Self::Symptoms | Self::Timeline | Self::Findings
+                )
+            },
+            |kind| kind.resource().namespaced,
+        )
+    }
+
+    /// An empty list of its rows. Pods have two: that of the server's own table while the pods
+    /// themselves stream in.
+    pub(crate) fn listing(self, early: bool) -> Box<dyn Listing> {
+        fn of<T: Send + Sync>(sheet: &'static Sheet<T>, view: View) -> Box<dyn Listing> {
+            Box::new(List::new(sheet, view))
+        }
+        match self {
+            Self::Blades => of(&cluster::BLADES, self),
+            Self::Hosts => of(&hosts::HOSTS, self),
+            Self::Incidents => of(&incidents::INCIDENTS, self),
+            Self::Symptoms => of(&incidents::SYMPTOMS, self),
+            Self::Timeline => of(&timeline::CHANGES, self),
+            Self::Findings => of(&policy::FINDINGS, self),
+            Self::Events => of(&cluster::EVENTS, self),
+            Self::Namespaces => of(&cluster::NAMESPACES, self),
+            Self::Services => of(&misc::SERVICES, self),
+            Self::Ingresses => of(&misc::INGRESSES, self),
+            Self::Quotas => of(&misc::QUOTAS, self),
+            Self::Policies => of(&misc::POLICIES, self),
+            Self::Pods if early => of(&workloads::EARLY_PODS, self),
+            Self::Pods => of(&workloads::PODS, self),
+            Self::Deployments | Self::ReplicaSets | Self::StatefulSets | Self::DaemonSets => {
+                of(&workloads::WORKLOADS, self)
+            }
+            Self::Jobs => of(&workloads::JOBS, self),
+            Self::CronJobs => of(&workloads::CRON_JOBS, self),
+            Self::Budgets => of(&workloads::BUDGETS, self),
+            Self::Apps => of(&argocd::APPS, self),
+            Self::Claims => of(&storage::CLAIMS, self),
+            Self::Volumes => of(&storage::VOLUMES, self),
+            Self::Classes => of(&storage::CLASSES, self),
+            Self::Machines => of(&vms::MACHINES, self),
+            Self::Guests => of(&proxmox::GUESTS, self),
+            Self::Tasks => of(&proxmox::TASKS, self),
+            Self::PveStorages => of(&proxmox::STORAGES, self),
+            Self::Probes => of(&probes::PROBES, self),
+            Self::Custom(_) => of(&misc::OTHERS, self),
+        }
+    }
+}
+
+/// A reference to an object of a kind.
+fn about(kind: &str, object: &impl HasMeta) -> ObjectRef {
+    ObjectRef::at(kind, &object.meta().key)
+}
+
+const fn namespace<T: HasMeta>() -> Field<T> {
+    Field::<T>::new("NAMESPACE", |_, one| Cell::text(&**one.meta().namespace())).between(9, 30)
+}
+
+const fn name<T: HasMeta>() -> Field<T> {
+    Field::name("NAME", |_, one| Cell::text(&**one.meta().name()))
+}
+
+const fn age<T: HasMeta>() -> Field<T> {
+    Field::since("AGE", |source, one| {
+        since_cell(one.meta().created.time(), source.now)
+    })
+}
+
+/// Who made it.
+const fn owner<T: HasMeta>() -> Field<T> {
+    Field::<T>::new("OWNER", |_, one| {
+        let meta = one.meta();
+        let owner = meta.controller().or_else(|| meta.owners.first());
+        Cell::text(owner.map_or_else(String::new, |owner| {
+            let kind = Kind::parse(&owner.kind).map_or(&*owner.kind, |kind| kind.short());
+            format!("{kind}/{}", owner.name)
+        }))
+    })
+    .middle()
+    .between(16, 60)
+    .rank(6)
+}
+
+const fn labels<T: HasMeta>() -> Field<T> {
+    Field::<T>::new("LABELS", |_, one| Cell::text(pairs(&one.meta().labels)))
+        .between(24, 200)
+        .rank(8)
+}
+
+/// `key=value key=value`
+fn pairs(labels: &Labels) -> String {
+    let pairs: Vec<String> = labels
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    pairs.join(" ")
+}
+
+/// How long ago, sorted by seconds.
+#[allow(clippy::cast_precision_loss)] // sorting only
+fn since_cell<'a>(since: Option<Time>, now: Time) -> Cell<'a> {
+    let seconds = since.map_or(f64::MAX, |since| now.duration_since(since).as_secs() as f64);
+    Cell::number(crate::tui::text::age(since, now), seconds)
+}

@@ -1,0 +1,64 @@
+//! How objects are doing, in a word and a level: the same in tables, panes and details.
+
+use super::{
+    Level, app_level, cluster, health_word,
+    misc::other_level,
+    storage::{claim_level, claim_word, volume_level},
+    vms::vm_level,
+    workloads::{job_state, pod_level, workload_level},
+};
+use crate::{
+    domain::{Object, ObjectRef, Pod},
+    inventory::Inventory,
+};
+
+/// The state of a pod.
+pub(crate) fn pod_state(pod: &Pod) -> (String, Level) {
+    let word = pod.status_word();
+    let level = pod_level(pod, &word);
+    (word, level)
+}
+
+/// The state of what is there under this name.
+pub(crate) fn state_at(inventory: &Inventory, object: &ObjectRef) -> Option<(String, Level)> {
+    let known = inventory.object(object)?;
+    Some(state_of(inventory, &known))
+}
+
+/// The state of an object as one line tells it; the word may say nothing.
+fn state_of(inventory: &Inventory, object: &Object) -> (String, Level) {
+    match object {
+        Object::Pod(pod) => pod_state(pod),
+        Object::Claim(claim) => (claim_word(claim).into(), claim_level(inventory, claim)),
+        Object::Volume(volume) => (
+            format!("{} {}", volume.phase, volume.reclaim),
+            volume_level(volume),
+        ),
+        Object::Workload(one) => (
+            format!("{}/{} ready", one.ready, one.desired),
+            workload_level(one),
+        ),
+        Object::App(app) => (
+            format!("{} {}", app.sync.as_str(), health_word(app)),
+            app_level(app),
+        ),
+        Object::Vmi(vmi) => (vmi.phase.to_string(), other_level(object)),
+        Object::Vm(vm) => {
+            let vmi = inventory.vmis.get(&vm.meta.key);
+            (vm.status.to_string(), vm_level(vm, vmi.map(|vmi| &**vmi)))
+        }
+        Object::DataVolume(volume) => (
+            format!("{} {}", volume.phase, volume.progress),
+            other_level(object),
+        ),
+        Object::Node(node) => {
+            let (word, level) = cluster::state(node);
+            (word.into(), level)
+        }
+        Object::Job(job) => {
+            let (word, level) = job_state(job);
+            (word.into(), level)
+        }
+        _ => (String::new(), Level::Ok),
+    }
+}

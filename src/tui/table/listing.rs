@@ -1,0 +1,346 @@
+//! The rows of a table: light entries that share the inventory's objects, in the order in which they
+//! are shown. Cells are made for what is looked at only.
+
+use std::{any::Any, cmp::Ordering, sync::Arc};
+
+use super::{
+    filter::{Filter, Searched, Verdict},
+    kinds::{Source, View},
+    ordering::is_in,
+    spec::{Cell, Column, Field, Sheet, SortKey},
+};
+use crate::{
+    domain::{Labels, ObjectRef, Time},
+    insight::capacity::Level,
+};
+
+/// How a table is looked at.
+pub(crate) struct Look<'a> {
+    pub namespace: Option<&'a str>,
+    /// The column that it is sorted by.
+    pub sort: Option<usize>,
+    pub reverse: bool,
+}
+
+/// A row as it is drawn.
+pub(crate) struct Row<'a> {
+    pub object: ObjectRef,
+    pub level: Level,
+    pub cells: Vec<Cell<'a>>,
+}
+
+/// The rows of a table of any noun.
+pub(crate) trait Listing: Send {
+    /// Takes over what the inventory has now.
+    fn refill(&mut self, source: &Source<'_>, filter: &mut Filter, look: &Look<'_>);
+    /// Rows that are shown.
+    fn len(&self) -> usize;
+    /// Rows before the filter, in the namespace that is looked at.
+    fn unfiltered(&self) -> usize;
+    /// Its columns.
+    fn columns(&self) -> Vec<Column>;
+    /// What the row of this place is about.
+    fn object(&self, at: usize) -> Option<ObjectRef>;
+    /// The entry of this place itself, whatever noun it is.
+    fn entry_at(&self, at: usize) -> Option<Arc<dyn Any + Send + Sync>>;
+    /// The row of this place.
+    fn row<'a>(&'a self, source: &Source<'a>, at: usize) -> Option<Row<'a>>;
+    /// So many rows at the most, from all over a namespace, whether the filter keeps them or not.
+    fn sample<'a>(
+        &'a self,
+        source: &Source<'a>,
+        namespace: Option<&str>,
+        most: usize,
+    ) -> Vec<Row<'a>>;
+    /// Remembers the row of this place, wherever it goes.
+    fn select(&mut self, at: usize);
+    /// Where the remembered row is now.
+    fn selected(&self) -> Option<usize>;
+}
+
+struct Entry<T> {
+    object: Arc<T>,
+    level: Level,
+}
+
+/// What else verdicts and keys may hang on: the time, and amounts in use.
+type Moment = (Time, u64);
+
+/// The rows of one noun.
+pub(super) struct List<T: 'static> {
+    sheet: &'static Sheet<T>,
+    view: View,
+    entries: Vec<Entry<T>>,
+    /// What the filter found in each entry, as long as both stay as they are.
+    verdicts: Vec<Verdict>,
+    /// What each entry is sorted by, as far as it was asked for; empty where nothing is.
+    keys: Vec<Option<SortKey>>,
+    /// The filter and the moment of the verdicts.
+    judged: Option<(String, Option<Moment>)>,
+    /// The column and the moment of the keys.
+    keyed: Option<(usize, Moment)>,
+    /// Places of the entries that are shown, in their order.
+    shown: Vec<u32>,
+    unfiltered: usize,
+    selected: Option<Arc<T>>,
+}
+
+/// So far ahead an entry is looked for where objects before it went or changed.
+const AHEAD: usize = 64;
+
+impl<T> List<T> {
+    pub(crate) const fn new(sheet: &'static Sheet<T>, view: View) -> Self {
+        Self {
+            sheet,
+            view,
+            entries: Vec::new(),
+            verdicts: Vec::new(),
+            keys: Vec::new(),
+            judged: None,
+            keyed: None,
+            shown: Vec::new(),
+            unfiltered: 0,
+            selected: None,
+        }
+    }
+
+    fn entry(&self, at: usize) -> Option<&Entry<T>> {
+        let place = usize::try_from(*self.shown.get(at)?).ok()?;
+        self.entries.get(place)
+    }
+
+    /// Takes the objects over; what stayed the same keeps its entry and what is known of it.
+    fn take_in(&mut self, source: &Source<'_>) {
+        let sheet = self.sheet;
+        let before = std::mem::take(&mut self.entries);
+        let verdicts = std::mem::take(&mut self.verdicts);
+        let mut keys = std::mem::take(&mut self.keys);
+        self.entries.reserve(before.len() + 16);
+        self.verdicts.reserve(before.len() + 16);
+        let mut at = 0;
+        (sheet.each)(source, self.view, &mut |object| {
+            let ahead = before.get(at..).unwrap_or_default().iter().take(AHEAD);
+            let held = ahead
+                .enumerate()
+                .find(|(_, entry)| Arc::ptr_eq(&entry.object, object))
+                .map(|(steps, _)| at + steps);
+            let level = held
+                .filter(|_| sheet.alone)
+                .and_then(|held| Some(before.get(held)?.level));
+            self.entries.push(Entry {
+                level: level.unwrap_or_else(|| (sheet.level)(source, object)),
+                object: object.clone(),
+            });
+            let verdict = held.and_then(|held| verdicts.get(held).copied());
+            self.verdicts.push(verdict.unwrap_or_default());
+            if !keys.is_empty() {
+                let key = held.and_then(|held| keys.get_mut(held)?.take());
+                self.keys.push(key);
+            }
+            at = held.map_or(at, |held| held + 1);
+        });
+    }
+
+    /// Forgets the verdicts that no longer hold.
+    fn judge_anew(&mut self, filter: &Filter, columns: &[Column], moment: Moment) {
+        // only numbers follow from more than the object
+        let moment = filter.asks_for_numbers(columns).then_some(moment);
+        let judged = Some((filter.text.clone(), moment));
+        if self.sheet.alone && self.judged == judged {
+            return;
+        }
+        let longer = std::mem::replace(&mut self.judged, judged)
+            .filter(|(_, then)| self.sheet.alone && *then == moment)
+            .and_then(|(earlier, _)| filter.longer_word(&earlier, columns));
+        match longer {
+            Some(word) => self.verdicts.iter_mut().for_each(|one| one.lengthen(word)),
+            None => self.verdicts.fill(Verdict::default()),
+        }
+    }
+
+    fn sort(&mut self, source: &Source<'_>, filter: &Filter, look: &Look<'_>, moment: Moment) {
+        let field = look
+            .sort
+            .and_then(|at| Some((at, self.sheet.fields.get(at)?)));
+        match field {
+            Some((column, field)) => {
+                let keyed = Some((column, moment));
+                if !self.sheet.alone || self.keyed != keyed {
+                    self.keys.clear();
+                    self.keyed = keyed;
+                }
+                self.sort_by(source, field, look.reverse);
+            }
+            None => {
+                self.keys = Vec::new();
+                self.keyed = None;
+                self.sort_by_level(look.reverse);
+                self.put_names_first(filter);
+            }
+        }
+    }
+
+    fn sort_by(&mut self, source: &Source<'_>, field: &Field<T>, reverse: bool) {
+        self.keys.resize_with(self.entries.len(), || None);
+        for at in &self.shown {
+            let at = *at as usize;
+            let object = &self.entries[at].object;
+            self.keys[at].get_or_insert_with(|| (field.cell)(source, object).sort_key());
+        }
+        let keys = &self.keys;
+        self.shown.sort_by(|a, b| {
+            let key = |at: &u32| keys[*at as usize].as_ref();
+            let order = key(a)
+                .zip(key(b))
+                .map_or(Ordering::Equal, |(a, b)| a.compare(b));
+            if reverse { order.reverse() } else { order }
+        });
+    }
+
+    fn sort_by_level(&mut self, reverse: bool) {
+        if self.sheet.worst_first {
+            let entries = &self.entries;
+            let level = |at: &u32| entries[*at as usize].level;
+            let worst = [Level::Critical, Level::Warning, Level::Ok, Level::Off];
+            self.shown = worst
+                .into_iter()
+                .flat_map(|wanted| self.shown.iter().filter(move |at| level(at) == wanted))
+                .copied()
+                .collect();
+        }
+        if reverse {
+            self.shown.reverse();
+        }
+    }
+
+    /// Where rows have no order in time, those that are called what was typed come before those that
+    /// have to do with it.
+    fn put_names_first(&mut self, filter: &Filter) {
+        if !self.sheet.worst_first || filter.text.is_empty() {
+            return;
+        }
+        let shown = std::mem::take(&mut self.shown);
+        let (named, others): (Vec<u32>, Vec<u32>) = shown
+            .into_iter()
+            .partition(|at| filter.is_in_name(self.verdicts[*at as usize]));
+        self.shown = named;
+        self.shown.extend(others);
+    }
+
+    fn row_of<'a>(&self, source: &Source<'a>, entry: &'a Entry<T>) -> Row<'a> {
+        let fields = self.sheet.fields.iter();
+        Row {
+            object: (self.sheet.asked.object)(&entry.object),
+            level: entry.level,
+            cells: fields
+                .map(|field| (field.cell)(source, &entry.object))
+                .collect(),
+        }
+    }
+
+    fn is_in(&self, entry: &Entry<T>, namespace: Option<&str>) -> bool {
+        is_in(namespace, (self.sheet.asked.namespace)(&entry.object))
+    }
+
+    /// Where the first entry is that is so.
+    fn first(&self, is: impl Fn(&Arc<T>) -> bool) -> Option<usize> {
+        (0..self.shown.len()).find(|at| self.entry(*at).is_some_and(|entry| is(&entry.object)))
+    }
+}
+
+/// One row as the filter looks at it.
+struct Looked<'l, 's, T: 'static> {
+    fields: &'static [Field<T>],
+    labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
+    object: &'l T,
+    source: &'l Source<'s>,
+}
+
+impl<T> Searched for Looked<'_, '_, T> {
+    fn cell(&self, column: usize, is: &mut dyn FnMut(&str) -> bool) -> bool {
+        self.fields
+            .get(column)
+            .is_some_and(|field| is(&(field.cell)(self.source, self.object).text))
+    }
+
+    fn labels(&self) -> Option<&Labels> {
+        (self.labels)(self.object)
+    }
+}
+
+impl<T: Send + Sync> Listing for List<T> {
+    fn refill(&mut self, source: &Source<'_>, filter: &mut Filter, look: &Look<'_>) {
+        self.take_in(source);
+        let moment = (source.now, source.inventory.amounts());
+        let columns = self.columns();
+        self.judge_anew(filter, &columns, moment);
+        let (entries, sheet) = (&self.entries, self.sheet);
+        let mut shown: Vec<u32> = (0_u32..)
+            .zip(entries)
+            .filter(|(_, entry)| self.is_in(entry, look.namespace))
+            .map(|(at, _)| at)
+            .collect();
+        self.unfiltered = shown.len();
+        filter.keep(&columns, &mut shown, &mut self.verdicts, |at| Looked {
+            fields: sheet.fields,
+            labels: sheet.asked.labels,
+            object: &*entries[at as usize].object,
+            source,
+        });
+        self.shown = shown;
+        self.sort(source, filter, look, moment);
+    }
+
+    fn len(&self) -> usize {
+        self.shown.len()
+    }
+
+    fn unfiltered(&self) -> usize {
+        self.unfiltered
+    }
+
+    fn columns(&self) -> Vec<Column> {
+        self.sheet.fields.iter().map(|field| field.column).collect()
+    }
+
+    fn object(&self, at: usize) -> Option<ObjectRef> {
+        Some((self.sheet.asked.object)(&self.entry(at)?.object))
+    }
+
+    fn entry_at(&self, at: usize) -> Option<Arc<dyn Any + Send + Sync>> {
+        Some(self.entry(at)?.object.clone())
+    }
+
+    fn row<'a>(&'a self, source: &Source<'a>, at: usize) -> Option<Row<'a>> {
+        Some(self.row_of(source, self.entry(at)?))
+    }
+
+    fn sample<'a>(
+        &'a self,
+        source: &Source<'a>,
+        namespace: Option<&str>,
+        most: usize,
+    ) -> Vec<Row<'a>> {
+        let step = self.unfiltered.div_ceil(most.max(1)).max(1);
+        let entries = self.entries.iter();
+        entries
+            .filter(|entry| self.is_in(entry, namespace))
+            .step_by(step)
+            .map(|entry| self.row_of(source, entry))
+            .collect()
+    }
+
+    fn select(&mut self, at: usize) {
+        self.selected = self.entry(at).map(|entry| entry.object.clone());
+    }
+
+    fn selected(&self) -> Option<usize> {
+        let wanted = self.selected.as_ref()?;
+        // mostly it is the very same object, and to see that costs nearly nothing
+        self.first(|object| Arc::ptr_eq(object, wanted))
+            .or_else(|| self.first(|object| (self.sheet.asked.same)(object, wanted)))
+    }
+}
+
+#[cfg(test)]
+mod tests;

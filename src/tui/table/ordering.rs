@@ -1,0 +1,42 @@
+//! Which rows a table shows, and in what order: namespace, sorting, marks.
+
+use crate::tui::app::{App, Screen};
+
+/// Whether what is of a namespace belongs to the one that is wanted; what is of none always does.
+pub(crate) fn is_in(wanted: Option<&str>, namespace: &str) -> bool {
+    wanted.is_none_or(|wanted| namespace.is_empty() || namespace == wanted)
+}
+
+pub(crate) fn set_namespace(app: &mut App, namespace: Option<String>) {
+    app.say(namespace.as_ref().map_or_else(
+        || "all namespaces".into(),
+        |name| format!("only namespace {name}"),
+    ));
+    app.namespace = namespace;
+    for screen in &mut app.stack {
+        if let Screen::Table(table) = screen {
+            table.look_anew();
+        }
+    }
+}
+
+/// Sorts by the next column, or turns the order round.
+pub(crate) fn sort(app: &mut App, reverse: bool) {
+    let Some(Screen::Table(table)) = app.stack.last_mut() else {
+        return;
+    };
+    if reverse {
+        table.turn_round();
+    } else {
+        table.sort_by_next();
+    }
+}
+
+/// Marks the row of a table, or folds the branch of a tree.
+pub(crate) fn mark(app: &mut App) {
+    match app.stack.last_mut() {
+        Some(Screen::Detail(detail)) => detail.fold(&app.inventory, &app.profile, app.now),
+        Some(Screen::Table(table)) => table.mark(),
+        _ => {}
+    }
+}

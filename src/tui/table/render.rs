@@ -1,0 +1,263 @@
+//! A table of rows: only what is visible is made and laid out.
+
+use std::ops::Range;
+
+use ratatui::{
+    Frame,
+    layout::Rect,
+    style::{Modifier, Style},
+    text::{Line, Span},
+};
+
+use super::{
+    kinds::Source,
+    listing::Row,
+    screen::{Drawn, TableScreen, widen},
+    spec::{Cell, Column, Cut, DETAIL},
+    widths::{Widths, full, lay_out},
+};
+use crate::{
+    insight::capacity::Level,
+    tui::{
+        text::{fit, fit_middle, width},
+        theme::Theme,
+    },
+};
+
+/// Cells before the first column: the row's symbol.
+const SYMBOL: u16 = 2;
+/// Draws head and visible rows; `without` is a column that says nothing here.
+pub(in crate::tui) fn draw_table(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    theme: &Theme,
+    source: &Source<'_>,
+    table: &mut TableScreen,
+    without: Option<&str>,
+) {
+    let visible = usize::from(area.height.saturating_sub(1));
+    table.scroll(visible);
+    let columns = table.columns();
+    let mut widest = std::mem::take(&mut table.widest);
+    let rows: Vec<Row<'_>> = (table.offset..table.len())
+        .take(visible)
+        .filter_map(|at| table.row(source, at))
+        .collect();
+    widen(&mut widest, &columns, &rows);
+    let (shown, wanted) = asked_for(&columns, &widest, table.sort, without);
+    let widths = lay_out(&shown, &wanted, area.width.saturating_sub(SYMBOL));
+    let drawn = head(frame, area, theme, table, &columns, &widths);
+    for (at, row) in rows.iter().enumerate() {
+        let line = Line::from(spans(theme, table, row, &columns, &widths));
+        let y = area.y + 1 + u16::try_from(at).unwrap_or_default();
+        let place = Rect {
+            y,
+            height: 1,
+            ..area
+        };
+        frame.render_widget(line, place);
+        if table.offset + at == table.cursor {
+            frame.buffer_mut().set_style(place, theme.selected());
+        }
+    }
+    table.widest = widest;
+    table.drawn = drawn;
+}
+
+/// The columns with the cells that they want: what is sorted by is always shown, with its arrow.
+fn asked_for(
+    columns: &[Column],
+    widest: &[u16],
+    sorted: Option<&str>,
+    without: Option<&str>,
+) -> (Vec<Column>, Vec<u16>) {
+    let all = columns.iter().zip(widest);
+    all.map(|(column, widest)| {
+        if sorted == Some(column.name) {
+            let head = u16::try_from(width(column.name) + 1).unwrap_or(u16::MAX);
+            (Column { rank: 0, ..*column }, (*widest).max(head))
+        } else if without == Some(column.name) {
+            (*column, 0)
+        } else {
+            (*column, *widest)
+        }
+    })
+    .unzip()
+}
+
+/// Cells of a table that shows all its columns but for details.
+pub(in crate::tui) fn whole_width(table: &TableScreen, without: Option<&str>) -> u16 {
+    let columns = table.columns();
+    let (columns, wanted) = asked_for(&columns, &table.widest, table.sort, without);
+    let told = columns.iter().zip(&wanted);
+    let told = told.filter(|(column, wanted)| column.rank < DETAIL && **wanted > 0);
+    SYMBOL
+        + told
+            .map(|(column, wanted)| full(column, *wanted))
+            .sum::<u16>()
+}
+
+fn head(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    theme: &Theme,
+    table: &TableScreen,
+    columns: &[Column],
+    widths: &Widths,
+) -> Drawn {
+    let mut spans = vec![Span::raw("  ")];
+    let mut drawn = Drawn {
+        rows: Rect {
+            y: area.y + 1,
+            height: area.height.saturating_sub(1),
+            ..area
+        },
+        heads: Vec::new(),
+    };
+    let mut x = area.x + SYMBOL;
+    for (column, cells) in shown(columns, widths) {
+        let sorted = table.sort == Some(column.name);
+        let arrow = match (sorted, table.reverse) {
+            (true, true) => "↓",
+            (true, false) => "↑",
+            _ => "",
+        };
+        let style = if sorted { theme.accent() } else { theme.dim() };
+        let text = if column.right {
+            format!("{arrow}{}", column.name)
+        } else {
+            format!("{}{arrow}", column.name)
+        };
+        spans.push(Span::styled(
+            aligned(&fit(&text, cells), cells, column.right),
+            style,
+        ));
+        spans.push(Span::raw(" ".repeat(usize::from(widths.gap))));
+        let end = x + u16::try_from(cells).unwrap_or_default() + widths.gap;
+        drawn.heads.push((x, end, column.name));
+        x = end;
+    }
+    frame.render_widget(
+        Line::from(spans),
+        Rect {
+            height: 1.min(area.height),
+            ..area
+        },
+    );
+    drawn
+}
+
+fn shown<'c>(
+    columns: &'c [Column],
+    widths: &'c Widths,
+) -> impl Iterator<Item = (&'c Column, usize)> {
+    columns
+        .iter()
+        .zip(&widths.cells)
+        .filter(|(_, cells)| **cells > 0)
+        .map(|(column, cells)| (column, usize::from(*cells)))
+}
+
+fn aligned(text: &str, cells: usize, right: bool) -> String {
+    let space = " ".repeat(cells.saturating_sub(width(text)));
+    if right {
+        space + text
+    } else {
+        text.to_owned() + &space
+    }
+}
+
+fn spans(
+    theme: &Theme,
+    table: &TableScreen,
+    row: &Row<'_>,
+    columns: &[Column],
+    widths: &Widths,
+) -> Vec<Span<'static>> {
+    let (symbol, style) = if table.marked.contains(&row.object) {
+        ("◆", theme.accent())
+    } else {
+        theme.symbol(row.level)
+    };
+    let mut spans = vec![Span::styled(format!("{symbol} "), style)];
+    for (at, (cell, cells)) in row.cells.iter().zip(&widths.cells).enumerate() {
+        if *cells > 0 {
+            let marks = |text: &str| table.filter.marks(at, columns, text);
+            spans.extend(cell_spans(
+                theme,
+                cell,
+                &columns[at],
+                usize::from(*cells),
+                marks,
+            ));
+            spans.push(Span::raw(" ".repeat(usize::from(widths.gap))));
+        }
+    }
+    spans
+}
+
+/// A cell, with what the filter found in it marked.
+fn cell_spans(
+    theme: &Theme,
+    cell: &Cell<'_>,
+    column: &Column,
+    cells: usize,
+    marks: impl Fn(&str) -> Vec<Range<usize>>,
+) -> Vec<Span<'static>> {
+    let style = match cell.level {
+        Some(Level::Ok | Level::Off) => theme.dim(),
+        Some(level) => theme.level(level),
+        None => theme.text(),
+    };
+    let text = match column.cut {
+        Cut::End => fit(&cell.text, cells),
+        Cut::Middle => fit_middle(&cell.text, cells),
+    };
+    let space = " ".repeat(cells.saturating_sub(width(&text)));
+    let mut spans = Vec::with_capacity(2);
+    if column.right {
+        spans.push(Span::raw(space.clone()));
+    }
+    spans.extend(marked(&text, &marks(&text), style, found(theme)));
+    if !column.right {
+        spans.push(Span::raw(space));
+    }
+    spans
+}
+
+/// The style of what a filter or a search found; readable without colour.
+pub(in crate::tui) fn found(theme: &Theme) -> Style {
+    theme.accent().add_modifier(Modifier::UNDERLINED)
+}
+
+/// A text in pieces, some of which are marked.
+pub(in crate::tui) fn marked(
+    text: &str,
+    marks: &[Range<usize>],
+    style: Style,
+    mark: Style,
+) -> Vec<Span<'static>> {
+    let mut spans = Vec::new();
+    let mut from = 0;
+    let mut marks: Vec<&Range<usize>> = marks.iter().collect();
+    marks.sort_by_key(|mark| mark.start);
+    for part in marks {
+        let start = part.start.max(from);
+        let (Some(before), Some(inside)) = (text.get(from..start), text.get(start..part.end))
+        else {
+            continue;
+        };
+        if !before.is_empty() {
+            spans.push(Span::styled(before.to_owned(), style));
+        }
+        if !inside.is_empty() {
+            spans.push(Span::styled(inside.to_owned(), style).patch_style(mark));
+        }
+        from = part.end.max(from);
+    }
+    let rest = text.get(from..).unwrap_or_default();
+    if !rest.is_empty() {
+        spans.push(Span::styled(rest.to_owned(), style));
+    }
+    spans
+}

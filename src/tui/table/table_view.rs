@@ -1,0 +1,286 @@
+//! A table on the screen, with the details of its selected row beside or below it.
+
+use ratatui::{
+    Frame,
+    layout::{Constraint, Layout, Rect},
+    text::Line,
+    widgets::{Paragraph, Wrap},
+};
+
+use super::{kinds::View, screen::TableScreen};
+use crate::{
+    domain::{Freshness, ObjectRef},
+    inventory::SourceId,
+    tui::{
+        app::App,
+        detail::view,
+        overview, policy,
+        widgets::{draw_table, fresh_mark, fresh_message, panel, whole_width},
+    },
+};
+
+/// From so many cells on the details stand beside a table that leaves them room.
+const WIDE: u16 = 140;
+/// Cells of the details beside a table.
+const BESIDE: (u16, u16) = (56, 90);
+/// Else, on a screen of so many lines, they stand below it: whatever else is told there makes them lower
+/// and does not take them away.
+const TALL: u16 = 39;
+/// Cells of a bar that shows how much of a list has come.
+const BAR: u64 = 10;
+
+/// Draws a table that fills the screen.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut TableScreen) {
+    let without = without(app, table.view);
+    let needed = whole_width(table, without) + 2;
+    let is_tall = frame.area().height >= TALL;
+    let (main, side) = places(area, is_tall, needed, table.len());
+    table.has_room = side.is_some() && has_details(table.view);
+    let is_wanted = app.side && table.has_room && table.len() > 0;
+    let (main, side) = if is_wanted {
+        (main, side)
+    } else {
+        (area, None)
+    };
+    draw_main(frame, main, app, table, without);
+    table.side = side.and_then(|_| table.detail()).map(|now| {
+        let before = table.side.take();
+        before
+            .filter(|old| old.object == now.object && old.finding == now.finding)
+            .unwrap_or_else(|| Box::new(now))
+    });
+    if let Some((place, detail)) = side.zip(table.side.as_mut()) {
+        view::draw_side(frame, place, app, detail);
+    }
+}
+
+/// Tasks have a log and no more.
+const fn has_details(view: View) -> bool {
+    !matches!(view, View::Tasks)
+}
+
+/// Where a table goes that would fill so many cells and rows, and the details where they have room.
+fn places(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<Rect>) {
+    let beside = area.width.saturating_sub(needed).min(BESIDE.1);
+    if area.width >= WIDE && beside >= BESIDE.0 {
+        let [main, side] =
+            Layout::horizontal([Constraint::Min(1), Constraint::Length(beside)]).areas(area);
+        (main, Some(side))
+    } else if is_tall {
+        // a short table leaves the rest to the details
+        let rows = u16::try_from(rows).unwrap_or(u16::MAX).saturating_add(4);
+        let below = area.height.saturating_sub(rows);
+        let below = below.clamp(area.height / 3, area.height * 3 / 5);
+        let [main, side] =
+            Layout::vertical([Constraint::Min(1), Constraint::Length(below)]).areas(area);
+        (main, Some(side))
+    } else {
+        (area, None)
+    }
+}
+
+/// The column that says nothing: where all rows are of one namespace, or of one installation.
+fn without(app: &App, view: View) -> Option<&'static str> {
+    let instances = app.inventory.sources.keys();
+    let instances = instances.filter(|id| overview::source_status::argo(id).is_some());
+    match view {
+        View::Guests => (app.inventory.proxmox.len() < 2).then_some("OF"),
+        View::Apps if app.namespace.is_none() && instances.count() < 2 => Some("OF"),
+        _ => app.namespace.as_ref().map(|_| "NAMESPACE"),
+    }
+}
+
+fn draw_main(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    app: &App,
+    table: &mut TableScreen,
+    without: Option<&str>,
+) {
+    let unknown = Freshness::Live(app.now);
+    let of_apps = overview::argocd::freshness(&app.inventory);
+    let freshness = match table.view {
+        View::Apps => &of_apps,
+        view => view
+            .kind()
+            .map_or(&unknown, |kind| app.inventory.freshness(kind)),
+    };
+    let title = title(app, table);
+    let mark = waiting(freshness)
+        .or_else(|| {
+            overview::source_status::mark(app, overview::source_status::of_view(table.view)?)
+        })
+        .unwrap_or_else(|| fresh_mark(freshness, app.now));
+    let mut inner = panel(frame, area, &app.theme, &title, &mark, true);
+    for line in matters(app, table.view, inner) {
+        frame.render_widget(line, Rect { height: 1, ..inner });
+        inner.y += 1;
+        inner.height -= 1;
+    }
+    if table.len() == 0 {
+        let text = empty(app, table, freshness);
+        let room = Rect {
+            x: inner.x + 1,
+            width: inner.width.saturating_sub(2),
+            ..inner
+        };
+        frame.render_widget(
+            Paragraph::new(Line::styled(text, app.theme.dim())).wrap(Wrap { trim: true }),
+            room,
+        );
+        return;
+    }
+    draw_table(frame, inner, &app.theme, &app.source(), table, without);
+}
+
+/// What is the matter with the sources of a table, on a third of its room at most.
+fn matters(app: &App, view: View, room: Rect) -> Vec<Line<'static>> {
+    let of = overview::source_status::of_view(view);
+    let gaps = if view == View::Findings {
+        policy::gaps(app, room.width)
+    } else {
+        Vec::new()
+    };
+    let mut lines = of.map_or_else(Vec::new, |of| {
+        overview::source_status::lines(app, of, room.width)
+    });
+    lines.extend(gaps);
+    lines.truncate(usize::from(room.height / 3));
+    lines
+}
+
+/// The one namespace of which a table shows the rows, where they are of any.
+fn namespace(app: &App, view: View) -> Option<&str> {
+    let namespace = app.namespace.as_deref();
+    namespace.filter(|_| view.is_namespaced())
+}
+
+fn title(app: &App, table: &TableScreen) -> String {
+    let mut title = table.view.title();
+    title.push_str(&format!(" · {}", table.len()));
+    if !table.filter.text.is_empty() {
+        title.push_str(&format!(" of {}", table.unfiltered()));
+    }
+    if !table.scope.is_empty() {
+        let scope: Vec<String> = table.scope.iter().map(ObjectRef::short).collect();
+        title.push_str(&format!(" · of {}", scope.join(" and ")));
+    }
+    match table.view {
+        View::Findings => title.push_str(&policy::counts(app)),
+        View::Incidents => title.push_str(&overview::counted(app).unwrap_or_default()),
+        _ => {}
+    }
+    if let Some(namespace) = namespace(app, table.view) {
+        title.push_str(&format!(" · only {namespace}"));
+    }
+    if !table.filter.text.is_empty() {
+        let is_guess = table.filter.is_guess() && table.len() > 0;
+        let similar = if is_guess { "only similar to " } else { "" };
+        title.push_str(&format!(" · {similar}/{}", table.filter.text));
+    }
+    if let Some(column) = table.sort {
+        let arrow = if table.reverse { "↓" } else { "↑" };
+        title.push_str(&format!(" · by {column} {arrow}"));
+    }
+    if !table.marked.is_empty() {
+        title.push_str(&format!(" · {} marked", table.marked.len()));
+    }
+    title
+}
+
+/// How much of a list has come, with a bar where its length is known.
+fn waiting(freshness: &Freshness) -> Option<String> {
+    let Freshness::Loading(seen, Some(all)) = freshness else {
+        return None;
+    };
+    let (seen, all) = (u64::try_from(*seen).ok()?, u64::try_from(*all).ok()?);
+    let full = usize::try_from((BAR * seen.min(all)).checked_div(all)?).ok()?;
+    let rest = usize::try_from(BAR).ok()?.saturating_sub(full);
+    Some(format!(
+        "◌ {seen} of {all} {}{}",
+        "▓".repeat(full),
+        "░".repeat(rest)
+    ))
+}
+
+/// What stands in place of rows that are not there.
+fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
+    if !table.filter.text.is_empty() && table.unfiltered() > 0 {
+        return format!(
+            "None of {} passes the filter. {} takes it away.",
+            table.unfiltered(),
+            app.keys.key(crate::tui::keymap::Act::Back)
+        );
+    }
+    if table.view == View::Findings {
+        return policy::nothing(app);
+    }
+    if table.view == View::Incidents
+        && app.surveys.found.is_none()
+        && !app.inventory.pods.is_empty()
+    {
+        return "◌ Looking for causes.".into();
+    }
+    if let Some(namespace) = namespace(app, table.view)
+        && freshness.is_complete()
+    {
+        return format!("No {} in namespace {namespace}.", table.view.title());
+    }
+    let of_proxmox = matches!(table.view, View::Guests | View::Tasks | View::PveStorages);
+    let configured = app
+        .inventory
+        .sources
+        .keys()
+        .any(|source| matches!(source, SourceId::Proxmox(_)));
+    if of_proxmox && !configured {
+        return "No Proxmox VE is configured: see [[proxmox]] in the configuration.".into();
+    }
+    let of = overview::source_status::of_view(table.view);
+    match of.and_then(|of| overview::source_status::mark(app, of)) {
+        Some(mark) if mark.starts_with('◌') => {
+            return format!("◌ Waiting for the first {}.", table.view.title());
+        }
+        // what is the matter stands above
+        Some(mark) if !mark.is_empty() => return String::new(),
+        _ => {}
+    }
+    if table.view == View::Probes && app.inventory.probes.is_empty() {
+        return "No endpoint is configured: see [[probe]] in the configuration.".into();
+    }
+    fresh_message(freshness, &table.view.title(), app.now)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn details_stand_beside_or_below_or_nowhere() {
+        let screen =
+            |width, height, rows| places(Rect::new(0, 2, width, height), height > 30, 120, rows).1;
+        assert_eq!(screen(200, 47, 9), Some(Rect::new(120, 2, 80, 47)));
+        assert_eq!(screen(120, 37, 100), Some(Rect::new(0, 27, 120, 12)));
+        assert_eq!(screen(120, 37, 15), Some(Rect::new(0, 21, 120, 18)));
+        assert_eq!(screen(80, 21, 9), None);
+    }
+
+    #[test]
+    fn a_table_has_the_room_that_its_columns_need_first() {
+        let beside = |needed| {
+            places(Rect::new(0, 2, 200, 47), true, needed, 9)
+                .1
+                .map(|side| side.x)
+        };
+        assert_eq!(beside(60), Some(110));
+        assert_eq!(beside(144), Some(144));
+        assert_eq!(beside(145), Some(0), "below it");
+    }
+
+    #[test]
+    fn a_bar_shows_how_much_has_come() {
+        let mark = waiting(&Freshness::Loading(300, Some(1000)));
+        assert_eq!(mark.as_deref(), Some("◌ 300 of 1000 ▓▓▓░░░░░░░"));
+        assert_eq!(waiting(&Freshness::Loading(300, None)), None);
+        assert_eq!(waiting(&Freshness::Loading(0, Some(0))), None);
+    }
+}

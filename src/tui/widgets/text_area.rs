@@ -1,0 +1,63 @@
+//! A text that is typed until a key ends it.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use ratatui::text::{Line, Span};
+use tui_textarea::{DataCursor, TextArea};
+
+use super::{debounce::Calm, entry};
+use crate::tui::theme::Theme;
+
+/// Characters of a paste that are taken.
+const LONGEST: usize = 500;
+
+/// The text, and whether the next Enter is pressed by somebody, and no part of a paste.
+#[derive(Default)]
+pub(crate) struct Draft {
+    pub text: TextArea<'static>,
+    pub calm: Calm,
+}
+
+impl Draft {
+    /// Takes in a key, and says whether it ends the text: ctrl-s, or Enter by itself, which in a paste is a
+    /// new line.
+    pub(crate) fn press(&mut self, key: KeyEvent) -> bool {
+        let steady = self.calm.is_steady();
+        self.calm.pressed();
+        let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
+        match key.code {
+            KeyCode::Char('s') if is_control => return true,
+            KeyCode::Enter if key.modifiers.is_empty() && steady => return true,
+            // a new line, as the terminal means it
+            KeyCode::Char('j') if key.modifiers == KeyModifiers::CONTROL => {
+                self.text.insert_newline();
+            }
+            _ => drop(self.text.input(key)),
+        }
+        false
+    }
+
+    /// Takes in a text at once. It ends nothing.
+    pub(crate) fn paste(&mut self, text: &str) {
+        self.calm.pressed();
+        let harmless = text.chars().filter(|c| !c.is_control() || *c == '\n');
+        let harmless: String = harmless.take(LONGEST).collect();
+        self.text.insert_str(harmless);
+    }
+
+    /// How it looks in so many cells, with its cursor.
+    pub(crate) fn lines(&self, theme: &Theme, room: usize) -> Vec<Line<'static>> {
+        let DataCursor(row, column) = self.text.cursor();
+        let style = theme.text();
+        let lines = self.text.lines().iter().enumerate();
+        let drawn = lines.flat_map(|(at, line)| {
+            let typed = (line.as_str(), (at == row).then_some(column));
+            entry(theme, Span::styled(" │ ", style), typed, style, room)
+        });
+        drawn.collect()
+    }
+
+    /// The whole text on one line.
+    pub(crate) fn line(&self) -> String {
+        self.text.lines().join(" ")
+    }
+}
