@@ -169,3 +169,27 @@ fn the_override_of_a_command_without_a_plan_is_typed_and_journalled() {
         "delete without a backup"
     );
 }
+
+#[test]
+fn the_global_namespace_is_the_default_of_the_command() {
+    let arguments = [
+        "-n",
+        "media",
+        "run",
+        "--explain",
+        "--impact",
+        "-o",
+        "json",
+        "--",
+        "kubectl delete pvc root",
+    ];
+    let explained = Objects::input("gc-datavolume").run(&arguments);
+    assert_eq!(explained["volumes"][0]["pvc"], "media/root");
+    // this dump has no pods
+    assert!(
+        !explained["impact"]
+            .as_array()
+            .unwrap()
+            .contains(&json!("no pod uses it"))
+    );
+}

@@ -1,4 +1,4 @@
-//! What was there before any workload: blades, OpenShift itself and storage.
+//! The lab's platform: nodes, OpenShift and storage.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};

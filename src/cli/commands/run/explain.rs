@@ -1,5 +1,7 @@
 //! `redbutton run --explain`: prints the verdict on a command, and on request its impact. It only reads.
 
+use std::sync::Arc;
+
 use serde::Serialize;
 
 use super::confirmation::marker;
@@ -54,7 +56,7 @@ impl Impact {
         if as_plan(judgement, &empty, &ctx.profile, ctx.now()).is_none() {
             return (Self::without_plan(judgement), Exit::Healthy);
         }
-        let (inventory, now, exit) = match gather(ctx).await {
+        let (mut inventory, now, exit) = match gather(ctx).await {
             Ok(scene) if kube_gone(&scene.inventory) => {
                 complain!(
                     "redbutton: {}",
@@ -65,6 +67,10 @@ impl Impact {
             Ok(scene) => (scene.inventory, scene.now, Exit::Healthy),
             Err(exit) => (empty, ctx.now(), exit),
         };
+        // a dump has no context whose namespace `-n` would have replaced
+        if let Some(namespace) = &ctx.globals.namespace {
+            Arc::make_mut(&mut inventory.identity).namespace = namespace.as_str().into();
+        }
         let impact = match as_plan(judgement, &inventory, &ctx.profile, now) {
             Some(Ok(plan)) => {
                 let volumes = plan.deleted_pvcs().map(|deleted| Volume {

@@ -189,7 +189,7 @@ impl KubeWriter {
             return empty(self, None, &plan.targets, on_progress).await.into();
         }
         if is_batch && plan.verb == Verb::Drain {
-            // what leaves the first blade must not come to the next
+            // pods evicted from the first node must not land on the next
             let closing = Plan {
                 verb: Verb::Cordon,
                 ..plan.clone()

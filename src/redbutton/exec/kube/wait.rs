@@ -66,7 +66,7 @@ pub(super) struct Watched {
     change: Option<Change>,
     /// Identity of the machine's instance before; empty where none ran.
     instance: String,
-    /// Who makes the pod anew that goes.
+    /// The controller that recreates a deleted pod.
     maker: Option<ObjectRef>,
 }
 

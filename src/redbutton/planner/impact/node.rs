@@ -98,7 +98,7 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     plan.fact(
         Weight::Caution,
         format!(
-            "{} evicted; {} of DaemonSets or static pods {}",
+            "{} evicted; {} DaemonSet or static {}",
             match go.len() {
                 1 => "1 pod is".into(),
                 pods => format!("{pods} pods are"),
@@ -135,7 +135,7 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
         let words: Vec<&str> = own.facts.iter().map(|fact| &*fact.text).collect();
         own.fate(words.join("; "))
     }));
-    // of forty pods those come first that somebody has to think about
+    // the pods that need attention come first
     plan.fates
         .sort_by_key(|fate| std::cmp::Reverse(fate.weight));
     of_budgets(plan, cx, &go);

@@ -66,7 +66,7 @@ pub(super) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
 
 /// The pods that use it. Finished pods block its deletion too.
 fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
-    cx.needs(plan, Kind::Pod, "pods");
+    let are_pods_read = cx.needs(plan, Kind::Pod, "pods");
     let (ended, live): (Vec<_>, Vec<_>) = cx
         .inventory
         .pods_of_claim(&claim.meta.key)
@@ -103,7 +103,9 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
         );
     }
     if live.is_empty() && ended.is_empty() {
-        plan.fact(Weight::Plain, "no pod uses it");
+        if are_pods_read {
+            plan.fact(Weight::Plain, "no pod uses it");
+        }
         stopped_users(plan, cx, claim);
     } else if is_held && plan.verb == Verb::DeleteClaim {
         let text = "the PVC stays Terminating until no pod uses it, and new pods cannot mount it";
