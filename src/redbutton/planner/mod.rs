@@ -187,7 +187,7 @@ fn check_action(inventory: &Inventory, verb: Verb, object: &Object) -> Result<()
     }
 }
 
-/// How far it reaches, in the words that the Red Button has used from the start.
+/// The scope line of the dialog.
 fn scope(targets: &[Target]) -> String {
     match targets {
         [one] if one.object.key.namespace.is_empty() => format!("resource={}", one.object.short()),

@@ -1,5 +1,4 @@
-//! The question before a command that was typed at the shell: with the damage that the console would
-//! show before the same change, where it knows one.
+//! The confirmation of `redbutton run`, with the same impact as the console's dialog.
 
 use std::{
     io::{BufRead, Write},
@@ -20,15 +19,15 @@ use crate::{
     tui::clean,
 };
 
-/// What is known of the damage.
+/// The impact of a command, as far as it is known.
 pub(super) struct Damage {
-    /// The change that the command comes to.
+    /// The command's plan.
     plan: Option<Plan>,
-    /// Why nothing is known of its damage.
+    /// Why it has no plan.
     aside: String,
 }
 
-/// What the journal keeps of the question.
+/// What the journal keeps of the confirmation.
 #[derive(Default)]
 pub(super) struct Answer {
     /// The command of the plan, which may pin a revision that was not typed.
@@ -37,15 +36,14 @@ pub(super) struct Answer {
     pub objects: Vec<String>,
     /// Impact as it was shown.
     pub plan: Vec<String>,
-    /// What was typed to go on without a backup.
+    /// The typed override of the backup rule.
     pub overridden: String,
 }
 
-/// Works out the damage. Only a command that the console knows as a change of its own has the cluster
-/// read for it.
+/// Works out the impact. The cluster is read only for a command that has a plan.
 ///
 /// # Errors
-/// Why it is not run.
+/// Why the command is not run.
 pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Result<Damage, String> {
     let unknown = |aside: &str| Damage {
         plan: None,
@@ -141,10 +139,10 @@ impl Damage {
     }
 }
 
-/// Asks at the terminal, and gives what was typed. Enter alone is no.
+/// Asks at the terminal and returns the typed text. Enter alone cancels.
 ///
 /// # Errors
-/// Why it is not run, to be read behind "not run"; empty where it was cancelled.
+/// Why the command is not run, worded to follow "not run". Empty if it was cancelled.
 pub(super) fn confirm(judgement: &Judgement, damage: &Damage) -> Result<String, String> {
     if judgement.verdict == Verdict::Destructive {
         complain!("▲ DESTRUCTIVE OPERATION DETECTED\n");
@@ -169,7 +167,7 @@ pub(super) fn confirm(judgement: &Judgement, damage: &Damage) -> Result<String, 
     Ok(wanted)
 }
 
-/// What the command does, as far as it is known.
+/// Prints the impact.
 fn tell(judgement: &Judgement, damage: &Damage) {
     let Some(plan) = &damage.plan else {
         let tier = judgement.tier.as_str();

@@ -1,4 +1,4 @@
-//! Typed commands of `oc`, `kubectl` and `virtctl` that do what the console does too.
+//! Plans typed `oc`, `kubectl` and `virtctl` commands.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::{
     redbutton::{Plan, Refusal, Verb, Weight, planner::plan_typed},
 };
 
-/// The plan of a line; nothing where the console has no such change, or a flag may make another of it.
+/// The plan of a command. `None` if the command or one of its flags is not known.
 pub(super) fn plan_of(
     line: &[String],
     inventory: &Inventory,
@@ -46,8 +46,8 @@ pub(super) fn plan_of(
     }))
 }
 
-/// The plan for those of the objects that are still there to lose something: one that is gone, or on its way,
-/// must not hide what becomes of the others.
+/// Plans for the objects that still exist. One that is gone or terminating must not hide the impact on the
+/// others.
 fn plan_rest(
     inventory: &Inventory,
     profile: &Profile,
@@ -77,7 +77,7 @@ fn plan_rest(
     }
 }
 
-/// What `--force` makes worse.
+/// The additional risk of `--force`.
 const fn of_force(verb: Verb) -> &'static str {
     match verb {
         Verb::Drain => {
@@ -90,7 +90,7 @@ const fn of_force(verb: Verb) -> &'static str {
     }
 }
 
-/// Why a drain is refused as it was typed: it wants a flag for each sort of pods that do not simply move.
+/// Why a drain would fail as typed: the flags that its pods need and that are missing.
 fn refused(typed: &Typed, inventory: &Inventory, node: &ObjectRef) -> Option<String> {
     let drops_scratch = typed.has(DROPS_SCRATCH) || typed.has("--delete-local-data");
     let (mut of_sets, mut with_scratch, mut alone) = (0, 0, 0);

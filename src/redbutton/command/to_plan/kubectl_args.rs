@@ -1,4 +1,4 @@
-//! A typed command of `oc`, `kubectl` or `virtctl` taken apart: what it does, and to what.
+//! Parses an `oc`, `kubectl` or `virtctl` command into an action and its objects.
 
 use super::{resources::Scope, selector::selector};
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
     redbutton::{Verb, planner::impact::ownership::deletes_resources},
 };
 
-/// Switches that change nothing of what a command is done to, or that are looked at here.
+/// Boolean flags that are either neutral or handled here.
 const SWITCHES: [&str; 10] = [
     "--wait",
     "--now",
@@ -15,7 +15,7 @@ const SWITCHES: [&str; 10] = [
     "--ignore-not-found",
     SPARES_SETS,
     DROPS_SCRATCH,
-    // its name of old
+    // the deprecated name
     "--delete-local-data",
     "--all",
     "--all-namespaces",
@@ -37,7 +37,7 @@ const NEUTRAL: [&str; 8] = [
     "--resource-version",
 ];
 
-/// A command taken apart.
+/// A parsed command.
 #[derive(Default)]
 pub(in crate::redbutton::command) struct Typed {
     tool: String,
@@ -45,14 +45,14 @@ pub(in crate::redbutton::command) struct Typed {
     namespace: Option<String>,
     replicas: Option<i32>,
     selector: Option<Selector>,
-    /// What its objects have made stays.
+    /// Dependents are orphaned.
     is_alone: bool,
     /// Switches that are on.
     switches: Vec<String>,
 }
 
 impl Typed {
-    /// `None` where a flag may change what it is done to.
+    /// `None` if an unknown flag may change which objects it affects.
     pub(in crate::redbutton::command) fn read(line: &[String]) -> Option<Self> {
         let (tool, rest) = line.split_first()?;
         let mut typed = Self {
@@ -108,7 +108,7 @@ impl Typed {
         self.switches.iter().any(|one| one == switch)
     }
 
-    /// It is done to all there are, or to those with certain labels.
+    /// Whether it selects its objects with `--all` or a selector.
     pub(super) fn sweeps(&self) -> bool {
         self.has("--all") || self.selector.is_some()
     }

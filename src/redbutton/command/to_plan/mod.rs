@@ -1,4 +1,4 @@
-//! A typed command that does what the console does too: its plan, so that its damage is worked out.
+//! Turns a typed command into a plan, so that it gets the same impact and confirmation.
 
 mod argocd;
 mod kubectl;
@@ -15,11 +15,11 @@ use crate::{
     redbutton::{Plan, Refusal, Weight},
 };
 
-/// The plan of a line that is one command of a tool whose changes the console knows, on objects by name, by
-/// label or all there are. Nothing for every other line.
+/// The plan of a line that is a single known command on objects selected by name, by label or with `--all`.
+/// `None` for any other line.
 ///
 /// # Errors
-/// Why the console would not do it: one of the objects is gone, or held by something else.
+/// The change cannot be planned, for example because the object is gone or locked.
 pub fn as_plan(
     judgement: &Judgement,
     inventory: &Inventory,

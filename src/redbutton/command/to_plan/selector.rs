@@ -1,8 +1,8 @@
-//! Label selectors as they are typed.
+//! Parses label selectors.
 
 use crate::domain::{List, Requirement, Selector, Text};
 
-/// What `-l` takes: `a=b,c!=d,e in (x,y),f,!g`. Nothing where it is not understood.
+/// Parses the argument of `-l`: `a=b,c!=d,e in (x,y),f,!g`. `None` if it is not understood.
 pub(super) fn selector(text: &str) -> Option<Selector> {
     let mut depth = 0;
     let parts = text.split(|letter| {

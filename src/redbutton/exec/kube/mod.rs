@@ -1,5 +1,4 @@
-//! The only client that writes to a cluster. It never retries, and an answer lost on the way is said
-//! to be lost.
+//! The only client that writes to a cluster. It never retries, and reports a lost response as unknown.
 
 mod app_client;
 pub(super) mod app_deletion;
@@ -50,13 +49,13 @@ use request::{KubeCall, spec_patch};
 use revert::Change;
 use wait::Watched;
 
-/// An answer that takes longer is lost.
+/// The time after which a response counts as lost.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// Requests that are on their way at a time.
+/// The most concurrent requests.
 const AT_ONCE: usize = 16;
 const NOT_KUBERNETES: &str = "this action exists only for Proxmox guests";
 
-/// A client that writes.
+/// The client that writes to a Kubernetes cluster.
 pub struct KubeWriter {
     client: kube::Client,
     timeout: Duration,
@@ -66,7 +65,7 @@ pub struct KubeWriter {
 }
 
 impl KubeWriter {
-    /// Connects with the settings of the reading side.
+    /// Connects with the same settings as the reader.
     ///
     /// # Errors
     /// [`ConnectError`].
@@ -80,21 +79,21 @@ impl KubeWriter {
         })
     }
 
-    /// Goes no further once that is asked for.
+    /// Stops when this flag is set.
     #[must_use]
     pub fn until(mut self, stop: Stop) -> Self {
         self.stop = stop;
         self
     }
 
-    /// Another time after which an answer counts as lost.
+    /// Sets the time after which a response counts as lost.
     #[must_use]
     pub const fn with_patience(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
         self
     }
 
-    /// Waits no longer than this for the end of what was taken.
+    /// Limits how long an accepted change is awaited.
     #[must_use]
     pub const fn waiting_at_most(mut self, most: Duration) -> Self {
         self.most = Some(most);
@@ -140,9 +139,9 @@ impl KubeWriter {
             .collect()
     }
 
-    /// Tries a plan without doing it.
+    /// Sends a plan as a server-side dry run.
     pub async fn dry_run(&self, plan: &Plan) -> DryRun {
-        // an application that Argo CD tells of may live in another cluster, and Argo CD does not try it
+        // an Application read through Argo CD's API may live in another cluster
         if matches!(plan.verb, Verb::Delete { .. }) && !plan.apps.instance.is_empty() {
             return DryRun::None;
         }
@@ -167,11 +166,11 @@ impl KubeWriter {
         DryRun::Passed
     }
 
-    /// Does what was confirmed, and tells how far it is. The intent is on the disk before the first
-    /// call.
+    /// Executes a confirmed plan and reports its progress. The intent is journalled before the first
+    /// request.
     ///
     /// # Errors
-    /// When the intent cannot be written: then nothing was done.
+    /// The intent could not be written. Nothing was changed.
     pub async fn execute(
         &self,
         confirmed: Confirmed,
@@ -205,7 +204,7 @@ impl KubeWriter {
         execute_plan(self, plan, on_progress).await
     }
 
-    /// What was done to a target, with what was made of it and how it is now.
+    /// The result for one target: what was created, and the target's state.
     async fn summed_up(
         &self,
         plan: &Plan,

@@ -1,4 +1,4 @@
-//! The requests to a cluster that a plan is made of, each with the preconditions that its API has.
+//! Builds the requests to a cluster, each with the preconditions that its API supports.
 
 use serde_json::{Value, json};
 
@@ -12,7 +12,7 @@ pub(super) const MACHINES: &str = "/apis/subresources.kubevirt.io/v1";
 
 const JSON: &str = "application/json";
 pub(super) const MERGE: &str = "application/merge-patch+json";
-/// A patch as a list of steps (RFC 6902).
+/// The content type of a JSON patch (RFC 6902).
 pub(super) const STEPS: &str = "application/json-patch+json";
 
 /// One request: method, path, content type, body.
@@ -37,7 +37,7 @@ impl KubeCall {
         }
     }
 
-    /// What was made, where the call makes something: its kind, name and identity.
+    /// The object that the request created, if it creates one.
     pub(super) fn made(&self, answer: &Value) -> Option<Target> {
         self.body["metadata"]["generateName"].as_str()?;
         let meta = |field: &str| {
@@ -55,7 +55,7 @@ impl KubeCall {
     }
 }
 
-/// A look at something.
+/// A GET request.
 pub(in crate::redbutton) fn get(path: String) -> KubeCall {
     KubeCall {
         method: "GET",
@@ -65,7 +65,7 @@ pub(in crate::redbutton) fn get(path: String) -> KubeCall {
     }
 }
 
-/// Makes a new object in the namespace of a target.
+/// Creates an object in the target's namespace.
 pub(super) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
     let resource = kind.resource();
     KubeCall {
@@ -79,7 +79,7 @@ pub(super) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
     }
 }
 
-/// The running instance of a machine.
+/// The VMI of a VM.
 pub(super) fn instance_of(machine: &ObjectRef) -> ObjectRef {
     Kind::Vmi.at(&machine.key)
 }
@@ -118,8 +118,8 @@ pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String
     })
 }
 
-/// Asks a pod to go. Only its identity is held against it: while a drain goes on, the versions of its pods
-/// change, and so does that of a pod that keeps crashing.
+/// Evicts a pod. Only the UID is a precondition, because a pod's `resourceVersion` changes during a drain or
+/// a crash loop.
 pub(super) fn evict(pod: &Target) -> KubeCall {
     let key = &pod.object.key;
     KubeCall {
@@ -130,7 +130,7 @@ pub(super) fn evict(pod: &Target) -> KubeCall {
     }
 }
 
-/// A merge patch that names identity and version is refused where either differs.
+/// A merge patch with the UID and the resourceVersion as preconditions.
 fn guarded(target: &Target, mut patch: Value) -> KubeCall {
     patch["metadata"]["uid"] = json!(target.uid);
     patch["metadata"]["resourceVersion"] = json!(target.version);

@@ -1,4 +1,4 @@
-//! What the server took is watched until the world is as it was wanted, for as long as that may take.
+//! Polls an object until an accepted change has completed or timed out.
 
 use std::time::{Duration, Instant};
 
@@ -24,29 +24,29 @@ use crate::{
     },
 };
 
-/// Time between two looks.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(500);
-/// Seconds beyond the time that a pod is given to end.
+/// Extra time after a pod's grace period.
 const GRACE: Duration = Duration::from_secs(30);
-/// Where that time stands: in what is being deleted, and in what a machine is made of.
+/// The grace period of an object that is being deleted, and of a VM.
 const GRACES: [&str; 2] = [
     "/metadata/deletionGracePeriodSeconds",
     "/spec/template/spec/terminationGracePeriodSeconds",
 ];
 
-/// How an object stands on the way.
+/// The progress of a change.
 enum Progress {
     There,
     OnTheWay,
     Lost(String),
-    /// What keeps it from its end; whether that passes by itself is not known.
+    /// Blocked, perhaps only for a time.
     Held(String),
-    /// The same, and it does not pass by itself.
+    /// Blocked until someone intervenes.
     Kept(String),
 }
 
 impl Condition {
-    /// How long it may take.
+    /// The timeout.
     const fn longest(self) -> Duration {
         Duration::from_secs(match self {
             Self::Accepted => 0,
@@ -58,13 +58,13 @@ impl Condition {
     }
 }
 
-/// What is watched, and how it was before the call.
+/// The object that is polled, and its state before the request.
 pub(super) struct Watched {
     wanted: Condition,
     target: Target,
     /// The change that has to hold meanwhile.
     change: Option<Change>,
-    /// Identity of the machine's instance before; empty where none ran.
+    /// The UID of the VM's previous VMI. Empty if it had none.
     instance: String,
     /// The controller that recreates a deleted pod.
     maker: Option<ObjectRef>,
@@ -103,7 +103,7 @@ impl Watched {
 }
 
 impl KubeWriter {
-    /// Identity of a machine's running instance, where a verb makes a new one.
+    /// The UID of a VM's current VMI, if the action replaces it.
     pub(super) async fn instance_before(&self, verb: Verb, target: &Target) -> Option<String> {
         if verb.spec().completion != Completion::Object(Condition::NewVmi) {
             return None;
@@ -114,7 +114,7 @@ impl KubeWriter {
         }
     }
 
-    /// Looks again and again until it is as it was wanted, and tells what changes on the way.
+    /// Polls until the condition holds, and reports each change of state.
     pub(super) async fn watch(&self, watched: &Watched, on_progress: ProgressFn<'_>) -> WaitResult {
         let begun = Instant::now();
         let mut longest = watched.wanted.longest();
@@ -138,7 +138,7 @@ impl KubeWriter {
                 Progress::Lost(why) => return WaitResult::Failed(format!("{why}; {words}")),
                 Progress::Kept(why) => return WaitResult::Held(why),
                 Progress::Held(why) if is_over => return WaitResult::Held(why),
-                // it was to start, and did
+                // a triggered Job only has to start
                 Progress::OnTheWay if is_over && watched.wanted == Condition::JobFinished => {
                     return WaitResult::Reached(words);
                 }
@@ -158,7 +158,7 @@ impl KubeWriter {
         }
     }
 
-    /// How it is now, in words and on the way; and how long its end may take by its own word.
+    /// The object's state as text, its progress, and its own grace period.
     async fn standing(&self, watched: &Watched) -> (String, Progress, Duration) {
         let target = &watched.target;
         let name = target.object.short();
@@ -207,7 +207,7 @@ impl KubeWriter {
         }
         let reached = match watched.wanted {
             Condition::Accepted => true,
-            // whatever else is true of it, it is still there
+            // the object still exists
             Condition::Gone => {
                 let finalizers = status::finalizers(found);
                 return match blockers::keeper(self, &watched.target, found).await {
@@ -261,7 +261,7 @@ impl KubeWriter {
         }
     }
 
-    /// What an object looks like now, however it is.
+    /// Describes an object's current state.
     pub(super) async fn look(&self, target: &Target) -> String {
         let at_once = Watched {
             wanted: Condition::Accepted,
@@ -275,7 +275,7 @@ impl KubeWriter {
 
     async fn state(&self, target: &Target, found: &Value) -> String {
         let state = status::state(&target.object.kind, found);
-        // where a machine runs is known to its instance
+        // only the VMI knows the node
         if &*target.object.kind == Kind::Vm.as_str()
             && state == "is Running"
             && let Response::Ok(found) = self.read(&instance_of(&target.object)).await

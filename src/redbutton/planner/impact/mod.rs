@@ -1,4 +1,4 @@
-//! What a change does to everything around, worked out of the inventory.
+//! Works out the impact of a change from the inventory.
 
 mod argocd;
 mod autoscaler;
@@ -30,12 +30,12 @@ use pvc::of_data;
 
 use std::{collections::BTreeSet, sync::Arc};
 
-/// What a change happens in.
+/// The inputs of the impact.
 #[derive(Clone, Copy)]
 pub(super) struct ImpactContext<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
-    /// All that it is done to at once.
+    /// All targets of the plan.
     pub taken: &'a BTreeSet<&'a Key>,
     pub backups: &'a Backups<'a>,
     /// What is deleted, with all dependents.
@@ -45,7 +45,7 @@ pub(super) struct ImpactContext<'a> {
 }
 
 impl ImpactContext<'_> {
-    /// Says so where a kind is not known, for then silence means nothing.
+    /// Adds a line if a kind was not read completely, and returns whether any of its objects are known.
     fn needs(&self, plan: &mut Plan, kind: Kind, what: &str) -> bool {
         let known = self.inventory.freshness(kind);
         if !known.is_complete() {
@@ -60,7 +60,7 @@ impl ImpactContext<'_> {
     }
 }
 
-/// Adds what a plan does to one of its objects.
+/// Adds the impact on one target.
 pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
     match object {
         Object::Pod(pod) => pod::of_pod(plan, cx, pod),
@@ -109,7 +109,7 @@ pub(super) fn deletes_dependents(verb: Verb, object: &Object) -> bool {
     }
 }
 
-/// Finalizers that clean nothing up: they keep what is in use.
+/// Finalizers that only protect storage in use and clean nothing up.
 const GUARDS: [&str; 2] = [
     "kubernetes.io/pvc-protection",
     "kubernetes.io/pv-protection",
@@ -148,7 +148,7 @@ fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, which
     }
 }
 
-/// Disruption budgets that select pods with these labels.
+/// The PDBs that select pods with these labels.
 fn budgets<'a>(
     cx: &ImpactContext<'a>,
     namespace: &'a str,
@@ -160,7 +160,7 @@ fn budgets<'a>(
         .filter(|budget| budget.selector.matches(labels))
 }
 
-/// Services that send to pods with these labels.
+/// The Services that select pods with these labels.
 fn senders<'a>(
     cx: &ImpactContext<'a>,
     namespace: &'a str,
@@ -170,31 +170,31 @@ fn senders<'a>(
     services.filter(|one| one.selector.iter().next().is_some() && labels.contains(&one.selector))
 }
 
-/// Names of the services that send to pods with these labels.
+/// The names of those Services.
 fn services(cx: &ImpactContext<'_>, namespace: &str, labels: &Labels) -> Vec<String> {
     let all = senders(cx, namespace, labels);
     all.map(|one| one.meta.key.name.to_string()).collect()
 }
 
-/// Who makes a pod anew.
+/// The controller that recreates a pod.
 fn maker(pod: &Pod) -> Option<String> {
     pod.meta
         .controller()
         .map(|owner| format!("{} {}", owner.kind, owner.name))
 }
 
-/// Kind, namespace and name as they are said of an object in a line.
+/// An object's short kind and name.
 fn said(kind: Kind, meta: &Meta) -> String {
     format!("{} {}", kind.short(), meta.key.name)
 }
 
-/// A list of names, the first of many.
+/// A list of names, shortened if it is long.
 fn names(all: &[String]) -> String {
     const MOST: usize = 8;
     told(all, MOST)
 }
 
-/// A sentence about one name, or about several; they stand in place of its `{}`.
+/// The singular or plural sentence, with the names in place of its `{}`.
 fn by_number(all: &[String], one: &str, several: &str) -> String {
     let sentence = if all.len() == 1 { one } else { several };
     sentence.replace("{}", &names(all))

@@ -9,7 +9,7 @@ use crate::{
     redbutton::{Fact, Plan, Verb, Weight},
 };
 
-/// Adds what becomes of a pod and of those who need it.
+/// Adds the impact on a pod and its clients.
 pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     match maker(pod) {
         _ if is_launcher(pod) => of_launcher(plan, cx, pod),
@@ -48,12 +48,12 @@ fn is_shielded(cx: &ImpactContext<'_>, pod: &Pod) -> bool {
     budgets.any(|budget| at_once(budget) < going(cx, budget))
 }
 
-/// Pods that a budget lets go at a time.
+/// How many evictions a PDB allows at a time.
 fn at_once(budget: &DisruptionBudget) -> usize {
     usize::try_from(budget.allowed).unwrap_or(0)
 }
 
-/// Pods of a budget that go with this change.
+/// How many of a PDB's pods this change removes.
 fn going(cx: &ImpactContext<'_>, budget: &DisruptionBudget) -> usize {
     let there = cx.inventory.pods.in_namespace(budget.meta.namespace());
     there
@@ -62,7 +62,7 @@ fn going(cx: &ImpactContext<'_>, budget: &DisruptionBudget) -> usize {
         .count()
 }
 
-/// Who answers nobody any more where no ready pod is left beside those that go.
+/// The Services that have no ready endpoint left after the change.
 fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
     let namespace = pod.meta.namespace();
     let ready = |one: &&Arc<Pod>| one.conditions.as_slice().holds("Ready");
@@ -95,7 +95,7 @@ fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
         ),
     };
     if others().any(|other| is_sibling(&other)) {
-        // in a batch over several workloads the words must say whose
+        // a batch can span several workloads, so the line names the owner
         let unnamed = pod.meta.controller().filter(|_| behind.is_empty());
         let of = unnamed.map_or_else(String::new, |owner| format!(" of {}", owner.name));
         let text = format!("no ready pod{of} is left: {whose} until new ones are up");
@@ -149,17 +149,17 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     }
 }
 
-/// Whether a virtual machine runs in a pod.
+/// Whether a VM runs in a pod.
 fn is_launcher(pod: &Pod) -> bool {
     pod.meta.carries_machine()
 }
 
-/// Whether a pod loses something with itself. Of a machine's pod that is told in other words.
+/// Whether a pod loses emptyDir data. A launcher pod has its own line.
 pub(super) fn loses_scratch(pod: &Pod) -> bool {
     pod.has_scratch() && !is_launcher(pod) && !is_hotplug_pod(pod)
 }
 
-/// Claims that were made for a pod alone.
+/// A pod's generic ephemeral volumes.
 pub(super) fn own_claims(pod: &Pod) -> Option<Fact> {
     let volumes = pod.spec.volumes.iter();
     let own = volumes.filter(|one| matches!(one.source, VolumeSource::Ephemeral { .. }));

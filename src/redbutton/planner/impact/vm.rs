@@ -7,7 +7,7 @@ use crate::{
     redbutton::{Fact, Plan, Verb, Weight, planner::kubevirt},
 };
 
-/// Adds what becomes of a machine, or of a running instance of one.
+/// Adds the impact on a VM or VMI.
 pub(super) fn of_machine(plan: &mut Plan, cx: &ImpactContext<'_>, meta: &Meta, spec: &VmSpec) {
     let Some(effect) = kubevirt::impact(plan.verb) else {
         return;
@@ -40,7 +40,7 @@ pub(super) fn of_machine(plan: &mut Plan, cx: &ImpactContext<'_>, meta: &Meta, s
     }
 }
 
-/// Disks that end with the running instance.
+/// The disks whose data is lost with the VMI.
 fn of_disks(plan: &mut Plan, spec: &VmSpec) {
     let is_lost = |source: &DiskSource| match source {
         DiskSource::Container(_) => true,
@@ -58,7 +58,7 @@ fn of_disks(plan: &mut Plan, spec: &VmSpec) {
     }
 }
 
-/// Who no longer reaches it.
+/// The clients that lose access to it.
 pub(super) fn of_outage(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
     if !instance.addresses.is_empty() {
         let all: Vec<String> = instance.addresses.iter().map(ToString::to_string).collect();
@@ -73,7 +73,7 @@ pub(super) fn of_outage(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi)
     plan.fact(Weight::Unknown, "who else needs what runs in the guest");
 }
 
-/// A guest without an agent hears the power button only.
+/// A guest without an agent is shut down through ACPI only.
 fn of_agent(plan: &mut Plan, instance: Option<&std::sync::Arc<Vmi>>) {
     if instance.is_some_and(|one| !one.conditions.as_slice().holds("AgentConnected")) {
         plan.fact(
@@ -89,7 +89,7 @@ fn launcher<'a>(cx: &ImpactContext<'a>, instance: &'a Vmi) -> Option<&'a Pod> {
     pods.find(|pod| !pod.is_finished() && pod.node.as_ref() == Some(&instance.node))
 }
 
-/// Where it would go, while the other VMs of the plan migrate too.
+/// Its likely target node, given that the plan's other VMs migrate too.
 fn of_move(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
     let Some(pod) = launcher(cx, instance).filter(|_| !cx.inventory.nodes.is_empty()) else {
         let text = format!(
@@ -141,7 +141,7 @@ fn of_target(plan: &mut Plan, forecast: &Forecast, launcher: &Pod) {
     }
 }
 
-/// Why it cannot move.
+/// The condition that says why it cannot migrate.
 fn fixed(instance: &Vmi) -> Option<&Condition> {
     instance
         .conditions

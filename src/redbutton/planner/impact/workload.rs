@@ -1,4 +1,4 @@
-//! What a change of a workload does to its pods and to those who need them.
+//! The impact of a change on a workload's pods and their clients.
 
 use super::{
     ImpactContext, autoscaler, budgets, by_number, cores, counted, names, of_data, said, services,
@@ -10,7 +10,7 @@ use crate::{
     redbutton::{Fact, Plan, Unsaved, Verb, Weight},
 };
 
-/// Adds what becomes of a workload.
+/// Adds the impact on a workload.
 pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
     match plan.verb {
         Verb::Scale(replicas) => of_scale(plan, cx, workload, replicas),
@@ -138,7 +138,7 @@ fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: 
     }
 }
 
-/// What more pods ask for, and what is free before and after.
+/// The requests of the additional pods, and whether they fit.
 fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
     let (cpu, memory) = (
         workload.template.request("cpu").times(i64::from(more)),
@@ -171,7 +171,7 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i
     }
 }
 
-/// Adds what becomes of a CronJob.
+/// Adds the impact on a CronJob.
 pub(super) fn of_cron_job(plan: &mut Plan, job: &CronJob) {
     let schedule = &job.schedule;
     let (weight, text, common) = match plan.verb {
@@ -203,7 +203,7 @@ pub(super) fn of_cron_job(plan: &mut Plan, job: &CronJob) {
     plan.fact(Weight::Plain, goes_on);
 }
 
-/// Adds what becomes of a Job that goes.
+/// Adds the impact of deleting a Job.
 pub(super) fn of_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &Job) {
     let pods: Vec<String> = cx
         .inventory
