@@ -43,7 +43,7 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
     screen.wait("tab to Proceed");
     screen.send("y\u{1b}[200~y\u{1b}[201~");
     screen.proceed();
-    screen.wait_tray("done: deploy/homer/homer wants 2 replicas, 2 of 2 ready");
+    screen.wait_tray("deploy/homer/homer wants 2 replicas, 2 of 2 ready · oc scale");
     screen.send("q");
     let (code, raw) = screen.end();
     assert_eq!(code, 0);
@@ -55,6 +55,7 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
         "{journal}"
     );
     assert!(journal.contains("\"kind\":\"intent\"") && journal.contains("wants 2 replicas"));
+    assert!(journal.contains("\"result\":\"done: "), "{journal}");
 }
 
 #[test]
