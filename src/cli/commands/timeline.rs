@@ -58,8 +58,8 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
         Some(_) => "",
         None => &scene.inventory.identity.context,
     };
-    let deeds = super::journal::deeds(ctx, context);
-    let changes = timeline(&scene.inventory, object.as_ref(), &deeds);
+    let actions = super::journal::actions(ctx, context);
+    let changes = timeline(&scene.inventory, object.as_ref(), &actions);
     let found = object.as_ref().and_then(|_| suspect(&changes));
     match args.output {
         Form::Json => print_json(&changes, found.as_ref()),

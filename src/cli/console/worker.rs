@@ -116,8 +116,9 @@ impl Worker {
             }
             Effect::SwitchContext(name) => self.switch(&name).await,
             Effect::ReadDeeds => {
-                let deeds = crate::cli::commands::journal::deeds(&self.ctx, self.session.context());
-                self.tx.send(Msg::Deeds(deeds)).await.ok();
+                let actions =
+                    crate::cli::commands::journal::actions(&self.ctx, self.session.context());
+                self.tx.send(Msg::Deeds(actions)).await.ok();
             }
             Effect::ReadJournal { about, of } => {
                 let text = crate::cli::commands::journal::told(&self.ctx, of);

@@ -11,13 +11,13 @@ use crossterm::event::{Event, KeyCode};
 const FOLLOWS: Duration = Duration::from_millis(50);
 
 /// The events of a terminal, with what was torn put together again.
-pub(super) struct Mended<R> {
+pub(super) struct EscapeDecoder<R> {
     read: R,
     /// What came after an Esc and was no part of it.
     ahead: Option<Event>,
 }
 
-impl<R: FnMut(Option<Duration>) -> Option<Event>> Mended<R> {
+impl<R: FnMut(Option<Duration>) -> Option<Event>> EscapeDecoder<R> {
     /// `read` gives the next event if it comes within a time; without one it waits, and `None` is the end.
     pub(crate) const fn of(read: R) -> Self {
         Self { read, ahead: None }
@@ -41,7 +41,7 @@ impl<R: FnMut(Option<Duration>) -> Option<Event>> Mended<R> {
     }
 }
 
-impl<R: FnMut(Option<Duration>) -> Option<Event>> Iterator for Mended<R> {
+impl<R: FnMut(Option<Duration>) -> Option<Event>> Iterator for EscapeDecoder<R> {
     type Item = Event;
 
     fn next(&mut self) -> Option<Event> {
@@ -97,7 +97,9 @@ mod tests {
             };
             Some(Event::Key(key.into()))
         };
-        Mended::of(read).filter_map(|event| code(&event)).collect()
+        EscapeDecoder::of(read)
+            .filter_map(|event| code(&event))
+            .collect()
     }
 
     #[test]

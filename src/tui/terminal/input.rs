@@ -9,7 +9,7 @@ use crossterm::event::{self, Event};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use tokio::sync::mpsc;
 
-use super::escape_sequence::Mended;
+use super::escape_sequence::EscapeDecoder;
 
 /// Events that may wait for the screen; more make the reader wait.
 const QUEUE: usize = 64;
@@ -26,7 +26,7 @@ impl Terminal {
         std::thread::Builder::new()
             .name("input".into())
             .spawn(move || {
-                for event in Mended::of(read) {
+                for event in EscapeDecoder::of(read) {
                     if tx.blocking_send(event).is_err() {
                         return;
                     }

@@ -80,7 +80,7 @@ fn outcomes(entries: &[Record]) -> BTreeMap<&str, &Record> {
 /// What was done from here to the objects of a context, for the timeline; to all there are where it has no
 /// name.
 #[must_use]
-pub fn deeds(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
+pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     // a journal that cannot be read has commands of its own that say so
     let journal = of(ctx);
     let entries = journal.entries().unwrap_or_default();
@@ -264,8 +264,8 @@ mod tests {
         };
         of(&ctx).append(&intent).unwrap();
         let told = |context: &str| {
-            let deeds = deeds(&ctx, context);
-            let names = deeds.iter().map(|one| one.object.key.name.to_string());
+            let actions = actions(&ctx, context);
+            let names = actions.iter().map(|one| one.object.key.name.to_string());
             names.collect::<Vec<_>>()
         };
         assert_eq!(told("home"), ["plex", "210", "media"]);

@@ -27,7 +27,7 @@ use crate::{
 };
 use events::Told;
 use frames::Frames;
-use stall::{Doubt, Omen};
+use stall::{StallDetector, StallEvent};
 
 /// First wait between two tries; doubled each time.
 const FIRST_WAIT: Duration = Duration::from_millis(250);
@@ -289,11 +289,11 @@ impl Watcher {
         let getter = self.getter.clone();
         let opening = getter.open(&path, accept);
         tokio::pin!(opening);
-        let mut doubt = Doubt::new(Some(state.patience));
+        let mut detector = StallDetector::new(Some(state.patience));
         let opened = loop {
             tokio::select! {
                 opened = &mut opening => break opened,
-                omen = doubt.omen(&mut self.health) => self.heed(state, omen).await?,
+                stall = detector.next_event(&mut self.health) => self.heed(state, stall).await?,
             }
         };
         match opened {
@@ -314,14 +314,14 @@ impl Watcher {
         );
         self.health.mark_unchanged();
         // to go on from a version costs nothing
-        let mut doubt = Doubt::new(stream.then_some(state.patience));
+        let mut detector = StallDetector::new(stream.then_some(state.patience));
         let quiet = tokio::time::sleep(QUIET);
         tokio::pin!(quiet);
         loop {
             let part = tokio::select! {
                 part = body.frame() => part,
-                omen = doubt.omen(&mut self.health) => {
-                    self.heed(state, omen).await?;
+                stall = detector.next_event(&mut self.health) => {
+                    self.heed(state, stall).await?;
                     continue;
                 }
                 () = &mut quiet, if told.unproven => {
@@ -343,7 +343,7 @@ impl Watcher {
                 told.streamed += part.len();
             }
             self.take(state, &mut told, &part).await?;
-            if doubt.dispel() && state.listed {
+            if detector.reset() && state.listed {
                 self.say_live(state).await?;
             }
             if told.streamed > LONG && state.listed {
@@ -353,31 +353,31 @@ impl Watcher {
     }
 
     /// Goes by what is heard of the server while a request is open.
-    async fn heed(&self, state: &mut State, omen: Omen) -> Result<(), End> {
-        if let Omen::Silent(why) = &omen {
+    async fn heed(&self, state: &mut State, stall: StallEvent) -> Result<(), End> {
+        if let StallEvent::Silent(why) = &stall {
             let why = ReadError::Transport(why.clone());
             return match self.say_stale(state, &why, state.patience).await {
                 true => Ok(()),
                 false => Err(End::Unheard),
             };
         }
-        if omen == Omen::Unanswered {
+        if stall == StallEvent::Unanswered {
             state.patience = (state.patience * 2).min(LONGEST_PATIENCE);
         }
-        end_of(omen).map_or(Ok(()), Err)
+        end_of(stall).map_or(Ok(()), Err)
     }
 }
 
-/// What an omen means for following; none where it goes on.
-fn end_of(omen: Omen) -> Option<End> {
-    match omen {
-        Omen::Lost(why) => Some(End::Failed(why)),
-        Omen::Unanswered => {
+/// How a stall event ends the watch. `None` if the watch continues.
+fn end_of(stall: StallEvent) -> Option<End> {
+    match stall {
+        StallEvent::Lost(why) => Some(End::Failed(why)),
+        StallEvent::Unanswered => {
             let why = "the server answers others, and not this request";
             Some(End::Failed(ReadError::Transport(why.into())))
         }
-        Omen::Back => Some(End::Again),
-        Omen::Over => Some(End::Unheard),
-        Omen::Silent(_) => None,
+        StallEvent::Back => Some(End::Again),
+        StallEvent::Over => Some(End::Unheard),
+        StallEvent::Silent(_) => None,
     }
 }

@@ -1,6 +1,6 @@
 //! Lists page by page, where the server cannot stream them.
 
-use super::{End, State, Watcher, end_of, stall::Doubt};
+use super::{End, State, Watcher, end_of, stall::StallDetector};
 use crate::{
     domain::Freshness,
     inventory::{Change, Update},
@@ -18,10 +18,10 @@ impl Watcher {
     /// Reads a list, as long as that is worth waiting for.
     pub(super) async fn list(&self, state: &mut State) -> Result<(), End> {
         let mut health = self.health.clone();
-        let mut doubt = Doubt::new(Some(state.patience));
+        let mut detector = StallDetector::new(Some(state.patience));
         let lost = async {
             loop {
-                if let Some(end) = end_of(doubt.omen(&mut health).await) {
+                if let Some(end) = end_of(detector.next_event(&mut health).await) {
                     return end;
                 }
             }

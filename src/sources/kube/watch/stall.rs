@@ -13,7 +13,7 @@ use crate::{
 
 /// What a change of the server's health means for an open request.
 #[derive(Debug, PartialEq)]
-pub(in crate::sources::kube) enum Omen {
+pub(in crate::sources::kube) enum StallEvent {
     /// Nobody will answer it any more.
     Lost(ReadError),
     /// The server says nothing to anybody; the request may be answered yet.
@@ -27,14 +27,14 @@ pub(in crate::sources::kube) enum Omen {
 }
 
 /// Doubts about one open request.
-pub(super) struct Doubt {
+pub(super) struct StallDetector {
     /// So long it is waited for once the server speaks again; `None` where asking anew costs little.
     patience: Option<Duration>,
     silent: bool,
     is_back: bool,
 }
 
-impl Doubt {
+impl StallDetector {
     pub(in crate::sources::kube) const fn new(patience: Option<Duration>) -> Self {
         Self {
             patience,
@@ -44,13 +44,13 @@ impl Doubt {
     }
 
     /// It was heard of: says whether that had been in doubt.
-    pub(super) const fn dispel(&mut self) -> bool {
+    pub(super) const fn reset(&mut self) -> bool {
         self.is_back = false;
         std::mem::replace(&mut self.silent, false)
     }
 
-    /// Waits for the next omen. May be dropped and called again.
-    pub(super) async fn omen(&mut self, health: &mut watch::Receiver<Health>) -> Omen {
+    /// Waits for the next stall event. May be dropped and called again.
+    pub(super) async fn next_event(&mut self, health: &mut watch::Receiver<Health>) -> StallEvent {
         loop {
             let changed = match self.patience.filter(|_| self.is_back) {
                 Some(patience) => tokio::time::timeout(patience, health.changed()).await,
@@ -58,22 +58,22 @@ impl Doubt {
             };
             match changed {
                 Ok(Ok(())) => {}
-                Ok(Err(_)) => return Omen::Over,
-                Err(_) => return Omen::Unanswered,
+                Ok(Err(_)) => return StallEvent::Over,
+                Err(_) => return StallEvent::Unanswered,
             }
             match &*health.borrow_and_update() {
-                Health::Down(why, _) => return Omen::Lost(ReadError::Transport(why.clone())),
+                Health::Down(why, _) => return StallEvent::Lost(ReadError::Transport(why.clone())),
                 Health::Silent(why, _) => {
                     self.is_back = false;
                     if !std::mem::replace(&mut self.silent, true) {
-                        return Omen::Silent(why.clone());
+                        return StallEvent::Silent(why.clone());
                     }
                 }
                 Health::Up | Health::Busy if self.silent => {
                     self.silent = false;
                     self.is_back = true;
                     if self.patience.is_none() {
-                        return Omen::Back;
+                        return StallEvent::Back;
                     }
                 }
                 Health::Unknown | Health::Up | Health::Busy => {}
@@ -95,27 +95,39 @@ mod tests {
     #[tokio::test]
     async fn a_silent_server_is_waited_for_and_one_that_refuses_is_not() {
         let (tx, mut rx) = watch::channel(Health::Up);
-        let mut doubt = Doubt::new(None);
+        let mut detector = StallDetector::new(None);
         tx.send_replace(silent());
-        assert_eq!(doubt.omen(&mut rx).await, Omen::Silent("quiet".into()));
+        assert_eq!(
+            detector.next_event(&mut rx).await,
+            StallEvent::Silent("quiet".into())
+        );
         tx.send_replace(Health::Up);
-        assert_eq!(doubt.omen(&mut rx).await, Omen::Back);
+        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Back);
         tx.send_replace(Health::Down("refused".into(), None));
-        assert!(matches!(doubt.omen(&mut rx).await, Omen::Lost(_)));
+        assert!(matches!(
+            detector.next_event(&mut rx).await,
+            StallEvent::Lost(_)
+        ));
         drop(tx);
-        assert_eq!(doubt.omen(&mut rx).await, Omen::Over);
+        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Over);
     }
 
     #[tokio::test]
     async fn what_costs_much_is_given_time_after_the_silence() {
         let (tx, mut rx) = watch::channel(Health::Up);
-        let mut doubt = Doubt::new(Some(SOON));
+        let mut detector = StallDetector::new(Some(SOON));
         tx.send_replace(silent());
-        assert_eq!(doubt.omen(&mut rx).await, Omen::Silent("quiet".into()));
-        assert!(doubt.dispel(), "it was in doubt");
+        assert_eq!(
+            detector.next_event(&mut rx).await,
+            StallEvent::Silent("quiet".into())
+        );
+        assert!(detector.reset(), "it was in doubt");
         tx.send_replace(silent());
-        assert_eq!(doubt.omen(&mut rx).await, Omen::Silent("quiet".into()));
+        assert_eq!(
+            detector.next_event(&mut rx).await,
+            StallEvent::Silent("quiet".into())
+        );
         tx.send_replace(Health::Up);
-        assert_eq!(doubt.omen(&mut rx).await, Omen::Unanswered);
+        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Unanswered);
     }
 }
