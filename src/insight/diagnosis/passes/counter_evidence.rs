@@ -1,4 +1,4 @@
-//! Evidence against a cause: something works that would not if the cause were right.
+//! Counter-evidence: something works that would fail if a suspected cause were right.
 
 use crate::{
     domain::{Conditions, Pod},
@@ -12,10 +12,10 @@ use crate::{
     },
 };
 
-/// What is left of the confidence of a cause that something speaks against.
+/// Factor applied to the confidence of a cause that has counter-evidence.
 const LEFT: f64 = 0.85;
 
-/// Checks each finding against what would refute it.
+/// Looks for counter-evidence to each finding and lowers the confidence of those that have some.
 pub(crate) fn weigh(cx: &mut Context<'_>) {
     let objections: Vec<_> = cx
         .findings
@@ -25,7 +25,7 @@ pub(crate) fn weigh(cx: &mut Context<'_>) {
     for (found, objection) in cx.findings.iter_mut().zip(objections) {
         let Some(objection) = objection else { continue };
         found.confidence *= LEFT;
-        // right after the best evidence, where it is seen without scrolling
+        // Insert it right after the best evidence, where it is visible without scrolling.
         let at = found.evidence.len().min(1);
         found.evidence.insert(
             at,
@@ -59,7 +59,7 @@ fn objection(cx: &Context<'_>, found: &Finding) -> Option<Evidence> {
     }
 }
 
-/// A PVC of the same class that was made later, and for which the provisioner made a volume.
+/// Finds a newer PVC of the same StorageClass that was provisioned successfully.
 fn younger_claim(cx: &Context<'_>) -> Option<Evidence> {
     let stuck = cx.pending_claims().next()?;
     let (class, since) = (stuck.class_name()?, stuck.meta.created.time()?);
@@ -69,11 +69,11 @@ fn younger_claim(cx: &Context<'_>) -> Option<Evidence> {
             && one.meta.created.time() > Some(since)
             && one.provisioner().is_some()
     })?;
-    let words = format!("Bound, though made later and of class {class} too");
+    let words = format!("Bound, although created later with the same StorageClass {class}");
     Some(field(&served.reference(), "status.phase", words))
 }
 
-/// A pod of the same template that was made later and is ready. An older one says nothing: it may have read
+/// Finds a newer, ready pod from the same template. An older pod proves nothing: it may have read
 /// its configuration before that was broken.
 fn younger_replica(cx: &Context<'_>, pod: &Pod) -> Option<Evidence> {
     let set = pod
@@ -89,11 +89,11 @@ fn younger_replica(cx: &Context<'_>, pod: &Pod) -> Option<Evidence> {
             && one.restarts() == 0
             && one.conditions.as_slice().holds("Ready")
     })?;
-    let words = "True, though made later of the same template";
+    let words = "True, although created later from the same template";
     Some(field(&well.reference(), "status.conditions[Ready]", words))
 }
 
-/// The kernel's word that it was no probe which ended a container last.
+/// Returns evidence that the container was last terminated by the OOM killer, not by a probe.
 fn killed_for_memory(pod: &Pod, container: &str) -> Option<Evidence> {
     let end = log_tail::ended(pod.status_of(container)?)?;
     let path = format!("status.containerStatuses[{container}].lastState.terminated.reason");

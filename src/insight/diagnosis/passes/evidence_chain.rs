@@ -1,5 +1,5 @@
-//! Evidence from the objects between a subject and its likeliest cause. It shows the way from the symptom to
-//! the fix, and makes no cause likelier.
+//! Evidence from the objects between a subject and its most likely cause. It shows the path from
+//! the symptom to the fix and does not change any confidence.
 
 use std::sync::Arc;
 
@@ -24,15 +24,15 @@ use crate::{
     },
 };
 
-/// Pieces that a trail may have.
+/// Maximum number of evidence items to add to a cause.
 const MOST: usize = 12;
-/// Pieces of one object.
+/// Maximum number of evidence items from one object.
 const MOST_OF_ONE: usize = 8;
-/// Lines of a log that are quoted of a container.
+/// Number of log lines to quote per container.
 const LAST_WORDS: usize = 3;
-/// The exit code of a process that was killed, mostly for its memory.
+/// Exit code of a process that received SIGKILL, usually from the OOM killer.
 const KILLED: i32 = 137;
-/// Events that only tell the usual course of things.
+/// Reasons of events that only report normal operation.
 const ROUTINE: [&str; 14] = [
     "RegisteredNode",
     "BackOff",
@@ -49,13 +49,13 @@ const ROUTINE: [&str; 14] = [
     "ProvisioningSucceeded",
     "OperationStarted",
 ];
-/// Events that are quoted of one object, each of another reason.
+/// Maximum number of events to quote per object, each with a different reason.
 const MOST_EVENTS: usize = 3;
 
-/// Parts of an application that are quoted.
+/// Maximum number of an Application's resources to quote.
 const MOST_PARTS: usize = 2;
 
-/// Adds the trail to a cause.
+/// Adds evidence from the subject and the related objects to a cause.
 pub(crate) fn complete(cx: &Context<'_>, subject: &ObjectRef, cause: &mut Cause) {
     let mut places = vec![subject.clone(), cause.object.clone()];
     places.extend(cause.evidence.iter().map(|one| one.object.clone()));
@@ -80,7 +80,7 @@ pub(crate) fn complete(cx: &Context<'_>, subject: &ObjectRef, cause: &mut Cause)
     cause.evidence = distinct(std::mem::take(&mut cause.evidence));
 }
 
-/// The service that the telling line of a log speaks of: what refused may have written why.
+/// Returns the Service that the cause's log line names. The server may have logged why it refused.
 fn other_side(cx: &Context<'_>, subject: &ObjectRef, cause: &Cause) -> Option<ObjectRef> {
     let refused = ["auth", "dependency"]
         .iter()
@@ -93,7 +93,7 @@ fn other_side(cx: &Context<'_>, subject: &ObjectRef, cause: &Cause) -> Option<Ob
     Some(service.reference())
 }
 
-/// What an object, or the pods that it made, say is wrong.
+/// Returns the problems reported by an object or by the pods that it owns.
 fn said_by(cx: &Context<'_>, place: &ObjectRef) -> Vec<Evidence> {
     let Some(object) = cx.inventory().object(place) else {
         return Vec::new();
@@ -117,7 +117,7 @@ fn said_by(cx: &Context<'_>, place: &ObjectRef) -> Vec<Evidence> {
         Object::Workload(one) => pods_of(cx, one),
         _ => (cx.inventory().pods_owned_by(&object.meta().uid).cloned()).collect(),
     };
-    // the newest is the one that is to work now, and what holds it is said by its events
+    // The newest pod is the one that should be working now, and its events show what blocks it.
     let sick = made
         .iter()
         .filter(|one| !matches!(pod_stage::stage(cx, one), Stage::Well));
@@ -128,7 +128,7 @@ fn said_by(cx: &Context<'_>, place: &ObjectRef) -> Vec<Evidence> {
     said
 }
 
-/// Who else uses the PVCs of a pod that are to go.
+/// Returns evidence of the other pods that use this pod's terminating PVCs.
 fn kept(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     let claims = one
         .claims()
@@ -144,7 +144,7 @@ fn kept(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
         .collect()
 }
 
-/// What the pods behind a service say, those first that are unhealthy.
+/// Returns evidence from one of the pods behind a Service, preferring an unhealthy one.
 fn behind(cx: &Context<'_>, service: &Key) -> Vec<Evidence> {
     let mut pods = workloads::pods_behind(cx, service);
     pods.sort_by_key(|one| matches!(pod_stage::stage(cx, one), Stage::Well));
@@ -155,7 +155,7 @@ fn behind(cx: &Context<'_>, service: &Key) -> Vec<Evidence> {
     if !said.is_empty() {
         return said;
     }
-    // ready, and yet it may have written why it was not a moment ago
+    // The pod is ready, but its log may show why it was not a moment ago.
     let statuses = one.all_statuses();
     let words = statuses.flat_map(|status| log_tail::last_lines(cx, one, status));
     words
@@ -164,8 +164,8 @@ fn behind(cx: &Context<'_>, service: &Key) -> Vec<Evidence> {
         .collect()
 }
 
-/// How KubeVirt calls the state of a VM that does not run, what it waits for, and who else has its
-/// disks.
+/// Returns evidence for a VM that is not running: its KubeVirt status, its pending PVCs and the
+/// other pods that use its disks.
 fn of_machine(cx: &Context<'_>, vmi: &Vmi) -> Vec<Evidence> {
     if &*vmi.phase == "Running" {
         return Vec::new();
@@ -189,7 +189,7 @@ fn of_machine(cx: &Context<'_>, vmi: &Vmi) -> Vec<Evidence> {
     state.into_iter().chain(disks).collect()
 }
 
-/// What is said of the PVCs that a pod waits for.
+/// Returns evidence about the pending PVCs of a pod.
 fn unbound(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     let claims = one
         .claims()
@@ -205,7 +205,7 @@ fn unbound(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
         .collect()
 }
 
-/// How the containers of a pod stand that are unhealthy, and their last words.
+/// Returns the state and the last log lines of a pod's unhealthy containers.
 fn of_pod(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     let object = one.reference();
     let mut said = Vec::new();
@@ -249,13 +249,13 @@ fn of_pod(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
     said
 }
 
-/// Whether a container is not ready, as far as it ought to be, or ended badly.
+/// Whether a container is not ready and has not exited successfully.
 fn is_ill(status: &ContainerStatus) -> bool {
     let ended_well = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0);
     !status.ready && !ended_well
 }
 
-/// What Argo CD says of an application: its errors, and an operation that failed.
+/// Returns an Application's conditions, its failed operation and its unhealthy resources.
 fn of_app(app: &App, place: &ObjectRef) -> Vec<Evidence> {
     let errors = app.conditions.iter().map(|one| {
         let path = format!("status.conditions[{}]", one.kind);
@@ -280,7 +280,7 @@ fn of_app(app: &App, place: &ObjectRef) -> Vec<Evidence> {
         .collect()
 }
 
-/// The conditions of an object that has them and no rule of its own here.
+/// Returns an object's conditions, for the kinds whose conditions are not handled separately here.
 fn conditions(object: &Object) -> &[Condition] {
     match object {
         Object::Vm(one) => &one.conditions,
@@ -295,7 +295,7 @@ fn conditions(object: &Object) -> &[Condition] {
     }
 }
 
-/// Conditions that say in words what is wrong.
+/// Returns the conditions that report a problem and have a message.
 fn complaints<'a>(
     all: &'a [Condition],
     place: &'a ObjectRef,
@@ -309,7 +309,7 @@ fn complaints<'a>(
         })
 }
 
-/// What a PVC asks for, and why no node takes the pod that wants it.
+/// Returns the StorageClass and PV that a PVC requests, and why its pod cannot be scheduled.
 fn of_claim(cx: &Context<'_>, claim: &Claim, place: &ObjectRef) -> Vec<Evidence> {
     let class = claim.class_name().map_or("", |name| name);
     let mut users = cx.inventory().pods_of_claim(&claim.meta.key);
@@ -325,8 +325,8 @@ fn of_claim(cx: &Context<'_>, claim: &Claim, place: &ObjectRef) -> Vec<Evidence>
         .collect()
 }
 
-/// The newest telling events about an object, warnings first, one of each reason, and none that a
-/// success took back.
+/// Returns the newest relevant events of an object: warnings first, one per reason, and none that a
+/// later success superseded.
 fn events(cx: &Context<'_>, object: &Object, place: &ObjectRef) -> Vec<Evidence> {
     let events = cx.inventory().events_about(&place.kind, object.meta());
     let mut reasons = Vec::new();

@@ -1,4 +1,4 @@
-//! Passes that run after the rules, over everything that they found.
+//! Passes that run over all findings after the rules.
 
 pub(crate) mod class_capacity;
 pub(crate) mod counter_evidence;

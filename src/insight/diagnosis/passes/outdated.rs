@@ -1,4 +1,5 @@
-//! Checks old complaints against the present: an object that an event calls missing may exist by now.
+//! Checks old errors against the current state: an object that an event reports as missing may
+//! exist by now.
 
 use crate::{
     domain::ObjectRef,
@@ -8,7 +9,7 @@ use crate::{
     },
 };
 
-/// Causes that name a missing object of a kind that has no struct of its own, or of the whole cluster.
+/// Causes that name a missing object whose kind has no struct of its own or is cluster-scoped.
 const OTHERS: [(&str, &str, &str); 3] = [
     ("serviceaccount-missing", "ServiceAccount", "account"),
     ("priorityclass-missing", "PriorityClass", "class"),
@@ -45,7 +46,7 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
             };
             cx.pass(
                 format!("{object} exists"),
-                "an earlier event says that it did not",
+                "an earlier event reported it as missing",
             );
             cx.report(
                 "missing-object-exists-now",

@@ -1,5 +1,5 @@
-//! Follows a cause to the component behind it: a registry, a Git server, a storage cluster, a CSI driver, a
-//! network or device plugin.
+//! Follows a cause to the upstream component: a registry, a Git server, a storage cluster, a CSI
+//! driver, or a network or device plugin.
 
 use std::sync::{Arc, LazyLock};
 
@@ -23,23 +23,23 @@ use crate::{
     },
 };
 
-/// Words of the cause and of its evidence that are followed.
+/// Maximum number of evidence quotes to follow.
 const MOST: usize = 12;
-/// How sure a cause is behind which another one must stand that was not found.
+/// Confidence cap for a cause that must have a deeper cause which was not found.
 const UNSEEN: f64 = 0.7;
-/// The plugin that a sandbox names: `type="cilium-cni"`.
+/// Matches the CNI plugin in a sandbox error: `type="cilium-cni"`.
 static PLUGIN: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"plugin type="([a-z]+)"#).ok());
-/// The device that no node has enough of: `Insufficient gpu.intel.com/i915`.
+/// Matches the device that no node has enough of: `Insufficient gpu.intel.com/i915`.
 static DEVICE: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"Insufficient ([\w.-]+/[\w.-]+)").ok());
 
-/// The kind that the cluster does not know.
+/// Matches the kind that the API server does not serve.
 static KIND: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r#""(\w+)" CRD|no matches for kind "(\w+)"|could not find [\w.]+/(\w+)"#).ok()
 });
 
-/// Looks behind all that is blamed so far, for a subject in this namespace.
+/// Looks for upstream causes of all findings so far, for a subject in `namespace`.
 pub(crate) fn follow(cx: &mut Context<'_>, namespace: &str) {
     let blamed = cx.findings.iter().filter(|found| !found.symptom);
     let told: Vec<(Text, String, Option<Text>)> = blamed
@@ -69,13 +69,13 @@ pub(crate) fn follow(cx: &mut Context<'_>, namespace: &str) {
             silent = service_dependency::behind(cx, namespace, &quote);
         }
         if !cx.demote_if_deeper(&cause, before) && silent {
-            // why nobody answers is the cause, and cannot be seen
+            // The real cause is why the service does not respond, and that is not visible.
             cx.cap_confidence(&cause, UNSEEN);
         }
     }
 }
 
-/// The pods of a node that set up the network of the others.
+/// Examines the unhealthy network plugin pods on a node.
 fn network(cx: &mut Context<'_>, cause: &str, quote: &str, node: Option<&str>) {
     let named = PLUGIN.as_ref().and_then(|one| one.captures(quote));
     let name = named.as_ref().map_or("", |found| &found[1]);
@@ -97,7 +97,8 @@ fn network(cx: &mut Context<'_>, cause: &str, quote: &str, node: Option<&str>) {
         cx.descend(&one.reference(), |cx| {
             pod::examine(cx, &one);
         });
-        // whom it does not reach is not known: that it does not work is what can be said
+        // It is not known which dependency the plugin cannot reach, only that the plugin is
+        // failing.
         let unknown = cx.findings[before..].iter_mut();
         for found in unknown.filter(|found| found.object == one.reference()) {
             if &*found.cause == "dependency-refused" {
@@ -109,7 +110,7 @@ fn network(cx: &mut Context<'_>, cause: &str, quote: &str, node: Option<&str>) {
     }
 }
 
-/// The workload that offers a device to the nodes: a plugin whose name or image shares a word with it.
+/// Examines the device plugin: a DaemonSet whose name or image shares a word with the device name.
 fn device(cx: &mut Context<'_>, quote: &str) {
     let named = DEVICE.as_ref().and_then(|one| one.captures(quote));
     let Some(device) = named.map(|found| found[1].to_owned()) else {
@@ -137,14 +138,14 @@ fn device(cx: &mut Context<'_>, quote: &str) {
     }
 }
 
-/// What the containers of a pod that are not ready said last.
+/// Returns the last log lines of a pod's containers that are not ready.
 fn complaints(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
     let ill = pod.all_statuses().filter(|status| !status.ready);
     let words = ill.flat_map(|status| log_tail::last_lines(cx, pod, status));
     words.take(2).map(|signal| signal.evidence()).collect()
 }
 
-/// The application that was to bring the definition of a kind.
+/// Examines the Application that should have installed a missing CRD.
 fn definition(cx: &mut Context<'_>, quote: &str) {
     let named = KIND.as_ref().and_then(|one| one.captures(quote));
     let kind = named.and_then(|found| {
@@ -172,7 +173,7 @@ fn definition(cx: &mut Context<'_>, quote: &str) {
     }
 }
 
-/// Examines the failing pods of a component, known by a word in their name or namespace.
+/// Examines the failing pods of a component, identified by a keyword in their name or namespace.
 pub(crate) fn failing_pods_of(cx: &mut Context<'_>, words: &[&str]) {
     cx.depends_on_cluster();
     let inventory = cx.inventory();
@@ -189,7 +190,8 @@ pub(crate) fn failing_pods_of(cx: &mut Context<'_>, words: &[&str]) {
     }
 }
 
-/// From a PVC that Ceph's driver cannot provision or mount to the CephCluster, where that reports a problem.
+/// Follows a PVC that the Ceph driver cannot provision or mount to the CephCluster, if that reports
+/// a problem.
 pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
     const AT_THE_DRIVER: [&str; 4] = [
         "provision",
@@ -242,7 +244,8 @@ pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
     }
 }
 
-/// LVMS offers no space where it failed to set its volume group up: that failure is the cause.
+/// LVMS reports no free space if it failed to set up its volume group. That failure is the real
+/// cause.
 fn lvms_cluster(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
     let on_lvms = cx
@@ -263,7 +266,8 @@ fn lvms_cluster(cx: &mut Context<'_>) {
     }
 }
 
-/// What is wrong between a CSI driver and its backend is fixed at the driver, once for all its PVCs.
+/// Attributes problems between a CSI driver and its backend to the driver, where one fix covers all
+/// its PVCs.
 pub(crate) fn driver(cx: &mut Context<'_>) {
     const AT_THE_DRIVER: [&str; 3] = [
         "provisioner-auth",

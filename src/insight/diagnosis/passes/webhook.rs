@@ -7,7 +7,7 @@ use crate::{
     insight::diagnosis::{engine::context::Context, lookup::workloads, rules::workload},
 };
 
-/// From the webhooks that are blamed so far to the workloads that should answer.
+/// Follows the unavailable webhooks found so far to the workloads that serve them.
 pub(crate) fn follow(cx: &mut Context<'_>) {
     to_configuration(cx);
     let blamed: Vec<(String, String)> = cx
@@ -31,7 +31,7 @@ pub(crate) fn follow(cx: &mut Context<'_>) {
     }
 }
 
-/// Checks whether the workload of a webhook answers, and into it where not.
+/// Checks whether a webhook's workload has a ready pod, and examines the workload if it has none.
 fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
     let object = one.reference();
     let name = object.short();
@@ -52,8 +52,8 @@ fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
     cx.demote_if_deeper("webhook-unavailable", before);
 }
 
-/// A webhook that does not lead to a Service, or is not trusted, is fixed at its configuration, once for
-/// everything that it blocks.
+/// Attributes a missing webhook Service or an untrusted certificate to the webhook configuration,
+/// where one fix covers everything that it blocks.
 fn to_configuration(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
     for found in cx.findings.iter_mut().filter(|found| {

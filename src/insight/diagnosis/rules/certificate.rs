@@ -70,7 +70,8 @@ fn has_error(one: &Custom) -> bool {
     })
 }
 
-/// The status field and a description, if the certificate has expired or its renewal is overdue.
+/// Returns the status field and a description if the certificate has expired or its renewal is
+/// overdue.
 pub(crate) fn end(cx: &Context<'_>, object: &Custom) -> Option<(String, String)> {
     let (date, description) = match lapse(object, cx.case.now)? {
         Lapse::Expired(ended) => ("notAfter", format!("expired {} ago", span(cx.age(ended)))),
@@ -132,7 +133,7 @@ fn challenge(cx: &mut Context<'_>, one: &Custom) {
     }
 }
 
-/// Requests, orders and challenges of a certificate.
+/// Returns the CertificateRequests, Orders and Challenges of a Certificate.
 fn children(cx: &Context<'_>, object: &Custom) -> Vec<Arc<Custom>> {
     let inventory = cx.inventory();
     let namespace = &object.meta.key.namespace;
@@ -155,7 +156,7 @@ fn is_named_after(one: &Custom, object: &Custom) -> bool {
         .is_some_and(|rest| rest.chars().all(|c| c.is_ascii_digit() || c == '-'))
 }
 
-/// Whether `above` is an owner of the object, at most three levels up.
+/// Whether `ancestor` is an owner of `child`, at most three levels up.
 fn is_owned_by(cx: &Context<'_>, one: &Custom, above: &Custom) -> bool {
     let mut owner = one.meta.owners.first().cloned();
     for _ in 0..3 {

@@ -9,10 +9,10 @@ use crate::{
     },
 };
 
-/// Pods of one operator that are examined.
+/// Maximum number of pods to examine per operator.
 const MOST_PODS: usize = 4;
 
-/// Examines the pods that are unhealthy in the namespaces an operator speaks of.
+/// Examines the unhealthy pods in an operator's related namespaces.
 pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
     let namespaces: Vec<&str> = operator
         .list("status.relatedObjects")

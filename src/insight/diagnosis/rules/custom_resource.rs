@@ -1,4 +1,5 @@
-//! Objects of any kind without a rule of its own, judged by their status and followed to what they depend on.
+//! Generic rule for kinds that have no rule of their own: judges an object by its status and
+//! follows its dependencies.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ use crate::{
     },
 };
 
-/// Examines such an object. Returns whether it fails.
+/// Examines a custom resource. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     let reference = object.reference();
     let name = reference.short();
@@ -33,7 +34,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     if is_certificate && certificate::is_unattended(cx, object) {
         cx.fail(
             format!("{name} is not issued"),
-            "cert-manager has not started on it",
+            "cert-manager has not started to process it",
         );
         return true;
     }
@@ -84,7 +85,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
         quote_status(cx, object, &problems);
     }
     if explained {
-        // what it says of itself only repeats that something behind it fails
+        // Its own status only repeats that one of its dependencies is failing.
         let repeated = cx
             .findings
             .iter_mut()
@@ -100,7 +101,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     true
 }
 
-/// Notes what is known of an object whose status reports no problem. Returns whether its events do.
+/// Records the checks for an object whose status reports no problem. Returns whether its events
+/// report one.
 fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
     let name = object.reference().short();
     match status {
@@ -167,7 +169,7 @@ fn read_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     }
 }
 
-/// No runbook knows the cause: the object's own words are all there is.
+/// Quotes the object's own status and events, for when no runbook matches.
 fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     let reference = object.reference();
     let mut evidence: Vec<Evidence> = problems
@@ -194,7 +196,8 @@ fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     );
 }
 
-/// An operator's status often says only that something failed; the pods that it runs log why.
+/// Adds errors from the object's pods as evidence. An operator's status often says only that
+/// something failed, while its pods log why.
 fn errors_of_its_pods(cx: &mut Context<'_>, object: &Custom, since: usize) {
     let causes: Vec<Text> = cx
         .findings

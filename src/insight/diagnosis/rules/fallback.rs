@@ -13,13 +13,13 @@ use crate::{
     },
 };
 
-/// Warnings this close to the newest one are of the same time, seconds.
+/// Warnings within this many seconds of the newest one count as equally recent.
 const RECENT: i64 = 1200;
 
-/// How sure a cause is that is only somebody's last word.
+/// Confidence of a cause that rests only on the last warning.
 const GUESS: f64 = 0.45;
 
-/// Names the last complaint about the subject where nothing better is known.
+/// Reports the subject's last warning if no better cause was found.
 pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
     if cx.findings.iter().any(|found| found.confidence >= 0.3) {
         return;
@@ -32,7 +32,7 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
     }
 }
 
-/// Names the last complaint about a pod that does not start.
+/// Reports the last warning of a pod that does not start.
 pub(crate) fn pod(cx: &mut Context<'_>, one: &Pod) {
     let reference = one.reference();
     let Some(event) = last_warning(cx, "Pod", &one.meta) else {
@@ -50,13 +50,13 @@ pub(crate) fn pod(cx: &mut Context<'_>, one: &Pod) {
     note(cx, id, &reference, GUESS, event);
 }
 
-/// Names the last complaint about a PVC for which no volume is made.
+/// Reports the last warning of a PVC that is not being provisioned.
 pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
     let reference = claim.reference();
     let Some(event) = last_warning(cx, "PersistentVolumeClaim", &claim.meta) else {
         return;
     };
-    // who refuses is known, if not why
+    // The failing component is known, even if the reason is not.
     let (id, confidence) = match &*event.reason {
         "ProvisioningFailed" => ("provisioning-failed", 0.5),
         _ => ("unexplained", GUESS),
@@ -66,7 +66,7 @@ pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
     cx.support("provisioner-error-dataset", &words);
 }
 
-/// Names the words with which a controller was refused a pod.
+/// Reports the message with which a controller's request to create a pod was rejected.
 pub(crate) fn refusal(cx: &mut Context<'_>, signal: &Signal) {
     let facts = [("message", &*signal.text)];
     cx.report(
@@ -94,8 +94,8 @@ fn note(cx: &mut Context<'_>, id: &str, reference: &ObjectRef, confidence: f64, 
     );
 }
 
-/// The fullest of the newest warnings about an object: next to the one that tells stand others
-/// that only say that something was tried again.
+/// Returns the longest of an object's newest warnings. The informative one is often surrounded by
+/// others that only report a retry.
 fn last_warning<'a>(
     cx: &Context<'a>,
     kind: &str,
@@ -117,7 +117,7 @@ fn last_warning<'a>(
         .max_by_key(|event| event.message.len())
 }
 
-/// Not even an event: the state itself is all there is to quote.
+/// Quotes the object's state, for when there is not even a warning event.
 fn silent(cx: &mut Context<'_>, object: &Object, reference: &ObjectRef) {
     let state = summary::words(&cx.case, object);
     let evidence: Vec<Evidence> = vec![field(reference, "status", state.clone())];
@@ -130,7 +130,7 @@ fn silent(cx: &mut Context<'_>, object: &Object, reference: &ObjectRef) {
     );
 }
 
-/// Whether the volume that a message names lies on NFS: by its own source, or by its driver.
+/// Whether the volume that a message names is on NFS, judged by its source or its CSI driver.
 fn on_nfs(cx: &Context<'_>, pod: &Pod, message: &str) -> bool {
     let Some(name) = message
         .split_once("volume \"")

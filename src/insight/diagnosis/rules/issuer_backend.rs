@@ -1,4 +1,5 @@
-//! The server that an issuer, a secret store or a backup location talks to, where it runs in this cluster.
+//! Examines the server that an issuer, a secret store or a backup location connects to, if it runs
+//! in this cluster.
 
 use serde_json::Value;
 
@@ -12,8 +13,8 @@ use crate::{
     },
 };
 
-/// Examines the pods behind the server that an object names, and quotes their errors as evidence for what is
-/// known of the object.
+/// Examines the pods behind the server that an object names, and adds their errors as evidence to
+/// the findings so far.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
     let address = object.at("spec").and_then(address_in);
     let Some(service) =
@@ -55,7 +56,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
     cx.demote_if_deeper("resource-health-degraded", before);
 }
 
-/// The first URL in a value, however deep.
+/// Returns the first URL in a JSON value, at any depth.
 fn address_in(value: &Value) -> Option<&str> {
     match value {
         Value::String(text) => text.contains("://").then_some(text),

@@ -1,4 +1,4 @@
-//! Self-heal and another writer that undo each other's work: which field, and who writes it.
+//! Detects conflicts between self-heal and another writer, and identifies the field and the writer.
 
 use std::sync::Arc;
 
@@ -17,29 +17,30 @@ use crate::{
     },
 };
 
-/// So many syncs of the same revision by self-heal are a fight.
+/// Number of self-heal syncs of the same revision that indicates a conflict.
 const FIGHT: i64 = 3;
-/// So many of them in the events, which last for an hour, are one too where nothing counts them.
+/// Number of syncs in the events, which are kept for an hour, that indicates a conflict if no
+/// self-heal count is available.
 const MANY: i32 = 10;
-/// A controller that did the same so often does it against somebody.
+/// Event count above which a controller is assumed to be undoing another writer's changes.
 const AGAIN: i32 = 5;
 
-/// A write that is older than so many seconds is no part of a fight.
+/// Maximum age, in seconds, of a write that counts as part of a conflict.
 const RECENT: i64 = 3600;
 /// The field managers of Argo CD itself.
 const ARGO_CD: [&str; 2] = ["argocd-controller", "argocd-application-controller"];
 
-/// What sets the replicas of a workload.
+/// Kinds that set the replica count of a workload.
 const SCALERS: [&str; 2] = ["HorizontalPodAutoscaler", "ScaledObject"];
 
-/// Who writes against Git, and what.
+/// The writer that conflicts with Git, and the field that it writes.
 struct Rival {
     writer: String,
     field: String,
     evidence: Vec<Evidence>,
 }
 
-/// Looks for a fight over a field. Says whether there is one.
+/// Looks for a conflict over a field. Returns whether there is one.
 pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     let Some(op) = app.operation.as_ref() else {
         return false;
@@ -70,7 +71,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
     true
 }
 
-/// How often the same revision was synced, by Argo CD's own count or by its events, with proof.
+/// Returns how often the same revision was synced, from Argo CD's counter or its events, with
+/// evidence.
 fn rounds(
     cx: &Context<'_>,
     app: &App,
@@ -101,7 +103,7 @@ fn rounds(
     ))
 }
 
-/// The other writer: the field manager or a scaler of what drifts, or whoever its events show.
+/// Identifies the other writer from the drifting resource's field manager, autoscaler or events.
 fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
     let mut rival = Rival {
         writer: "another controller".to_owned(),
@@ -148,7 +150,7 @@ fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
             rival.evidence.push(Signal::event(event).evidence());
         }
         if let Some(written) = written {
-            // the name of an autoscaler tells more than that of the controller behind it
+            // The autoscaler's name is more useful than that of the controller that acts for it.
             if !(has_scaler && written.is_autoscaler()) {
                 rival.writer = written.manager;
                 rival.field = written.field.into();
@@ -167,21 +169,23 @@ pub(crate) struct Write {
 }
 
 impl Write {
-    /// Whether it was made on behalf of an autoscaler.
+    /// Whether the write was made on behalf of an autoscaler.
     pub(crate) fn is_autoscaler(&self) -> bool {
         self.field == "spec.replicas"
             && ["kube-controller-manager", "keda", "k3s"].contains(&&*self.manager)
     }
 }
 
-/// The newest recent write by anybody but Argo CD, to one field or to either.
+/// Returns the newest recent write by a manager other than Argo CD, optionally restricted to the
+/// field `only`.
 pub(crate) fn last_writer(
     cx: &Context<'_>,
     workload: &Workload,
     only: Option<&str>,
 ) -> Option<Write> {
     let is_recent = |at| cx.case.now.duration_since(at).as_secs() <= RECENT;
-    // of two at one time the first counts: who scales may own parts of the template from before
+    // On a tie the first wins: the manager that scales may also own parts of the template from
+    // earlier.
     let newest = |one: &FieldWriter<'_>| std::cmp::Reverse(one.at);
     let writer = workload
         .writers()
@@ -196,7 +200,7 @@ pub(crate) fn last_writer(
     })
 }
 
-/// The autoscalers that set the replicas of a workload.
+/// Returns the autoscalers that target a workload.
 pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> {
     let of_kind = |kind| cx.inventory().custom(kind);
     let all = SCALERS.into_iter().filter_map(of_kind);
@@ -209,7 +213,7 @@ pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> 
     there.filter(sets_it).cloned().collect()
 }
 
-/// The autoscaler that sets the replicas of a resource, from the cluster or from the same application.
+/// Returns the autoscaler of a resource, from the cluster or from the same Application.
 fn scaler_of(cx: &Context<'_>, app: &App, target: &AppResource) -> Option<ObjectRef> {
     let live = scalers(cx, &target.reference());
     live.first().map(|one| one.reference()).or_else(|| {

@@ -1,5 +1,5 @@
-//! Argo CD applications: what cannot be compared, synced or kept healthy, down to the object that
-//! is at fault.
+//! Rules for Argo CD Applications: follows comparison, sync and health problems to the object at
+//! fault.
 
 pub(crate) mod components;
 pub(crate) mod drift;
@@ -21,16 +21,16 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Resources of one application that are examined.
+/// Maximum number of resources to examine per Application.
 const MOST: usize = 6;
 /// Seconds that a rollout or an automatic sync may take.
 const LONGEST_ROLLOUT: i64 = 900;
 /// Seconds that a change may wait for a manual sync.
 const LONGEST_UNSYNCED: i64 = 86_400;
-/// Taking down all that an application made may take so long, seconds.
+/// Seconds that deleting all of an Application's resources may take.
 const DELETION_GRACE: i64 = 300;
 
-/// Examines an application. Returns whether it fails.
+/// Examines an Application. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     let object = app.reference();
     let before = cx.findings.len();
@@ -54,7 +54,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     trouble |= deletion(cx, app, &object);
     trouble |= sync::examine(cx, app, &object);
     trouble |= drift::examine(cx, app, &object);
-    // before a comparison works, health says nothing of the resources
+    // Until the comparison succeeds, the reported health says nothing about the resources.
     let compared = app.error().is_none() || app.sync != SyncStatus::Unknown;
     let (broken, outdated) = if compared {
         resources(cx, app)
@@ -80,7 +80,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     trouble || unsettled(cx, app, &object)
 }
 
-/// Argo CD compares no clusters when it warns that two applications share a resource.
+/// Whether a shared resource warning names an Application on another cluster. Argo CD does not
+/// compare the clusters before it warns.
 fn is_false_alarm(inventory: &Inventory, app: &App, one: &Condition) -> bool {
     let named = one
         .message
@@ -94,7 +95,7 @@ fn is_false_alarm(inventory: &Inventory, app: &App, one: &Condition) -> bool {
     other.is_some_and(|other| other.server != app.server)
 }
 
-/// Checks what Argo CD says of its health. Returns whether that is bad and not out of date.
+/// Checks the health that Argo CD reports. Returns whether it is bad and not out of date.
 fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     let health = app.true_health();
     let sick = matches!(
@@ -107,7 +108,7 @@ fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     let words = if outdated {
         format!("its workloads are healthy; Argo CD reports {word} until its next refresh")
     } else if waits {
-        format!("{word}: what is new in Git waits for a sync")
+        format!("{word}: new resources in Git are waiting for a sync")
     } else {
         word.to_owned()
     };
@@ -122,7 +123,7 @@ fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     ill && !outdated
 }
 
-/// An application that is to go and stays. Returns whether it is one.
+/// Reports an Application that is stuck in deletion. Returns whether it is stuck.
 fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     let deleted = app.meta.deleting.time();
     if deleted.is_none_or(|since| cx.age(since) < DELETION_GRACE) {
@@ -191,7 +192,7 @@ fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
             );
             let hit = cx.match_runbooks(&signal);
             if !told && hit == 0 {
-                // of workloads Argo CD only repeats that their pods are not ready
+                // For workloads, Argo CD only repeats that their pods are not ready.
                 let workload = matches!(
                     &*one.kind,
                     "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Job" | "Pod"
@@ -209,8 +210,8 @@ fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
     (trouble, outdated && !trouble && all_seen)
 }
 
-/// Whether a sync ever brought a resource to the cluster. One that is only in Git waits for a sync: what
-/// keeps that one is the trouble, or nothing where somebody syncs by hand.
+/// Whether a sync ever created the resource in the cluster. One that exists only in Git is waiting
+/// for a sync: the problem is whatever blocks that sync, or there is none if syncs are manual.
 fn was_made(app: &App, one: &AppResource) -> bool {
     let failed = |op: &Operation| op.phase != Phase::Succeeded;
     match &app.operation {
@@ -224,7 +225,8 @@ fn was_made(app: &App, one: &AppResource) -> bool {
     }
 }
 
-/// Whether a resource is worth a look: its own health where it is known, else that of the application.
+/// Whether a resource should be examined, judged by its own health if known, otherwise by the
+/// Application's.
 fn may_be_sick(cx: &Context<'_>, app: &App, one: &AppResource) -> bool {
     let found = cx.inventory().object(&one.reference());
     if found
@@ -246,7 +248,8 @@ fn may_be_sick(cx: &Context<'_>, app: &App, one: &AppResource) -> bool {
     }
 }
 
-/// An application that has been Progressing or OutOfSync for longer than a rollout or a sync takes.
+/// Reports an Application that has been Progressing or OutOfSync for longer than a rollout or a
+/// sync takes.
 fn unsettled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     if app
         .operation
@@ -280,7 +283,8 @@ fn unsettled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     if app.sync != SyncStatus::OutOfSync {
         return false;
     }
-    // the status does not say since when. An event does for an hour; after that the last sync is the only bound
+    // The status does not record when the Application went out of sync. An event does, for an hour;
+    // after that the last sync is the only bound.
     let events = cx.events("Application", app);
     let turned = events
         .iter()

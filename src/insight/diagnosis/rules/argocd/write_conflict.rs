@@ -1,5 +1,5 @@
-//! Two writers that undo each other's work on a Deployment, which is well between their turns: Git and an
-//! autoscaler, an operator and a schedule, two applications.
+//! Detects two writers that keep undoing each other's changes to a Deployment, which is healthy in
+//! between: Git and an autoscaler, an operator and a schedule, or two Applications.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -13,18 +13,19 @@ use crate::{
     },
 };
 
-/// So often up and down again is no chance.
+/// Number of scale-up and scale-down cycles that is unlikely to be a coincidence.
 const TURNS: i32 = 5;
-/// Seconds that a turn takes on average at the most: who scales by the clock takes longer.
+/// Maximum average length of a cycle, in seconds. Scheduled scaling is slower.
 const PACE: i64 = 1800;
-/// Events by which an autoscaler owns up to a turn.
+/// Reasons of the events that an autoscaler emits when it scales.
 const OWNED: [&str; 3] = [
     "SuccessfulRescale",
     "KEDAScaleTargetActivated",
     "KEDAScaleTargetDeactivated",
 ];
 
-/// What the events tell of one ReplicaSet: how often it was made larger and smaller, and the newest of each.
+/// The scaling events of one ReplicaSet: how often it was scaled up and down, and the newest event
+/// of each direction.
 #[derive(Default)]
 struct Turns<'a> {
     up: i32,
@@ -44,7 +45,7 @@ impl<'a> Turns<'a> {
         self.last = self.last.max(event.last);
     }
 
-    /// How often it went up and down again, where that is often and fast.
+    /// Returns the number of up-and-down cycles, if they are many and fast.
     fn count(&self) -> Option<i32> {
         let count = self.up.min(self.down);
         let took = self.last?.duration_since(self.first?).as_secs();
@@ -52,8 +53,8 @@ impl<'a> Turns<'a> {
     }
 }
 
-/// Looks whether a Deployment is scaled up and down, or given one template and another, by two who do not
-/// know of each other. Says whether it is.
+/// Checks whether two uncoordinated writers keep changing a Deployment's replica count or pod
+/// template. Returns whether they do.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let object = workload.reference();
     let mut sets: BTreeMap<&str, Turns<'_>> = BTreeMap::new();
@@ -73,7 +74,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         .filter(|event| OWNED.contains(&&*event.reason))
         .collect();
     let by_scalers: i32 = owned.iter().map(|event| event.count.max(1)).sum();
-    // an autoscaler that goes both ways itself follows the load
+    // An autoscaler that scales in both directions by itself is following the load.
     if turns.up + turns.down - by_scalers < TURNS {
         return false;
     }
@@ -84,7 +85,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     };
     let line = logged(cx, workload);
     let written = drift::last_writer(cx, workload, Some(field));
-    // one that cannot be seen may follow the load, but gives nobody another template
+    // An autoscaler that cannot be read may be following the load, but would not change the
+    // template.
     let may_scale = sets.len() == 1 && !cx.readable(Kind::Autoscaler);
     if may_scale && line.is_none() {
         return false;
@@ -105,7 +107,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         }
         evidence.push(written.evidence);
     }
-    writers.extend(heals(cx, workload).then(|| "self-heal of Argo CD".to_owned()));
+    writers.extend(heals(cx, workload).then(|| "Argo CD self-heal".to_owned()));
     match writers.len() {
         0 => writers.push("two controllers".to_owned()),
         1 => writers.push("another controller".to_owned()),
@@ -122,7 +124,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     true
 }
 
-/// The same for the Deployments of an application. Says whether there is such a one.
+/// Checks each Deployment of an Application for a write conflict. Returns whether any has one.
 pub(crate) fn among(cx: &mut Context<'_>, app: &App) -> bool {
     let parts = app
         .resources
@@ -138,14 +140,15 @@ pub(crate) fn among(cx: &mut Context<'_>, app: &App) -> bool {
     found
 }
 
-/// The ReplicaSet of `Scaled up replica set web-abc from 0 to 2`, and whether it was up.
+/// Parses `Scaled up replica set web-abc from 0 to 2` into the ReplicaSet name and whether it was
+/// scaled up.
 fn scaled(message: &str) -> Option<(&str, bool)> {
     let (way, rest) = message.strip_prefix("Scaled ")?.split_once(' ')?;
     let set = rest.strip_prefix("replica set ")?.split(' ').next()?;
     Some((set, way == "up"))
 }
 
-/// Who writes in its log that it scales this Deployment, with the line.
+/// Finds a workload that logs that it scales this Deployment. Returns its name and the log line.
 fn logged(cx: &Context<'_>, workload: &Workload) -> Option<(String, Evidence)> {
     let name = workload.meta.name();
     // `Deployment media/plex`, `deployment.apps/plex scaled`
@@ -167,7 +170,7 @@ fn logged(cx: &Context<'_>, workload: &Workload) -> Option<(String, Evidence)> {
     })
 }
 
-/// Whether an application keeps it as Git has it.
+/// Whether an Application with self-heal enabled manages the workload.
 fn heals(cx: &Context<'_>, workload: &Workload) -> bool {
     let kind = workload.kind.kind().as_str();
     let apps = cx.inventory().apps_managing(kind, &workload.meta);
@@ -175,7 +178,8 @@ fn heals(cx: &Context<'_>, workload: &Workload) -> bool {
         .any(|app| app.auto_sync.is_some_and(|sync| sync.self_heal))
 }
 
-/// What its applications say of a resource that each of them holds to be its own.
+/// Matches runbooks against the conditions in which Applications report the workload as a shared
+/// resource.
 fn shared(cx: &mut Context<'_>, workload: &Workload) {
     let kind = workload.kind.kind().as_str();
     let name = format!("{kind}/{}", workload.meta.name());
