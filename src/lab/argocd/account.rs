@@ -1,4 +1,4 @@
-//! Who may ask what: accounts, their tokens, and what is said of tokens that do not count.
+//! Argo CD accounts, their permissions and tokens, and the errors for invalid tokens.
 
 use axum::{
     body::Body,
@@ -10,46 +10,46 @@ use serde_json::{Value, json};
 
 use super::{Refusal, answer};
 
-/// The user that may log in with a password, which is the lab's secret.
+/// The user that can log in with a password. The password is the lab's secret.
 pub const USER: &str = "admin";
-/// How long a session lasts.
+/// Session lifetime in seconds.
 const SESSION: i64 = 86_400;
-/// A session with less than this left comes with its successor.
+/// A session with fewer seconds left than this is renewed in the response.
 const RENEWED: i64 = 300;
 
-/// Who asks.
+/// An account that sends requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Account {
-    /// May do everything.
+    /// Has all permissions.
     Console,
-    /// The same, logged in with a password.
+    /// Has all permissions and logs in with a password.
     Admin,
-    /// May read.
+    /// Has read-only access.
     Viewer,
-    /// May read and sync in the project `lab` only.
+    /// Can read and sync applications in the project `lab` only.
     Dev,
 }
 
-/// What is the matter with a token.
+/// The state of a token: valid, or one of the ways it can be invalid.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Wear {
-    /// Nothing.
+    /// The token is valid.
     #[default]
     Good,
-    /// It ends within five minutes.
+    /// The token expires within five minutes.
     Ending,
-    /// It has ended.
+    /// The token has expired.
     Expired,
-    /// Its account knows it no more.
+    /// The token was removed from its account.
     Revoked,
-    /// The password was changed since.
+    /// The password changed after the token was issued.
     Outdated,
-    /// Somebody else has signed it.
+    /// The token was signed with another key.
     Forged,
 }
 
 impl Account {
-    /// Its name.
+    /// Returns the account name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Console => "console",
@@ -59,7 +59,7 @@ impl Account {
         }
     }
 
-    /// Whether it may do something with what has this name, as `project/name`.
+    /// Returns whether the account may perform `action` on `subject`, given as `project/name`.
     pub fn may(self, resource: &str, action: &str, subject: &str) -> bool {
         match self {
             Self::Console | Self::Admin => true,
@@ -73,7 +73,7 @@ impl Account {
     }
 }
 
-/// A token of an account: in the form of a JWT, whose last part is the lab's secret.
+/// Returns a token for an account. It has the form of a JWT, with the lab's secret as signature.
 #[must_use]
 pub fn token(secret: &str, account: Account, wear: Wear) -> String {
     let head = BASE64.encode(r#"{"alg":"HS256","typ":"JWT"}"#);
@@ -97,15 +97,15 @@ pub fn token(secret: &str, account: Account, wear: Wear) -> String {
     format!("{head}.{}.{signature}", BASE64.encode(claims.to_string()))
 }
 
-/// A login that counts.
+/// A valid login.
 #[derive(Clone, Copy)]
 pub struct Login {
     pub account: Account,
-    /// It is about to end: the answer carries its successor.
+    /// Whether the token is about to expire, in which case the response carries a new one.
     pub ends: bool,
 }
 
-/// Whose token it is, or what the server says of it.
+/// Authenticates a request. Returns the login, or the error message that the real server sends.
 pub fn login(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let cookie = text(header::COOKIE.as_str())
@@ -116,7 +116,7 @@ pub fn login(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
         .and_then(|value| value.strip_prefix("Bearer "))
         .or(cookie)
         .unwrap_or_default();
-    // what is no JWT at all counts as nothing
+    // Anything that is not a JWT is treated as no token.
     let [_, claims, signature] = sent.split('.').collect::<Vec<_>>()[..] else {
         return Err("no session information".into());
     };
@@ -162,7 +162,7 @@ pub fn login(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
     .ok_or_else(|| format!("invalid session: account '{name}' does not exist"))
 }
 
-/// `POST /session`.
+/// Handles `POST /session`.
 pub fn log_in(secret: &str, body: &[u8]) -> Response {
     let asked: Value = match serde_json::from_slice(body) {
         Ok(asked) => asked,
@@ -188,7 +188,7 @@ fn set_cookie(response: &mut Response<Body>, token: &str) {
     }
 }
 
-/// Adds the successor of a token that is about to end.
+/// Adds a new token to the response if the current one is about to expire.
 pub fn renew(mut response: Response, login: Login, secret: &str) -> Response {
     if login.ends {
         let token = token(secret, login.account, Wear::Good);

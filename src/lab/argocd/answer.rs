@@ -1,4 +1,4 @@
-//! The forms in which this server answers, and says no.
+//! Success and error responses in Argo CD's format.
 
 use axum::{
     body::Body,
@@ -7,7 +7,7 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-/// Lists that are empty are null in this API.
+/// Converts a list to JSON. This API sends an empty list as null.
 pub fn nothing_is_null(items: Vec<Value>) -> Value {
     if items.is_empty() {
         Value::Null
@@ -24,7 +24,7 @@ pub fn answer(value: &Value) -> Response {
     ))
 }
 
-/// With the mark of an answer that came from the inner server.
+/// Adds the header that marks a response as coming from the gRPC server behind the gateway.
 pub fn marked(mut response: Response) -> Response {
     response.headers_mut().insert(
         "grpc-metadata-content-type",
@@ -33,7 +33,7 @@ pub fn marked(mut response: Response) -> Response {
     response
 }
 
-/// What the server says no with: its HTTP status, its gRPC code and its words.
+/// An error response: HTTP status, gRPC code and message.
 pub struct Refusal {
     pub status: u16,
     pub code: u16,

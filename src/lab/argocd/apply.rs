@@ -1,4 +1,4 @@
-//! A sync, done to the objects of the simulated world.
+//! Applies a sync to the objects of the simulated world.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -11,18 +11,18 @@ use crate::lab::{
     world::World,
 };
 
-/// How a sync ended.
+/// The outcome of a sync.
 pub struct End {
-    /// Phase.
+    /// The final phase of the operation.
     pub phase: &'static str,
-    /// Message.
+    /// The message of the operation.
     pub message: String,
-    /// What became of each resource.
+    /// The result for each resource.
     pub results: Vec<Value>,
 }
 
 impl End {
-    /// One that did nothing.
+    /// Returns the outcome of a sync that failed without changing anything.
     pub fn failed(message: &str) -> Self {
         Self {
             phase: "Failed",
@@ -32,7 +32,7 @@ impl End {
     }
 }
 
-/// A resource as an operation names it: without its group where that is the core one.
+/// Returns a resource reference as an operation lists it. The core group is omitted.
 pub fn named(entry: &Value) -> Value {
     let mut out = json!({"kind": entry["kind"], "name": entry["name"]});
     for field in ["group", "namespace"] {
@@ -43,7 +43,7 @@ pub fn named(entry: &Value) -> Value {
     out
 }
 
-/// How it is to be done.
+/// The options of a sync.
 struct How<'a> {
     dry: bool,
     prune: bool,
@@ -69,7 +69,7 @@ impl How<'_> {
     }
 }
 
-/// Does a sync, or tries it.
+/// Performs a sync or its dry run.
 pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> End {
     let sync = &operation["sync"];
     let options = |wanted: &str| {
@@ -145,7 +145,7 @@ fn result(entry: &Value, status: &str, message: String, hook_phase: &str) -> Val
     json!({"group": entry["group"], "version": entry["version"], "kind": entry["kind"], "namespace": entry["namespace"], "name": entry["name"], "status": status, "message": message, "hookPhase": hook_phase, "syncPhase": "Sync"})
 }
 
-/// What Git names is made as Git names it.
+/// Creates or updates one resource to match its manifest in Git.
 fn one(world: &World, item: &Item, how: &How<'_>) -> Value {
     let (kind, namespace, name) = item.at();
     let phase = if how.dry { "Succeeded" } else { "Running" };
@@ -165,7 +165,7 @@ fn one(world: &World, item: &Item, how: &How<'_>) -> Value {
         return said("unchanged");
     }
     let remade = force && fixed(&item.manifest, &live).is_some();
-    // a dry run asks the client alone, which knows of no such fields
+    // A dry run is client-side only, so it does not detect immutable fields.
     if let Some(why) = fixed(&item.manifest, &live)
         && !(remade || replace || how.dry)
     {
@@ -188,7 +188,7 @@ fn one(world: &World, item: &Item, how: &How<'_>) -> Value {
     said(if replace { "replaced" } else { "configured" })
 }
 
-/// A field that cannot be changed, in the API server's words.
+/// Returns the API server's error message if the manifest changes an immutable field.
 fn fixed(wanted: &Value, live: &Value) -> Option<String> {
     let kind = wanted["kind"].as_str().unwrap_or_default();
     let name = wanted["metadata"]["name"].as_str().unwrap_or_default();
@@ -213,7 +213,7 @@ fn fixed(wanted: &Value, live: &Value) -> Option<String> {
     provision::shrinks(wanted, live)
 }
 
-/// What Git names no more goes, where that is asked for.
+/// Handles a resource that is no longer in Git: deletes it if pruning was requested.
 fn extra(world: &World, entry: &Value, how: &How<'_>) -> Option<Value> {
     let (kind, namespace, name) = entry_at(entry);
     if of_kind(kind).is_none() {

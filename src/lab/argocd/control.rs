@@ -1,4 +1,4 @@
-//! What tests and demonstrations do to Git and to the projects: `/lab/argocd/…`, for admins only.
+//! Admin-only endpoints under `/lab/argocd/…` that let tests and demos change Git and projects.
 
 use super::{
     NAMESPACE,
@@ -6,24 +6,24 @@ use super::{
 };
 use crate::lab::world::World;
 
-/// Does it; says whether there is such a thing.
+/// Runs a control request. Returns `false` if the route or its target does not exist.
 pub fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool {
     let app = |name: &str| (NAMESPACE.to_owned(), name.to_owned());
     match (method, path) {
-        // Git names a resource no more
+        // Remove a resource from Git.
         ("POST", ["drop", name, kind, object]) => world.git.push(&app(name), |items| {
             items.retain(|item| {
                 let (held, _, called) = at(&item.entry);
                 (held, called) != (*kind, *object)
             });
         }),
-        // Git names another image for a workload
+        // Change the image of a workload in Git.
         ("POST", ["image", name, object, tag]) => world.git.push(&app(name), |items| {
             for item in items.iter_mut().filter(|item| item.at().2 == *object) {
                 retag(&mut item.manifest, tag);
             }
         }),
-        // Git gives a resource sync options of its own
+        // Set a resource's own sync options in Git.
         ("POST", ["options", name, object, options]) => world.git.push(&app(name), |items| {
             for item in items.iter_mut().filter(|item| item.at().2 == *object) {
                 item.manifest["metadata"]["annotations"][SYNC_OPTIONS] = (*options).into();

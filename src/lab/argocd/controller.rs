@@ -1,5 +1,6 @@
-//! Argo CD's application controller in the simulation: it compares, takes up what is filed, syncs by
-//! itself and heals. Each step is one event of the stream, as with the real one.
+//! The simulated Argo CD application controller. It compares applications with Git, runs requested
+//! operations, and performs auto-sync and self-heal. As with the real controller, each step is one
+//! event in the stream.
 
 use std::{borrow::Cow, collections::BTreeSet};
 
@@ -18,12 +19,12 @@ use crate::lab::{
     world::{Held, Place, World},
 };
 
-/// Entries of the history that the controller keeps.
+/// Number of history entries that the controller keeps.
 const KEPT: usize = 10;
 /// The annotation that requests a refresh; the controller removes it afterwards.
 const REFRESH: &str = "argocd.argoproj.io/refresh";
 
-/// One step of the controller.
+/// Runs one step of the controller.
 pub fn tick(world: &World, now: Timestamp) {
     for app in due(world) {
         if deletion::is_asked_for(&app) {
@@ -34,7 +35,7 @@ pub fn tick(world: &World, now: Timestamp) {
             refresh(world, &app, now);
             continue;
         }
-        // what Git has nothing of was brought in as it is, and stays so
+        // An application without commits was imported as it is and stays unchanged.
         if world.git.commit(&place_of(&app), None).is_none() {
             continue;
         }
@@ -65,8 +66,8 @@ pub fn refresh(world: &World, app: &Value, now: Timestamp) {
     });
 }
 
-/// Applications that may have something to do: what belongs to them changed, an operation is filed,
-/// or self-heal waits. With thousands of them, the others are not even looked at.
+/// Returns the applications that may need work: their resources changed, an operation is requested,
+/// or self-heal is pending. The others are skipped because there can be thousands.
 fn due(world: &World) -> Vec<Value> {
     let Some(kind) = kind() else {
         return Vec::new();
@@ -101,7 +102,7 @@ fn edit(world: &World, place: &Place, change: impl FnOnce(&mut Value)) {
     world.edit("Application", &place.0, &place.1, change);
 }
 
-/// Brings the status up to date.
+/// Updates the application's status.
 fn compare(world: &World, app: &Value, now: Timestamp) {
     let place = place_of(app);
     let status = match world.fault(app).as_deref() {
@@ -114,7 +115,7 @@ fn compare(world: &World, app: &Value, now: Timestamp) {
         let before = held["status"].clone();
         let own = was_asked_for(world, &held["status"]["operationState"]);
         for (field, value) in status.as_object().into_iter().flatten() {
-            // the last operation that was really done stays until the next one
+            // Keep the last operation that really ran until the next one replaces it.
             if field != "operationState" || !own {
                 held["status"][field] = value.clone();
             }
@@ -137,14 +138,15 @@ fn compare(world: &World, app: &Value, now: Timestamp) {
     });
 }
 
-/// Whether an operation was done while the lab ran; those of the past are part of the scenario.
+/// Returns whether an operation started while the lab was running. Earlier ones are part of the
+/// scenario.
 fn was_asked_for(world: &World, state: &Value) -> bool {
     let started = text(state, "/startedAt").parse::<Timestamp>();
-    // stamps are of whole seconds
+    // Timestamps have a resolution of one second.
     started.is_ok_and(|started| started.as_second() >= world.began.as_second())
 }
 
-/// The comparison with what the branch names.
+/// Returns the status that results from comparing the application with its branch.
 fn compared(world: &World, app: &Value, place: &Place) -> Value {
     let Some(commit) = world.git.commit(place, None) else {
         return json!({});
@@ -171,7 +173,8 @@ fn compared(world: &World, app: &Value, place: &Place) -> Value {
     out
 }
 
-/// What the application made once and Git names no more, and what the lab knows by name only.
+/// Returns the application's resources that are no longer in Git, and those of kinds that the lab
+/// does not simulate.
 fn left_over(world: &World, app: &Value, commit: &Commit) -> Vec<Value> {
     let named: BTreeSet<_> = commit.items.iter().map(|item| item.at()).collect();
     app["status"]["resources"]
@@ -196,7 +199,7 @@ fn left_over(world: &World, app: &Value, commit: &Commit) -> Vec<Value> {
         .collect()
 }
 
-/// Automatic sync: a new commit at once, drift when self-heal's time has come.
+/// Runs auto-sync: at once for a new commit, and after the self-heal delay for drift.
 fn automatic(world: &World, place: &Place, now: Timestamp) {
     let Some(app) = world.find("Application", &place.0, &place.1) else {
         return;
@@ -204,7 +207,7 @@ fn automatic(world: &World, place: &Place, now: Timestamp) {
     let auto = &app["spec"]["syncPolicy"]["automated"];
     let on = auto.is_object() && auto["enabled"] != false && !is_scripted(world, &app);
     let differs = app["status"]["sync"]["status"] == "OutOfSync";
-    // a window that is closed holds it back without a trace
+    // A closed sync window blocks auto-sync silently.
     let denied = world.git.window(text(&app, "/spec/project")).is_some();
     if !on || !differs || denied || app["operation"].is_object() {
         world.git.drift(place, false, now);
@@ -217,7 +220,7 @@ fn automatic(world: &World, place: &Place, now: Timestamp) {
         .map_or("", |past| text(past, "/revision"));
     let tried = &app["status"]["operationState"];
     let failed = tried["phase"] == "Failed" && tried["operation"]["sync"]["revision"] == *revision;
-    // a dry run counts as an attempt at that commit
+    // A dry run counts as an attempt to sync that commit.
     let asked = &tried["operation"]["sync"];
     let was_dry_run = asked["dryRun"] == true && asked["revision"] == *revision;
     if last != revision && !failed && !was_dry_run {
@@ -261,7 +264,7 @@ fn file(world: &World, app: &Value, sync: Value, now: Timestamp) {
     });
 }
 
-/// Takes up the operation that is filed, or does it, or ends it.
+/// Advances the requested operation: starts it, runs it or terminates it.
 fn operate(world: &World, app: &Value, now: Timestamp) {
     let place = place_of(app);
     let operation = &app["operation"];
@@ -271,7 +274,7 @@ fn operate(world: &World, app: &Value, now: Timestamp) {
     if !taken_up {
         let begun = json!({"operation": operation, "phase": "Running", "startedAt": stamp(now)});
         return edit(world, &place, |held| {
-            // somebody may have filed another one meanwhile
+            // Another operation may have been requested in the meantime.
             if held["operation"] == *operation {
                 held["status"]["operationState"] = begun;
             }
@@ -290,7 +293,7 @@ fn operate(world: &World, app: &Value, now: Timestamp) {
     finish(world, &place, operation, &end, now);
 }
 
-/// What keeps an operation from going on.
+/// Returns the reason why an operation cannot proceed, if any.
 fn waits(world: &World, app: &Value) -> Option<&'static str> {
     let by_hand = app["operation"]["initiatedBy"]["username"].is_string();
     if by_hand && world.git.window(text(app, "/spec/project")) == Some(false) {
@@ -302,10 +305,10 @@ fn waits(world: &World, app: &Value) -> Option<&'static str> {
         .then_some("waiting for completion of hook batch/Job/long-migrate")
 }
 
-/// The operation goes and its end is written, in one event; the comparison follows.
+/// Removes the operation and records its outcome in one event. The comparison follows later.
 fn finish(world: &World, place: &Place, operation: &Value, end: &apply::End, now: Timestamp) {
     let sync = &operation["sync"];
-    // the comparison after a manual sync is with the head of the branch
+    // After a manual sync, the application is compared with the head of the branch.
     if operation["initiatedBy"]["automated"] != true && sync["dryRun"] != true {
         world.git.fetch(place);
     }

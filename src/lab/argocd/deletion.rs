@@ -1,4 +1,4 @@
-//! Applications that are deleted with all that they manage, as Argo CD's finalizer wants it.
+//! Cascading deletion of applications and their resources, as Argo CD's finalizer does it.
 
 use jiff::Timestamp;
 use serde_json::Value;
@@ -6,16 +6,18 @@ use serde_json::Value;
 use super::git::{at as entry_at, has_option, place_of};
 use crate::lab::{objects::text, sim::garbage_collector, world::World};
 
-/// The finalizer that has an application's resources deleted; another ending chooses how.
+/// The finalizer that deletes an application's resources. An optional suffix selects the
+/// propagation policy.
 const CASCADES: &str = "resources-finalizer.argocd.argoproj.io";
 const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
 
-/// Whether somebody deleted an application.
+/// Returns whether deletion of the object was requested.
 pub fn is_asked_for(app: &Value) -> bool {
     app["metadata"]["deletionTimestamp"].is_string()
 }
 
-/// One step of a deletion: what is to be confirmed holds all of it up, and the application goes last.
+/// Runs one step of a deletion. A resource that needs confirmation blocks the whole deletion, and
+/// the application is removed last.
 pub fn step(world: &World, app: &Value, now: Timestamp) {
     let cascades = |one: &Value| one.as_str().is_some_and(|one| one.starts_with(CASCADES));
     let finalizers = app["metadata"]["finalizers"].as_array();
@@ -53,7 +55,7 @@ pub fn step(world: &World, app: &Value, now: Timestamp) {
     }
 }
 
-/// Whether the deletion was approved since it was asked for.
+/// Returns whether the deletion was approved after it was requested.
 fn is_approved(app: &Value) -> bool {
     let at = |value: &Value| value.as_str()?.parse::<Timestamp>().ok();
     let approved = at(&app["metadata"]["annotations"][APPROVED]);

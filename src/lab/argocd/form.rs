@@ -1,10 +1,10 @@
-//! The form in which this API gives an application, and what is left of it by `fields`.
+//! The API's representation of an application, and filtering by the `fields` parameter.
 
 use serde_json::{Map, Value, json};
 
 use crate::lab::world::World;
 
-/// What a list may be asked for, below `items.`; anything else vanishes without a word.
+/// Fields below `items.` that a list request can select. Any other field is silently dropped.
 const LISTABLE: &[&str] = &[
     "metadata.name",
     "metadata.namespace",
@@ -38,7 +38,7 @@ pub fn text(app: &Value, field: &str) -> String {
         .to_owned()
 }
 
-/// What is left of an answer by `fields`: plain paths, through lists too.
+/// Filters a response by `fields`, a list of plain paths that also descend into arrays.
 pub fn chosen(answer: &Value, fields: &str) -> Value {
     if fields.is_empty() {
         return answer.clone();
@@ -76,7 +76,7 @@ fn cut(value: &Value, paths: &[&[&str]]) -> Value {
     }
 }
 
-/// Without kind and version, and without empty lists: this API leaves them out.
+/// Returns the object without kind, API version and empty lists, which this API omits.
 pub fn bare(app: &Value) -> Value {
     let mut app = app.clone();
     if let Some(fields) = app.as_object_mut() {
@@ -94,11 +94,11 @@ pub fn bare(app: &Value) -> Value {
     app
 }
 
-/// The same with the health of each resource, which lists and Kubernetes objects do not have.
+/// Like `bare`, but adds the health of each resource, which lists and Kubernetes objects lack.
 pub fn with_health(world: &World, app: &Value) -> Value {
     let place = super::git::place_of(app);
     let mut app = bare(app);
-    // of what another cluster had, the lab has no resources to look at
+    // The lab has no resources for applications that were imported from another cluster.
     if world.git.commit(&place, None).is_none() {
         return app;
     }
@@ -127,7 +127,7 @@ pub fn with_health(world: &World, app: &Value) -> Value {
     app
 }
 
-/// What is left of an element of a list by these fields: whole keys of the list of keys.
+/// Filters a list element by `fields`. Only exact entries of `LISTABLE` can be selected.
 pub fn listed(app: &Value, fields: &str) -> Value {
     let excludes = fields.starts_with('-');
     let asked: Vec<&str> = fields
@@ -144,7 +144,7 @@ pub fn listed(app: &Value, fields: &str) -> Value {
     if asked.contains(&"status.operationState.operation.sync") != excludes {
         copy(app, &mut out, "status.operationState.syncResult");
     }
-    // these two parts are made anew by the server: one has its fields sorted, and says null
+    // The server rebuilds these two parts. The metadata gets sorted keys and an explicit null.
     if asked.contains(&"metadata.deletionTimestamp") != excludes
         && app["metadata"]["deletionTimestamp"].is_null()
     {
@@ -175,9 +175,9 @@ fn copy(from: &Value, to: &mut Value, key: &str) {
     }
 }
 
-/// What is left of a message of a stream, its fields sorted. A field is kept whole if it is named,
-/// and looked into if a name begins like it: without regard to where in that name a step ends, so
-/// that `metadata.namespace` keeps `metadata.name` too.
+/// Filters a stream message by `fields` and sorts its keys. A field is kept whole if it is named,
+/// and searched if its path is a prefix of a name. The prefix match ignores segment boundaries, so
+/// `metadata.namespace` also keeps `metadata.name`.
 pub fn streamed(message: &Value, fields: &str) -> Value {
     if fields.is_empty() {
         return message.clone();

@@ -1,6 +1,6 @@
-//! What Git names for each application: commits with the manifests of every resource of a simulated
-//! kind; of others the status alone knows, and they are always as Git wants them. The first commits
-//! are what the world held when the lab began; faults come from Git too.
+//! Simulated Git history for each application. A commit holds the manifests of all resources of
+//! simulated kinds. Resources of other kinds appear only in the status and are always in sync. The
+//! first commits hold the state of the world at startup. Faults are committed to Git too.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,28 +15,28 @@ use crate::lab::{
     world::{Place, World},
 };
 
-/// What the branch names at the start.
+/// The head of the branch at startup.
 pub const REVISION: &str = "3f2c1abd90e1f7a2b6c4d5e8f9012345678abcde";
-/// What it named before.
+/// The commit before that.
 pub const OLDER: &str = "81d0c9e2f4a6b8d0c2e4f6a8b0d2c4e6f8a0b2c4";
 
-/// One resource that Git names.
+/// One resource in Git.
 #[derive(Clone, Debug)]
 pub struct Item {
-    /// As an application's status lists it, without its status.
+    /// The resource as listed in an application's status, without its sync status.
     pub entry: Value,
-    /// Its manifest.
+    /// The resource's manifest.
     pub manifest: Value,
 }
 
 impl Item {
-    /// Kind, namespace and name.
+    /// Returns the kind, namespace and name.
     pub fn at(&self) -> (&str, &str, &str) {
         at(&self.entry)
     }
 }
 
-/// Kind, namespace and name of a resource of a status.
+/// Returns the kind, namespace and name of a resource listed in an application's status.
 pub fn at(entry: &Value) -> (&str, &str, &str) {
     let word = |field: &str| entry[field].as_str().unwrap_or_default();
     (word("kind"), word("namespace"), word("name"))
@@ -45,9 +45,9 @@ pub fn at(entry: &Value) -> (&str, &str, &str) {
 /// A commit.
 #[derive(Clone, Debug)]
 pub struct Commit {
-    /// Its hash.
+    /// The commit hash.
     pub revision: String,
-    /// All that it names; commits that name the same share it.
+    /// All resources in the commit. Commits with identical content share the list.
     pub items: Arc<Vec<Item>>,
 }
 
@@ -57,19 +57,19 @@ struct State {
     commits: BTreeMap<Place, Vec<Commit>>,
     /// Applications without a webhook, and how many of their commits the controller has fetched.
     fetched: BTreeMap<Place, usize>,
-    /// Projects in which no sync is allowed now; whether one by hand is.
+    /// Projects with an active deny window, and whether that window allows manual syncs.
     denied: BTreeMap<String, bool>,
-    /// Applications whose hook never ends.
+    /// Applications whose hook never finishes.
     held: BTreeSet<String>,
-    /// When an application that heals itself was first seen to differ.
+    /// The time at which drift was first seen, for each application with self-heal.
     drifted: BTreeMap<Place, Timestamp>,
-    /// Version of the world that the controller has seen.
+    /// The last version of the world that the controller has seen.
     seen: u64,
     /// Seconds until self-heal acts.
     heals_after: i64,
 }
 
-/// Git, and what the controller remembers.
+/// The Git history and the controller's state.
 #[derive(Debug, Default)]
 pub struct Git(Mutex<State>);
 
@@ -83,7 +83,8 @@ impl Git {
         self.with(|state| state.heals_after = seconds);
     }
 
-    /// A commit of an application: that of a revision, or the newest one that the controller has fetched.
+    /// Returns the application's commit at `revision`, or else the newest one that the controller
+    /// has fetched.
     pub fn commit(&self, app: &Place, revision: Option<&str>) -> Option<Commit> {
         self.with(|state| {
             let all = state.commits.get(app)?;
@@ -102,7 +103,8 @@ impl Git {
         self.with(|state| state.commits.get(app)?.last().cloned())
     }
 
-    /// From now on the controller learns of an application's commits only when it fetches them.
+    /// Removes the application's webhook, so that the controller sees new commits only when it
+    /// fetches.
     pub fn remove_webhook(&self, app: &Place) -> bool {
         self.with(|state| {
             let count = state.commits.get(app).map(Vec::len);
@@ -122,7 +124,7 @@ impl Git {
         });
     }
 
-    /// The commit of a branch's name or of a hash.
+    /// Resolves a branch name or a hash to a commit hash.
     pub fn resolve(&self, app: &Place, target: &str, revision: &str) -> Option<String> {
         let commit = if revision == target || revision.is_empty() {
             self.head(app)
@@ -132,7 +134,7 @@ impl Git {
         commit.map(|commit| commit.revision)
     }
 
-    /// Puts a new commit on the branch that differs from the last one.
+    /// Pushes a new commit, made by applying `change` to the last one.
     pub fn push(&self, app: &Place, change: impl FnOnce(&mut Vec<Item>)) -> bool {
         self.with(|state| {
             let Some(all) = state.commits.get_mut(app) else {
@@ -153,22 +155,22 @@ impl Git {
         })
     }
 
-    /// Denies all syncs of a project; those by hand too unless they are let through.
+    /// Denies all syncs in a project. Manual syncs are still allowed if `manual` is set.
     pub fn deny(&self, project: &str, manual: bool) {
         self.with(|state| state.denied.insert(project.to_owned(), manual));
     }
 
-    /// Allows them again.
+    /// Allows syncs in a project again.
     pub fn allow(&self, project: &str) {
         self.with(|state| state.denied.remove(project));
     }
 
-    /// Whether a window is closed now, and if so whether it lets syncs by hand through.
+    /// If a deny window is active, returns whether it allows manual syncs.
     pub fn window(&self, project: &str) -> Option<bool> {
         self.with(|state| state.denied.get(project).copied())
     }
 
-    /// Lets the next sync of an application wait for a hook, or lets the hook end.
+    /// Makes the application's next sync wait for a hook, or lets the hook finish.
     pub fn hold(&self, app: &str, on: bool) {
         self.with(|state| {
             if on {
@@ -179,12 +181,12 @@ impl Git {
         });
     }
 
-    /// Whether its hook never ends.
+    /// Returns whether the application's hook never finishes.
     pub fn is_held(&self, app: &str) -> bool {
         self.with(|state| state.held.contains(app))
     }
 
-    /// Notes that an application differs, or that it does no more. Says whether self-heal acts now.
+    /// Records whether an application has drifted. Returns whether self-heal is due now.
     pub fn drift(&self, app: &Place, differs: bool, now: Timestamp) -> bool {
         self.with(|state| {
             if !differs {
@@ -196,18 +198,18 @@ impl Git {
         })
     }
 
-    /// Applications that differ and wait for self-heal.
+    /// Returns the applications that have drifted and are waiting for self-heal.
     pub fn drifting(&self) -> BTreeSet<Place> {
         self.with(|state| state.drifted.keys().cloned().collect())
     }
 
-    /// The version that was seen last; from now on it is this one.
+    /// Records `version` as seen and returns the version seen before.
     pub fn see(&self, version: u64) -> u64 {
         self.with(|state| std::mem::replace(&mut state.seen, version))
     }
 }
 
-/// Namespace and name of an application.
+/// Returns the namespace and name of an application.
 pub fn place_of(app: &Value) -> Place {
     let word = |field: &str| {
         app["metadata"][field]
@@ -218,7 +220,7 @@ pub fn place_of(app: &Value) -> Place {
     (word("namespace"), word("name"))
 }
 
-/// What somebody would have written to get this object.
+/// Returns the manifest that a user would have written to create this object.
 fn manifest(object: &Value) -> Value {
     let mut out = json!({"kind": object["kind"], "metadata": {}});
     for field in ["namespace", "name", "labels"] {
@@ -231,14 +233,14 @@ fn manifest(object: &Value) -> Value {
             out[field] = object[field].clone();
         }
     }
-    // the binder's word, not Git's
+    // The PV binder sets this field, not Git.
     if let Some(spec) = out["spec"].as_object_mut() {
         spec.shift_remove("volumeName");
     }
     out
 }
 
-/// Takes what the world holds into Git, for applications that have no commit yet.
+/// Commits the current state of the world for applications that have no commit yet.
 pub fn begin(world: &World) {
     for app in world.all("Application") {
         let items: Vec<Item> = app["status"]["resources"]
@@ -278,7 +280,7 @@ pub fn begin(world: &World) {
     }
 }
 
-/// The same resource a commit earlier: workloads ran another image.
+/// Returns the resource as of the previous commit, in which workloads ran another image.
 fn before(item: &Item) -> Item {
     let mut item = item.clone();
     retag(&mut item.manifest, "previous");
@@ -289,7 +291,7 @@ fn image_of(manifest: &Value) -> Option<&str> {
     manifest["spec"]["template"]["spec"]["containers"][0]["image"].as_str()
 }
 
-/// Gives the first container of a workload another tag.
+/// Sets the image tag of a workload's first container.
 pub fn retag(manifest: &mut Value, tag: &str) {
     let Some(held) = image_of(manifest) else {
         return;
@@ -299,8 +301,8 @@ pub fn retag(manifest: &mut Value, tag: &str) {
     manifest["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
 }
 
-/// Runs something that changes the world on purpose, as a fault does, and takes what it changed into
-/// Git, so that self-heal does not cure it.
+/// Runs `work`, which changes the world on purpose (a fault, for example), and commits the changes
+/// so that self-heal does not revert them.
 pub fn with_git(world: &World, work: impl FnOnce()) {
     let apps = world.all("Application");
     let differing = |app: &Value| -> BTreeSet<usize> {
@@ -332,7 +334,7 @@ pub fn with_git(world: &World, work: impl FnOnce()) {
     }
 }
 
-/// Whether the world has a resource otherwise than Git names it, or not at all.
+/// Returns whether a resource is missing or differs from its manifest in Git.
 pub fn differs_from(world: &World, item: &Item) -> bool {
     let (kind, namespace, name) = item.at();
     world
@@ -340,7 +342,7 @@ pub fn differs_from(world: &World, item: &Item) -> bool {
         .is_none_or(|live| !holds(&item.manifest, &live))
 }
 
-/// Whether an object has all that a manifest says; what others added does not count.
+/// Returns whether an object contains everything in a manifest. Fields added by others are ignored.
 pub fn holds(wanted: &Value, live: &Value) -> bool {
     match (wanted, live) {
         (Value::Object(wanted), Value::Object(live)) => wanted.iter().all(|(key, value)| {
@@ -367,12 +369,12 @@ pub fn has_option(object: &Value, option: &str) -> bool {
     options.is_some_and(|all| all.split(',').any(|one| one.trim() == option))
 }
 
-/// Whether the status of an application is written by a fault.
+/// Returns whether a fault writes the application's status.
 pub fn is_scripted(world: &World, app: &Value) -> bool {
     world.fault(app).is_some()
 }
 
-/// The name of a kind in messages, as `deployment.apps/homer`.
+/// Returns a resource name as it appears in messages, such as `deployment.apps/homer`.
 pub fn short(kind: &str, name: &str) -> String {
     let group = of_kind(kind).map_or("", |kind| kind.group);
     let kind = kind.to_lowercase();

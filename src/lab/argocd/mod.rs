@@ -1,5 +1,5 @@
-//! Argo CD's API server in the lab: the same applications that the Kubernetes API has, in the forms,
-//! with the rules and the errors of the real one.
+//! The simulated Argo CD API server. It serves the same applications as the Kubernetes API, with
+//! the formats, rules and errors of the real server.
 
 mod account;
 mod answer;
@@ -29,14 +29,14 @@ use super::{Lab, kube::kinds::served, outage as outages};
 pub use account::{Account, USER, Wear, token};
 use answer::{Refusal, answer, marked, nothing_is_null, plain, with_type};
 
-/// Version that it says it is.
+/// The version that the server reports.
 const VERSION: &str = "v3.6.0+37ee009";
 /// Namespace of the instance.
 pub const NAMESPACE: &str = "openshift-gitops";
 /// Namespaces whose applications the server serves.
 const SERVED: [&str; 2] = [NAMESPACE, "team-apps"];
 
-/// One request, taken apart.
+/// A parsed request.
 #[derive(Clone)]
 struct Asked {
     lab: Arc<Lab>,
@@ -51,13 +51,13 @@ impl Asked {
         held.map_or("", |(_, value)| value.as_str())
     }
 
-    /// All values of a parameter that may be given several times.
+    /// Returns all values of a repeatable parameter.
     fn params<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         let all = self.query.iter().filter(move |(held, _)| held == name);
         all.map(|(_, value)| value.as_str())
     }
 
-    /// Whether an application is in one of the projects that are asked for, if any are.
+    /// Returns whether an application passes the request's project filter, if it has one.
     fn in_projects(&self, app: &Value) -> bool {
         let mut wanted = self
             .params("projects")
@@ -66,7 +66,7 @@ impl Asked {
         wanted.peek().is_none() || wanted.any(|one| app["spec"]["project"] == one)
     }
 
-    /// Whether somebody may know of an application.
+    /// Returns whether the account may read an application.
     fn may_read(&self, app: &Value) -> bool {
         self.account.may("applications", "get", &subject(app))
     }
@@ -75,8 +75,8 @@ impl Asked {
         self.lab.world.all("Application")
     }
 
-    /// An application by its name, with the server's rules of what is told to whom. A request with a
-    /// body says there where it lives.
+    /// Looks up an application by name, following the real server's rules for what an error may
+    /// reveal. A request with a body gives the namespace and project there.
     fn application_of(&self, name: &str, body: &[u8]) -> Result<Value, Refusal> {
         let sent: Value = serde_json::from_slice(body).unwrap_or_default();
         let said = |field: &str| match self.param(field) {
@@ -109,7 +109,7 @@ impl Asked {
                 }
                 Ok(found)
             }
-            // without a project nothing is told of what is not there
+            // Without a project, the server does not reveal that an application does not exist.
             None if project.is_empty() => Err(Refusal::new(403, 7, "permission denied")),
             _ => Err(Refusal::new(
                 404,
@@ -135,7 +135,8 @@ impl Asked {
     }
 }
 
-/// How rights name an application: `project/name`, and its namespace between where it is another.
+/// Returns an application's name in RBAC rules: `project/name`, or `project/namespace/name` outside
+/// the instance's namespace.
 fn subject(app: &Value) -> String {
     let project = app["spec"]["project"].as_str().unwrap_or_default();
     match form::text(app, "namespace").as_str() {
@@ -144,7 +145,7 @@ fn subject(app: &Value) -> String {
     }
 }
 
-/// Answers a request.
+/// Handles a request.
 pub async fn handle(
     lab: Arc<Lab>,
     method: Method,
@@ -152,7 +153,7 @@ pub async fn handle(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    // before anything else, and for requests without a body too
+    // The content type is checked first, even for requests without a body.
     if !matches!(method, Method::GET | Method::HEAD)
         && headers.get(header::CONTENT_TYPE).map(HeaderValue::as_bytes) != Some(b"application/json")
     {
@@ -195,9 +196,9 @@ pub async fn handle(
     let answered = route(&method, &path, &asked, &body).await;
     let answered = account::renew(answered, login, &asked.lab.secret);
     let lost = outages::of_argocd(&asked.lab).is_some_and(|(kind, _)| kind == "lost");
-    // a refresh is asked for by a GET
+    // A refresh is requested with a GET.
     if lost && (method != Method::GET || !asked.param("refresh").is_empty()) {
-        // the work is done, and nobody hears of it
+        // The change is applied, but the response is lost.
         let broken = futures::stream::once(async {
             Err::<Bytes, _>(std::io::Error::from(std::io::ErrorKind::ConnectionReset))
         });
@@ -206,7 +207,7 @@ pub async fn handle(
     answered
 }
 
-/// What is answered to anybody.
+/// Handles the routes that need no login.
 fn without_login(
     method: &Method,
     path: &[&str],
@@ -242,7 +243,7 @@ async fn route(method: &Method, path: &[&str], asked: &Asked, body: &[u8]) -> Re
     let ["api", "v1", path @ ..] = path else {
         return no_route();
     };
-    // only what is filed says in its body where its application lives
+    // The body of a PUT is not used to look up the application.
     let says: &[u8] = if method == Method::PUT { b"" } else { body };
     match (method.as_str(), path) {
         ("GET", ["applications"]) => list(asked),
@@ -362,7 +363,7 @@ fn list(asked: &Asked) -> Response {
         })
         .collect();
     let version = asked.lab.world.version().to_string();
-    // the server ends each element with a newline of its own
+    // The real server ends each element with a newline.
     let meta = json!({"resourceVersion": version});
     let text = if items.is_empty() {
         format!("{{\"metadata\":{meta}\n,\"items\":null}}")
@@ -373,7 +374,7 @@ fn list(asked: &Asked) -> Response {
     marked(with_type(200, Body::from(text), "application/json"))
 }
 
-/// The kind of applications.
+/// Returns the Application kind.
 fn kind() -> Option<&'static super::kube::kinds::Served> {
     served("argoproj.io", "applications")
 }

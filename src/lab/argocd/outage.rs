@@ -1,4 +1,4 @@
-//! What can go wrong with the server as a whole: `POST /lab/outage/KIND?server=argocd`.
+//! Outages of the whole Argo CD server, started with `POST /lab/outage/KIND?server=argocd`.
 
 use std::time::Duration;
 
@@ -11,15 +11,15 @@ use axum::{
 use super::{Refusal, stream, with_type};
 use crate::lab::{Lab, outage};
 
-/// Streams stay open and tell of no change, as when the server drops what it cannot send in time.
+/// Streams stay open but report no changes, as when the server drops events it cannot send in time.
 pub const MUTE: &str = "mute";
 
-/// A proxy holds streams back, and gives them up after a while.
+/// A proxy buffers streams and then times out.
 const PROXY: &str = "proxy";
-/// That while; real ones take 30 or 60 s.
+/// The proxy's timeout. Real proxies use 30 or 60 s.
 const GIVEN_UP: Duration = Duration::from_secs(6);
 
-/// The answer during an outage.
+/// Returns the response to send if an outage affects the request.
 pub async fn answer(lab: &Lab, uri: &Uri, headers: &HeaderMap) -> Option<Response> {
     let (kind, left) = outage::of_argocd(lab)?;
     let accept = headers

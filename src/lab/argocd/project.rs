@@ -1,16 +1,17 @@
-//! Projects, and what they and the accounts let through.
+//! Projects, sync windows and permission checks.
 
 use axum::response::Response;
 use serde_json::{Value, json};
 
 use super::{Asked, NAMESPACE, Refusal, answer, form, no_route, nothing_is_null};
 
-/// Actions that a right can be about.
+/// Actions that an RBAC rule can name.
 const ACTIONS: &str = "get create update delete sync rollback override action invoke";
-/// What a right can be about.
+/// Resources that an RBAC rule can name.
 const RESOURCES: &str = "clusters projects applications applicationsets repositories write-repositories certificates accounts gpgkeys logs exec extensions";
 
-/// `/account/can-i/RESOURCE/ACTION/SUBJECT`, where the subject may have slashes, escaped or not.
+/// Handles `/account/can-i/RESOURCE/ACTION/SUBJECT`. The subject may contain slashes, escaped or
+/// not.
 pub fn can_i(asked: &Asked, resource: &str, action: &str, subject: &[&str]) -> Response {
     for (known, said) in [(RESOURCES, resource), (ACTIONS, action)] {
         if !known.split(' ').any(|one| one == said) {
@@ -22,13 +23,14 @@ pub fn can_i(asked: &Asked, resource: &str, action: &str, subject: &[&str]) -> R
     answer(&json!({"value": if may { "yes" } else { "no" }}))
 }
 
-/// Whether a project is there. The lab's own applications are in one that nobody made.
+/// Returns whether a project exists. The lab's own applications are in `default`, which has no
+/// AppProject object.
 pub fn exists(asked: &Asked, project: &str) -> bool {
     let world = &asked.lab.world;
     project == "default" || world.find("AppProject", NAMESPACE, project).is_some()
 }
 
-/// `/projects` and below.
+/// Handles `/projects` and the routes below it.
 pub fn route(asked: &Asked, rest: &[&str]) -> Response {
     let world = &asked.lab.world;
     let [name, below @ ..] = rest else {
@@ -55,7 +57,8 @@ pub fn route(asked: &Asked, rest: &[&str]) -> Response {
     }
 }
 
-/// Windows of an application's project; without any, the answer is one word.
+/// Returns the sync windows of an application's project. Without any, the response has only
+/// `canSync`.
 pub fn windows(asked: &Asked, app: &Value) -> Value {
     let project = app["spec"]["project"].as_str().unwrap_or_default();
     let Some(manual) = asked.lab.world.git.window(project) else {

@@ -1,4 +1,4 @@
-//! Streams: nothing, not even headers, before the first message.
+//! Streaming responses. Nothing is sent before the first message, not even headers.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use super::{Asked, form, kind, outage, with_type};
 use crate::lab::outage as outages;
 
-/// Comments keep a stream of events open, counted from its first message.
+/// Interval of the comments that keep an event stream open, counted from its first message.
 const KEEPALIVE: Duration = Duration::from_secs(15);
 
 fn is_sse(accept: &str) -> bool {
@@ -36,13 +36,14 @@ fn framed(accept: &str, message: &Value) -> Bytes {
     }
 }
 
-/// An error before the first message: its real status, and the shape of a stream.
+/// Returns an error that occurs before the first message: the real HTTP status, with a body in
+/// stream format.
 pub fn failure(accept: &str, status: u16, code: u16, message: &str, word: &str) -> Response {
     let error = json!({"error": {"grpc_code": code, "http_code": status, "message": message, "http_status": word}});
     with_type(status, Body::from(framed(accept, &error)), content(accept))
 }
 
-/// The same for a refusal.
+/// Like `failure`, for an `ArgoError`.
 pub fn refused(accept: &str, why: &super::Refusal) -> Response {
     let word = match why.status {
         400 => "Bad Request",
@@ -52,7 +53,7 @@ pub fn refused(accept: &str, why: &super::Refusal) -> Response {
     failure(accept, why.status, why.code, &why.message, word)
 }
 
-/// A response that is held back, headers and all, until there is something to send.
+/// Delays the response, including its headers, until there is something to send.
 async fn late(accept: &str, mut rx: mpsc::Receiver<Bytes>) -> Response {
     let first = rx.recv().await;
     let rest = futures::stream::unfold(rx, |mut rx| async move { Some((rx.recv().await?, rx)) });
@@ -62,13 +63,14 @@ async fn late(accept: &str, mut rx: mpsc::Receiver<Bytes>) -> Response {
     with_type(200, Body::from_stream(parts), content(accept))
 }
 
-/// A stream that stays silent: a tree is sent when it changes, never at first.
+/// Returns a stream that sends nothing: the real server sends a tree only when it changes, never
+/// initially.
 pub async fn silent(asked: &Asked) -> Response {
     asked.lab.stopped().await;
     with_type(200, Body::empty(), content(&asked.accept))
 }
 
-/// Follows all applications.
+/// Streams changes to all applications.
 pub async fn applications(asked: &Asked) -> Response {
     let (tx, rx) = mpsc::channel(256);
     let follower = Follower {
@@ -93,10 +95,10 @@ pub async fn applications(asked: &Asked) -> Response {
 struct Follower {
     fields: String,
     name: String,
-    /// Counts together with the name only; without it the server's own is meant.
+    /// Used only together with `name`. If empty, the server's own namespace is used.
     namespace: String,
     asked: Asked,
-    /// What was sent last for each name: the same bytes are not sent again.
+    /// The last message sent for each name, so that identical messages are not repeated.
     sent: BTreeMap<String, Bytes>,
     tx: mpsc::Sender<Bytes>,
 }
@@ -111,7 +113,7 @@ impl Follower {
                 }
             }
         }
-        // what happened during the replay is lost, as it is with the real server
+        // Changes made during the replay are lost, as with the real server.
         let mut at = lab.world.version();
         let mut news = lab.world.news();
         let mut alive = tokio::time::interval(KEEPALIVE);
@@ -160,7 +162,8 @@ impl Follower {
             && crate::lab::kube::selector::labels(self.asked.param("selector"), app)
     }
 
-    /// Sends a message if it says anything new. Says whether somebody listens.
+    /// Sends a message unless it repeats the last one. Returns whether the client is still
+    /// connected.
     async fn send(&mut self, lab: &super::Lab, happened: &str, app: &Value) -> bool {
         let name = form::text(app, "name");
         if !self.is_asked_for(app) {

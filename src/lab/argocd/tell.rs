@@ -1,5 +1,5 @@
-//! The events that Argo CD leaves about its applications: one for each start and each end of an
-//! operation, none of which is counted up.
+//! The Events that Argo CD records for applications: one for each start and each end of an
+//! operation. They are never aggregated.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use super::form::text;
 use crate::lab::{objects, world::World};
 
-/// Self-heal, or automatic sync, begins an operation.
+/// Records that self-heal or auto-sync started an operation.
 pub fn begun_by_itself(world: &World, app: &Value, revision: &str, now: Timestamp) {
     let words = format!("Initiated automated sync to '{revision}'");
     event(world, app, "OperationStarted", &words, true, now);
 }
 
-/// Somebody begins a sync by the API.
+/// Records that a user started a sync through the API.
 pub fn begun_by(world: &World, app: &Value, who: &str, revision: &str, now: Timestamp) {
     let branch = app["spec"]["source"]["targetRevision"]
         .as_str()
@@ -22,7 +22,7 @@ pub fn begun_by(world: &World, app: &Value, who: &str, revision: &str, now: Time
     event(world, app, "OperationStarted", &words, true, now);
 }
 
-/// An operation is over.
+/// Records that an operation finished.
 pub fn ended(world: &World, app: &Value, operation: &Value, now: Timestamp) {
     let state = &app["status"]["operationState"];
     let some = operation["sync"]["resources"].is_array();

@@ -1,4 +1,4 @@
-//! What hangs on an application: its resources with what they made, and how they differ from Git.
+//! An application's resource tree, and the differences between its resources and Git.
 
 use serde_json::{Value, json};
 
@@ -13,17 +13,18 @@ fn word<'v>(value: &'v Value, field: &str) -> &'v str {
     value[field].as_str().unwrap_or_default()
 }
 
-/// Whether the lab has such objects; of the others it only knows that Git names them.
+/// Returns whether the lab stores objects of this kind. Other kinds are only listed by name.
 fn is_simulated(kind: &str) -> bool {
     of_kind(kind).is_some()
 }
 
-/// Whether a resource is not there: one that the lab knows by name only is, unless it says otherwise.
+/// Returns whether a resource that was not found counts as missing. One of a kind that is not
+/// simulated counts as present unless it is `OutOfSync`.
 fn is_missing(resource: &Value) -> bool {
     is_simulated(word(resource, "kind")) || word(resource, "status") == "OutOfSync"
 }
 
-/// The health of a resource of an application: `Missing` for what is not there.
+/// Returns the health of an application's resource, or `Missing` if it does not exist.
 pub fn health(resource: &Value, object: Option<&Value>) -> Option<Value> {
     match object {
         Some(object) => health_of(object),
@@ -31,7 +32,7 @@ pub fn health(resource: &Value, object: Option<&Value>) -> Option<Value> {
     }
 }
 
-/// The health of an object: none for kinds that have none.
+/// Returns the health of an object, or `None` for kinds without a health check.
 fn health_of(object: &Value) -> Option<Value> {
     let kind = word(object, "kind");
     let status = &object["status"];
@@ -110,19 +111,19 @@ fn pod_info(pod: &Value) -> Value {
     ])
 }
 
-/// Version of a kind.
+/// Returns the API version of a kind.
 fn version(kind: &str) -> &'static str {
     of_kind(kind).map_or("v1", |served| served.version)
 }
 
-/// The core group has no name, and is not named.
+/// Sets the `group` field, which is omitted for the core group.
 fn with_group(out: &mut Value, group: &str) {
     if !group.is_empty() {
         out["group"] = json!(group);
     }
 }
 
-/// The tree: what Git names, and below it what that made.
+/// Returns the resource tree: the resources in Git and the objects that they own.
 pub fn resource_tree(world: &World, app: &Value) -> Value {
     let mut nodes = Vec::new();
     let mut parents = Vec::new();
@@ -163,7 +164,7 @@ pub fn resource_tree(world: &World, app: &Value) -> Value {
     listed("nodes", nodes)
 }
 
-/// Live and wanted manifests, each as JSON in a text.
+/// Returns the live and desired manifests, each as a JSON string.
 pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Value {
     let commit = world.git.commit(&place_of(app), None);
     let named = commit.map_or_else(Default::default, |commit| commit.items);
@@ -194,7 +195,7 @@ pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Va
                 word(resource, "name"),
             );
             if fights && word(resource, "kind") == "Deployment" {
-                // Git names a number of pods, and an autoscaler names another
+                // Git sets one replica count and an autoscaler sets another.
                 let now = live
                     .as_ref()
                     .and_then(|live| live["spec"]["replicas"].as_i64());
@@ -208,8 +209,8 @@ pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Va
     listed("items", items)
 }
 
-/// The manifests of a revision, each as JSON in a text. Without `noCache` the branch is resolved to the
-/// commit that was last fetched.
+/// Returns the manifests of a revision, each as a JSON string. Without `noCache`, the branch
+/// resolves to the commit that was last fetched.
 pub fn manifests(asked: &super::Asked, app: &Value) -> Result<Value, super::Refusal> {
     let (git, place) = (&asked.lab.world.git, place_of(app));
     let Some(head) = git.head(&place) else {
@@ -236,7 +237,7 @@ pub fn manifests(asked: &super::Asked, app: &Value) -> Result<Value, super::Refu
     Ok(listed("manifests", all.collect()))
 }
 
-/// A list under its name; nothing at all where it is empty.
+/// Returns an object with the list under `name`, or an empty object if the list is empty.
 fn listed(name: &str, all: Vec<Value>) -> Value {
     if all.is_empty() {
         json!({})
@@ -245,8 +246,8 @@ fn listed(name: &str, all: Vec<Value>) -> Value {
     }
 }
 
-/// One of them: `wanted` is null for kinds that the lab only knows by name, and nothing for what Git
-/// does not name.
+/// Returns one managed resource. `wanted` is JSON null for kinds that are not simulated, and `None`
+/// for resources that are not in Git.
 fn managed(resource: &Value, live: Option<&Value>, wanted: Option<&Value>) -> Value {
     let mut item = json!({"kind": resource["kind"], "namespace": resource["namespace"], "name": resource["name"]});
     with_group(&mut item, word(resource, "group"));
