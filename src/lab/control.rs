@@ -1,4 +1,5 @@
-//! What the lab's own paths do: faults, outages and the rest that tests and people turn on and off.
+//! The lab's control endpoints, which let tests and users turn faults, outages and the like on and
+//! off.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -17,8 +18,8 @@ use super::{
     scenario::faults::{FAULTS, set},
 };
 
-/// `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`, `/lab/argocd/…`,
-/// `/lab/guest/ID`, `/lab/proxmox/…`, `/lab/compact`; for admins only.
+/// Handles `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`,
+/// `/lab/argocd/…`, `/lab/guest/ID`, `/lab/proxmox/…` and `/lab/compact`. Requires the admin token.
 pub fn admin(
     lab: &Lab,
     method: &Method,
@@ -81,7 +82,7 @@ pub fn admin(
     }
 }
 
-/// All faults, and which are on.
+/// Lists all faults and whether each is active.
 fn all(lab: &Lab) -> Value {
     let list: Vec<Value> = FAULTS
         .iter()

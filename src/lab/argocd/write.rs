@@ -1,4 +1,5 @@
-//! What is asked for by POST, PUT, PATCH and DELETE: it is filed here, and done by the controller.
+//! Handlers for POST, PUT, PATCH and DELETE. They record an operation, which the controller then
+//! runs.
 
 use axum::response::Response;
 use serde_json::{Value, json};
@@ -20,7 +21,7 @@ fn edit(asked: &Asked, app: &Value, change: impl FnOnce(&mut Value)) -> Value {
         .unwrap_or_else(|| app.clone())
 }
 
-/// The operation goes in where none is, and nothing of the last one stays.
+/// Stores the operation unless one is in progress, and clears the state of the previous one.
 fn filed(asked: &Asked, app: &Value, operation: &Value) -> Result<Response, Refusal> {
     let mut busy = false;
     let now = edit(asked, app, |held| {
@@ -46,7 +47,7 @@ fn sent(body: &[u8]) -> Result<Value, Refusal> {
     serde_json::from_slice(body).map_err(|why| Refusal::new(400, 3, why.to_string()))
 }
 
-/// Files a sync.
+/// Requests a sync.
 pub fn sync(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal> {
     let wanted = sent(body)?;
     if wanted["strategy"].is_string() {
@@ -78,7 +79,7 @@ pub fn sync(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal
     }
     let git = &asked.lab.world.git;
     let known = git.resolve(&place_of(app), target, revision);
-    // of what was brought in, Git is known only as far as it was compared
+    // For an imported application, the only known revision is the one it was compared with.
     let status = &app["status"]["sync"];
     let compared = status["revision"]
         .as_str()
@@ -110,7 +111,7 @@ pub fn sync(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal
     Ok(answer)
 }
 
-/// The strategy as it is stored: what is false or empty is left out.
+/// Returns the sync strategy as it is stored, without false or empty fields.
 fn strategy(wanted: &Value) -> Value {
     let (kind, inner) = match (wanted["apply"].is_object(), wanted["hook"].is_object()) {
         (true, _) => ("apply", &wanted["apply"]),
@@ -129,7 +130,7 @@ fn operation(asked: &Asked, app: &Value, mut sync: Value, wanted: &Value) -> Val
     if sync["source"].is_null() {
         sync["source"] = app["spec"]["source"].clone();
     }
-    // options that are named replace the application's own
+    // Options in the request replace the application's own.
     let own = &app["spec"]["syncPolicy"]["syncOptions"];
     let options = match &wanted["syncOptions"]["items"] {
         Value::Array(items) => json!(items),
@@ -148,7 +149,7 @@ fn operation(asked: &Asked, app: &Value, mut sync: Value, wanted: &Value) -> Val
     json!({"sync": sync, "initiatedBy": {"username": asked.account.name()}, "retry": retry})
 }
 
-/// Files a rollback.
+/// Requests a rollback.
 pub fn rollback(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal> {
     let wanted = sent(body)?;
     asked.may_write("sync", app)?;
@@ -162,7 +163,7 @@ pub fn rollback(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Ref
             "rollback cannot be initiated when auto-sync is enabled",
         ));
     }
-    // zero is a number like any other here
+    // Zero is a valid history ID.
     let id = wanted["id"].as_i64().unwrap_or(0);
     let past = app["status"]["history"]
         .as_array()
@@ -186,7 +187,7 @@ pub fn rollback(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Ref
     filed(asked, app, &operation(asked, app, sync, &json!({})))
 }
 
-/// Asks the running operation to end.
+/// Requests termination of the running operation.
 pub fn terminate(asked: &Asked, app: &Value) -> Result<Response, Refusal> {
     asked.may_write("sync", app)?;
     let mut idle = true;
@@ -210,7 +211,7 @@ pub fn terminate(asked: &Asked, app: &Value) -> Result<Response, Refusal> {
     Ok(answer(&json!({})))
 }
 
-/// Changes an application by a patch, which is a text in the body.
+/// Patches an application. The patch is a string in the request body.
 pub fn patched(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal> {
     let wanted = sent(body)?;
     asked.may_write("update", app)?;
@@ -239,14 +240,14 @@ pub fn patched(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refu
     Ok(answer(&form::bare(&taken_over(asked, app, &after))))
 }
 
-/// Puts a whole application; the version in it is ignored.
+/// Replaces an application. The `resourceVersion` in the body is ignored.
 pub fn put(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal> {
     let after = sent(body)?;
     asked.may_write("update", app)?;
     Ok(answer(&form::bare(&taken_over(asked, app, &after))))
 }
 
-/// Puts its settings; the answer is these alone.
+/// Replaces an application's spec. The response contains only the spec.
 pub fn put_spec(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Refusal> {
     let spec = sent(body)?;
     asked.may_write("update", app)?;
@@ -254,7 +255,8 @@ pub fn put_spec(asked: &Asked, app: &Value, body: &[u8]) -> Result<Response, Ref
     Ok(answer(&now["spec"]))
 }
 
-/// The server takes settings and a few marks over, and nothing else.
+/// Stores the spec, labels, annotations and finalizers of `after`. The server ignores all other
+/// fields.
 fn taken_over(asked: &Asked, app: &Value, after: &Value) -> Value {
     edit(asked, app, |held| {
         held["spec"] = after["spec"].clone();

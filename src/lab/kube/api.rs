@@ -1,4 +1,4 @@
-//! The API server: from a request to the world and back.
+//! Authentication and request routing for the simulated API server.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -19,18 +19,18 @@ use super::{
 };
 use crate::lab::Lab;
 
-/// Who asks.
+/// The role of the client that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// May do everything.
+    /// Has all permissions.
     Admin,
-    /// May read everything but Secrets.
+    /// Can read everything except Secrets.
     Viewer,
-    /// May read one namespace.
+    /// Can read one namespace.
     NamespaceViewer,
-    /// May do nothing.
+    /// Has no permissions.
     NoRights,
-    /// Shows no credentials, and may do nothing.
+    /// Sends no credentials and has no permissions.
     Anonymous,
 }
 
@@ -38,7 +38,7 @@ pub enum Role {
 pub const OWN_NAMESPACE: &str = "media";
 
 impl Role {
-    /// Of a bearer token.
+    /// Returns the role for the request's bearer token, or `None` if the token is invalid.
     fn of(headers: &HeaderMap, secret: &str) -> Option<Self> {
         let Some(shown) = headers.get(header::AUTHORIZATION) else {
             return Some(Self::Anonymous);
@@ -54,7 +54,7 @@ impl Role {
         })
     }
 
-    /// Its user name.
+    /// Returns the role's user name.
     #[must_use]
     pub const fn user(self) -> &'static str {
         match self {
@@ -66,7 +66,7 @@ impl Role {
         }
     }
 
-    /// Whether it may.
+    /// Returns whether the role may use `verb` on a resource in a namespace.
     #[must_use]
     pub fn may(self, verb: &str, plural: &str, namespace: &str) -> bool {
         let reads = matches!(verb, "get" | "list" | "watch");
@@ -80,11 +80,12 @@ impl Role {
 }
 
 impl Role {
-    /// The rules that say so, for a namespace.
+    /// Returns the role's RBAC rules in a namespace.
     fn rules(self, namespace: &str) -> Value {
         let all = |verbs: &[&str], resources: &[&str]| json!([{"verbs": verbs, "apiGroups": ["*"], "resources": resources}]);
         let reads = ["get", "list", "watch"];
-        // everything but Secrets, as `view` has it; RBAC cannot say "all but", so kinds are named
+        // Everything except Secrets, like the `view` role. RBAC has no exclusions, so list the
+        // kinds.
         let readable: Vec<&str> = super::kinds::KINDS
             .iter()
             .map(|kind| kind.plural)
@@ -99,11 +100,11 @@ impl Role {
     }
 }
 
-/// One request, taken apart.
+/// A parsed request.
 pub struct Asked {
-    /// Who.
+    /// The client's role.
     pub role: Role,
-    /// Kind.
+    /// The requested kind.
     pub kind: &'static Served,
     /// Namespace; empty for all or none.
     pub namespace: String,
@@ -111,28 +112,28 @@ pub struct Asked {
     pub name: String,
     /// Subresource; may be empty.
     pub sub: String,
-    /// Query.
+    /// The query parameters.
     pub query: BTreeMap<String, String>,
-    /// What of `Accept` is answered in, with its parameters.
+    /// The media type chosen from the `Accept` header, with its parameters.
     pub accept: String,
-    /// The form that this means; `None` where the kind is served in none of those that are accepted.
+    /// The response encoding, or `None` if the kind supports none of the accepted media types.
     pub form: Option<Form>,
 }
 
 impl Asked {
-    /// A parameter of the query; empty where it is not there.
+    /// Returns a query parameter, or an empty string if it is absent.
     #[must_use]
     pub fn param(&self, name: &str) -> &str {
         self.query.get(name).map_or("", String::as_str)
     }
 
-    /// Whether a parameter says yes.
+    /// Returns whether a query parameter is `true` or `1`.
     #[must_use]
     pub fn flag(&self, name: &str) -> bool {
         matches!(self.param(name), "true" | "1")
     }
 
-    /// Whether only some objects of the namespace are asked for.
+    /// Returns whether the request filters by name, label selector or field selector.
     #[must_use]
     pub fn selects(&self) -> bool {
         !(self.name.is_empty()
@@ -140,7 +141,7 @@ impl Asked {
             && self.param("fieldSelector").is_empty())
     }
 
-    /// Whether an object is among those that are asked for.
+    /// Returns whether an object matches the request.
     #[must_use]
     pub fn wants(&self, object: &Value) -> bool {
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
@@ -150,7 +151,8 @@ impl Asked {
             && selector::fields(self.param("fieldSelector"), object)
     }
 
-    /// The object in the form that is asked for: whole, its metadata, or a table of one.
+    /// Returns the object in the requested representation: whole, metadata only, or a one-row
+    /// table.
     #[must_use]
     pub fn formed(&self, object: &Value) -> Value {
         if self.accept.contains("as=Table") {
@@ -168,7 +170,7 @@ impl Asked {
     }
 }
 
-/// Answers a request.
+/// Handles a request.
 pub async fn handle(
     lab: Arc<Lab>,
     method: Method,
@@ -216,7 +218,7 @@ pub async fn handle(
     let Some((kind, namespace, name, sub)) = place(&path) else {
         return response::no_path();
     };
-    // protobuf is offered for reading: what is written is answered in JSON, as it is written
+    // Protobuf is offered only for reads. Writes are answered in JSON.
     let chosen = if method == Method::GET && sub != "log" {
         protobuf::choose(kind, &accept)
     } else {
@@ -242,7 +244,8 @@ pub async fn handle(
     crate::lab::outage::way_back(&lab, dispatch(&lab, &method, &asked, &headers, &body).await)
 }
 
-/// What other servers answer behind this one: metrics, machines, projects and kubelets.
+/// Handles the routes that the API server proxies: metrics, KubeVirt subresources, projects and
+/// kubelets.
 fn beside_the_kinds(
     lab: &Arc<Lab>,
     role: Role,
@@ -318,7 +321,7 @@ async fn dispatch(
     }
 }
 
-/// Group, namespace, name and subresource of a path.
+/// Splits a path into kind, namespace, name and subresource.
 fn place(path: &[&str]) -> Option<(&'static Served, String, String, String)> {
     let (group, rest) = match path {
         ["api", "v1", rest @ ..] => ("", rest),
@@ -349,7 +352,7 @@ fn place(path: &[&str]) -> Option<(&'static Served, String, String, String)> {
     }
 }
 
-/// Paths that hold no objects.
+/// Handles non-resource paths: version, health, discovery and OpenAPI.
 fn plain_paths(path: &[&str], accept: &str) -> Option<Response> {
     let aggregated = accept.contains("as=APIGroupDiscoveryList");
     let ok = |value: &Value| Some(response::json_answer(StatusCode::OK, value));
@@ -400,7 +403,7 @@ fn plain_paths(path: &[&str], accept: &str) -> Option<Response> {
     }
 }
 
-/// OpenShift's projects: the namespaces that the asker may look into.
+/// Serves OpenShift projects: the namespaces that the client may read.
 fn projects(lab: &Lab, role: Role, name: Option<&str>) -> Response {
     let mut items = lab.world.all("Namespace");
     items.retain(|one| {
@@ -420,7 +423,7 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>) -> Response {
     response::json_answer(StatusCode::OK, &list)
 }
 
-/// What the asker may do, and who it is.
+/// Handles self-subject reviews, which return the client's permissions and identity.
 fn reviews(role: Role, path: &[&str], body: &Bytes) -> Option<Response> {
     let [
         "apis",

@@ -16,7 +16,8 @@ const VERBS: [&str; 8] = [
     "update",
     "watch",
 ];
-/// Namespaces as OpenShift shows them: not stored, and so none of the kinds.
+/// OpenShift projects. They are a view of namespaces and are not stored, so they are not in
+/// `KINDS`.
 pub const PROJECTS: Served = Served {
     group: "project.openshift.io",
     version: "v1",
@@ -27,7 +28,7 @@ pub const PROJECTS: Served = Served {
     sub: &[],
 };
 
-/// Groups with the versions and kinds in them, in order.
+/// Returns the API groups, sorted by name, each with its version and kinds.
 fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static Served>)> {
     let mut out: BTreeMap<&str, (&str, Vec<&Served>)> = BTreeMap::new();
     for kind in KINDS {
@@ -39,7 +40,7 @@ fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static Served>)> {
     out
 }
 
-/// What `kubectl get all` is.
+/// The resources that `kubectl get all` lists.
 const ALL: [&str; 9] = [
     "pods",
     "replicationcontrollers",
@@ -84,12 +85,12 @@ fn subresource(kind: &Served, sub: &str) -> Value {
     out
 }
 
-/// `/api`.
+/// Returns the response for `/api`.
 pub fn core_versions() -> Value {
     json!({"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": []})
 }
 
-/// `/apis`.
+/// Returns the response for `/apis`.
 pub fn group_list() -> Value {
     let mut list: Vec<Value> = groups()
         .into_iter()
@@ -116,7 +117,8 @@ fn api_group(group: &str, version: &str) -> Value {
     json!({"name": group, "versions": [one], "preferredVersion": one})
 }
 
-/// `/api/v1`, `/apis/GROUP/VERSION`; `None` where there is no such group.
+/// Returns the response for `/api/v1` or `/apis/GROUP/VERSION`, or `None` if there is no such
+/// group.
 pub fn resource_list(group: &str, version: &str) -> Option<Value> {
     let api_version = if group.is_empty() {
         version.to_owned()
@@ -161,7 +163,7 @@ pub fn resource_list(group: &str, version: &str) -> Option<Value> {
     )
 }
 
-/// The aggregated form for `/api` (core) or `/apis` (all others).
+/// Returns aggregated discovery for `/api` (the core group) or `/apis` (all others).
 pub fn aggregated(core: bool) -> Value {
     let mut items: Vec<Value> = groups()
         .into_iter()
@@ -177,8 +179,8 @@ pub fn aggregated(core: bool) -> Value {
     json!({"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "metadata": {}, "items": items})
 }
 
-/// A group without stored objects, from its legacy list. A name with a slash is a subresource, and
-/// stands below a resource that has no verbs of its own where there is none.
+/// Builds aggregated discovery for a group without stored objects from its legacy list. A name with
+/// a slash is a subresource. If its parent resource is not listed, one is added without verbs.
 fn extra(group: &str, version: &str) -> Value {
     let listed = resource_list(group, version).unwrap_or_default();
     let mut resources: Vec<Value> = Vec::new();

@@ -1,6 +1,6 @@
 //! The kinds that the lab's API server serves.
 
-/// How a kind is served.
+/// Discovery information for a kind that the lab serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Served {
     /// API group; empty for core.
@@ -13,7 +13,7 @@ pub struct Served {
     pub kind: &'static str,
     /// Short names.
     pub short: &'static [&'static str],
-    /// Lives in namespaces.
+    /// Whether the kind is namespaced.
     pub namespaced: bool,
     /// Subresources.
     pub sub: &'static [&'static str],
@@ -497,7 +497,7 @@ pub const KINDS: &[Served] = &[
     ),
 ];
 
-/// The kind at a path.
+/// Looks up a kind by API group and plural name.
 #[must_use]
 pub fn served(group: &str, plural: &str) -> Option<&'static Served> {
     KINDS
@@ -505,14 +505,14 @@ pub fn served(group: &str, plural: &str) -> Option<&'static Served> {
         .find(|one| one.group == group && one.plural == plural)
 }
 
-/// The kind of an object.
+/// Looks up a kind by name.
 #[must_use]
 pub fn of_kind(kind: &str) -> Option<&'static Served> {
     KINDS.iter().find(|one| one.kind == kind)
 }
 
 impl Served {
-    /// `group/version`, or `v1` for core.
+    /// Returns `group/version`, or `v1` for the core group.
     #[must_use]
     pub fn api_version(&self) -> String {
         if self.group.is_empty() {

@@ -1,4 +1,4 @@
-//! Lists, whole or page by page, in each of their forms.
+//! List responses in every supported encoding, with pagination.
 
 use axum::{http::StatusCode, response::Response};
 use serde_json::{Value, json};
@@ -13,8 +13,8 @@ use crate::lab::{
     world::{Held, Place, place},
 };
 
-/// Where a list goes on: the version it began with, and the place after which it does; or the failure
-/// that says it cannot.
+/// Parses the `continue` token. Returns the version at which the list started and the key to resume
+/// after, or the error response if the list cannot be resumed.
 fn page(lab: &Lab, asked: &Asked) -> Result<(u64, Option<Place>), Box<Response>> {
     let token = asked.param("continue");
     if token.is_empty() {
@@ -22,7 +22,7 @@ fn page(lab: &Lab, asked: &Asked) -> Result<(u64, Option<Place>), Box<Response>>
     }
     let mut parts = token.splitn(3, '|');
     let version: Option<u64> = parts.next().and_then(|text| text.parse().ok());
-    // a list goes on at the version it began with, as long as that is remembered
+    // A list continues at the version it started with, as long as that version is in the history.
     let known = version.filter(|version| lab.world.since(asked.kind, *version).is_some());
     match (known, parts.next(), parts.next()) {
         (Some(version), Some(namespace), Some(name)) => {
@@ -37,8 +37,8 @@ fn page(lab: &Lab, asked: &Asked) -> Result<(u64, Option<Place>), Box<Response>>
     }
 }
 
-/// A list, whole or page by page. Objects are written as they are looked at: a copy of ten thousand
-/// would take longer than the answer.
+/// Handles a list request. Objects are serialized in place, because copying ten thousand of them
+/// would take longer than the response itself.
 pub fn list(lab: &Lab, asked: &Asked, form: Form) -> Response {
     let limit: usize = asked.param("limit").parse().unwrap_or(0);
     let (version, after) = match page(lab, asked) {
@@ -66,7 +66,7 @@ pub fn list(lab: &Lab, asked: &Asked, form: Form) -> Response {
     response::formed_answer(StatusCode::OK, form, body)
 }
 
-/// The body of a list.
+/// Serializes the body of a list response.
 fn written(asked: &Asked, form: Form, meta: &Value, objects: &[&Held]) -> Vec<u8> {
     let values = objects.iter().map(|held| held.value());
     let partial = asked.accept.contains("as=PartialObjectMetadataList");

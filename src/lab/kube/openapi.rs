@@ -1,5 +1,5 @@
-//! OpenAPI v3 of the built-in kinds: enough for `kubectl explain` and for client-side checks. Names
-//! and types of the fields are those of the protobuf table.
+//! OpenAPI v3 for the built-in kinds, enough for `kubectl explain` and client-side validation.
+//! Field names and types come from the protobuf table.
 
 use serde_json::{Map, Value, json};
 
@@ -7,7 +7,7 @@ use super::kinds::{KINDS, Served};
 
 const MESSAGES: &str = include_str!("../../../assets/lab/protobuf.txt");
 
-/// `/openapi/v3`: where the documents are.
+/// Returns the index of documents served at `/openapi/v3`.
 pub fn index() -> Value {
     let mut paths = Map::new();
     for kind in KINDS.iter().filter(|kind| message(kind).is_some()) {
@@ -20,12 +20,12 @@ pub fn index() -> Value {
     json!({"paths": paths})
 }
 
-/// OpenAPI v2 in protobuf: a document that says nothing but its own version.
+/// An OpenAPI v2 document in protobuf that contains only its version.
 pub const EMPTY_V2: &[u8] = b"\x0a\x032.0";
-/// Its media type.
+/// The media type of OpenAPI v2 in protobuf.
 pub const V2: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 
-/// The document of one group and version, such as `api/v1` or `apis/apps/v1`.
+/// Returns the document for one group and version, such as `api/v1` or `apis/apps/v1`.
 pub fn document(path: &str) -> Option<Value> {
     let kinds: Vec<&Served> = KINDS
         .iter()
@@ -54,7 +54,7 @@ pub fn document(path: &str) -> Option<Value> {
             format!("/{path}{middle}/{}", kind.plural),
             json!({"get": {"x-kubernetes-action": "list", "x-kubernetes-group-version-kind": it, "responses": {}}}),
         );
-        // by this parameter kubectl knows that fields are checked here and not by itself
+        // This parameter tells kubectl that the server validates fields, so kubectl need not.
         let checked =
             json!([{"name": "fieldValidation", "in": "query", "schema": {"type": "string"}}]);
         paths.insert(
@@ -82,13 +82,13 @@ fn lines() -> impl Iterator<Item = (&'static str, &'static str)> {
         .filter_map(|line| line.split_once(' '))
 }
 
-/// The message of a kind in the table.
+/// Returns the name of a kind's message in the table.
 fn message(kind: &Served) -> Option<&'static str> {
     let name = super::protobuf::message_name(kind)?;
     lines().map(|(held, _)| held).find(|held| **held == *name)
 }
 
-/// The schema of a message: fields as `name=number:type`.
+/// Returns the schema of a message whose fields are given as `name=number:type`.
 fn schema(fields: &'static str) -> Value {
     let mut properties = Map::new();
     let mut parts = Vec::new();
@@ -109,7 +109,7 @@ fn schema(fields: &'static str) -> Value {
     if parts.is_empty() {
         return own;
     }
-    // what stands inline in JSON is a part of the whole
+    // Messages that are inlined in JSON become parts of an `allOf`.
     parts.push(own);
     json!({"allOf": parts})
 }

@@ -1,8 +1,8 @@
-//! The three kinds of patches.
+//! Merge patch, strategic merge patch and JSON patch.
 
 use serde_json::{Map, Value};
 
-/// Merge patch (RFC 7386).
+/// Applies a merge patch (RFC 7386).
 pub fn merge(target: &mut Value, patch: &Value) {
     let Value::Object(patch) = patch else {
         *target = patch.clone();
@@ -23,7 +23,8 @@ pub fn merge(target: &mut Value, patch: &Value) {
     }
 }
 
-/// Strategic merge patch, as far as kubectl needs it: lists of named things are merged by name.
+/// Applies a strategic merge patch, as far as kubectl needs it: lists of named items are merged by
+/// name.
 pub fn strategic(target: &mut Value, patch: &Value) {
     match (target, patch) {
         (Value::Object(target), Value::Object(patch)) => {
@@ -67,10 +68,10 @@ fn merge_lists(target: &mut Vec<Value>, patch: &[Value]) {
     }
 }
 
-/// JSON patch (RFC 6902) without move and copy.
+/// Applies a JSON patch (RFC 6902). `move` and `copy` are not supported.
 ///
 /// # Errors
-/// The operation that cannot be done, in the API server's words.
+/// Returns the API server's message for the first operation that cannot be applied.
 pub fn json(target: &mut Value, operations: &Value) -> Result<(), String> {
     for operation in operations.as_array().into_iter().flatten() {
         let path = operation["path"].as_str().unwrap_or_default();
@@ -81,7 +82,7 @@ pub fn json(target: &mut Value, operations: &Value) -> Result<(), String> {
         let missing = || format!("the path of the operation does not apply: {path}");
         match operation["op"].as_str().unwrap_or_default() {
             "test" => {
-                // what is not there counts as null
+                // A missing value counts as null.
                 if target.pointer(path).unwrap_or(&Value::Null) != &operation["value"] {
                     return Err(format!("testing value {path} failed"));
                 }

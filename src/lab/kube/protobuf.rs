@@ -1,5 +1,5 @@
-//! Protobuf: which form an answer takes, and the few bodies that kubectl sends in it, read into their
-//! JSON form.
+//! Protobuf support: content negotiation, and conversion to JSON of the few request bodies that
+//! kubectl sends in protobuf.
 
 mod decode;
 mod encode;
@@ -14,7 +14,7 @@ use super::kinds::Served;
 /// Media type of protobuf.
 pub const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 
-/// The form of an answer.
+/// The encoding of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     /// JSON.
@@ -23,8 +23,8 @@ pub enum Form {
     Protobuf,
 }
 
-/// The first of the accepted media types that a kind is served in, with its parameters. Those of CRDs
-/// have no protobuf but for metadata alone, and tables are written in JSON only.
+/// Returns the first accepted media type that the kind supports, with its parameters. Custom
+/// resources support protobuf only for metadata, and tables are always JSON.
 #[must_use]
 pub fn choose<'a>(kind: &Served, accept: &'a str) -> Option<(Form, &'a str)> {
     if accept.trim().is_empty() {
@@ -92,18 +92,18 @@ struct Preconditions {
     uid: Option<String>,
 }
 
-/// What an envelope holds.
+/// Returns the message inside a protobuf envelope.
 fn enveloped(body: &[u8]) -> Option<Vec<u8>> {
     Some(Envelope::decode(body.strip_prefix(b"k8s\0")?).ok()?.raw)
 }
 
-/// The JSON form of an object of a kind that was sent in protobuf.
+/// Converts an object that was sent in protobuf to JSON.
 #[must_use]
 pub fn sent_object(kind: &Served, body: &[u8]) -> Option<Value> {
     decode::object(kind, &enveloped(body)?)
 }
 
-/// The JSON form of a body: an access review or an eviction in protobuf, or JSON itself.
+/// Parses a request body into JSON. The body is an access review or eviction in protobuf, or JSON.
 #[must_use]
 pub fn body(path: &str, body: &[u8]) -> Option<Value> {
     let Some(raw) = enveloped(body) else {

@@ -1,5 +1,4 @@
-//! Objects of built-in kinds that kubectl sends in protobuf, read into their JSON form by the same
-//! table that `encode.rs` writes them by.
+//! Decodes built-in kinds from protobuf into JSON, using the same table as `encode.rs`.
 
 use base64::Engine;
 use prost::encoding::{WireType, decode_key, decode_varint};
@@ -8,13 +7,13 @@ use serde_json::{Map, Value, json};
 use super::encode::{Field, Many, SCHEMA, Type, message_of};
 use crate::lab::kube::kinds::Served;
 
-/// A field of a message: its number, and what stands there.
+/// The wire value of a message field.
 enum Part<'a> {
     Whole(u64),
     Bytes(&'a [u8]),
 }
 
-/// An object of a kind; `None` where it is none.
+/// Decodes an object of the given kind. Returns `None` if `raw` is not such an object.
 #[must_use]
 pub fn object(kind: &Served, raw: &[u8]) -> Option<Value> {
     message(message_of(kind)?, raw)
@@ -32,7 +31,7 @@ fn parts(mut raw: &[u8]) -> Option<Vec<(u32, Part<'_>)>> {
                 raw = rest;
                 Part::Bytes(inner)
             }
-            // no message of the table has any other
+            // No message in the table uses another wire type.
             _ => return None,
         };
         out.push((number, part));
@@ -76,7 +75,7 @@ fn put(out: &mut Map<String, Value>, field: &Field, part: &Part<'_>) -> Option<(
             pairs.as_object_mut()?.insert(entry.0, entry.1);
         }
         _ => {
-            // what is empty was not set: it is written all the same
+            // An empty value means unset: the encoder writes it anyway.
             let held = value(field.of, part)?;
             if !held.is_null() && held != "" {
                 out.insert(name, held);
@@ -100,7 +99,7 @@ fn value(of: Type, part: &Part<'_>) -> Option<Value> {
     })
 }
 
-/// The messages that JSON writes as a scalar.
+/// Decodes a message that JSON represents as a scalar.
 fn scalar(of: Type, raw: &[u8]) -> Option<Value> {
     let (mut text, mut wholes) = (None, [0_i64; 3]);
     for (number, part) in parts(raw)? {

@@ -1,7 +1,7 @@
-//! Objects of built-in kinds in protobuf, as the API server writes them.
+//! Encodes built-in kinds in protobuf, as the API server does.
 //!
-//! The messages are data (`assets/lab/protobuf.txt`): one walk over an object's JSON form writes any
-//! of them.
+//! The message definitions are data (`assets/lab/protobuf.txt`), so one walk over an object's JSON
+//! can encode any of them.
 
 use std::{borrow::Cow, collections::HashMap, sync::LazyLock};
 
@@ -14,7 +14,7 @@ use crate::lab::kube::kinds::Served;
 /// The four bytes before every body.
 const MAGIC: &[u8; 4] = b"k8s\0";
 
-/// How a field is written.
+/// The type of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Type {
     Text,
@@ -29,13 +29,13 @@ pub(super) enum Type {
     Message(usize),
 }
 
-/// How often a field stands there.
+/// The cardinality of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Many {
     One,
     List,
     Map,
-    /// A message whose fields stand among those of its parent in JSON.
+    /// A message whose fields are inlined into its parent in JSON.
     Inline,
 }
 
@@ -81,7 +81,7 @@ impl Schema {
     }
 }
 
-/// One field of the table: `name=number:type`.
+/// Parses one field of the table: `name=number:type`.
 fn field(text: &'static str, names: &HashMap<&'static str, usize>) -> Option<Field> {
     let (name, rest) = text.split_once('=')?;
     let (number, of) = rest.split_once(':')?;
@@ -110,7 +110,8 @@ fn field(text: &'static str, names: &HashMap<&'static str, usize>) -> Option<Fie
     })
 }
 
-/// The name of a kind's message in the table; `None` where the kind has none, as those of CRDs.
+/// Returns the name of a kind's message in the table, or `None` for kinds without one, such as
+/// custom resources.
 #[must_use]
 pub fn message_name(kind: &Served) -> Option<String> {
     let prefix = match kind.group {
@@ -126,7 +127,7 @@ pub fn message_name(kind: &Served) -> Option<String> {
     Some(format!("{prefix}{}", kind.kind))
 }
 
-/// The number of a kind's message.
+/// Returns the index of a kind's message.
 pub(super) fn message_of(kind: &Served) -> Option<usize> {
     SCHEMA.names.get(message_name(kind)?.as_str()).copied()
 }
@@ -137,7 +138,7 @@ pub fn has_protobuf(kind: &Served) -> bool {
     message_of(kind).is_some()
 }
 
-/// An object of a kind, or what stands for one: its metadata, or a failure.
+/// Encodes an object of the given kind, its metadata, or a `Status` sent in its place.
 #[must_use]
 pub fn object(kind: &Served, object: &Value) -> Vec<u8> {
     let message = match object["kind"].as_str() {
@@ -152,7 +153,7 @@ pub fn object(kind: &Served, object: &Value) -> Vec<u8> {
     wrapped(object, &raw)
 }
 
-/// A failure.
+/// Encodes a `Status`.
 #[must_use]
 pub fn status(failure: &Value) -> Vec<u8> {
     let mut raw = Vec::new();
@@ -162,7 +163,8 @@ pub fn status(failure: &Value) -> Vec<u8> {
     wrapped(failure, &raw)
 }
 
-/// A list. `envelope` has its kind, version and metadata; `items` are of this kind, or their metadata.
+/// Encodes a list. `envelope` holds its kind, version and metadata. `items` are objects of this
+/// kind, or their metadata.
 pub fn list<'v>(
     kind: &Served,
     envelope: &Value,
@@ -184,7 +186,7 @@ pub fn list<'v>(
     wrapped(envelope, &raw)
 }
 
-/// A frame of a watch: its length, and the event without any wrapping of its own.
+/// Encodes a watch frame: a length prefix followed by the event, which has no envelope.
 #[must_use]
 pub fn frame(happened: &str, object: &[u8]) -> Vec<u8> {
     let mut inner = Vec::with_capacity(object.len() + 8);
@@ -198,7 +200,7 @@ pub fn frame(happened: &str, object: &[u8]) -> Vec<u8> {
     frame
 }
 
-/// `runtime.Unknown` around a message.
+/// Wraps a message in `runtime.Unknown`.
 fn wrapped(object: &Value, raw: &[u8]) -> Vec<u8> {
     let mut types = Vec::new();
     for (number, name) in [(1, "apiVersion"), (2, "kind")] {
@@ -211,7 +213,7 @@ fn wrapped(object: &Value, raw: &[u8]) -> Vec<u8> {
     let mut out = MAGIC.to_vec();
     write_bytes(1, &types, &mut out);
     write_bytes(2, raw, &mut out);
-    // encoding and type of the content: none, written all the same
+    // Content encoding and content type are empty, but are still written.
     write_bytes(3, b"", &mut out);
     write_bytes(4, b"", &mut out);
     out
@@ -268,7 +270,7 @@ fn write_value(number: u32, of: Type, value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// The messages that JSON writes as a scalar.
+/// Encodes a message that JSON represents as a scalar.
 fn write_scalar(of: Type, value: &Value, inner: &mut Vec<u8>) {
     match of {
         Type::Time => {
@@ -301,7 +303,7 @@ fn write_bytes(number: u32, bytes: &[u8], out: &mut Vec<u8>) {
 
 fn write_whole(number: u32, value: i64, out: &mut Vec<u8>) {
     encode_key(number, WireType::Varint, out);
-    // negative numbers take all ten bytes, as in the two's complement of 64 bits
+    // Negative numbers are 64-bit two's complement and take all ten bytes.
     encode_varint(u64::from_ne_bytes(value.to_ne_bytes()), out);
 }
 
@@ -320,7 +322,7 @@ mod tests {
         std::fs::read(folder.join(name)).unwrap()
     }
 
-    /// The message inside a body.
+    /// Returns the message inside a body.
     fn raw(body: &[u8]) -> Vec<u8> {
         #[derive(Message)]
         struct Unknown {
@@ -332,7 +334,7 @@ mod tests {
             .raw
     }
 
-    /// Proto2 writes some empty values and leaves out others; neither says anything.
+    /// Normalizes empty values. Proto2 writes some and omits others, and both mean unset.
     fn without_nothing(text: String) -> String {
         let nothing = Regex::new(
             r#"Some\((?:""|0|0\.0|false|\[\]|\w+ \{ (?:\w+: (?:None|\{\}|\[\])(?:, )?)* ?\}|\w+)\)"#,
@@ -358,7 +360,8 @@ mod tests {
         }
     }
 
-    /// Encodes the recorded JSON, reads it and the recorded protobuf by the full bindings, and compares.
+    /// Encodes the recorded JSON, then decodes the result and the recorded protobuf with the full
+    /// bindings and compares them.
     fn same<L: Message + Default + Debug>(plural: &str) -> usize {
         let kind = KINDS.iter().find(|kind| kind.plural == plural).unwrap();
         let json: Value = serde_json::from_slice(&recording(&format!("{plural}.json"))).unwrap();
