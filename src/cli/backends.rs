@@ -1,4 +1,5 @@
-//! The back ends beside Kubernetes: what the configuration says of them, ready to be followed.
+//! Backends other than Kubernetes: resolves their settings from the configuration and starts
+//! watching them.
 
 use std::{
     collections::BTreeMap,
@@ -21,7 +22,8 @@ use crate::{
     },
 };
 
-/// What was found out once, by name: a secret may come from a command that takes seconds, or asks.
+/// A map whose values are computed once per name. A secret may come from a command that takes
+/// seconds or prompts the user.
 #[derive(Clone, Debug)]
 pub struct Asked<T>(Arc<Mutex<BTreeMap<String, Arc<OnceCell<T>>>>>);
 
@@ -32,7 +34,7 @@ impl<T> Default for Asked<T> {
 }
 
 impl<T: Clone> Asked<T> {
-    /// What is known of a name; it is asked for where that is nothing yet.
+    /// Returns the value for `name`, running `init` if there is none yet.
     async fn or(
         &self,
         name: &str,
@@ -46,8 +48,8 @@ impl<T: Clone> Asked<T> {
     }
 }
 
-/// Follows every configured Argo CD and Proxmox VE and probes every endpoint, until what it gives back
-/// is dropped.
+/// Watches every configured Argo CD and Proxmox VE and probes every endpoint, until the returned
+/// set is dropped.
 #[must_use]
 pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
@@ -60,7 +62,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
                 Ok(settings) => argocd::follow_apart(settings, tx).await,
                 Err(why) => {
                     let id = SourceId::Argo(one.name.as_str().into());
-                    refuse(&tx, id, why, "correct how to log in").await;
+                    refuse(&tx, id, why, "correct the login settings").await;
                 }
             }
         });
@@ -78,7 +80,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
                         &tx,
                         id,
                         why.to_string(),
-                        "correct the reference to the token",
+                        "correct the token reference",
                     )
                     .await;
                 }
@@ -105,15 +107,15 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
     tasks
 }
 
-/// Tells that a source is there, before it has said anything.
+/// Announces a source before it has sent any data.
 async fn connecting(tx: &mpsc::Sender<Update>, id: SourceId) {
-    // nobody listens any more once the program ends
+    // the receiver is dropped when the program exits
     tx.send(Update::Source(id, SourceStatus::default()))
         .await
         .ok();
 }
 
-/// Tells that a source cannot even begin.
+/// Reports that a source cannot be started.
 async fn refuse(tx: &mpsc::Sender<Update>, id: SourceId, why: String, advice: &str) {
     let status = SourceStatus {
         state: SourceState::Refused {
@@ -122,14 +124,14 @@ async fn refuse(tx: &mpsc::Sender<Update>, id: SourceId, why: String, advice: &s
         },
         ..SourceStatus::default()
     };
-    // nobody listens any more once the program ends
+    // the receiver is dropped when the program exits
     tx.send(Update::Source(id, status)).await.ok();
 }
 
-/// How to reach a Proxmox VE installation, its secret resolved.
+/// Returns the connection settings of a Proxmox VE installation, with its secret resolved.
 ///
 /// # Errors
-/// When the secret cannot be had, in words.
+/// A message if the secret cannot be resolved.
 pub async fn proxmox_settings(ctx: &Ctx, one: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
     ctx.proxmox.or(&one.name, installation(one)).await
 }
@@ -144,7 +146,7 @@ async fn installation(one: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
             username: username.clone(),
             password: password.resolve().await.map_err(|why| why.to_string())?,
         },
-        _ => return Err("no way to log in is configured".into()),
+        _ => return Err("no credentials are configured".into()),
     };
     Ok(ProxmoxSettings {
         name: one.name.clone(),
@@ -156,10 +158,10 @@ async fn installation(one: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
     })
 }
 
-/// How to reach an Argo CD instance, its secret resolved.
+/// Returns the connection settings of an Argo CD instance, with its secret resolved.
 ///
 /// # Errors
-/// When the secret cannot be had, in words.
+/// A message if the secret cannot be resolved.
 pub async fn argo_settings(ctx: &Ctx, one: &ArgoConfig) -> Result<ArgoSettings, String> {
     ctx.argocd.or(&one.name, instance(one)).await
 }
@@ -177,7 +179,7 @@ async fn instance(one: &ArgoConfig) -> Result<ArgoSettings, String> {
             file: file.clone(),
             context: one.cli_context.clone(),
         },
-        _ => return Err("no way to log in is configured".into()),
+        _ => return Err("no credentials are configured".into()),
     };
     Ok(ArgoSettings {
         name: one.name.clone(),

@@ -5,7 +5,7 @@ use crate::{
     redbutton::Verb,
 };
 
-/// The actions that a VM offers in its current state.
+/// Returns the actions available for a VM in its current state.
 pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Verb> {
     match &*vm.status {
         "Stopped" => vec![Verb::Start],
@@ -16,7 +16,7 @@ pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Verb> {
     }
 }
 
-/// The actions that a VMI offers in its current state.
+/// Returns the actions available for a VMI in its current state.
 pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Verb> {
     if &*vmi.phase != "Running" {
         Vec::new()
@@ -27,7 +27,7 @@ pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Verb> {
     }
 }
 
-/// What a change does to a guest.
+/// The effect of a change on a guest.
 pub(super) struct Effect {
     pub text: &'static str,
     /// The plural wording.
@@ -36,7 +36,7 @@ pub(super) struct Effect {
     pub is_outage: bool,
 }
 
-/// The effect of an action on the guest.
+/// Returns the effect of an action on the guest.
 pub(super) const fn impact(verb: Verb) -> Option<Effect> {
     let (text, several, is_outage) = match verb {
         Verb::Start => ("the guest boots", "boot", false),
@@ -56,8 +56,8 @@ pub(super) const fn impact(verb: Verb) -> Option<Effect> {
             true,
         ),
         Verb::Migrate => (
-            "the guest moves to another node while it runs; it may stand still for a moment",
-            "move to another node while they run; they may stand still for a moment",
+            "the guest live-migrates to another node; it may pause briefly",
+            "live-migrate to another node; they may pause briefly",
             false,
         ),
         Verb::Unpause => ("the guest resumes", "resume", false),

@@ -41,7 +41,8 @@ pub fn plan(
     plan_part(inventory, profile, verb, objects, &[], now)
 }
 
-/// Makes a plan for some of the resources of one application; for all of them where none is named.
+/// Makes a plan for some of the resources of one application, or for all of them if `resources` is
+/// empty.
 ///
 /// # Errors
 /// [`Refusal`].
@@ -83,7 +84,7 @@ pub(in crate::redbutton) fn plan_typed(
     build(inventory, profile, verb, &found, &[], &[], now)
 }
 
-/// Makes a plan for applications as they are given, each with its preview.
+/// Makes a plan for the given applications, each with its preview.
 pub(in crate::redbutton) fn plan_apps(
     inventory: &Inventory,
     profile: &Profile,
@@ -99,7 +100,7 @@ pub(in crate::redbutton) fn plan_apps(
     build(inventory, profile, verb, &apps, &previews, resources, now)
 }
 
-/// Stands in for an object that was not read.
+/// Returns a placeholder for an object that was not read.
 fn placeholder(object: &ObjectRef) -> Object {
     let mut custom = Custom {
         kind: object.kind.clone(),
@@ -165,7 +166,7 @@ fn build(
     Ok(out.weighed(scope))
 }
 
-/// An object of the inventory, provided that the action can be done to it.
+/// Returns an object from the inventory, provided that the action applies to it.
 fn found(inventory: &Inventory, verb: Verb, object: &ObjectRef) -> Result<Object, Refusal> {
     let found = inventory.object(object);
     let found = found.ok_or_else(|| Refusal::Gone(object.clone()))?;
@@ -187,7 +188,7 @@ fn check_action(inventory: &Inventory, verb: Verb, object: &Object) -> Result<()
     }
 }
 
-/// The scope line of the dialog.
+/// Returns the scope line of the dialog.
 fn scope(targets: &[Target]) -> String {
     match targets {
         [one] if one.object.key.namespace.is_empty() => format!("resource={}", one.object.short()),
@@ -203,7 +204,7 @@ fn scope(targets: &[Target]) -> String {
             let some: Vec<&str> = namespaces.iter().copied().take(3).collect();
             let names = some.join(", ");
             match namespaces.len() {
-                _ if names.is_empty() => format!("{} objects of the cluster", many.len()),
+                _ if names.is_empty() => format!("{} cluster-scoped objects", many.len()),
                 0..=3 => format!("{} objects, namespace={names}", many.len()),
                 count => format!("{} objects in {count} namespaces", many.len()),
             }

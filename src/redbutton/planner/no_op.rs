@@ -6,7 +6,7 @@ use crate::{
     redbutton::{Refusal, Verb},
 };
 
-/// Why an action on an object would have no effect.
+/// Returns a refusal if an action would have no effect on an object.
 pub(in crate::redbutton) fn refusal_if_no_op(
     verb: Verb,
     object: &Object,
@@ -36,17 +36,17 @@ pub(in crate::redbutton) fn refusal_if_no_op(
     }
 }
 
-/// What blocks an object's deletion.
+/// Describes what blocks an object's deletion.
 fn holder(object: &Object, inventory: &Inventory) -> String {
     let finalizers: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
     match user(object, inventory) {
-        Some(user) => format!("{user}, and so holds it"),
-        None if finalizers.is_empty() => "nothing is known to hold it".into(),
-        None => format!("it is held by {}", finalizers.join(", ")),
+        Some(user) => format!("{user}, which blocks the deletion"),
+        None if finalizers.is_empty() => "nothing is known to block the deletion".into(),
+        None => format!("it is blocked by {}", finalizers.join(", ")),
     }
 }
 
-/// The user of a PVC or PV, as `pod plex-0 uses it`.
+/// Describes the user of a PVC or PV, such as `pod plex-0 uses it`.
 pub(in crate::redbutton) fn user(object: &Object, inventory: &Inventory) -> Option<String> {
     match object {
         Object::Claim(claim) => {

@@ -16,7 +16,8 @@ use crate::{
 };
 
 impl Verb {
-    /// The actions for a guest in its current state. Destroying one is listed, and always refused.
+    /// Returns the actions for a guest in its current state. Destroying it is listed, but always
+    /// refused.
     #[must_use]
     pub fn for_guest(guest: &Guest) -> Vec<Self> {
         let mut verbs = match guest.state() {
@@ -43,7 +44,7 @@ impl Verb {
         verbs
     }
 
-    /// Its label in a guest's menu, where a snapshot goes by its name.
+    /// Returns the action's label in a guest's menu. A snapshot is shown by name.
     #[must_use]
     pub fn words_for(self, guest: &Guest, now: Time) -> String {
         let action = GuestAction::of(self);
@@ -60,14 +61,14 @@ impl Verb {
     }
 }
 
-/// The existing snapshot that an action acts on.
+/// Returns the existing snapshot that an action applies to.
 fn snapshot(guest: &Guest, action: GuestAction) -> Option<&Snapshot> {
     let second = action.snapshot()?;
     let mut snapshots = guest.snapshots.iter().flatten();
     snapshots.find(|snapshot| snapshot.at.map(Time::as_second) == Some(second))
 }
 
-/// The equivalent command on the guest's host.
+/// Returns the equivalent command on the guest's host.
 fn command(change: &GuestChange<'_>) -> String {
     let guest = change.guest;
     let tool = match guest.kind {
@@ -143,7 +144,7 @@ pub(in crate::redbutton) fn plan(
     Ok(plan.weighed(scope))
 }
 
-/// The action for a verb, if the guest's state and lock allow it.
+/// Returns the action for a verb, if the guest's state and lock allow it.
 fn applicable(verb: Verb, guest: &Guest, object: &ObjectRef) -> Result<GuestAction, Refusal> {
     let refusal = |detail: &str| Refusal::Wrong(object.clone(), verb.words() + detail);
     if !Verb::for_guest(guest)
@@ -165,7 +166,8 @@ fn applicable(verb: Verb, guest: &Guest, object: &ObjectRef) -> Result<GuestActi
     }
 }
 
-/// A guest as a target. Its name is typed to confirm, unless another guest has the same.
+/// Returns the target for a guest. The user types its name to confirm, unless another guest has the
+/// same name.
 fn target(inventory: &Inventory, guest: &Guest, object: &ObjectRef) -> Target {
     let uid = format!("/nodes/{}/{}/{}", guest.node, guest.kind.as_str(), guest.id);
     let version = Guest::standing(&guest.status, &guest.lock);

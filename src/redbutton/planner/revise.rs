@@ -1,4 +1,4 @@
-//! Makes a plan for Argo CD applications again, from the state that its preflight found.
+//! Rebuilds a plan for Argo CD applications from the state that its preflight found.
 
 use std::sync::Arc;
 
@@ -9,14 +9,14 @@ use crate::{
     redbutton::{Plan, model::app_preview::Preview},
 };
 
-/// An application that keeps changing is refused after so many attempts.
+/// Maximum number of rebuilds. An application that keeps changing is refused after that.
 const ATTEMPTS: u8 = 3;
 
 impl Plan {
-    /// The plan for the newer state of its applications, where the preflight refused it as outdated.
-    /// The new plan needs a preflight of its own.
+    /// Returns a plan for the newer state of the applications, if the preflight refused this plan
+    /// as outdated. The new plan needs its own preflight.
     ///
-    /// `None` if the plan was not outdated, or if the action is no longer possible.
+    /// Returns `None` if the plan was not outdated, or if the action is no longer possible.
     #[must_use]
     pub fn revised(&self, inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
         let old = self.apps.shown.iter().map(|shown| &shown.standing.preview);

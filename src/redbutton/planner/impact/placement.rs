@@ -44,7 +44,7 @@ pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
     }
 }
 
-/// Says what no claim that a pod fits takes into account.
+/// Adds the scheduling constraints that the simulation does not model.
 pub(super) fn of_limits(plan: &mut Plan) {
     add(
         plan,
@@ -53,13 +53,13 @@ pub(super) fn of_limits(plan: &mut Plan) {
     );
 }
 
-/// Whether there is anything to simulate with.
+/// Whether nodes and pods have been read, which the simulation needs.
 fn knows_nodes(cx: &ImpactContext<'_>) -> bool {
     !cx.inventory.nodes.is_empty() && cx.inventory.freshness(Kind::Pod).has_rows()
 }
 
-/// Warns if the replacements of the pods that are evicted or deleted may not get a node.
-/// It is worked out for the first pod of a batch, and covers all.
+/// Warns if the replacements of evicted or deleted pods may not be scheduled. Runs once, for the
+/// first pod of a batch, and covers the whole batch.
 pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     if cx.taken.first() != Some(&&pod.meta.key) || !knows_nodes(cx) {
         return;
@@ -101,7 +101,7 @@ pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod
     }
 }
 
-/// Adds whether the new replicas of a workload get a node.
+/// Adds whether the new replicas of a workload can be scheduled.
 pub(super) fn of_scale_up(
     plan: &mut Plan,
     cx: &ImpactContext<'_>,

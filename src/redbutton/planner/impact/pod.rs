@@ -42,18 +42,18 @@ pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     }
 }
 
-/// Whether a PDB delays some of the evictions until new ones are ready.
+/// Whether a PDB delays some of the evictions until new pods are ready.
 fn is_shielded(cx: &ImpactContext<'_>, pod: &Pod) -> bool {
     let mut budgets = budgets(cx, pod.meta.namespace(), &pod.meta.labels);
     budgets.any(|budget| at_once(budget) < going(cx, budget))
 }
 
-/// How many evictions a PDB allows at a time.
+/// Returns the number of evictions that a PDB allows at a time.
 fn at_once(budget: &DisruptionBudget) -> usize {
     usize::try_from(budget.allowed).unwrap_or(0)
 }
 
-/// How many of a PDB's pods this change removes.
+/// Returns the number of a PDB's pods that this change removes.
 fn going(cx: &ImpactContext<'_>, budget: &DisruptionBudget) -> usize {
     let there = cx.inventory.pods.in_namespace(budget.meta.namespace());
     there
@@ -62,7 +62,7 @@ fn going(cx: &ImpactContext<'_>, budget: &DisruptionBudget) -> usize {
         .count()
 }
 
-/// The Services that have no ready endpoint left after the change.
+/// Returns a warning about the Services that have no ready endpoint after the change.
 fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
     let namespace = pod.meta.namespace();
     let ready = |one: &&Arc<Pod>| one.conditions.as_slice().holds("Ready");
@@ -86,7 +86,7 @@ fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
         .collect();
     let whose = match (behind.len(), silent.as_slice()) {
         (0, _) if others().filter(is_sibling).any(|other| stays(&other)) => return None,
-        (0, _) => "nothing answers".to_owned(),
+        (0, _) => "no pod serves requests".to_owned(),
         (_, []) => return None,
         _ => by_number(
             &silent,
@@ -106,7 +106,7 @@ fn silence(cx: &ImpactContext<'_>, pod: &Pod) -> Option<Fact> {
         return Some(Fact::new(Weight::Caution, text));
     }
     let text = format!("it is the only ready pod: {whose} until the new one is up");
-    let common = "are the only ready pods of their kind: nothing answers until new ones are up";
+    let common = "are the only ready pods of their kind: no pod serves requests until new ones are up";
     Some(Fact::new(Weight::Caution, text).of_several(common))
 }
 
@@ -115,10 +115,10 @@ fn of_launcher(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
         return plan.fact(Weight::Plain, "its VM has migrated");
     }
     if plan.verb == Verb::DeletePod {
-        let text = "a virtual machine runs in it and is shut down, and what it keeps on disks without a PVC is lost; it boots again if its run strategy says so";
+        let text = "the VM that runs in it is shut down, and data on disks without a PVC is lost; it boots again if its run strategy says so";
         plan.fact(Weight::Loss, text);
     } else {
-        let text = "a VM runs in it: it migrates if it can, else its eviction strategy decides";
+        let text = "a VM runs in it: it migrates if it can, otherwise its eviction strategy decides";
         plan.fact(Weight::Caution, text);
         vm::of_eviction(plan, cx, pod);
     }
@@ -159,7 +159,7 @@ pub(super) fn loses_scratch(pod: &Pod) -> bool {
     pod.has_scratch() && !is_launcher(pod) && !is_hotplug_pod(pod)
 }
 
-/// A pod's generic ephemeral volumes.
+/// Returns the impact line about a pod's generic ephemeral volumes.
 pub(super) fn own_claims(pod: &Pod) -> Option<Fact> {
     let volumes = pod.spec.volumes.iter();
     let own = volumes.filter(|one| matches!(one.source, VolumeSource::Ephemeral { .. }));

@@ -10,9 +10,9 @@ use crate::{
 pub(in crate::redbutton::planner) struct GuestChange<'a> {
     pub guest: &'a Guest,
     pub action: GuestAction,
-    /// The existing snapshot that it acts on.
+    /// The existing snapshot that the action applies to.
     pub snapshot: Option<&'a Snapshot>,
-    /// A rollback asks for the guest to be started.
+    /// Whether the guest is started after a rollback.
     pub start: bool,
 }
 
@@ -22,7 +22,7 @@ impl GuestChange<'_> {
         self.snapshot.map_or("", |snapshot| &snapshot.name)
     }
 
-    /// Whether it powers the guest off, for good or for a moment.
+    /// Whether the action powers the guest off, even briefly.
     fn powers_off(&self) -> bool {
         match self.action {
             GuestAction::Shutdown | GuestAction::Stop | GuestAction::Reboot => true,
@@ -35,7 +35,7 @@ impl GuestChange<'_> {
     }
 }
 
-/// The time since a moment, in the unit that suits it.
+/// Formats the time from `since` to `now` in minutes, hours or days.
 pub(in crate::redbutton::planner) fn age(since: Time, now: Time) -> String {
     let span = now.duration_since(since);
     match span.as_hours() {
@@ -82,7 +82,7 @@ pub(in crate::redbutton::planner) fn add_impact(
     }
 }
 
-/// What the action does to the guest itself.
+/// Returns the effect of the action on the guest itself.
 fn direct_effect(change: &GuestChange<'_>, now: Time) -> Fact {
     let (guest, state) = (change.guest.title(), change.guest.state());
     let snapshot = change.snapshot_name();
@@ -143,7 +143,7 @@ fn direct_effect(change: &GuestChange<'_>, now: Time) -> Fact {
     Fact::new(weight, text).of_several(plural)
 }
 
-/// How a rollback changes the guest's power state; `None` if it stays stopped.
+/// Returns the effect of a rollback on the guest's power state, or `None` if it stays stopped.
 fn power_after_rollback(change: &GuestChange<'_>) -> Option<Fact> {
     let has_memory = change.snapshot.is_some_and(|snapshot| snapshot.with_memory);
     let steps = match (change.powers_off(), change.start) {
@@ -160,7 +160,7 @@ fn power_after_rollback(change: &GuestChange<'_>) -> Option<Fact> {
     Some(Fact::new(Weight::Caution, text).of_several(format!("are {steps}")))
 }
 
-/// The addresses that stop responding while the guest is down.
+/// Adds the addresses that stop responding while the guest is down.
 fn lost_services(plan: &mut Plan, inventory: &Inventory, guest: &Guest) {
     for address in guest.addresses.as_deref().unwrap_or_default() {
         let mut probes = inventory.probes.iter();
@@ -183,7 +183,7 @@ fn lost_services(plan: &mut Plan, inventory: &Inventory, guest: &Guest) {
     );
 }
 
-/// Whether the guest can be restored.
+/// Returns the impact line that says whether the guest can be restored.
 fn backup(guest: &Guest, now: Time) -> Fact {
     match guest.backup_status() {
         GuestBackup::Usable(at) => {

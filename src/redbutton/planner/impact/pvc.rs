@@ -64,7 +64,7 @@ pub(super) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     of_backup(plan, cx, claim, unsaved);
 }
 
-/// The pods that use it. Finished pods block its deletion too.
+/// Adds the pods that use the PVC. Finished pods block its deletion too.
 fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let are_pods_read = cx.needs(plan, Kind::Pod, "pods");
     let (ended, live): (Vec<_>, Vec<_>) = cx
@@ -115,7 +115,7 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     }
 }
 
-/// Workloads and VMs that have no pod now, and need the PVC when they run again.
+/// Adds the workloads and VMs that have no pod now but need the PVC when they run again.
 fn stopped_users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let (inventory, namespace) = (cx.inventory, claim.meta.namespace());
     let name = &claim.meta.key.name;
@@ -153,7 +153,7 @@ fn stopped_users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     }
 }
 
-/// The controllers that recreate it empty.
+/// Adds the controllers that recreate the PVC empty.
 fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     if let Some(owner) = claim.meta.owners.first() {
         plan.fact(
@@ -179,7 +179,7 @@ fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     }
 }
 
-/// How much of it is used, to be read after its size.
+/// Formats the used space of a PVC, as a suffix to its size.
 fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
     match cx.inventory.volume_usage.get(&claim.meta.key) {
         Some(usage) => {
@@ -188,8 +188,8 @@ fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
         }
         None => {
             let prefix = prefix(plan.verb, claim);
-            let text = format!("{prefix}how much of it is used: no running pod reports it");
-            let several = "do not report how much of them is used";
+            let text = format!("{prefix}used space: no running pod reports it");
+            let several = "do not report their used space";
             push(plan, Fact::new(Weight::Unknown, text), several);
             String::new()
         }
@@ -232,7 +232,7 @@ pub(super) fn of_expansion(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Clai
     }
 }
 
-/// Whether the storage has enough free space, where that is known.
+/// Adds whether the storage has enough free space, if that is known.
 fn of_free_space(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quantity) {
     let classes = capacity::classes(cx.inventory, cx.profile);
     let class = classes
@@ -268,7 +268,7 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
     let size = volume.capacity.bytes();
     let is_deleted = !matches!(plan.verb, Verb::RemoveFinalizers(_));
     if !is_deleted {
-        let text = format!("{size} may stay in the storage, and nothing points to them any more");
+        let text = format!("{size} may stay in the storage, with nothing referring to them");
         plan.fact(Weight::Loss, text);
     } else if &*volume.reclaim == "Retain" {
         plan.fact(
@@ -295,7 +295,7 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
     match bound {
         Some(claim) => {
             let text = if is_deleted {
-                format!("the PV stays Terminating until PVC {key}, which is bound to it, is gone")
+                format!("the PV stays Terminating until PVC {key}, which is bound to it, is deleted")
             } else {
                 format!("PVC {key} is bound to it, and loses it")
             };
@@ -306,12 +306,12 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
             }
         }
         None if &*volume.reclaim == "Retain" => {
-            plan.fact(Weight::Plain, format!("its PVC {key} is gone"));
+            plan.fact(Weight::Plain, format!("its PVC {key} no longer exists"));
         }
         None => {
             plan.require_override(Unsaved::Lost);
             let text =
-                format!("no backup: its PVC {key} is gone, and backups are looked up by PVC");
+                format!("no backup: its PVC {key} no longer exists, and backups are looked up by PVC");
             plan.fact(Weight::Loss, text);
         }
     }

@@ -50,14 +50,14 @@ pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wo
     }
 }
 
-/// The ordinal of a StatefulSet's pod.
+/// Returns the ordinal of a StatefulSet's pod.
 fn number(pod: &Pod) -> Option<i32> {
     let (_, number) = pod.meta.key.name.rsplit_once('-')?;
     number.parse().ok()
 }
 
-/// Adds the PVCs that are deleted when these pods are gone. `is_own` selects the pods of one target,
-/// `goes` those of all targets.
+/// Adds the PVCs that are deleted when these pods are removed. `is_own` selects the pods of one
+/// target, `is_removed` those of all targets.
 fn of_last(
     plan: &mut Plan,
     cx: &ImpactContext<'_>,

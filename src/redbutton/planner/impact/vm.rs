@@ -40,7 +40,7 @@ pub(super) fn of_machine(plan: &mut Plan, cx: &ImpactContext<'_>, meta: &Meta, s
     }
 }
 
-/// The disks whose data is lost with the VMI.
+/// Adds the disks whose data is lost with the VMI.
 fn of_disks(plan: &mut Plan, spec: &VmSpec) {
     let is_lost = |source: &DiskSource| match source {
         DiskSource::Container(_) => true,
@@ -50,27 +50,27 @@ fn of_disks(plan: &mut Plan, spec: &VmSpec) {
     let lost = spec.disks.iter().filter(|disk| is_lost(&disk.source));
     let lost: Vec<String> = lost.map(|disk| disk.name.to_string()).collect();
     if !lost.is_empty() {
-        let one = "what the guest wrote to disk {} is lost: nothing is kept there";
-        let several = "what the guest wrote to disks {} is lost: nothing is kept there";
+        let one = "data that the guest wrote to disk {} is lost: the disk is not persistent";
+        let several = "data that the guest wrote to disks {} is lost: the disks are not persistent";
         let fact = Fact::new(Weight::Loss, by_number(&lost, one, several));
         plan.impact
-            .push(fact.of_several("lose what they wrote to disks that are not kept"));
+            .push(fact.of_several("lose the data on their non-persistent disks"));
     }
 }
 
-/// The clients that lose access to it.
+/// Adds the clients that lose access to the VM.
 pub(super) fn of_outage(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
     if !instance.addresses.is_empty() {
         let all: Vec<String> = instance.addresses.iter().map(ToString::to_string).collect();
-        let text = by_number(&all, "{} stops answering", "{} stop answering");
+        let text = by_number(&all, "{} stops responding", "{} stop responding");
         plan.fact(Weight::Plain, text);
     }
     let behind = services(cx, instance.meta.namespace(), &instance.meta.labels);
     if !behind.is_empty() {
-        let text = by_number(&behind, "service {} sends to it", "services {} send to it");
+        let text = by_number(&behind, "Service {} routes to it", "Services {} route to it");
         plan.fact(Weight::Caution, text);
     }
-    plan.fact(Weight::Unknown, "who else needs what runs in the guest");
+    plan.fact(Weight::Unknown, "other clients of the services in the guest");
 }
 
 /// A guest without an agent is shut down through ACPI only.
@@ -78,22 +78,22 @@ fn of_agent(plan: &mut Plan, instance: Option<&std::sync::Arc<Vmi>>) {
     if instance.is_some_and(|one| !one.conditions.as_slice().holds("AgentConnected")) {
         plan.fact(
             Weight::Caution,
-            "no guest agent answers: if the guest ignores the power button, it is cut off when its grace period ends",
+            "no guest agent is connected: if the guest ignores the ACPI shutdown request, it is powered off when its grace period ends",
         );
     }
 }
 
-/// The virt-launcher pod that a VM runs in now.
+/// Returns the virt-launcher pod that a VM runs in now.
 fn launcher<'a>(cx: &ImpactContext<'a>, instance: &'a Vmi) -> Option<&'a Pod> {
     let mut pods = cx.inventory.launchers(instance).map(|pod| &**pod);
     pods.find(|pod| !pod.is_finished() && pod.node.as_ref() == Some(&instance.node))
 }
 
-/// Its likely target node, given that the plan's other VMs migrate too.
+/// Adds the likely target node of a VM, given that the plan's other VMs migrate too.
 fn of_move(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
     let Some(pod) = launcher(cx, instance).filter(|_| !cx.inventory.nodes.is_empty()) else {
         let text = format!(
-            "whether another node takes it: it runs on {}, but its pod or the nodes are not known",
+            "whether it fits on another node: it runs on {}, but its pod or the nodes are not known",
             instance.node
         );
         return plan.fact(Weight::Unknown, text);
@@ -105,7 +105,7 @@ fn of_move(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
     of_target(plan, &Forecast::of_migrations(cx.inventory, launchers), pod);
 }
 
-/// Where the VM in an evicted pod would migrate to.
+/// Adds the node that the VM in an evicted pod would migrate to.
 pub(super) fn of_eviction(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     if capacity::migrates(cx.inventory, pod) && !cx.inventory.nodes.is_empty() {
         let pods = cx
@@ -131,7 +131,7 @@ fn of_target(plan: &mut Plan, forecast: &Forecast, launcher: &Pod) {
         ),
         Placement::Nowhere(reason) => (
             Weight::Caution,
-            format!("and no other node takes it now: {reason}"),
+            format!("and fits on no other node now: {reason}"),
         ),
     };
     plan.fact(weight, format!("it runs on {node}, {text}"));
@@ -141,7 +141,7 @@ fn of_target(plan: &mut Plan, forecast: &Forecast, launcher: &Pod) {
     }
 }
 
-/// The condition that says why it cannot migrate.
+/// Returns the condition that says why a VMI cannot migrate.
 fn fixed(instance: &Vmi) -> Option<&Condition> {
     instance
         .conditions
@@ -150,7 +150,7 @@ fn fixed(instance: &Vmi) -> Option<&Condition> {
         .filter(|one| one.status == Truth::False)
 }
 
-/// Adds what becomes of the VMs on a node that is drained.
+/// Adds the impact on the VMs of a node that is drained.
 pub(super) fn on_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str, forecast: &Forecast) {
     cx.needs(plan, Kind::Vmi, "VMs");
     for instance in cx.inventory.vmis.iter().filter(|vmi| *vmi.node == *node) {
@@ -160,7 +160,8 @@ pub(super) fn on_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str, forec
     }
 }
 
-/// What a drain does to a VM depends on its eviction strategy, and on whether another node takes it.
+/// Returns the effect of a drain on a VM. It depends on the eviction strategy and on whether the VM
+/// fits on another node.
 fn on_drain(instance: &Vmi, target: Option<Placement<'_>>) -> (Weight, String) {
     let name: &Key = &instance.meta.key;
     match (&*instance.spec.eviction, fixed(instance), target) {
@@ -210,7 +211,7 @@ fn on_drain(instance: &Vmi, target: Option<Placement<'_>>) -> (Weight, String) {
         (_, None, _) => (
             Weight::Unknown,
             format!(
-                "whether VM {name} migrates or stops: KubeVirt's own setting decides, which is not read"
+                "whether VM {name} migrates or stops: this depends on KubeVirt's cluster-wide setting, which is not read"
             ),
         ),
     }

@@ -47,8 +47,8 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
         }
         "Recreate" => {
             let gap = "before new ones start (strategy Recreate): no pod serves requests meanwhile";
-            let text = format!("its pods end {gap}");
-            (Weight::Caution, text, format!("end all their pods {gap}"))
+            let text = format!("its pods terminate {gap}");
+            (Weight::Caution, text, format!("terminate all their pods {gap}"))
         }
         _ => {
             let how = match strategy {
@@ -99,7 +99,7 @@ fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replic
     }
 }
 
-/// The Services that lose their endpoints without the pods of a workload.
+/// Returns the impact line about the Services that lose their endpoints without a workload's pods.
 pub(super) fn silence(cx: &ImpactContext<'_>, workload: &Workload) -> Fact {
     let behind = services(cx, workload.meta.namespace(), &workload.template_labels);
     let whose = if behind.is_empty() {
@@ -114,7 +114,7 @@ pub(super) fn silence(cx: &ImpactContext<'_>, workload: &Workload) -> Fact {
     Fact::new(Weight::Loss, whose).of_several("have no pods left")
 }
 
-/// The PVCs of the pods that scaling down a StatefulSet removes.
+/// Adds the PVCs of the pods that scaling down a StatefulSet removes.
 fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
     if !set.drops_claims {
         return plan.fact(
@@ -138,7 +138,7 @@ fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: 
     }
 }
 
-/// The requests of the additional pods, and whether they fit.
+/// Adds the requests of the additional pods, and whether they fit.
 fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
     let (cpu, memory) = (
         workload.template.request("cpu").times(i64::from(more)),
@@ -166,7 +166,7 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i
     if !matches!(cx.inventory.freshness(Kind::Pod), Freshness::Live(_)) {
         plan.fact(
             Weight::Unknown,
-            "what is free now: the pods are not as of now",
+            "current free capacity: the pod list is not up to date",
         );
     }
 }
@@ -177,28 +177,28 @@ pub(super) fn of_cron_job(plan: &mut Plan, job: &CronJob) {
     let (weight, text, common) = match plan.verb {
         Verb::Trigger => (
             Weight::Caution,
-            "a Job of its template starts now, whatever its schedule".to_owned(),
-            "start a Job of their template now, whatever their schedule",
+            "a Job is created from its template now, regardless of its schedule".to_owned(),
+            "create a Job from their template now, regardless of their schedule",
         ),
         Verb::Suspend => (
             Weight::Caution,
-            format!("it does not run by its schedule ({schedule}) until it is resumed"),
-            "do not run by their schedules until they are resumed",
+            format!("it does not run on its schedule ({schedule}) until it is resumed"),
+            "do not run on their schedules until they are resumed",
         ),
         Verb::Resume => (
             Weight::Plain,
             format!(
-                "it runs by its schedule ({schedule}) again; a run that was missed lately may start at once"
+                "it runs on its schedule ({schedule}) again; a recently missed run may start at once"
             ),
-            "run by their schedules again; what was missed lately may start at once",
+            "run on their schedules again; recently missed runs may start at once",
         ),
         _ => return,
     };
     plan.impact.push(Fact::new(weight, text).of_several(common));
     let goes_on = match job.active {
         0 => return,
-        1 => "1 run of it is active now, and goes on".to_owned(),
-        runs => format!("{runs} runs of it are active now, and go on"),
+        1 => "1 active Job keeps running".to_owned(),
+        runs => format!("{runs} active Jobs keep running"),
     };
     plan.fact(Weight::Plain, goes_on);
 }
