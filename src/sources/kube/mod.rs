@@ -1,4 +1,4 @@
-//! A Kubernetes API server: discovery, watches, metrics, kubelet statistics.
+//! The Kubernetes data source: discovery, watches, metrics and kubelet stats.
 
 mod client;
 mod decode;

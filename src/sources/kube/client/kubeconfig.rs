@@ -1,4 +1,4 @@
-//! From a kubeconfig to a client, as kubectl reads it.
+//! Builds a client from a kubeconfig, following the rules of kubectl.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -9,116 +9,117 @@ use kube::config::{
 
 use super::exec_plugin;
 
-/// A server that does not take a connection within this time is not reached.
+/// A server that does not accept a connection within this time counts as unreachable.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Which cluster, and what of it.
+/// Selects the cluster and the data to read from it.
 #[derive(Clone, Debug, Default)]
 pub struct KubeSettings {
-    /// Kubeconfig file; otherwise KUBECONFIG, then the home folder, then the pod's own account.
+    /// Kubeconfig file. Defaults to KUBECONFIG, then the home directory, then the pod's service
+    /// account.
     pub kubeconfig: Option<PathBuf>,
-    /// Context; otherwise the current one.
+    /// Context name. Defaults to the current context.
     pub context: Option<String>,
-    /// Namespace; otherwise the context's.
+    /// Namespace. Defaults to the namespace of the context.
     pub namespace: Option<String>,
-    /// Namespaces to try where listing over the whole cluster is not allowed.
+    /// Namespaces to try when cluster-wide listing is forbidden.
     pub namespaces: Vec<String>,
-    /// Reads usage from metrics.k8s.io.
+    /// Whether to read usage from metrics.k8s.io.
     pub metrics: bool,
-    /// Reads volume fill from the kubelets.
+    /// Whether to read volume usage from the kubelets.
     pub kubelets: bool,
 }
 
-/// Why there is no client.
+/// An error while building a client.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
-    /// Neither a kubeconfig nor a pod's account.
+    /// Neither a kubeconfig nor an in-cluster service account was found.
     #[error(
-        "no kubeconfig found: neither KUBECONFIG nor ~/.kube/config names a cluster, and this is no pod"
+        "no kubeconfig found: neither KUBECONFIG nor ~/.kube/config names a cluster, and this process does not run in a pod"
     )]
     NoKubeconfig,
-    /// File wrong.
+    /// The kubeconfig is unreadable or invalid.
     #[error("{file}: {why}")]
     Kubeconfig {
-        /// File or files.
+        /// Path of the file, or the list of paths.
         file: String,
-        /// What is wrong.
+        /// Description of the error.
         why: String,
     },
-    /// Context unknown.
-    #[error("{file}: {}; there are: {known}", missing(.wanted))]
+    /// The context does not exist.
+    #[error("{file}: {}; available contexts: {known}", missing(.wanted))]
     NoContext {
-        /// File or files.
+        /// Path of the file, or the list of paths.
         file: String,
-        /// What was asked for; empty where the file was to name it.
+        /// The requested context. Empty if none was requested and the file has no current context.
         wanted: String,
-        /// What there is.
+        /// Names of the available contexts.
         known: String,
     },
-    /// No client from it.
+    /// A client could not be built from the context.
     #[error("context {context}: {why}")]
     Client {
-        /// Context.
+        /// Context name.
         context: String,
-        /// What is wrong.
+        /// Description of the error.
         why: String,
     },
 }
 
 fn missing(context: &str) -> String {
     if context.is_empty() {
-        "it has no current-context: name one with --context".to_owned()
+        "no current-context is set: specify one with --context".to_owned()
     } else {
         format!("no context `{context}`")
     }
 }
 
-/// What makes other programs see the same context.
+/// A minimal kubeconfig that makes other programs use the same context.
 #[derive(Clone, Debug)]
 pub struct Pointer {
-    /// Its name.
+    /// Context name.
     pub context: String,
-    /// A kubeconfig with nothing but this context.
+    /// A kubeconfig that contains only this context.
     pub kubeconfig: Kubeconfig,
 }
 
-/// What a kubeconfig, or the pod's own account, says of one context.
+/// One context, resolved from a kubeconfig or from the pod's service account.
 #[derive(Clone)]
 pub(crate) struct Context {
-    /// Name, or `in-cluster`.
+    /// Context name, or `in-cluster`.
     pub name: String,
     /// Cluster name.
     pub cluster: String,
     /// Namespace.
     pub namespace: String,
-    /// Address of the server.
+    /// URL of the API server.
     pub server: String,
     from: From,
 }
 
 #[derive(Clone)]
 enum From {
-    /// The pod's own account; its token is read anew by the client itself.
+    /// The pod's service account. The client reloads the token itself.
     Pod,
-    /// The one cluster and the one user of the context.
+    /// The cluster and user entries of a kubeconfig context.
     File {
         cluster: Box<Cluster>,
         user: Box<AuthInfo>,
     },
 }
 
-/// A client, and when its credentials end.
+/// A client and the expiry time of its credentials.
 pub(crate) struct Login {
-    /// Client; never retries by itself.
+    /// The client. It never retries on its own.
     pub client: kube::Client,
-    /// End of what a plugin gave.
+    /// Expiry time of the credentials from an exec plugin.
     pub expires: Option<jiff::Timestamp>,
 }
 
-/// Names of the contexts there are, the current one first.
+/// Returns the names of all contexts, the current one first.
 ///
 /// # Errors
-/// When no kubeconfig can be read.
+/// Fails if no kubeconfig can be read.
 pub fn contexts(settings: &KubeSettings) -> Result<Vec<String>, ConnectError> {
     let (kubeconfig, _) = read_kubeconfig(settings)?;
     let current = kubeconfig.current_context.clone().unwrap_or_default();
@@ -131,12 +132,12 @@ pub fn contexts(settings: &KubeSettings) -> Result<Vec<String>, ConnectError> {
     Ok(names)
 }
 
-/// A kubeconfig for other programs: read before the user's own files, it makes them see the context
-/// and the namespace that are meant here, whatever is current there. Nothing where there is no
-/// kubeconfig, or where it has no current context and none is asked for.
+/// Returns a kubeconfig for other programs. Placed before the user's own files, it makes them use
+/// the selected context and namespace, whichever context is current in those files. Returns `None`
+/// if there is no kubeconfig, or if it has no current context and none is requested.
 ///
 /// # Errors
-/// When the kubeconfig cannot be read or has no such context.
+/// Fails if the kubeconfig cannot be read or has no such context.
 pub fn pointer(settings: &KubeSettings) -> Result<Option<Pointer>, ConnectError> {
     let (kubeconfig, file) = match read_kubeconfig(settings) {
         Err(ConnectError::NoKubeconfig) => return Ok(None),
@@ -164,15 +165,15 @@ pub fn pointer(settings: &KubeSettings) -> Result<Option<Pointer>, ConnectError>
     }))
 }
 
-/// Name of the context that is asked for, else of the current one.
+/// Returns the name of the requested context, or else of the current one.
 ///
 /// # Errors
-/// When there is no such context, or it is not right.
+/// Fails if the context does not exist or is invalid.
 pub fn context_name(settings: &KubeSettings) -> Result<String, ConnectError> {
     context(settings).map(|context| context.name)
 }
 
-/// Reads the context that is asked for. Nothing is run and nobody is asked yet.
+/// Resolves the requested context without running a plugin or contacting a server.
 pub(crate) fn context(settings: &KubeSettings) -> Result<Context, ConnectError> {
     match read_kubeconfig(settings) {
         Ok((kubeconfig, file)) => of_kubeconfig(settings, kubeconfig, file),
@@ -181,7 +182,7 @@ pub(crate) fn context(settings: &KubeSettings) -> Result<Context, ConnectError> 
     }
 }
 
-/// Makes a client, with a plugin's help where the context names one.
+/// Builds a client, running the exec plugin if the context has one.
 pub(crate) async fn connect(settings: &KubeSettings) -> Result<kube::Client, ConnectError> {
     let context = context(settings)?;
     let login = context.log_in().await;
@@ -194,12 +195,12 @@ pub(crate) async fn connect(settings: &KubeSettings) -> Result<kube::Client, Con
 }
 
 impl Context {
-    /// Whether a kubeconfig names it.
+    /// Whether the context comes from a kubeconfig.
     pub(super) const fn of_file(&self) -> bool {
         matches!(self.from, From::File { .. })
     }
 
-    /// The plugin that gives the credentials.
+    /// Returns the command of the exec plugin that provides the credentials.
     pub(in crate::sources::kube) fn plugin(&self) -> Option<&str> {
         match &self.from {
             From::Pod => None,
@@ -207,7 +208,8 @@ impl Context {
         }
     }
 
-    /// Whether both say the same, so that a new client would do no better than the old one.
+    /// Whether both contexts have the same settings, in which case rebuilding the client would not
+    /// help.
     pub(super) fn same(&self, other: &Self) -> bool {
         match (&self.from, &other.from) {
             (From::Pod, From::Pod) => true,
@@ -225,7 +227,7 @@ impl Context {
         }
     }
 
-    /// Gets the credentials and makes a client of them.
+    /// Obtains the credentials and builds a client with them.
     pub(super) async fn log_in(&self) -> Result<Login, String> {
         let (config, expires) = match &self.from {
             From::Pod => (kube::Config::incluster().map_err(|why| chain(&why))?, None),
@@ -283,8 +285,8 @@ fn files(settings: &KubeSettings) -> String {
         .unwrap_or_else(|| "~/.kube/config".into())
 }
 
-/// The files that KUBECONFIG names, merged. As with kubectl, some of them may not be there; where none
-/// is, there is nothing to merge.
+/// Merges the files listed in KUBECONFIG. As in kubectl, missing files are skipped. Returns `None`
+/// if none of them exists.
 fn of_environment() -> Option<Result<Kubeconfig, KubeconfigError>> {
     let named = std::env::var_os("KUBECONFIG")?;
     std::env::split_paths(&named)
@@ -307,7 +309,7 @@ fn read_kubeconfig(settings: &KubeSettings) -> Result<(Kubeconfig, String), Conn
         }
         Ok(kubeconfig) => Ok((kubeconfig, file)),
         Err(why) => {
-            // the lines after the first quote the file, and with it a token
+            // Keep only the first line: the others quote the file, which may contain a token.
             let why = chain(&why);
             let why = why.lines().next().unwrap_or_default().to_owned();
             if !explicit && why.contains("No such file") {
@@ -370,7 +372,7 @@ fn of_kubeconfig(
     })
 }
 
-/// The context that is asked for, else the current one.
+/// Returns the requested context entry, or else the current one.
 fn entry(
     settings: &KubeSettings,
     kubeconfig: &Kubeconfig,
@@ -402,23 +404,24 @@ fn no_context(kubeconfig: &Kubeconfig, wanted: String, file: &str) -> ConnectErr
     }
 }
 
-/// The address of the server, where it is one.
+/// Validates and returns the server URL.
 fn server(cluster: &Cluster) -> Result<String, String> {
     let given = cluster.server.clone().unwrap_or_default();
     let address: http::Uri = given
         .parse()
-        .map_err(|why| format!("`{given}` is no address: {why}"))?;
+        .map_err(|why| format!("`{given}` is not a valid URL: {why}"))?;
     match address.scheme_str() {
         Some("https" | "http") if address.host().is_some() => {
             Ok(given.trim_end_matches('/').to_owned())
         }
         _ => Err(format!(
-            "`{given}` is no address: expected https://HOST:PORT"
+            "`{given}` is not a valid URL: expected https://HOST:PORT"
         )),
     }
 }
 
-/// A token in a file, without the line break at its end that no header may carry.
+/// Loads the token from `tokenFile` and trims the trailing newline, which is not allowed in a
+/// header.
 fn token_of_file(mut user: AuthInfo) -> Result<AuthInfo, String> {
     if user.token.is_none()
         && let Some(path) = user.token_file.take()
@@ -452,7 +455,7 @@ fn client(mut config: kube::Config) -> Result<kube::Client, String> {
     kube::Client::try_from(config).map_err(|why| chain(&why))
 }
 
-/// An error with all that caused it, in one line.
+/// Formats an error and its causes on one line.
 pub(in crate::sources::kube) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
@@ -463,7 +466,7 @@ pub(in crate::sources::kube) fn chain(error: &dyn std::error::Error) -> String {
         }
         source = cause.source();
     }
-    // layers that say nothing of the cause
+    // Strip wrapper prefixes that add no information.
     [
         "ServiceError: ",
         "client error (Connect): ",

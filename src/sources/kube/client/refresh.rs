@@ -1,5 +1,5 @@
-//! Keeps the credentials fresh: a plugin's before they end, a kubeconfig's when somebody has logged
-//! in again.
+//! Renews credentials: those of an exec plugin before they expire, and those of a kubeconfig after
+//! the user logs in again.
 
 use std::time::Duration;
 
@@ -11,26 +11,29 @@ use super::{
     kubeconfig::{self, Context, KubeSettings, Login},
 };
 
-/// So long before their end credentials are renewed.
+/// Credentials are renewed this many seconds before they expire.
 const AHEAD: i64 = 60;
-/// Between two looks into the kubeconfig while the server refuses or does not answer.
+/// Interval between reads of the kubeconfig while the server rejects the credentials or does not
+/// respond.
 const LOOK_AGAIN: Duration = Duration::from_secs(4);
-/// Between two runs of a plugin that does not help: twice as long each time, up to the second.
+/// Initial and maximum delay between runs of a plugin whose credentials are rejected. The delay
+/// doubles each time.
 const RUN_AGAIN: [Duration; 2] = [Duration::from_secs(8), Duration::from_secs(300)];
 
-/// How the server takes us.
+/// State of the connection to the server, as far as it concerns the credentials.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::sources::kube) enum Standing {
-    /// It answers.
+    /// The server responds.
     #[default]
     Fine,
-    /// It does not answer: perhaps the context names a wrong place or authority.
+    /// The server does not respond. The context may have the wrong address or certificate
+    /// authority.
     Silent,
-    /// It refuses the credentials.
+    /// The server rejects the credentials.
     Refused,
 }
 
-/// Logs in, and again whenever that may help.
+/// Logs in, then logs in again whenever that may help.
 pub(in crate::sources::kube) async fn keep(
     settings: KubeSettings,
     mut context: Context,
@@ -38,7 +41,7 @@ pub(in crate::sources::kube) async fn keep(
     mut standing: watch::Receiver<Standing>,
 ) {
     let settings = KubeSettings {
-        // somebody may switch the current context elsewhere: this one is followed
+        // Pin the context, because another program may switch the current context.
         context: context.of_file().then(|| context.name.clone()),
         ..settings
     };
@@ -62,7 +65,8 @@ pub(in crate::sources::kube) async fn keep(
     }
 }
 
-/// What to log in with next, once there is a reason to; `None` when nobody asks any more.
+/// Waits for a reason to log in again and returns the context to use. Returns `None` once the
+/// sender of the state is dropped.
 async fn better(
     settings: &KubeSettings,
     context: &Context,
@@ -77,7 +81,7 @@ async fn better(
             now = standing.wait_for(|now| *now != Standing::Fine) => *now.ok()?,
             () = end_of(expires) => return kubeconfig::context(settings).ok().or_else(|| Some(context.clone())),
         };
-        // a file that is being written is read the next time
+        // The file may be partly written, so try again in the next round.
         let Ok(found) = kubeconfig::context(settings) else {
             continue;
         };

@@ -1,4 +1,4 @@
-//! Objects in files: any kind, any list, JSON, without knowing beforehand what comes.
+//! Decodes JSON manifests from files: objects and lists whose kind is not known in advance.
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
@@ -17,25 +17,26 @@ use crate::{
     },
 };
 
-/// Items of a list that are not worth a thread of their own.
+/// Number of list items per parallel chunk. Fewer items are not worth a thread.
 const SHORT: usize = 256;
 
-/// What a JSON document turned out to be.
+/// The decoded contents of a JSON document.
 #[derive(Debug, Default)]
 pub(crate) struct Manifest {
-    /// Objects.
+    /// The decoded objects.
     pub objects: Vec<Object>,
-    /// Kinds of lists, even of empty ones.
+    /// Item kinds of the lists, including empty lists.
     pub kinds: Vec<Kind>,
-    /// Kind and group of lists of other kinds.
+    /// Kind and group of the lists whose kind is not a [`Kind`].
     pub other_kinds: Vec<(String, String)>,
-    /// Objects that could not be read, and why.
+    /// An error message for each object that could not be decoded.
     pub broken: Vec<String>,
-    /// The document is no Kubernetes object.
+    /// Whether the document is not a Kubernetes object.
     pub foreign: bool,
-    /// The document is a list of metrics.k8s.io.
+    /// Whether the document is a metrics.k8s.io list.
     pub usage: bool,
-    /// The document is a list with a version but without the kind, which `oc get` prints after the items.
+    /// Whether the document is a truncated list: it has a version but lacks the kind, which `oc
+    /// get` prints after the items.
     pub unfinished: bool,
 }
 
@@ -50,7 +51,7 @@ struct Head<'a> {
 }
 
 impl Head<'_> {
-    /// The kind of its items, where it is a list of one kind.
+    /// Returns the kind of the items if this is a list of a single kind.
     fn lists(&self) -> Option<&str> {
         self.kind
             .strip_suffix("List")
@@ -62,7 +63,7 @@ impl Head<'_> {
     }
 }
 
-/// What an object says that it is.
+/// The `apiVersion` and `kind` of an object.
 #[derive(Default)]
 struct Label {
     api_version: Option<String>,
@@ -70,11 +71,11 @@ struct Label {
 }
 
 impl Label {
-    /// Reads no further than both are known, which is mostly two lines. What is wrong with the text is
-    /// found by who reads all of it.
+    /// Parses only until both fields are found, usually two lines. Syntax errors are left to the
+    /// full parse.
     fn of(text: &str) -> Self {
         let mut label = Self::default();
-        // to leave a map before its end is an error too
+        // Ignore the result: leaving a map before its end also counts as an error.
         serde_json::Deserializer::from_str(text)
             .deserialize_map(&mut label)
             .ok();
@@ -102,24 +103,24 @@ impl<'de> Visitor<'de> for &mut Label {
     }
 }
 
-/// Gives an item of a list as JSON, where it can.
+/// Converts a list item to JSON, if possible.
 type AsJson<Item> = fn(&Item) -> Option<Cow<'_, str>>;
 
-/// A list that was cut into pieces without being read.
+/// A list that was split into items without being parsed.
 pub(crate) struct Pieces<'a> {
-    /// The document with no items in its list, as JSON.
+    /// The document with an empty item list, as JSON.
     pub frame: String,
-    /// The items as they stand in the file.
+    /// The raw items as they appear in the file.
     pub items: Vec<&'a [u8]>,
-    /// How to read one.
+    /// Converts one item to JSON.
     pub as_json: AsJson<[u8]>,
 }
 
-/// Shows every object of a JSON document with its kind, however deep in lists it is. What is no object of
-/// Kubernetes is left out.
+/// Calls `visit` with the kind and text of every object in a JSON document, including those in
+/// nested lists. Skips values that are not Kubernetes objects.
 ///
 /// # Errors
-/// When the document is no JSON.
+/// Fails if the document is not valid JSON.
 pub(crate) fn each_manifest(
     text: &str,
     take: &mut dyn FnMut(&str, &str),
@@ -140,7 +141,7 @@ pub(crate) fn each_manifest(
     Ok(())
 }
 
-/// Reads manifests for as long as a dump is read.
+/// Decodes manifests and keeps shared state while a dump is loaded.
 #[derive(Debug, Default)]
 pub(crate) struct ManifestReader {
     translator: Translator,
@@ -157,10 +158,10 @@ impl Manifest {
 }
 
 impl ManifestReader {
-    /// Reads one JSON document.
+    /// Decodes one JSON document.
     ///
     /// # Errors
-    /// When it is no JSON at all; the message has line and column.
+    /// Fails if the text is not valid JSON. The message includes the line and column.
     pub(crate) fn read(&mut self, text: &str) -> Result<Manifest, String> {
         let head: Head<'_> = serde_json::from_str(text).map_err(|why| why.to_string())?;
         let mut manifest = Manifest::default();
@@ -175,8 +176,9 @@ impl ManifestReader {
         Ok(manifest)
     }
 
-    /// Reads a list that was cut into its frame and its items. `None` where any of that cannot be read: the
-    /// cut may be wrong, and [`Self::read`] of the whole tells better what is.
+    /// Decodes a list that was split into its frame and items. Returns `None` if any part fails to
+    /// decode: the split may be wrong, and [`Self::read`] on the whole document gives a better
+    /// error.
     pub(crate) fn pieces(&mut self, pieces: &Pieces<'_>) -> Option<Manifest> {
         let head: Head<'_> = serde_json::from_str(&pieces.frame).ok()?;
         let is_frame = head.items.as_ref().is_some_and(Vec::is_empty) && !head.is_usage();
@@ -184,7 +186,7 @@ impl ManifestReader {
         (list.broken.is_empty() && !list.unfinished).then_some(list)
     }
 
-    /// Reads the items of a list: those of a long one in several threads, in their order all the same.
+    /// Decodes the items of a list. Long lists are decoded in parallel, preserving order.
     fn list<Item: Sync + ?Sized>(
         &mut self,
         head: &Head<'_>,
@@ -227,7 +229,7 @@ impl ManifestReader {
                 let version = label.api_version.as_deref().unwrap_or(&list.api_version);
                 self.put(kind, version, text, at, into);
             }
-            // must-gather puts lists into lists
+            // must-gather nests lists in lists.
             _ => match self.read(text) {
                 Ok(inner) => into.append(inner),
                 Err(why) => into.broken.push(format!("item {at}: {why}")),
@@ -261,10 +263,10 @@ impl ManifestReader {
             Some(Kind::Pod) => Ok(Object::Pod(Arc::new(self.replicas.pod(translator, text)?))),
             Some(known) => decode::object(translator, known, Form::Json, text.as_bytes()),
             None => {
-                // other groups have kinds of the same name: their names tell them apart
+                // Other groups may have a kind of the same name, so qualify the name.
                 let mut custom = translator.custom(serde_json::from_str(text)?);
                 if custom.kind.is_empty() {
-                    // the items of a list do not say what they are
+                    // List items do not carry their own kind.
                     custom.kind = kind.into();
                     custom.api_version = version.into();
                 }

@@ -1,4 +1,4 @@
-//! From bytes to objects of the domain, by kind and form.
+//! Decodes response bodies into domain objects, by kind and encoding.
 
 pub(super) mod crd;
 pub(super) mod manifest;
@@ -17,29 +17,29 @@ use super::{
 use crate::domain::{AppVia, Kind, Object};
 use crd::Json;
 
-/// The form of a body.
+/// The encoding of a response body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
     /// `application/json`
     Json,
-    /// `application/vnd.kubernetes.protobuf`, without its wrapping.
+    /// `application/vnd.kubernetes.protobuf`, without the envelope.
     Protobuf,
 }
 
-/// Objects of a list, with what is needed to go on.
+/// One page of a list response.
 #[derive(Debug, Default)]
 pub(crate) struct Page {
     /// The objects.
     pub objects: Vec<Object>,
-    /// Version of the list.
+    /// The `resourceVersion` of the list.
     pub resource_version: String,
-    /// Token of the next page; empty on the last one.
+    /// Continue token for the next page. Empty on the last page.
     pub next: String,
-    /// Objects on later pages, where the server says.
+    /// Number of objects on later pages, if the server reports it.
     pub remaining: Option<i64>,
 }
 
-/// Builds the two dispatchers, for one object and for a list, from one table of kinds.
+/// Generates the decoders for a single object and for a list from one table of kinds.
 macro_rules! builtin {
     ($( $kind:ident => $wire:ident, $translate:ident, $object:ident; )*) => {
         fn builtin_object(translator: &mut Translator, kind: Kind, form: Form, body: &[u8]) -> Result<Option<Object>, WireError> {
@@ -98,7 +98,8 @@ fn read<T: Message + Default + DeserializeOwned>(form: Form, body: &[u8]) -> Res
     }
 }
 
-/// Reads JSON. That it is text is checked once for the whole: string by string it takes far longer.
+/// Parses JSON. Validates UTF-8 once for the whole body, which is much faster than validating each
+/// string.
 fn json<T: DeserializeOwned>(body: &[u8]) -> Result<T, WireError> {
     Ok(serde_json::from_str(std::str::from_utf8(body)?)?)
 }
@@ -113,7 +114,7 @@ fn page(meta: Option<wire::ListMeta>, objects: Vec<Object>) -> Page {
     }
 }
 
-/// Reads one object.
+/// Decodes one object.
 pub(crate) fn object(
     translator: &mut Translator,
     kind: Kind,
@@ -126,7 +127,7 @@ pub(crate) fn object(
     }
 }
 
-/// Reads a list.
+/// Decodes a list.
 pub(crate) fn list(
     translator: &mut Translator,
     kind: Kind,
@@ -145,7 +146,7 @@ pub(crate) fn list(
     Ok(page(list.metadata, objects))
 }
 
-/// The names of the objects of a list of any built-in kind.
+/// Returns the object names in a list of any built-in kind.
 pub(crate) fn names(form: Form, body: Bytes) -> Result<Vec<String>, WireError> {
     let body = match form {
         Form::Protobuf => wire::unwrap(body)?.raw,
@@ -156,10 +157,10 @@ pub(crate) fn names(form: Form, body: Bytes) -> Result<Vec<String>, WireError> {
     Ok(named.map(|meta| meta.name).collect())
 }
 
-/// Reads the body of a list of a kind, as an API server sends it in either form, by itself.
+/// Decodes a standalone list response from an API server, in JSON or protobuf.
 ///
 /// # Errors
-/// Why it cannot be read.
+/// Returns the reason if the body cannot be decoded.
 pub fn read_list(kind: Kind, protobuf: bool, body: Bytes) -> Result<Vec<Object>, String> {
     let read = || {
         let (form, body) = if protobuf {
@@ -182,7 +183,8 @@ struct CustomList {
     items: Vec<serde_json::Value>,
 }
 
-/// An object that comes as JSON only. Items of a list carry no kind of their own in some answers.
+/// Decodes an object that is only served as JSON. In some responses, list items do not carry their
+/// own kind.
 pub(crate) fn custom_object(
     translator: &mut Translator,
     kind: Option<Kind>,
@@ -216,7 +218,8 @@ mod tests {
         std::fs::read(folder.join(name)).unwrap().into()
     }
 
-    /// Recordings hold a JSON list and the same list in protobuf; both must give the same objects.
+    /// The recordings contain each list in JSON and in protobuf. Both must decode to the same
+    /// objects.
     #[test]
     fn json_and_protobuf_of_a_real_server_decode_to_equal_objects() {
         let mut seen = 0;

@@ -1,5 +1,6 @@
-//! Replicas follow each other in a list, and two thirds of each are the spec of the one before, letter by
-//! letter but for two names. That is compared, not read again.
+//! Caches the last pod spec while decoding a list. Replicas are adjacent in a list, and the spec,
+//! two thirds of each pod's text, equals the previous one except for two names. Comparing the text
+//! avoids parsing it again.
 
 use std::sync::Arc;
 
@@ -14,33 +15,35 @@ use crate::{
     },
 };
 
-/// Reads pods in JSON, and remembers the spec of the last.
+/// Decodes pods from JSON and caches the spec of the last one.
 #[derive(Debug, Default)]
 pub(super) struct Replicas {
     last: Option<Pattern>,
 }
 
-/// The text of a spec without the names that are each replica's own.
+/// The text of a spec without the names that differ between replicas.
 #[derive(Debug)]
 struct Pattern {
-    /// Each text that is followed by such a name, and whose name it is.
+    /// The fixed text before each varying name, and the kind of that name.
     before: Vec<(String, Own)>,
     end: String,
     spec: Arc<PodSpec>,
-    /// Fields of the spec that are kept with the metadata.
+    /// Spec fields that are stored with the metadata.
     extras: Extras,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Own {
     Node,
-    /// The random end of the name of the token's volume, which is not kept.
+    /// The random suffix of the token volume's name. It is not stored.
     Token,
 }
 
 impl Replicas {
+    /// Decodes a pod, reusing the cached spec if it matches.
+    ///
     /// # Errors
-    /// When the text is no pod.
+    /// Fails if the text is not a pod.
     pub(in crate::sources::kube) fn pod(
         &mut self,
         translator: &mut Translator,
@@ -60,7 +63,8 @@ impl Replicas {
     }
 }
 
-/// For each field of this name whose value begins with `start`, where that ends.
+/// For each field named `field` whose value begins with `start`, yields the offset just after
+/// `start`.
 fn values<'a>(text: &'a str, field: &str, start: &'a str) -> impl Iterator<Item = usize> + 'a {
     let key = format!("\"{field}\":");
     let length = key.len();
@@ -71,14 +75,14 @@ fn values<'a>(text: &'a str, field: &str, start: &'a str) -> impl Iterator<Item 
     })
 }
 
-/// A name, and what follows it from its closing quote on.
+/// Splits `text` into a name and the rest, which starts at the closing quote.
 fn name(text: &str) -> Option<(&str, &str)> {
     let (name, rest) = text.split_at(text.find(['"', '\\'])?);
     rest.starts_with('"').then_some((name, rest))
 }
 
 impl Pattern {
-    /// Of a pod that was read, from its text where its spec begins.
+    /// Builds the pattern of a decoded pod. `text` starts at the pod's spec.
     fn of(text: &str, pod: &Pod) -> Option<Self> {
         let mut reader = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
         reader.next()?.ok()?;
@@ -86,7 +90,7 @@ impl Pattern {
         let mut own: Vec<_> = values(text, "nodeName", "\"")
             .map(|at| (at, Own::Node))
             .collect();
-        // the attributes of a volume may have a field of that name too
+        // Volume attributes may also have a field with this name.
         if own.len() != usize::from(pod.node.is_some()) {
             return None;
         }
@@ -108,7 +112,7 @@ impl Pattern {
         })
     }
 
-    /// The pod whose text up to its spec is `head`, if `rest` begins with this spec.
+    /// Decodes the pod if `rest` begins with this spec. `head` is the pod's text before the spec.
     fn replica(&self, translator: &mut Translator, head: &str, mut rest: &str) -> Option<Pod> {
         let mut node = "";
         for (before, whose) in &self.before {
@@ -120,7 +124,7 @@ impl Pattern {
         }
         let without = [head, "null", rest.strip_prefix(&self.end)?].concat();
         let wire: wire::Pod = serde_json::from_str(&without).ok()?;
-        // else what was cut out was a field of that name further inside
+        // If a spec remains, the removed text was a nested field that is also named `spec`.
         let is_its_spec = wire.spec.is_none();
         is_its_spec.then(|| translator.pod_with(wire, self.spec.clone(), self.extras.clone(), node))
     }

@@ -1,4 +1,4 @@
-//! The kubelets' statistics: how full claims and nodes are.
+//! Decodes the kubelet stats summary: disk usage of PVCs and nodes.
 
 use serde::Deserialize;
 
@@ -43,7 +43,7 @@ struct PodStats {
 struct VolumeStats {
     #[serde(default)]
     pvc_ref: Option<ClaimRef>,
-    // not flattened: that would copy every volume of every pod into a tree first
+    // Not `#[serde(flatten)]`, which would first copy every volume of every pod into a tree.
     time: Option<String>,
     available_bytes: Option<u64>,
     capacity_bytes: Option<u64>,
@@ -66,7 +66,7 @@ struct FsStats {
     used_bytes: Option<u64>,
 }
 
-/// The update that a kubelet's summary makes; `None` where the text is no summary.
+/// Converts a kubelet summary to an update. Returns `None` if the text is not a summary.
 pub(crate) fn summary_update(text: &str) -> Option<Update> {
     let summary: Summary = serde_json::from_str(text).ok()?;
     let fill = |fs: &Option<FsStats>| {

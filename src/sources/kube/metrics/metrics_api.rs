@@ -1,5 +1,5 @@
-//! Lists of metrics.k8s.io, read item by item as the bytes arrive: that of all pods has megabytes and
-//! comes every quarter of a minute.
+//! Streaming parser for metrics.k8s.io lists. The list of all pods is megabytes long and is fetched
+//! every 15 seconds.
 
 use std::borrow::Cow;
 
@@ -8,22 +8,22 @@ use serde::{Deserialize, de::Error};
 
 use crate::sources::kube::wire::null;
 
-/// What was measured of a node or a pod.
+/// The metrics of one node or pod.
 #[derive(Deserialize)]
 pub(in crate::sources::kube) struct Measured<'a> {
     #[serde(borrow)]
     pub metadata: Named<'a>,
     #[serde(default)]
     pub timestamp: Option<Cow<'a, str>>,
-    /// Of a node.
+    /// Set for nodes.
     #[serde(borrow, default)]
     pub usage: Option<Usage<'a>>,
-    /// Of a pod.
+    /// Set for pods.
     #[serde(borrow, default, deserialize_with = "null")]
     pub containers: Vec<Container<'a>>,
 }
 
-/// Its name.
+/// The name and namespace of a node or pod.
 #[derive(Deserialize)]
 pub(in crate::sources::kube) struct Named<'a> {
     #[serde(borrow)]
@@ -32,7 +32,7 @@ pub(in crate::sources::kube) struct Named<'a> {
     pub namespace: Cow<'a, str>,
 }
 
-/// Amounts in use, as the server writes them.
+/// Resource usage as unparsed quantities.
 #[derive(Deserialize, Default)]
 pub(in crate::sources::kube) struct Usage<'a> {
     #[serde(borrow, default)]
@@ -48,17 +48,17 @@ pub(in crate::sources::kube) struct Container<'a> {
     pub usage: Usage<'a>,
 }
 
-/// The items begin within so many bytes.
+/// The `items` array must begin within this many bytes.
 const LONGEST_HEAD: usize = 64 * 1024;
 
-/// Cuts a list into its items.
+/// Splits a streamed list into its items.
 #[derive(Default)]
 pub(super) struct Metrics {
     buffer: BytesMut,
     place: Place,
 }
 
-/// Where in the list the bytes are that come next.
+/// The part of the list that the next bytes belong to.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Place {
     #[default]
@@ -68,7 +68,7 @@ enum Place {
 }
 
 impl Metrics {
-    /// Takes in a part of the list; each item that is whole is shown.
+    /// Consumes a chunk of the list and calls `visit` for each complete item.
     pub(in crate::sources::kube) fn feed(
         &mut self,
         part: &[u8],
@@ -98,7 +98,8 @@ impl Metrics {
         Ok(())
     }
 
-    /// Looks for the beginning of the items. Within a string its quotes would be escaped.
+    /// Searches for the start of the `items` array. The key cannot match inside a string, where its
+    /// quotes would be escaped.
     fn find_items(&mut self) {
         const NAME: &[u8] = b"\"items\"";
         let found = self.buffer.windows(NAME.len()).position(|at| at == NAME);
@@ -114,12 +115,12 @@ impl Metrics {
                 self.buffer.advance(at + NAME.len() + gap + 1);
                 self.place = Place::Items;
             }
-            // null: there are none
+            // `null`: the list is empty.
             Some(_) => self.place = Place::Tail,
         }
     }
 
-    /// Shows the next item; whether it was whole.
+    /// Passes the next item to `visit`. Returns whether the item was complete.
     fn item(&mut self, take: &mut impl FnMut(Measured<'_>)) -> Result<bool, serde_json::Error> {
         let mut items = serde_json::Deserializer::from_slice(&self.buffer).into_iter();
         match items.next() {
@@ -132,12 +133,12 @@ impl Metrics {
         Ok(true)
     }
 
-    /// There is no more to come.
+    /// Signals the end of the input. Fails if the list is incomplete.
     pub(in crate::sources::kube) fn end(&self) -> Result<(), serde_json::Error> {
         match self.place {
             Place::Tail => Ok(()),
-            Place::Items => Err(serde_json::Error::custom("the list ends within its items")),
-            Place::Head => Err(serde_json::Error::custom("this is no list of metrics")),
+            Place::Items => Err(serde_json::Error::custom("the list is truncated")),
+            Place::Head => Err(serde_json::Error::custom("not a metrics list")),
         }
     }
 }

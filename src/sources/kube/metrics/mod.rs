@@ -1,4 +1,4 @@
-//! Usage: metrics.k8s.io and the kubelets' statistics.
+//! Polls resource usage from metrics.k8s.io and the kubelet stats.
 
 pub(super) mod kubelet_summary;
 mod metrics_api;
@@ -23,20 +23,20 @@ use kubelet_summary::summary_update;
 use metrics_api::{Measured, Metrics, Usage};
 
 const METRICS_EVERY: Duration = Duration::from_secs(15);
-/// Each pod adds so much to the time between two polls beyond that: figures of ten thousand take a good
-/// part of a tenth of a second of a core, and change little.
+/// The poll interval grows by this much per pod, once that exceeds the minimum. Metrics for 10,000
+/// pods take much of 0.1 s of CPU time and change little.
 const A_POD: Duration = Duration::from_millis(3);
-/// With however many pods.
+/// Upper limit of the poll interval, regardless of the number of pods.
 const METRICS_LEAST_OFTEN: Duration = Duration::from_secs(60);
 const FILL_EVERY: Duration = Duration::from_secs(60);
-/// After a poll that failed.
+/// Delay after a failed poll.
 const TRY_AGAIN: Duration = Duration::from_secs(5);
-/// Names are enough: a node with all its images is some twenty kilobytes.
+/// Requests metadata only: a full node with its image list is about 20 kB.
 const NAMES: &str =
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 pub(super) const PATH: &str = "/apis/metrics.k8s.io/v1beta1";
 
-/// Reads usage of nodes and pods for ever.
+/// Polls node and pod usage until the receiver is dropped.
 pub(super) async fn metrics(
     getter: Getter,
     tx: mpsc::Sender<Update>,
@@ -56,7 +56,7 @@ pub(super) async fn metrics(
                 .saturating_mul(pods)
                 .clamp(METRICS_EVERY, METRICS_LEAST_OFTEN);
         });
-        let advice = "ask for `get` and `list` on pods and nodes of metrics.k8s.io";
+        let advice = "request `get` and `list` permission on pods and nodes of metrics.k8s.io";
         let (state, every) = judge(polled, &mut last_live, usual, advice);
         if !say(&tx, SourceId::Metrics, state).await {
             return;
@@ -65,17 +65,17 @@ pub(super) async fn metrics(
     }
 }
 
-/// Says why there is no usage to wait for.
+/// Reports why no usage data will arrive.
 pub(super) async fn none(tx: &mpsc::Sender<Update>, why: &str) {
     let state = SourceState::Unreachable {
         why: why.into(),
         retry: None,
     };
-    // who does not listen need not know
+    // A dropped receiver is not an error.
     say(tx, SourceId::Metrics, state).await;
 }
 
-/// How a source of figures stands after a poll, and when to ask again.
+/// Returns the state of a metrics source after a poll, and the delay until the next poll.
 fn judge(
     polled: Result<(), ReadError>,
     last_live: &mut Option<Time>,
@@ -108,7 +108,7 @@ fn judge(
     (state, again)
 }
 
-/// Says how a source stands; whether anybody listens.
+/// Sends the state of a source. Returns whether the receiver still exists.
 async fn say(tx: &mpsc::Sender<Update>, source: SourceId, state: SourceState) -> bool {
     let status = SourceStatus {
         state,
@@ -117,7 +117,7 @@ async fn say(tx: &mpsc::Sender<Update>, source: SourceId, state: SourceState) ->
     tx.send(Update::Source(source, status)).await.is_ok()
 }
 
-/// Asks once; says how many pods were measured.
+/// Polls once and returns the number of pods with metrics.
 async fn poll(
     getter: &Getter,
     tx: &mpsc::Sender<Update>,
@@ -129,14 +129,14 @@ async fn poll(
     measure(getter, "pods", |one| pods.push(pod_usage(one, names))).await?;
     in_order(&mut pods);
     names.sweep();
-    let gone = |_| ReadError::Transport("nobody listens".into());
+    let gone = |_| ReadError::Transport("the update channel is closed".into());
     tx.send(Update::NodeUsage(nodes)).await.map_err(gone)?;
     let count = pods.len();
     tx.send(Update::PodUsage(pods)).await.map_err(gone)?;
     Ok(count)
 }
 
-/// Shows what was measured of nodes or pods, one after the other.
+/// Streams the metrics of nodes or pods and calls `visit` for each item.
 async fn measure(
     getter: &Getter,
     what: &str,
@@ -177,15 +177,15 @@ fn pod_usage(pod: Measured<'_>, names: &mut Interner) -> PodUsage {
     PodUsage::new(key, cpu, sum(|usage| amount(&usage.memory)))
 }
 
-/// In the order in which they are kept, so that they are compared and taken in at one go.
+/// Sorts into the order of the store, so that comparing and merging take a single pass.
 fn in_order(pods: &mut [PodUsage]) {
     pods.sort_unstable_by(|a, b| a.pod.cmp(&b.pod));
 }
 
-/// The updates that a list of metrics makes.
+/// Converts a metrics list to an update.
 ///
 /// # Errors
-/// In words, with line and column.
+/// Returns a message with the line and column.
 pub(crate) fn usage_updates(body: &[u8]) -> Result<Option<Update>, String> {
     #[derive(Deserialize)]
     struct Head<'a> {
@@ -222,7 +222,7 @@ fn amount(text: &str) -> Quantity {
     text.parse().unwrap_or_default()
 }
 
-/// Reads the fill of volumes from every kubelet, through the API server, for ever.
+/// Polls volume usage from every kubelet through the API server until the receiver is dropped.
 pub(super) async fn kubelets(
     getter: Getter,
     tx: mpsc::Sender<Update>,
@@ -234,7 +234,7 @@ pub(super) async fn kubelets(
             why = gone(&mut health) => Err(ReadError::Transport(why)),
             polled = fill(&getter, &tx) => polled,
         };
-        let advice = "ask for `get` on nodes/proxy to see how full volumes are";
+        let advice = "request `get` permission on nodes/proxy to see volume usage";
         let (state, every) = judge(polled, &mut last_live, FILL_EVERY, advice);
         if !say(&tx, SourceId::Kubelets, state).await {
             return;
@@ -243,7 +243,7 @@ pub(super) async fn kubelets(
     }
 }
 
-/// A list of which only the names are read.
+/// A list of which only the object names are decoded.
 #[derive(Deserialize)]
 struct Names {
     #[serde(default, deserialize_with = "null")]
@@ -269,7 +269,7 @@ async fn fill(getter: &Getter, tx: &mpsc::Sender<Update>) -> Result<(), ReadErro
         let body = match getter.get(&path, JSON).await {
             Ok((_, body)) => body,
             Err(why @ (ReadError::Forbidden(..) | ReadError::Unauthorized(_))) => return Err(why),
-            // one kubelet that does not answer must not hide the others
+            // One unresponsive kubelet must not hide the others.
             Err(_) => continue,
         };
         let Some(update) = std::str::from_utf8(&body).ok().and_then(summary_update) else {
@@ -277,7 +277,7 @@ async fn fill(getter: &Getter, tx: &mpsc::Sender<Update>) -> Result<(), ReadErro
         };
         tx.send(update)
             .await
-            .map_err(|_| ReadError::Transport("nobody listens".into()))?;
+            .map_err(|_| ReadError::Transport("the update channel is closed".into()))?;
     }
     Ok(())
 }

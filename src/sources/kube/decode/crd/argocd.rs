@@ -1,4 +1,4 @@
-//! Argo CD applications; the same JSON comes from Kubernetes and from Argo CD's own API.
+//! Decodes Argo CD applications. Kubernetes and the Argo CD API return the same JSON.
 
 use super::Json;
 use crate::{
@@ -10,12 +10,12 @@ use crate::{
 };
 
 impl Translator {
-    /// An application from its JSON.
+    /// Decodes an application.
     pub(crate) fn app(&mut self, object: Json<'_>, via: AppVia, instance: &str) -> App {
         let spec = object.at("spec");
         let status = object.at("status");
         let automated = spec.at("syncPolicy.automated");
-        // `enabled: false` switches it off while its options stay
+        // `enabled: false` turns auto-sync off but keeps its options.
         let on = automated.0.is_object() && automated.at("enabled").0.as_bool() != Some(false);
         let auto = AutoSync {
             prune: automated.flag("prune"),

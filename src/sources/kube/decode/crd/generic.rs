@@ -1,4 +1,4 @@
-//! Metadata and conditions of JSON kinds, and kinds that are kept as they are.
+//! Decodes the metadata and conditions of JSON objects, and objects that are kept as raw JSON.
 
 use serde_json::Value;
 
@@ -12,19 +12,19 @@ use crate::{
 };
 
 impl Translator {
-    /// Metadata of a JSON object; an object without any has an empty name.
+    /// Decodes the metadata of a JSON object. An object without metadata gets an empty name.
     pub(crate) fn json_meta(&mut self, object: Json<'_>) -> Meta {
         self.json_meta_with(object, Extras::new())
     }
 
-    /// The same with fields of the spec under reserved keys.
+    /// Like `json_meta`, but also stores spec fields under reserved keys.
     pub(super) fn json_meta_with(&mut self, object: Json<'_>, extras: Extras) -> Meta {
         let wire: Option<wire::ObjectMeta> =
             serde_json::from_value(object.at("metadata").0.clone()).ok();
         self.meta_with(wire, extras)
     }
 
-    /// Conditions of a JSON object at a path.
+    /// Decodes the conditions at `path`.
     pub(crate) fn json_conditions(&mut self, object: Json<'_>, path: &str) -> List<Condition> {
         object
             .list(path)
@@ -41,7 +41,7 @@ impl Translator {
             .collect()
     }
 
-    /// An object of a kind without a struct of its own.
+    /// Decodes an object of a kind that has no dedicated struct.
     pub(crate) fn custom(&mut self, mut object: Value) -> Custom {
         let meta = self.json_meta(Json(&object));
         let conditions = self.json_conditions(Json(&object), "status.conditions");

@@ -1,17 +1,17 @@
-//! Looking things up in JSON without a word for every step.
+//! Concise path lookups in JSON values.
 
 use serde_json::Value;
 
 use crate::domain::Time;
 
-/// A JSON value with short look-ups; absent and null read as nothing.
+/// A JSON value with lookup helpers. Missing and null values read as empty.
 #[derive(Clone, Copy)]
 pub(crate) struct Json<'a>(pub &'a Value);
 
 const NOTHING: &Value = &Value::Null;
 
 impl<'a> Json<'a> {
-    /// The value at a dotted path of field names (none of which contains a dot).
+    /// Returns the value at a dot-separated path. Field names must not contain dots.
     pub fn at(self, path: &str) -> Self {
         Self(
             path.split('.')
@@ -20,27 +20,27 @@ impl<'a> Json<'a> {
         )
     }
 
-    /// Text at a path; empty where there is none.
+    /// Returns the string at `path`, or an empty string.
     pub fn text(self, path: &str) -> &'a str {
         self.at(path).0.as_str().unwrap_or_default()
     }
 
-    /// Whole number at a path; 0 where there is none.
+    /// Returns the integer at `path`, or 0.
     pub fn int(self, path: &str) -> i64 {
         self.at(path).0.as_i64().unwrap_or_default()
     }
 
-    /// Truth at a path; false where there is none.
+    /// Returns the boolean at `path`, or `false`.
     pub fn flag(self, path: &str) -> bool {
         self.at(path).0.as_bool().unwrap_or_default()
     }
 
-    /// Moment at a path.
+    /// Returns the timestamp at `path`.
     pub fn time(self, path: &str) -> Option<Time> {
         self.text(path).parse().ok()
     }
 
-    /// Elements of a list at a path; none where there is no list.
+    /// Iterates over the array at `path`. Yields nothing if there is no array.
     pub fn list(self, path: &str) -> impl Iterator<Item = Json<'a>> {
         self.at(path)
             .0
@@ -50,17 +50,17 @@ impl<'a> Json<'a> {
             .map(Json)
     }
 
-    /// Texts of a list at a path.
+    /// Iterates over the strings in the array at `path`.
     pub fn texts(self, path: &str) -> impl Iterator<Item = &'a str> {
         self.list(path).filter_map(|one| one.0.as_str())
     }
 
-    /// Whether there is something at a path.
+    /// Whether there is a non-null value at `path`.
     pub fn has(self, path: &str) -> bool {
         !self.at(path).0.is_null()
     }
 
-    /// Names of the fields of an object.
+    /// Iterates over the field names and values of an object.
     pub fn fields(self) -> impl Iterator<Item = (&'a str, Json<'a>)> {
         self.0
             .as_object()

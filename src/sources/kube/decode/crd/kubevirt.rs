@@ -1,4 +1,4 @@
-//! KubeVirt and CDI.
+//! Decodes KubeVirt and CDI objects.
 
 use super::Json;
 use crate::{
@@ -22,7 +22,7 @@ fn count(at: Json<'_>, path: &str) -> u32 {
 }
 
 impl Translator {
-    /// A VirtualMachine.
+    /// Decodes a VirtualMachine.
     pub(crate) fn vm(&mut self, object: Json<'_>) -> Vm {
         let spec = object.at("spec");
         let status = object.at("status");
@@ -161,7 +161,7 @@ impl Translator {
         }
     }
 
-    /// A VirtualMachineInstance.
+    /// Decodes a VirtualMachineInstance.
     pub(crate) fn vmi(&mut self, object: Json<'_>) -> Vmi {
         let status = object.at("status");
         let topology = status.at("currentCPUTopology");
@@ -253,7 +253,7 @@ impl Translator {
         }
     }
 
-    /// A VirtualMachineInstanceMigration.
+    /// Decodes a VirtualMachineInstanceMigration.
     pub(crate) fn migration(&mut self, object: Json<'_>) -> Migration {
         Migration {
             meta: self.json_meta(object),
@@ -266,7 +266,7 @@ impl Translator {
         }
     }
 
-    /// A DataVolume.
+    /// Decodes a DataVolume.
     pub(crate) fn data_volume(&mut self, object: Json<'_>) -> DataVolume {
         let spec = object.at("spec");
         let storage = if spec.has("storage") {

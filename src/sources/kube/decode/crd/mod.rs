@@ -1,4 +1,5 @@
-//! Kinds that come as JSON only: Argo CD, KubeVirt, CDI, and everything without a struct.
+//! Decodes kinds that are only served as JSON: Argo CD, KubeVirt, CDI and all kinds without a
+//! dedicated struct.
 
 mod argocd;
 mod generic;
