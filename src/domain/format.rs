@@ -1,13 +1,13 @@
-//! Amounts as people read them: one way for every line that speaks of one.
+//! Human-readable formatting of sizes, counts, lists and times, shared by all output.
 
 use super::Time;
-/// Bytes with a binary unit and at most three digits that matter.
-#[allow(clippy::cast_precision_loss)] // for people
+/// Formats a byte count with a binary unit and at most three significant digits.
+#[allow(clippy::cast_precision_loss)] // display only
 #[must_use]
 pub fn bytes(bytes: u64) -> String {
     let mut value = bytes as f64;
     for unit in ["B", "Ki", "Mi", "Gi", "Ti", "Pi"] {
-        // what would be rounded to 1000 is told in the next unit
+        // Values that would round to 1000 use the next unit.
         if value < 999.5 {
             return if value >= 10.0 || unit == "B" || (value - value.round()).abs() < 0.05 {
                 format!("{value:.0} {unit}")
@@ -20,14 +20,14 @@ pub fn bytes(bytes: u64) -> String {
     format!("{value:.0} Ei")
 }
 
-/// So many of something: `1 pod`, `2 pods`.
+/// Formats a count with a singular or plural noun: `1 pod`, `2 pods`.
 #[must_use]
 pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(count: N, word: &str) -> String {
     let end = if count == N::from(1) { "" } else { "s" };
     format!("{count} {word}{end}")
 }
 
-/// The first `most` of some names, and how many more there are: `a, b and 3 more`.
+/// Joins the first `limit` names and counts the rest: `a, b and 3 more`.
 #[must_use]
 pub fn told<S: AsRef<str>>(names: &[S], most: usize) -> String {
     let first: Vec<&str> = names.iter().take(most).map(AsRef::as_ref).collect();
@@ -38,7 +38,7 @@ pub fn told<S: AsRef<str>>(names: &[S], most: usize) -> String {
     }
 }
 
-/// How long ago something was.
+/// Formats the time elapsed since `at`, such as `5 min ago`.
 pub(crate) fn ago(at: Time, now: Time) -> String {
     let minutes = now.duration_since(at).as_mins().max(0);
     match minutes {

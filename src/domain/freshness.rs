@@ -1,49 +1,50 @@
-//! How far what is on the screen can be trusted.
+//! Freshness of the displayed data.
 
 use super::{Text, Time};
 
-/// Freshness and rights of one kind of one source.
+/// Freshness and access state of one kind from one source.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Freshness {
-    /// Nothing heard yet.
+    /// Nothing has been received yet.
     #[default]
     Waiting,
-    /// The first list streams in: objects so far, and how many there will be where known.
+    /// The initial list is loading. Holds the number of objects so far and the total, if known.
     Loading(usize, Option<usize>),
-    /// Followed live; heard of last at that time.
+    /// Watched live. Holds the time of the last contact.
     Live(Time),
-    /// No longer followed since then; the rows are kept.
+    /// No longer watched; the cached rows are kept.
     Stale {
         /// When it was last live.
         since: Time,
-        /// Why.
+        /// The reason.
         why: Text,
-        /// When it is tried again.
+        /// Time of the next retry.
         retry: Option<Time>,
     },
-    /// May not be read.
+    /// Reading is forbidden.
     Forbidden(Denial),
-    /// Readable in some namespaces only: those, and what is denied elsewhere.
+    /// Readable in some namespaces only. Holds those namespaces and the permission missing
+    /// elsewhere.
     Partial(Vec<Text>, Denial),
     /// The server has no such kind.
     NotInstalled,
-    /// Never reached.
+    /// The server has never been reached.
     Unreachable {
-        /// Why.
+        /// The reason.
         why: Text,
-        /// When it is tried again.
+        /// Time of the next retry.
         retry: Option<Time>,
     },
-    /// The configuration names no such source.
+    /// The source is not configured.
     NotConfigured,
 }
 
-/// What may not be read.
+/// A missing read permission.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Denial {
-    /// Verb.
+    /// RBAC verb.
     pub verb: Text,
-    /// Resource with its group, as `pods` or `applications.argoproj.io`.
+    /// Resource with its group, such as `pods` or `applications.argoproj.io`.
     pub resource: Text,
     /// Namespace; empty means the whole cluster.
     pub namespace: Text,
@@ -59,7 +60,7 @@ impl Freshness {
         )
     }
 
-    /// Whether an absent object is known to be absent (and not merely not seen).
+    /// Whether the data is complete, so that an object missing from it is known not to exist.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         matches!(self, Self::Live(_))

@@ -1,67 +1,70 @@
-//! Argo CD applications: one type, whether they come from Argo CD's API or from Kubernetes.
+//! Argo CD Applications. One type is used whether they are read from the Argo CD API or from
+//! Kubernetes.
 
 use crate::domain::{
     Condition, Deployed, HasMeta, Key, List, Meta, ObjectRef, Operation, Phase, Text, Time,
 };
 
-/// Where an application was read.
+/// The API that an application was read from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AppVia {
-    /// The Kubernetes objects: no health of single resources, no diff, no sync windows.
+    /// The Kubernetes API, which has no per-resource health, diff or sync windows.
     #[default]
     Kubernetes,
-    /// Argo CD's own API.
+    /// The Argo CD API.
     Api,
 }
 
-/// An application.
+/// An Argo CD Application.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct App {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// The Argo CD instance it was read from (its name in the configuration; empty: by Kubernetes).
+    /// Configured name of the Argo CD instance it was read from; empty if read through Kubernetes.
     pub instance: Text,
-    /// How it was read.
+    /// The API it was read from.
     pub via: AppVia,
     /// AppProject.
     pub project: Text,
-    /// Sources; one in nearly all applications.
+    /// Sources. Almost all applications have exactly one.
     pub sources: Vec<AppSource>,
     /// Destination: server URL or cluster name.
     pub server: Text,
     /// Destination namespace; may be empty.
     pub namespace: Text,
-    /// Automatic sync; `None` means by hand.
+    /// Auto-sync policy; `None` means manual sync.
     pub auto_sync: Option<AutoSync>,
-    /// Automatic sync that is switched off and keeps its options.
+    /// Options of an auto-sync policy that is present but disabled.
     pub resting_sync: Option<AutoSync>,
-    /// Namespace of the controller, whose applications are named without theirs; may be empty.
+    /// Namespace of the controller; may be empty. Applications in it are named without a namespace
+    /// prefix.
     pub home: Text,
-    /// Sync options, as `ServerSideApply=true`.
+    /// Sync options, such as `ServerSideApply=true`.
     pub sync_options: Vec<Text>,
     /// Sync status.
     pub sync: SyncStatus,
-    /// Revision that was compared; several for several sources, joined by a comma.
+    /// The revision last compared; comma-separated if there are several sources.
     pub revision: Text,
     /// Health.
     pub health: Health,
-    /// Message of the health; may be empty.
+    /// Health message; may be empty.
     pub health_message: Text,
-    /// Last change of the health.
+    /// Time of the last health transition.
     pub health_since: Option<Time>,
     /// Managed resources.
     pub resources: Vec<AppResource>,
-    /// Conditions: type and message (all of them are troubles or warnings).
+    /// Conditions, with type and message. All of them are errors or warnings.
     pub conditions: List<Condition>,
     /// The last or running operation.
     pub operation: Option<Operation>,
-    /// The one before it, as long as a new one is filed or tried dry: Argo CD keeps a single one.
+    /// The previous operation, kept while a new one is requested or is a dry run, because Argo CD
+    /// stores only one.
     pub before: Option<Box<Operation>>,
-    /// An operation is filed and not ended.
+    /// Whether an operation has been requested and has not finished.
     pub operation_filed: bool,
     /// Past syncs, oldest first.
     pub history: Vec<Deployed>,
-    /// Last comparison.
+    /// Time of the last reconciliation.
     pub reconciled: Option<Time>,
     /// External URLs.
     pub urls: Vec<Text>,
@@ -76,7 +79,7 @@ impl HasMeta for App {
 }
 
 impl App {
-    /// The first error among its conditions: while there is one, the health field says nothing.
+    /// Returns the first error condition. While there is one, the `health` field is not reliable.
     #[must_use]
     pub fn error(&self) -> Option<&Condition> {
         self.conditions
@@ -84,8 +87,8 @@ impl App {
             .find(|condition| condition.kind.ends_with("Error"))
     }
 
-    /// The health to show: an application that cannot be compared is never healthy. One that was, and
-    /// could not be synced, may be.
+    /// Returns the health to display. An application that cannot be compared is never healthy; one
+    /// that was compared but failed to sync can be.
     #[must_use]
     pub fn true_health(&self) -> Health {
         let hides_health =
@@ -99,7 +102,7 @@ impl App {
         }
     }
 
-    /// Whether the running operation is a failing automatic sync between two tries.
+    /// Whether the running operation is a failing automatic sync that is waiting to retry.
     #[must_use]
     pub fn is_retrying(&self) -> bool {
         self.operation.as_ref().is_some_and(|op| {
@@ -108,7 +111,7 @@ impl App {
         })
     }
 
-    /// Whether it deploys to the very cluster that its Argo CD runs in.
+    /// Whether the destination is the cluster that its Argo CD instance runs in.
     #[must_use]
     pub fn deploys_beside_itself(&self) -> bool {
         matches!(
@@ -117,29 +120,30 @@ impl App {
         )
     }
 
-    /// Its namespace, without the instance that a key may carry.
+    /// Returns the application's namespace, without the instance suffix that its key may have.
     #[must_use]
     pub fn namespace_there(&self) -> &str {
         namespace_there(&self.meta.key)
     }
 
-    /// The revision that the last sync brought, which after a rollback is not that of Git; may be empty.
+    /// Returns the revision of the last sync; may be empty. After a rollback it differs from the
+    /// revision in Git.
     #[must_use]
     pub fn deployed(&self) -> &str {
         self.history.last().map_or("", |past| &past.revision)
     }
 
-    /// Path in Git of the first source; may be empty (Helm charts have none).
+    /// Returns the Git path of the first source; may be empty (Helm charts have none).
     #[must_use]
     pub fn path(&self) -> &str {
         self.sources.first().map_or("", |source| &source.path)
     }
 }
 
-/// Characters of a commit that tell it from others.
+/// Length of an abbreviated commit hash.
 const COMMIT: usize = 7;
 
-/// A revision as one speaks of it: a commit by its beginning, the version of a chart whole.
+/// Shortens a revision for display. Commit hashes are abbreviated; chart versions are kept whole.
 #[must_use]
 pub fn short_revision(revision: &str) -> String {
     let several = revision.split(',').map(|one| {
@@ -149,12 +153,12 @@ pub fn short_revision(revision: &str) -> String {
     several.collect::<Vec<_>>().join(",")
 }
 
-/// What stands between a namespace and the Argo CD instance in the key of an application; no
-/// namespace has it in its name.
+/// Separates the namespace from the Argo CD instance in an application's key. It cannot occur in a
+/// namespace name.
 const OF_INSTANCE: char = '@';
 
-/// The key of an application of an instance beside the first one: two of them may have applications
-/// of the same namespace and name.
+/// Returns the key of an application of an Argo CD instance other than the first. Two instances can
+/// have applications with the same namespace and name.
 #[must_use]
 pub fn key_of_instance(key: &Key, instance: &str) -> Key {
     Key::new(
@@ -163,7 +167,7 @@ pub fn key_of_instance(key: &Key, instance: &str) -> Key {
     )
 }
 
-/// The namespace in the key of an application, without the instance.
+/// Returns the namespace in an application's key, without the instance suffix.
 #[must_use]
 pub fn namespace_there(key: &Key) -> &str {
     key.namespace
@@ -176,37 +180,37 @@ pub fn namespace_there(key: &Key) -> &str {
 pub struct AppSource {
     /// Repository.
     pub repo: Text,
-    /// Path in it; may be empty.
+    /// Path in the repository; may be empty.
     pub path: Text,
-    /// Wanted revision.
+    /// Target revision.
     pub revision: Text,
     /// Helm chart; may be empty.
     pub chart: Text,
 }
 
-/// Automatic sync.
+/// Auto-sync options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct AutoSync {
-    /// Deletes what is no longer in Git.
+    /// Whether resources that are no longer in Git are deleted.
     pub prune: bool,
-    /// Reverts changes made in the cluster.
+    /// Whether changes made in the cluster are reverted.
     pub self_heal: bool,
 }
 
 /// Sync status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum SyncStatus {
-    /// Cannot be told.
+    /// The status cannot be determined.
     #[default]
     Unknown,
     /// Differs from Git.
     OutOfSync,
-    /// As in Git.
+    /// Matches Git.
     Synced,
 }
 
 impl SyncStatus {
-    /// From the API's word.
+    /// Parses the API value.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
@@ -216,7 +220,7 @@ impl SyncStatus {
         }
     }
 
-    /// The API's word.
+    /// Returns the API value.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -227,26 +231,26 @@ impl SyncStatus {
     }
 }
 
-/// Health of an application or a resource; worst first.
+/// Health of an application or a resource, ordered from worst to best.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Health {
     /// Broken.
     Degraded,
-    /// Not there.
+    /// Not present in the cluster.
     Missing,
-    /// Cannot be told.
+    /// The health cannot be determined.
     #[default]
     Unknown,
-    /// On its way.
+    /// Not healthy yet, but making progress.
     Progressing,
-    /// Held back on purpose.
+    /// Suspended or paused.
     Suspended,
-    /// Well.
+    /// Healthy.
     Healthy,
 }
 
 impl Health {
-    /// From the API's word.
+    /// Parses the API value.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
@@ -259,7 +263,7 @@ impl Health {
         }
     }
 
-    /// The API's word.
+    /// Returns the API value.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -286,18 +290,18 @@ pub struct AppResource {
     pub name: Text,
     /// Sync status.
     pub sync: SyncStatus,
-    /// Health, where it was given (never by the Kubernetes way since Argo CD 3.0).
+    /// Health, if reported. Since Argo CD 3.0 it is not available through the Kubernetes API.
     pub health: Option<Health>,
-    /// Message of the health; may be empty.
+    /// Health message; may be empty.
     pub health_message: Text,
-    /// It is a hook.
+    /// Whether the resource is a hook.
     pub hook: bool,
-    /// It must be pruned.
+    /// Whether the resource requires pruning.
     pub prune: bool,
 }
 
 impl AppResource {
-    /// A reference to it.
+    /// Returns a reference to the resource.
     #[must_use]
     pub fn reference(&self) -> ObjectRef {
         ObjectRef::new(&self.kind, &self.namespace, &self.name)

@@ -1,60 +1,60 @@
-//! What only Argo CD itself can tell of an application, read when somebody looks at it.
+//! Application details that only the Argo CD API provides. They are read on demand.
 
 use crate::domain::{Health, ObjectRef, Text, Time};
 
-/// Tree, differences and sync windows of an application.
+/// Resource tree, diff and sync windows of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AppDetails {
-    /// Everything that came from it, parents before their children.
+    /// The resource tree, with parents before their children.
     pub tree: Vec<TreeNode>,
-    /// Where the cluster differs from what Git wants.
+    /// Differences between the cluster and Git.
     pub differences: Vec<Difference>,
-    /// Sync windows; `None` where they may not be read.
+    /// Sync windows; `None` if reading them is not permitted.
     pub windows: Option<SyncWindows>,
-    /// What happened to it, newest first; `None` where it may not be read.
+    /// Events, newest first; `None` if reading them is not permitted.
     pub events: Option<Vec<AppEvent>>,
-    /// What could not be read, and why.
+    /// The parts that could not be read, each with the reason.
     pub gaps: Vec<Text>,
 }
 
-/// Something that happened to an application.
+/// An event of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AppEvent {
-    /// Machine word.
+    /// Machine-readable reason.
     pub reason: Text,
-    /// Sentence.
+    /// Human-readable message.
     pub message: Text,
-    /// A warning.
+    /// Whether the event is a warning.
     pub warning: bool,
     /// When it was last seen.
     pub at: Option<Time>,
-    /// How often.
+    /// Number of occurrences.
     pub count: i64,
 }
 
 /// An object in the tree of an application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TreeNode {
-    /// Steps below the application; 0 for what Git names.
+    /// Depth below the application; 0 for resources defined in Git.
     pub depth: usize,
     /// The object.
     pub object: ObjectRef,
-    /// Health; objects without one (a ConfigMap) have none.
+    /// Health; `None` for kinds that have none, such as ConfigMap.
     pub health: Option<Health>,
-    /// Message of the health, or what else is remarkable; may be empty.
+    /// Health message or another notable detail; may be empty.
     pub note: Text,
-    /// It is in the application's namespace, and no application wants it.
+    /// Whether the object is in the application's namespace but belongs to no application.
     pub orphaned: bool,
 }
 
-/// How an object differs from Git.
+/// The way an object differs from Git.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DifferenceKind {
-    /// Other fields.
+    /// Some fields differ.
     Changed,
-    /// Wanted, and not in the cluster.
+    /// In Git, but not in the cluster.
     Missing,
-    /// In the cluster, and no longer wanted.
+    /// In the cluster, but no longer in Git.
     Extra,
 }
 
@@ -63,13 +63,13 @@ pub enum DifferenceKind {
 pub struct Difference {
     /// The object.
     pub object: ObjectRef,
-    /// How.
+    /// The kind of difference.
     pub kind: DifferenceKind,
-    /// Its manifests, line by line, with a few lines around each change.
+    /// The diff of its manifests, with a few lines of context around each change.
     pub lines: Vec<DiffLine>,
 }
 
-/// A line of two manifests that were compared.
+/// A line of a manifest diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiffLine {
     /// The same in both.
@@ -78,16 +78,16 @@ pub enum DiffLine {
     Live(Text),
     /// In Git only.
     Wanted(Text),
-    /// Equal lines that are left out.
+    /// Unchanged lines that are omitted.
     Gap,
 }
 
 /// Sync windows of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SyncWindows {
-    /// A sync by hand is allowed now.
+    /// Whether a manual sync is allowed now.
     pub can_sync: bool,
-    /// All that apply to it.
+    /// All windows that apply to the application.
     pub windows: Vec<SyncWindow>,
 }
 
@@ -96,12 +96,12 @@ pub struct SyncWindows {
 pub struct SyncWindow {
     /// `allow` or `deny`.
     pub kind: Text,
-    /// When it opens, in cron's form.
+    /// Start of the window, as a cron schedule.
     pub schedule: Text,
-    /// How long it is open.
+    /// Duration of the window.
     pub duration: Text,
-    /// Syncs by hand are let through.
+    /// Whether manual syncs are allowed.
     pub manual: bool,
-    /// Open now.
+    /// Whether the window is active now.
     pub active: bool,
 }

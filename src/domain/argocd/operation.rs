@@ -1,25 +1,25 @@
-//! What Argo CD does and did with an application: its operations and past syncs.
+//! Sync operations and sync history of an Argo CD application.
 
 use crate::domain::{Text, Time};
 
 /// Phase of an operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Phase {
-    /// At work, or between two tries.
+    /// Running, or waiting to retry.
     #[default]
     Running,
-    /// Being ended.
+    /// Being terminated.
     Terminating,
     /// A resource or hook failed.
     Failed,
-    /// Could not even start.
+    /// The operation could not start.
     Error,
-    /// Done.
+    /// Completed successfully.
     Succeeded,
 }
 
 impl Phase {
-    /// From the API's word.
+    /// Parses the API value.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
@@ -31,7 +31,7 @@ impl Phase {
         }
     }
 
-    /// The API's word.
+    /// Returns the API value.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -51,34 +51,34 @@ pub struct Operation {
     pub phase: Phase,
     /// Message; may be empty.
     pub message: Text,
-    /// Start.
+    /// Start time.
     pub started: Option<Time>,
-    /// End.
+    /// End time.
     pub finished: Option<Time>,
-    /// Tries after the first.
+    /// Number of retries.
     pub retries: i64,
-    /// Syncs that self-heal has made of the same revision, as far as was seen.
+    /// Number of self-heal syncs of this revision that have been observed.
     pub self_heals: i64,
-    /// The same as this operation counts it, which begins anew after any other one.
+    /// The self-heal count recorded in this operation. It restarts after any other operation.
     pub heals_counted: i64,
-    /// Revision it brings.
+    /// The revision being synced.
     pub revision: Text,
-    /// Who asked; empty for automatic ones.
+    /// The user who started it; empty for automatic syncs.
     pub by: Text,
-    /// Started by Argo CD itself.
+    /// Whether Argo CD started it automatically.
     pub automated: bool,
-    /// It is a dry run.
+    /// Whether it is a dry run.
     pub dry_run: bool,
-    /// What became of each resource.
+    /// The result for each resource.
     pub results: Vec<SyncResult>,
 }
 
-/// After so long without self-heal's work, the next time is another matter.
+/// After this long without a self-heal, the count starts again.
 const LULL: jiff::SignedDuration = jiff::SignedDuration::from_mins(15);
 
 impl Operation {
-    /// Takes over what was counted before it. A dry run, or a sync by hand, replaces the operation
-    /// that the count stands in, and does not end a fight.
+    /// Carries the self-heal count over from the previous operation. A dry run or a manual sync
+    /// replaces the operation that holds the count, but does not end a self-heal loop.
     pub fn follow_on(&mut self, before: &Self) {
         let gap = self
             .started
@@ -97,7 +97,7 @@ impl Operation {
     }
 }
 
-/// What became of one resource in a sync.
+/// The result of a sync for one resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SyncResult {
     /// API group; empty for core.
@@ -114,24 +114,25 @@ pub struct SyncResult {
     pub message: Text,
     /// Hook type (`PreSync`, …); empty for ordinary resources.
     pub hook: Text,
-    /// Phase of the hook; says nothing for ordinary resources.
+    /// Phase of the hook; meaningless for ordinary resources.
     pub hook_phase: Text,
 }
 
 /// A past sync.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Deployed {
-    /// Number, which a rollback names.
+    /// History ID, used to select the target of a rollback.
     pub id: i64,
     /// Revision.
     pub revision: Text,
-    /// When it was done.
+    /// Time of the deployment.
     pub at: Option<Time>,
-    /// Who asked; empty for automatic ones.
+    /// The user who started it; empty for automatic syncs.
     pub by: Text,
-    /// Started by Argo CD itself.
+    /// Whether Argo CD started it automatically.
     pub automated: bool,
-    /// Path in Git then; those of several sources are joined by `, `. Empty for Helm charts.
+    /// Git path at the time of the sync; those of several sources are joined by `, `. Empty for
+    /// Helm charts.
     pub path: Text,
 }
 
@@ -153,7 +154,7 @@ mod tests {
 
     #[test]
     fn a_dry_run_between_does_not_make_a_fight_forgotten() {
-        // minute, what the operation counts, what is known then
+        // (minute, count in the operation, expected total)
         let told = [(0, 12, 12), (1, 13, 13), (2, 0, 13), (4, 1, 14), (6, 2, 15)];
         let mut before: Option<Operation> = None;
         for (minute, counted, known) in told {
@@ -169,10 +170,10 @@ mod tests {
             now.follow_on(&before.clone().unwrap());
             now
         };
-        assert_eq!(long_after.self_heals, 1, "a lull ends it");
+        assert_eq!(long_after.self_heals, 1, "a long gap resets the count");
         let mut other = operation(1, 7);
         other.revision = "def".into();
         other.follow_on(&before.unwrap());
-        assert_eq!(other.self_heals, 1, "so does another revision");
+        assert_eq!(other.self_heals, 1, "a new revision resets the count");
     }
 }

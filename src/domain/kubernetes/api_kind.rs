@@ -1,6 +1,7 @@
-//! A kind as discovery describes it, and how far its objects were read.
+//! Discovery information and read state of a kind.
 //!
-//! Sources tell the inventory of both in records: custom objects of the reserved kind [`KIND_RECORD`].
+//! Sources pass both to the inventory as records: custom objects of the reserved kind
+//! [`KIND_RECORD`].
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -57,27 +58,27 @@ pub(crate) struct ApiKind {
     pub has_status: bool,
 }
 
-/// How far the objects of a kind were read.
+/// Progress of reading the objects of a kind.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ReadState {
-    /// It is one of [`Kind::ALL`], whose freshness tells.
+    /// The kind is in [`Kind::ALL`], so its state is tracked by its `Freshness`.
     Core,
     /// Its first list is not complete yet.
     Loading,
     /// All its objects are known.
     Listed,
-    /// It may not be listed in all namespaces.
+    /// Listing it in all namespaces is forbidden.
     Forbidden,
-    /// Its list failed, and why.
+    /// Listing failed, with the reason.
     Failed(String),
-    /// It has more objects than are kept of one kind.
+    /// It has more objects than the per-kind limit.
     TooLarge,
-    /// It is left out on purpose, and why.
+    /// It is deliberately not watched, with the reason.
     NotWatched(String),
 }
 
 impl ApiKind {
-    /// What can be told of a kind without discovery.
+    /// Guesses the description of a kind without discovery.
     pub(crate) fn guessed(name: &str, group: &str) -> Self {
         let kind = name.split('.').next().unwrap_or(name);
         let lower = kind.to_lowercase();
@@ -97,7 +98,7 @@ impl ApiKind {
         }
     }
 
-    /// One of the kinds that are always followed.
+    /// Describes one of the kinds that are always watched.
     pub(crate) fn of(kind: Kind) -> Self {
         let resource = kind.resource();
         let mut known = Self {
@@ -110,8 +111,8 @@ impl ApiKind {
         known
     }
 
-    /// Whether a user may mean it by a word: its kind, plural or a short name in any letter case, with
-    /// `.group` or `.version.group` after it or not.
+    /// Whether `query` refers to this kind: its kind, plural or short name in any case, optionally
+    /// followed by `.group` or `.version.group`.
     pub(crate) fn is_called(&self, word: &str) -> bool {
         let word = word.to_lowercase();
         let (name, group) = word.split_once('.').unwrap_or((&word, ""));
@@ -140,7 +141,7 @@ impl ApiKind {
         }
     }
 
-    /// The path of its objects in a namespace or, where that is empty, in all.
+    /// Returns the API path of its objects in `namespace`, or in all namespaces if that is empty.
     pub(crate) fn path(&self, namespace: &str) -> String {
         let root = if self.group.is_empty() { "api" } else { "apis" };
         let (version, plural) = (self.api_version(), &self.plural);
@@ -156,7 +157,7 @@ impl ApiKind {
         Key::new("", &self.name)
     }
 
-    /// The record that tells the inventory of it.
+    /// Builds the record that describes this kind to the inventory.
     pub(crate) fn record(&self, state: &ReadState) -> Custom {
         Custom {
             meta: Meta {
@@ -164,7 +165,7 @@ impl ApiKind {
                 ..Meta::default()
             },
             kind: KIND_RECORD.into(),
-            // the description is read seldom, and as text it takes a tenth of the room
+            // The description is rarely read, and takes a tenth of the memory as a string.
             body: json!([state, json!(self).to_string()]),
             ..Custom::default()
         }
@@ -182,7 +183,8 @@ impl ReadState {
         Self::deserialize(record.body.get(0)?).ok()
     }
 
-    /// Why not all objects are known; `None` where they are, or where a freshness tells.
+    /// Returns the reason why not all objects are known; `None` if they are, or if the kind's
+    /// `Freshness` tracks that.
     pub(crate) fn why_unread(&self) -> Option<String> {
         Some(match self {
             Self::Core | Self::Listed => return None,

@@ -1,11 +1,11 @@
-//! Namespaces and what rules them; names of configuration objects.
+//! Namespaces, ResourceQuotas, LimitRanges, and the names and keys of ConfigMaps and Secrets.
 
 use crate::domain::{HasMeta, Meta, ResourceList, Text};
 
 /// A Namespace.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Namespace {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// `Active` or `Terminating`.
     pub phase: Text,
@@ -22,11 +22,11 @@ impl HasMeta for Namespace {
 /// A ResourceQuota.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Quota {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Bounds.
+    /// Hard limits.
     pub hard: ResourceList,
-    /// Used so far.
+    /// Current usage.
     pub used: ResourceList,
 }
 
@@ -39,7 +39,7 @@ impl HasMeta for Quota {
 /// A LimitRange.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LimitRange {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Its items.
     pub items: Vec<LimitItem>,
@@ -66,10 +66,10 @@ pub struct LimitItem {
     pub default_request: ResourceList,
 }
 
-/// A ConfigMap or Secret by name and keys; never a Secret's contents.
+/// The name and keys of a ConfigMap or Secret. Secret values are never stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfigObject {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Its keys; `None` where only metadata could be read.
     pub keys: Option<Vec<Text>>,

@@ -1,10 +1,11 @@
-//! Conditions, as nearly every kind has them.
+//! Status conditions.
 
 use std::{ops::Deref, sync::Arc};
 
 use crate::domain::{Moment, Text};
 
-/// Words in the types of conditions that tell of something bad. All other types name something good.
+/// Substrings of condition types for which `True` indicates a problem. For all other types, `True`
+/// is the healthy state.
 const BAD: [&str; 17] = [
     "Corrupt",
     "Deadlock",
@@ -24,23 +25,24 @@ const BAD: [&str; 17] = [
     "Unavailable",
     "Unhealthy",
 ];
-/// Words in the types of conditions that tell of something under way, which is neither.
+/// Substrings of condition types that report work in progress, which is neither healthy nor
+/// unhealthy.
 const UNDER_WAY: [&str; 3] = ["Progressing", "Resizing", "Updating"];
 
-/// The three values of a condition.
+/// The status of a condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Truth {
-    /// It holds.
+    /// The condition is true.
     True,
-    /// It does not.
+    /// The condition is false.
     False,
-    /// Nobody knows.
+    /// The status is unknown.
     #[default]
     Unknown,
 }
 
 impl Truth {
-    /// From the text of the API; anything else than `True` and `False` is unknown.
+    /// Parses the API value. Anything other than `True` and `False` is `Unknown`.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
@@ -50,7 +52,7 @@ impl Truth {
         }
     }
 
-    /// As the API writes it.
+    /// Returns the API value.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -64,7 +66,8 @@ impl Truth {
 /// One condition of an object.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Condition {
-    /// What it says. Thousands of pods say the same, each since another time.
+    /// Type, status, reason and message. Shared, because thousands of pods have conditions that
+    /// differ only in their transition time.
     pub said: Arc<Said>,
     /// Last change of `status`.
     pub since: Moment,
@@ -78,31 +81,31 @@ impl Deref for Condition {
     }
 }
 
-/// What a condition says.
+/// The type, status, reason and message of a condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Said {
-    /// Its type, as `Ready`.
+    /// Condition type, such as `Ready`.
     pub kind: Text,
-    /// Whether it holds.
+    /// Status.
     pub status: Truth,
-    /// Machine word; may be empty.
+    /// Machine-readable reason; may be empty.
     pub reason: Text,
-    /// Sentence for people; may be empty.
+    /// Human-readable message; may be empty.
     pub message: Text,
 }
 
 impl Said {
-    /// Whether it tells of something that is not as it should be: `DiskPressure` that is true, or
-    /// `Ready` that is not.
+    /// Whether the condition indicates a problem, such as `DiskPressure` being true or `Ready` not
+    /// being true.
     #[must_use]
     pub fn is_bad(&self) -> bool {
-        // OpenShift's operators say so themselves, whatever the type is called
+        // OpenShift operators use this reason for a healthy state, whatever the type.
         if &*self.reason == "AsExpected" {
             return false;
         }
         let speaks_of = |words: &[&str]| words.iter().any(|word| self.kind.contains(word));
         if speaks_of(&UNDER_WAY) {
-            // what is not under way is done, or was given up
+            // Only these reasons mean that the work failed rather than finished.
             return matches!(
                 &*self.reason,
                 "ProgressDeadlineExceeded" | "ReplicaSetCreateError"
@@ -114,16 +117,16 @@ impl Said {
 
 /// Look-ups in a list of conditions.
 pub trait Conditions {
-    /// The condition of this type.
+    /// Returns the condition of the given type.
     fn condition(&self, kind: &str) -> Option<&Condition>;
 
-    /// Whether the condition of this type is there and true.
+    /// Whether the condition of the given type exists and is true.
     fn holds(&self, kind: &str) -> bool {
         self.condition(kind)
             .is_some_and(|found| found.status == Truth::True)
     }
 
-    /// Whether the condition of this type is there and false.
+    /// Whether the condition of the given type exists and is false.
     fn fails(&self, kind: &str) -> bool {
         self.condition(kind)
             .is_some_and(|found| found.status == Truth::False)
@@ -155,7 +158,7 @@ mod tests {
             ("Progressing", "False", "ProgressDeadlineExceeded", true),
             ("Progressing", "False", "ReplicaSetCreateError", true),
             ("Progressing", "True", "NewReplicaSetAvailable", false),
-            // cert-manager takes it away where all went well
+            // cert-manager removes this condition on success.
             ("Issuing", "False", "Failed", true),
             ("Issuing", "True", "Renewing", false),
             ("Disabled", "False", "AsExpected", false),

@@ -1,4 +1,4 @@
-//! Kinds that the console reads only in parts: kept as JSON, looked up by path.
+//! Kinds of which only a few fields are read. They are stored as JSON and queried by path.
 
 use serde_json::Value;
 
@@ -7,13 +7,13 @@ use crate::domain::{Condition, HasMeta, List, Meta, ObjectRef, Text};
 /// An object of a kind that has no struct of its own (OpenShift, LVMS, Velero, cert-manager, …).
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Custom {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// API group and version.
     pub api_version: Text,
     /// Kind.
     pub kind: Text,
-    /// Its conditions, wherever `status.conditions` has them.
+    /// Conditions from `status.conditions`, if any.
     pub conditions: List<Condition>,
     /// `spec`, `status` and other top-level fields, without metadata.
     pub body: Value,
@@ -26,7 +26,7 @@ impl HasMeta for Custom {
 }
 
 impl Custom {
-    /// A reference to it.
+    /// Returns a reference to the object.
     #[must_use]
     pub fn reference(&self) -> ObjectRef {
         ObjectRef::at(self.kind.clone(), &self.meta.key)
@@ -48,7 +48,7 @@ impl Custom {
         self.at(path)?.as_str()
     }
 
-    /// The list at a dotted path; empty where there is none.
+    /// The list at a dotted path; empty if there is none.
     #[must_use]
     pub fn list(&self, path: &str) -> &[Value] {
         self.at(path)

@@ -2,32 +2,33 @@
 
 use crate::domain::{HasMeta, Key, Meta, ObjectRef, Text, Time};
 
-/// An event of either form, with the times worked out.
+/// An event from either API group, with normalized timestamps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Event {
-    /// Identity of the event itself.
+    /// Metadata of the event itself.
     pub meta: Meta,
-    /// Kind of the object it is about.
+    /// Kind of the involved object.
     pub about_kind: Text,
-    /// Place of the object it is about.
+    /// Namespace and name of the involved object.
     pub about: Key,
-    /// UID of the object it is about; may be empty.
+    /// UID of the involved object; may be empty.
     pub about_uid: Text,
-    /// Field of that object, as `spec.containers{sonarr}`; may be empty.
+    /// Field path in the involved object, such as `spec.containers{sonarr}`; may be empty.
     pub field: Text,
-    /// Machine word.
+    /// Machine-readable reason.
     pub reason: Text,
-    /// Sentence.
+    /// Human-readable message.
     pub message: Text,
-    /// `Warning` (else `Normal`).
+    /// Whether the type is `Warning` rather than `Normal`.
     pub warning: bool,
     /// First seen.
     pub first: Option<Time>,
-    /// Last seen: series, then last timestamp, then event time, then first, then creation.
+    /// Last seen. Taken from the first of these that is set: series, last timestamp, event time,
+    /// first timestamp, creation time.
     pub last: Option<Time>,
-    /// How often.
+    /// Number of occurrences.
     pub count: i32,
-    /// Who reports it.
+    /// The reporting component.
     pub reporter: Text,
     /// Host of the reporter; may be empty.
     pub host: Text,
@@ -40,14 +41,15 @@ impl HasMeta for Event {
 }
 
 impl Event {
-    /// A reference to the object that it is about.
+    /// Returns a reference to the involved object.
     #[must_use]
     pub fn subject(&self) -> ObjectRef {
         ObjectRef::at(self.about_kind.clone(), &self.about)
     }
 
-    /// Whether it is about that object: by kind, name and, where both are known, UID. A kubelet knows no UID
-    /// of its own node, and writes the name in its place; of a static pod it knows the UID of its file.
+    /// Whether the event is about the given object, compared by kind, name and, if both are known,
+    /// UID. The kubelet uses its node's name in place of the node's UID, and for a static pod the
+    /// UID derived from the manifest file.
     #[must_use]
     pub fn concerns(&self, kind: &str, meta: &Meta) -> bool {
         let told = &self.about_uid;

@@ -70,7 +70,8 @@ pub(crate) enum Extra {
     /// A NetworkPolicy's rules, one a line: `in` or `out`, the number of its peers, and each port as
     /// `protocol/port/endPort`, separated by spaces.
     PolicyRules,
-    /// Who last wrote a workload's `spec.replicas`: the Unix time or nothing, a space, the field manager.
+    /// The last writer of a workload's `spec.replicas`: the Unix time (may be empty), a space, and
+    /// the field manager.
     ReplicasWriter,
     /// The same for `spec.template`.
     TemplateWriter,
@@ -141,7 +142,7 @@ impl EndpointSlice {
 }
 
 impl Pod {
-    /// The `dnsPolicy` of a pod that names none.
+    /// The `dnsPolicy` of a pod that does not set one.
     pub(crate) const DEFAULT_DNS_POLICY: &str = "ClusterFirst";
 
     /// `spec.dnsPolicy`.
@@ -192,7 +193,7 @@ pub(crate) struct FieldWriter<'a> {
     pub field: &'static str,
     /// Name of the field manager.
     pub manager: &'a str,
-    /// When; a write to the scale subresource has no time.
+    /// Time of the write. Writes to the scale subresource have none.
     pub at: Option<Time>,
 }
 
@@ -216,7 +217,8 @@ impl Workload {
         start..start.saturating_add(replicas)
     }
 
-    /// Who last wrote `spec.replicas` and `spec.template`. Not known of ReplicaSets.
+    /// Returns the last writers of `spec.replicas` and `spec.template`. Not recorded for
+    /// ReplicaSets.
     pub(crate) fn writers(&self) -> impl Iterator<Item = FieldWriter<'_>> {
         let fields = [
             (Extra::ReplicasWriter, "spec.replicas"),
@@ -236,11 +238,11 @@ impl Workload {
 /// One entry of a NetworkPolicy's `ingress` or `egress`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PolicyRule<'a> {
-    /// An ingress rule, else an egress rule.
+    /// Whether it is an ingress rule rather than an egress rule.
     pub inbound: bool,
-    /// Whom it allows; empty means everybody.
+    /// Allowed peers; empty means all.
     pub peers: &'a [Peer],
-    /// Which ports it allows; empty means all.
+    /// Allowed ports; empty means all.
     pub ports: Vec<PolicyPort<'a>>,
 }
 

@@ -1,35 +1,35 @@
-//! The kinds that the console follows, and where the API serves them.
+//! The kinds that the console watches, and their API resources.
 
 use crate::domain::{Key, ObjectRef};
 
-/// How the API serves a kind.
+/// The API resource of a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Resource {
-    /// Kind, as `Pod`.
+    /// Kind, such as `Pod`.
     pub kind: &'static str,
     /// API group; empty for core.
     pub group: &'static str,
-    /// Preferred version; discovery may know another.
+    /// Preferred version; discovery may report a different one.
     pub version: &'static str,
     /// Plural in paths.
     pub plural: &'static str,
-    /// Lives in namespaces.
+    /// Whether the resource is namespaced.
     pub namespaced: bool,
-    /// Built in: served as protobuf too.
+    /// Whether it is built in, and therefore also served as protobuf.
     pub builtin: bool,
 }
 
 macro_rules! kinds {
     ($( $(#[$doc:meta])* $name:ident = $kind:literal, $group:literal, $version:literal, $plural:literal, $namespaced:literal, $builtin:literal; )*) => {
-        /// A kind that the console follows.
+        /// A kind that the console watches.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
         pub enum Kind { $( $(#[$doc])* $name, )* }
 
         impl Kind {
-            /// All of them.
+            /// All kinds.
             pub const ALL: &'static [Self] = &[ $( Self::$name, )* ];
 
-            /// The kind of this word.
+            /// Parses a kind name, such as `Pod`.
             #[must_use]
             pub fn parse(kind: &str) -> Option<Self> {
                 match kind {
@@ -38,7 +38,7 @@ macro_rules! kinds {
                 }
             }
 
-            /// How the API serves it.
+            /// Returns the API resource of the kind.
             #[must_use]
             pub const fn resource(self) -> Resource {
                 match self {
@@ -68,7 +68,7 @@ kinds! {
     StorageCapacity = "CSIStorageCapacity", "storage.k8s.io", "v1", "csistoragecapacities", true, true;
     /// VolumeAttachment.
     VolumeAttachment = "VolumeAttachment", "storage.k8s.io", "v1", "volumeattachments", false, true;
-    /// Event (core group: both forms of writing are served there).
+    /// Event. The core group also serves events written through `events.k8s.io`.
     Event = "Event", "", "v1", "events", true, true;
     /// Namespace.
     Namespace = "Namespace", "", "v1", "namespaces", false, true;
@@ -100,13 +100,13 @@ kinds! {
     EndpointSlice = "EndpointSlice", "discovery.k8s.io", "v1", "endpointslices", true, true;
     /// Ingress.
     Ingress = "Ingress", "networking.k8s.io", "v1", "ingresses", true, true;
-    /// ConfigMap: only names and keys are kept, and live only its metadata is read.
+    /// ConfigMap. Only names and keys are kept; from a live cluster only metadata is read.
     ConfigMap = "ConfigMap", "", "v1", "configmaps", true, true;
-    /// Secret: only names and keys are kept, and live only its metadata is read.
+    /// Secret. Only names and keys are kept; from a live cluster only metadata is read.
     Secret = "Secret", "", "v1", "secrets", true, true;
-    /// KubeVirt virtual machine.
+    /// KubeVirt VirtualMachine.
     Vm = "VirtualMachine", "kubevirt.io", "v1", "virtualmachines", true, false;
-    /// KubeVirt running instance.
+    /// KubeVirt VirtualMachineInstance.
     Vmi = "VirtualMachineInstance", "kubevirt.io", "v1", "virtualmachineinstances", true, false;
     /// KubeVirt migration.
     Migration = "VirtualMachineInstanceMigration", "kubevirt.io", "v1", "virtualmachineinstancemigrations", true, false;
@@ -116,9 +116,9 @@ kinds! {
     App = "Application", "argoproj.io", "v1alpha1", "applications", true, false;
     /// OpenShift cluster version.
     ClusterVersion = "ClusterVersion", "config.openshift.io", "v1", "clusterversions", false, false;
-    /// OpenShift operator state.
+    /// OpenShift ClusterOperator.
     ClusterOperator = "ClusterOperator", "config.openshift.io", "v1", "clusteroperators", false, false;
-    /// OpenShift machine configuration pool.
+    /// OpenShift MachineConfigPool.
     MachineConfigPool = "MachineConfigPool", "machineconfiguration.openshift.io", "v1", "machineconfigpools", false, false;
     /// OpenShift route.
     Route = "Route", "route.openshift.io", "v1", "routes", true, false;
@@ -138,11 +138,11 @@ kinds! {
     Issuer = "Issuer", "cert-manager.io", "v1", "issuers", true, false;
     /// cert-manager issuer for all namespaces.
     ClusterIssuer = "ClusterIssuer", "cert-manager.io", "v1", "clusterissuers", false, false;
-    /// What cert-manager asks of an ACME server.
+    /// cert-manager ACME order.
     Order = "Order", "acme.cert-manager.io", "v1", "orders", true, false;
-    /// What an ACME server asks back.
+    /// cert-manager ACME challenge.
     Challenge = "Challenge", "acme.cert-manager.io", "v1", "challenges", true, false;
-    /// What a kubelet or a user wants signed.
+    /// CertificateSigningRequest.
     SigningRequest = "CertificateSigningRequest", "certificates.k8s.io", "v1", "certificatesigningrequests", false, false;
     /// External secret.
     ExternalSecret = "ExternalSecret", "external-secrets.io", "v1", "externalsecrets", true, false;
@@ -150,22 +150,22 @@ kinds! {
     SealedSecret = "SealedSecret", "bitnami.com", "v1alpha1", "sealedsecrets", true, false;
     /// Volume snapshot.
     VolumeSnapshot = "VolumeSnapshot", "snapshot.storage.k8s.io", "v1", "volumesnapshots", true, false;
-    /// Autoscaler of the number of pods. Few fields of it are read, so it is kept as JSON.
+    /// HorizontalPodAutoscaler. Few of its fields are read, so it is kept as JSON.
     Autoscaler = "HorizontalPodAutoscaler", "autoscaling", "v2", "horizontalpodautoscalers", true, false;
-    /// KEDA's autoscaler.
+    /// KEDA ScaledObject.
     ScaledObject = "ScaledObject", "keda.sh", "v1alpha1", "scaledobjects", true, false;
-    /// Autoscaler of what pods ask for.
+    /// VerticalPodAutoscaler.
     VerticalAutoscaler = "VerticalPodAutoscaler", "autoscaling.k8s.io", "v1", "verticalpodautoscalers", true, false;
 }
 
 impl Kind {
-    /// The kind's own word, as `PersistentVolumeClaim`.
+    /// Returns the kind name, such as `PersistentVolumeClaim`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         self.resource().kind
     }
 
-    /// A reference to the object of this kind at a place.
+    /// Returns a reference to the object of this kind with the given key.
     #[must_use]
     pub fn at(self, key: &Key) -> ObjectRef {
         ObjectRef::at(self.as_str(), key)
@@ -182,7 +182,7 @@ impl Kind {
         }
     }
 
-    /// The kind that a user types: by its word, its plural or a short one, in any case.
+    /// Parses a kind as a user types it: the kind name, plural or short name, in any case.
     #[must_use]
     pub fn typed(word: &str) -> Option<Self> {
         let lower = word.to_lowercase();
@@ -197,7 +197,7 @@ impl Kind {
         })
     }
 
-    /// Plural with group, as `applications.argoproj.io`.
+    /// Plural with group, such as `applications.argoproj.io`.
     #[must_use]
     pub fn plural_group(self) -> String {
         let resource = self.resource();
@@ -208,7 +208,7 @@ impl Kind {
         }
     }
 
-    /// The short word of the command line, as `pvc`.
+    /// Returns the short name used on the command line, such as `pvc`.
     #[must_use]
     pub const fn short(self) -> &'static str {
         match self {

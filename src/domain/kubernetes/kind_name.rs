@@ -1,7 +1,7 @@
-//! Names that tell kinds of different API groups apart.
+//! Names that distinguish kinds of different API groups.
 //!
-//! The inventory knows a kind by one word. A kind that is named like a better known one of another group
-//! has its group appended, as `Service.serving.knative.dev`.
+//! The inventory identifies a kind by a single name. If a kind has the same name as a better known
+//! kind of another group, its group is appended, as in `Service.serving.knative.dev`.
 
 use std::borrow::Cow;
 
@@ -22,7 +22,7 @@ const RESERVED: [(&str, &str); 14] = [
     ("RoleBinding", "rbac.authorization.k8s.io"),
     ("ServiceAccount", ""),
     ("Subscription", "operators.coreos.com"),
-    // it would be read as PersistentVolume
+    // Would otherwise be taken for PersistentVolume.
     ("Volume", ""),
 ];
 
@@ -33,7 +33,7 @@ pub(crate) fn group_of(api_version: &str) -> &str {
 
 /// The name of a kind, with its group where the plain name belongs to another group.
 pub(crate) fn kind_name<'a>(kind: &'a str, group: &str) -> Cow<'a, str> {
-    // only Kubernetes' own groups have no dot, and its kinds have moved between them
+    // Only built-in groups have no dot, and built-in kinds have moved between them.
     if !group.contains('.') || group == "events.k8s.io" {
         return kind.into();
     }

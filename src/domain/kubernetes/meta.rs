@@ -1,15 +1,15 @@
-//! What every object carries: identity, labels, owners.
+//! Object metadata: identity, labels and owners.
 
 use std::fmt;
 
 use crate::domain::{EXTRA_MARK, List, Moment, Shared, Text};
 
-/// Sorted, shared string pairs: labels, annotations, node selectors, class parameters.
+/// Sorted, shared string pairs: labels, annotations, node selectors, StorageClass parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Labels(Shared<(Text, Text)>);
 
 impl Labels {
-    /// From pairs in any order; no key may be there twice.
+    /// Creates labels from pairs in any order. Keys must be unique.
     #[must_use]
     pub fn new(mut pairs: Vec<(Text, Text)>) -> Self {
         pairs.sort();
@@ -29,19 +29,19 @@ impl Labels {
         Some(&self.0[at].1)
     }
 
-    /// Whether `key` is there.
+    /// Whether `key` is present.
     #[must_use]
     pub fn has(&self, key: &str) -> bool {
         self.get(key).is_some()
     }
 
-    /// Whether `key` is there with `value`.
+    /// Whether `key` is present and has `value`.
     #[must_use]
     pub fn is(&self, key: &str, value: &str) -> bool {
         self.get(key).is_some_and(|found| **found == *value)
     }
 
-    /// All pairs by key.
+    /// Iterates over all pairs, sorted by key.
     pub fn iter(&self) -> impl Iterator<Item = (&Text, &Text)> {
         let visible = &self.0[self.extras().len()..];
         visible.iter().map(|(key, value)| (key, value))
@@ -62,7 +62,7 @@ impl Labels {
         &self.0[..reserved.count()]
     }
 
-    /// Whether every pair of `wanted` is here too.
+    /// Whether every pair of `wanted` is present.
     #[must_use]
     pub fn contains(&self, wanted: &Self) -> bool {
         wanted
@@ -71,7 +71,7 @@ impl Labels {
     }
 }
 
-/// The place of an object among those of its kind. Cluster-scoped kinds have an empty namespace.
+/// The namespace and name of an object. Cluster-scoped kinds have an empty namespace.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Key {
     /// Namespace; empty for cluster-scoped kinds.
@@ -101,37 +101,37 @@ impl fmt::Display for Key {
     }
 }
 
-/// Who owns an object.
+/// An owner reference.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Owner {
-    /// Kind, as `ReplicaSet`.
+    /// Kind, such as `ReplicaSet`.
     pub kind: Text,
-    /// API group and version, as `apps/v1`.
+    /// API group and version, such as `apps/v1`.
     pub api_version: Text,
     /// Name, in the same namespace.
     pub name: Text,
-    /// Identity.
+    /// UID.
     pub uid: Text,
     /// Whether it is the managing controller.
     pub controller: bool,
 }
 
-/// What every Kubernetes object carries.
+/// The metadata of a Kubernetes object.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Meta {
     /// Namespace and name.
     pub key: Key,
-    /// Identity; survives no re-creation.
+    /// UID. It changes when the object is recreated.
     pub uid: Text,
-    /// The version that a precondition names; empty in hand-written dumps.
+    /// The `resourceVersion`, used in preconditions; empty in hand-written dumps.
     pub resource_version: Text,
     /// Generation of the spec, 0 where the kind has none.
     pub generation: i64,
     /// When it was created.
     pub created: Moment,
-    /// When deletion was asked for; finalizers may hold it since then.
+    /// Deletion timestamp. Finalizers may have blocked the deletion since then.
     pub deleting: Moment,
-    /// What must be done before it may go.
+    /// Finalizers.
     pub finalizers: List<Text>,
     /// Labels.
     pub labels: Labels,
@@ -160,7 +160,7 @@ impl Meta {
         self.owners.iter().find(|owner| owner.controller)
     }
 
-    /// Whether it is there for a virtual machine alone, as the pod is that one runs in.
+    /// Whether the object exists only to run a VM, as a virt-launcher pod does.
     #[must_use]
     pub fn carries_machine(&self) -> bool {
         self.labels.is("kubevirt.io", "virt-launcher")

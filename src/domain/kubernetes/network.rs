@@ -5,17 +5,17 @@ use crate::domain::{HasMeta, Labels, List, Meta, Selector, Text};
 /// A Service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Service {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// `ClusterIP`, `NodePort`, `LoadBalancer` or `ExternalName`.
     pub kind: Text,
-    /// Which pods; empty means endpoints by hand.
+    /// Pod selector; empty means that endpoints are managed manually.
     pub selector: Labels,
     /// Ports.
     pub ports: List<ServicePort>,
-    /// Cluster address, `None` for headless ones; may be empty.
+    /// Cluster IP, or the string `None` for a headless Service; may be empty.
     pub cluster_ip: Text,
-    /// Addresses given by the load balancer.
+    /// Addresses assigned by the load balancer.
     pub balancer: List<Text>,
     /// External name; may be empty.
     pub external_name: Text,
@@ -34,9 +34,9 @@ pub struct ServicePort {
     pub name: Text,
     /// Port of the service.
     pub port: i32,
-    /// Port of the pod, number or name.
+    /// Target port, as a number or a name.
     pub target: Text,
-    /// Port of the node, 0 where none.
+    /// Node port; 0 if there is none.
     pub node_port: i32,
     /// `TCP`, `UDP` or `SCTP`.
     pub protocol: Text,
@@ -45,9 +45,9 @@ pub struct ServicePort {
 /// An Ingress.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ingress {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Class; may be empty.
+    /// IngressClass; may be empty.
     pub class: Text,
     /// Rules: host, path, service, port (number or name). The default backend comes last, without host
     /// and path.
@@ -67,9 +67,9 @@ impl HasMeta for Ingress {
 /// A NetworkPolicy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NetworkPolicy {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Which pods it holds for.
+    /// The pods that the policy applies to.
     pub pods: Selector,
     /// `Ingress`, `Egress`.
     pub types: Vec<Text>,
@@ -86,7 +86,7 @@ impl HasMeta for NetworkPolicy {
 /// A peer of a network policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peer {
-    /// Traffic to the pods (else from them).
+    /// Whether the peer belongs to an ingress rule rather than an egress rule.
     pub inbound: bool,
     /// Pods; `present` is false where the rule has no pod selector.
     pub pods: Selector,
@@ -96,10 +96,10 @@ pub struct Peer {
     pub cidr: Text,
 }
 
-/// EndpointSlice: which pods answer for a service.
+/// An EndpointSlice: the endpoints behind a Service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EndpointSlice {
-    /// Identity; the label `kubernetes.io/service-name` names the service.
+    /// Object metadata. The label `kubernetes.io/service-name` names the Service.
     pub meta: Meta,
     /// Address, readiness and, where known, the pod's name.
     pub endpoints: List<(Text, bool, Text)>,

@@ -1,15 +1,15 @@
-//! Nodes: the blades.
+//! Nodes and taints.
 
 use crate::domain::{Condition, HasMeta, List, Meta, ResourceList, Text, Time, Truth};
 
 /// A node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Node {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// What pods may ask for.
+    /// Resources available to pods.
     pub allocatable: ResourceList,
-    /// What the machine has.
+    /// Total resources of the node.
     pub capacity: ResourceList,
     /// Conditions (`Ready`, `DiskPressure`, …).
     pub conditions: List<Condition>,
@@ -17,7 +17,7 @@ pub struct Node {
     pub heartbeat: Option<Time>,
     /// Taints.
     pub taints: Vec<Taint>,
-    /// Cordoned.
+    /// Whether the node is cordoned.
     pub unschedulable: bool,
     /// Internal address; may be empty.
     pub address: Text,
@@ -31,7 +31,7 @@ pub struct Node {
     pub architecture: Text,
     /// Container runtime and version.
     pub runtime: Text,
-    /// Machine identity, which tells a re-installed node from the old one.
+    /// The `machineID`, which distinguishes a reinstalled node from its predecessor.
     pub machine_id: Text,
 }
 
@@ -42,7 +42,7 @@ impl HasMeta for Node {
 }
 
 impl Node {
-    /// Roles by its labels, in alphabetical order; `worker` where none is set.
+    /// Returns the roles from the node's labels, in alphabetical order; `worker` if none is set.
     #[must_use]
     pub fn roles(&self) -> Vec<&str> {
         let roles: Vec<&str> = self
@@ -58,7 +58,7 @@ impl Node {
         }
     }
 
-    /// Conditions that hold and should not, as `DiskPressure`.
+    /// Returns the conditions that are true and indicate a problem, such as `DiskPressure`.
     pub fn ailments(&self) -> impl Iterator<Item = &Condition> {
         let held = |one: &&Condition| one.status == Truth::True && one.is_bad();
         self.conditions.iter().filter(held)

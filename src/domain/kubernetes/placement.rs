@@ -6,7 +6,7 @@ use crate::domain::{
 };
 
 impl NodeTerm {
-    /// Whether a node fulfils all of it. An empty term matches no node.
+    /// Whether `node` meets all requirements of the term. An empty term matches no node.
     #[must_use]
     pub fn accepts(&self, node: &Node) -> bool {
         let label = |key: &str| node.meta.labels.get(key).map(|value| &**value);
@@ -20,7 +20,7 @@ impl NodeTerm {
 }
 
 impl PodSpec {
-    /// Ports of its node that it wants for itself.
+    /// Returns the ports that set a `hostPort`.
     pub fn host_ports(&self) -> impl Iterator<Item = &Port> {
         self.ports().filter(|port| port.host > 0)
     }
@@ -65,7 +65,7 @@ impl PodSpec {
             && (required.is_empty() || required.iter().any(|term| term.accepts(node)))
     }
 
-    /// Whether a taint does not keep it away.
+    /// Whether the pod can be scheduled despite `taint`.
     #[must_use]
     pub fn tolerates(&self, taint: &Taint) -> bool {
         &*taint.effect == "PreferNoSchedule"
@@ -155,7 +155,7 @@ impl PodTerm {
 }
 
 impl Spread {
-    /// Whether a pod stays Pending rather than break it.
+    /// Whether a pod stays Pending rather than violate the constraint.
     pub(crate) fn is_required(&self) -> bool {
         &*self.when != "ScheduleAnyway"
     }
