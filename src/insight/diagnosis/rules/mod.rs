@@ -35,10 +35,10 @@ use kubevirt::{data_volume, vm};
 use network::{routes, service};
 use storage::{pvc, storage_class};
 
-/// An object of any kind may need so long to go, seconds.
+/// Seconds that an object of any kind may take to be deleted.
 const DELETION_GRACE: i64 = 300;
 
-/// Examines any object an application manages. Returns whether it fails.
+/// Examines an object that an Application manages. Returns whether it is failing.
 pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
     let Some(object) = cx.inventory().object(reference) else {
         return false;
@@ -51,7 +51,7 @@ pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
 /// Examines an object of any kind.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
     let trouble = match object {
-        // these know themselves why they stay
+        // The rules for these kinds handle stuck deletion themselves.
         Object::Pod(one) => return pod::examine(cx, one),
         Object::Claim(claim) => return pvc::examine(cx, claim),
         Object::App(app) => return argocd::examine(cx, app),
@@ -78,7 +78,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
     trouble | deleted(cx, object)
 }
 
-/// An object that is being deleted and stays: whoever set its finalizer does not take it off.
+/// Reports an object that is stuck terminating because a finalizer is not being removed.
 fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
     let meta = object.meta();
     let late = meta
@@ -119,7 +119,7 @@ fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
     true
 }
 
-/// What the namespace says of the finalizers that keep it from going.
+/// Returns the namespace condition that names one of the object's finalizers.
 fn told_by_namespace(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
     let namespace = cx.inventory().namespaces.find("", meta.namespace())?;
     let mut conditions = namespace.conditions.iter();
@@ -129,7 +129,8 @@ fn told_by_namespace(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
     Some(field(&namespace.reference(), &path, &*told.message))
 }
 
-/// Examines the object that was asked about: where it seems well, also how it fits together with others.
+/// Examines the subject of the diagnosis. If it looks healthy, also checks it against related
+/// objects.
 pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
     examine(cx, object)
         || match object {
@@ -140,7 +141,7 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
         }
 }
 
-/// A PV whose volume could not be reclaimed.
+/// Reports a PV whose volume could not be reclaimed.
 fn volume(cx: &mut Context<'_>, volume: &Volume) -> bool {
     let object = volume.reference();
     let failed = volume.phase == "Failed";

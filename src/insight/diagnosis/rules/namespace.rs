@@ -13,10 +13,10 @@ use crate::{
     },
 };
 
-/// Emptying a namespace takes a while, seconds.
+/// Seconds that deleting the contents of a namespace may take.
 const DELETION_GRACE: i64 = 90;
 
-/// Examines a namespace. Returns whether it fails.
+/// Examines a namespace. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool {
     let terminating = namespace
         .meta
@@ -50,7 +50,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         .collect();
     evidence.push(field(&object, "status.phase", "Terminating"));
     cx.report("namespace-terminating", &object, 0.93, evidence, &[]);
-    // the namespace controller deletes nothing while it cannot list every kind
+    // The namespace controller deletes nothing while it cannot list every kind.
     if let Some(failure) = namespace
         .conditions
         .as_slice()

@@ -101,7 +101,8 @@ fn volumes(
     fault
 }
 
-/// A disk refers to a PVC that does not exist. Returns whether an event mentions it.
+/// Reports a disk that refers to a PVC that does not exist. Returns whether an event mentions the
+/// PVC.
 fn missing_pvc(cx: &mut Context<'_>, claim: &Key) -> bool {
     let events = cx.inventory().events.in_namespace(&claim.namespace);
     let mentions = events.filter(|event| csi_drivers::bears(&event.message, &claim.name));

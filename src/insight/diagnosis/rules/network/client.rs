@@ -1,4 +1,5 @@
-//! A pod as a client: do the addresses in its environment and arguments lead to a Service and a port?
+//! Rules for a pod as a client: checks that the addresses in its environment and arguments match a
+//! Service and a port.
 
 use crate::{
     domain::{Key, Kind, Pod, Service, Text},
@@ -19,7 +20,7 @@ use crate::{
     },
 };
 
-/// Checks the addresses of a pod. Returns whether one that it needs leads nowhere.
+/// Checks the addresses that a pod uses. Returns whether a required one is unreachable.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let addresses = addresses::of(&pod.spec);
     if addresses.is_empty() || !cx.readable(Kind::Service) {
@@ -52,7 +53,7 @@ fn is_local(cx: &Context<'_>, pod: &Pod, address: &Address) -> bool {
         || cx.inventory().nodes.find("", &address.host).is_some()
 }
 
-/// The newest error line of a pod that has one of these words.
+/// Returns the newest error line of a container that matches the predicate.
 pub(crate) fn complaint(
     cx: &mut Context<'_>,
     pod: &Pod,
@@ -67,7 +68,7 @@ pub(crate) fn complaint(
 }
 
 fn wrong_port(cx: &mut Context<'_>, pod: &Pod, address: &Address, service: &Service) -> bool {
-    // a headless Service resolves to its pods, which may be reached on any port
+    // A headless Service resolves to its pods, which can be reached on any port.
     let is_proxied = service.cluster_ip != "None" && service.kind != "ExternalName";
     let Some(port) = address
         .port
@@ -165,7 +166,7 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
     fault | ((fault || has_backend) && missing_for_workload(cx, key, has_backend, &evidence))
 }
 
-/// The address is right where a workload of that name runs: then it is the Service that is missing.
+/// If a workload of that name exists, the address is right and the Service is missing.
 fn missing_for_workload(
     cx: &mut Context<'_>,
     key: &Key,
@@ -196,8 +197,8 @@ fn missing_for_workload(
     true
 }
 
-/// The existing Service that an address most likely means: one with its port, and with nearly its name or with
-/// the name that the setting spells.
+/// Returns the existing Service that an address most likely means: one that has its port, and a
+/// similar name or the name spelled out in the setting.
 fn meant_service(cx: &Context<'_>, pod: &Pod, address: &Address, key: &Key) -> Option<String> {
     let has_port = |service: &Service| {
         address

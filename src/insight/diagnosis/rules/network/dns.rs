@@ -1,5 +1,5 @@
-//! Why the name of a Service that exists does not resolve: the pod's DNS settings, a NetworkPolicy, or
-//! cluster DNS itself.
+//! Rules for why the name of an existing Service does not resolve: the pod's DNS settings, a
+//! NetworkPolicy, or cluster DNS itself.
 
 use crate::{
     domain::{Pod, Service},
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// The pod's setting that keeps it from cluster DNS, with the cause's confidence if a lookup did fail.
+/// Returns evidence and a description of the setting that stops a pod from using cluster DNS.
 fn setting(cx: &Context<'_>, pod: &Pod) -> Option<(Evidence, String)> {
     let object = pod.reference();
     let servers = pod.nameservers();
@@ -45,8 +45,8 @@ fn is_cluster_dns(cx: &Context<'_>, server: &str) -> bool {
     server.starts_with("169.254.") || server.starts_with("127.") || cx.service_at(server).is_some()
 }
 
-/// A pod that has the name of a Service in its settings, and does not use cluster DNS. The server that it does
-/// use may forward there, so without a failed lookup this is only likely.
+/// Reports a pod that refers to a Service by name but does not use cluster DNS. Its name server may
+/// forward to cluster DNS, so without a failed lookup this cause is only likely.
 pub(crate) fn by_settings(cx: &mut Context<'_>, pod: &Pod, address: &Address) -> bool {
     let Some((setting, words)) = setting(cx, pod) else {
         return false;
@@ -100,7 +100,8 @@ pub(crate) fn failed_lookup(
         );
         return true;
     }
-    // "no such host" is an answer: only a name that exists, or no answer at all, points at the way to DNS
+    // "no such host" is a valid response. DNS itself is suspect only if the name exists or there
+    // was no response.
     let is_temporary = signal.text.contains("emporary") || signal.text.contains("EAI_AGAIN");
     if service.is_none() && !is_temporary && !hostnames::is_unanswered(&signal.text) {
         return false;
@@ -108,7 +109,7 @@ pub(crate) fn failed_lookup(
     if network_policy::blocks_dns(cx, pod, signal) || cluster_dns_is_down(cx, signal) {
         return true;
     }
-    // a headless Service has records only for its ready pods
+    // A headless Service has records only for its ready pods.
     let Some(service) =
         service.filter(|one| one.cluster_ip != "None" && one.kind != "ExternalName")
     else {

@@ -15,7 +15,7 @@ use crate::{
 /// Seconds that a load balancer may take to assign an address.
 const GRACE: i64 = 180;
 
-/// Returns whether a Service waits in vain for an address.
+/// Returns whether a Service is stuck without an external address, or its address is not announced.
 pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
     if &*service.kind != "LoadBalancer" {
         return false;

@@ -1,4 +1,4 @@
-//! Rules for faults in which every pod is ready: objects that do not agree with each other.
+//! Rules for faults in which every pod is ready, but objects are inconsistent with each other.
 
 pub(crate) mod client;
 pub(crate) mod dns;

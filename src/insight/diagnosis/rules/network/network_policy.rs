@@ -1,6 +1,7 @@
-//! NetworkPolicies that keep a pod from a Service that it needs.
+//! Rules for NetworkPolicies that block a pod from a Service that it needs.
 //!
-//! An `ipBlock` counts as allowing the traffic: whether it covers pod addresses depends on the network plugin.
+//! An `ipBlock` counts as allowing the traffic: whether it covers pod addresses depends on the
+//! network plugin.
 
 use std::sync::Arc;
 
@@ -25,7 +26,7 @@ struct Connection<'p> {
     protocol: &'p str,
 }
 
-/// A pod and an address in its settings. Returns whether a policy blocks the connection.
+/// Checks an address in a pod's settings. Returns whether a policy blocks the connection.
 pub(crate) fn between(
     cx: &mut Context<'_>,
     client: &Pod,
@@ -53,7 +54,8 @@ pub(crate) fn between(
     true
 }
 
-/// A pod whose log says that it does not reach a Service. Returns whether a policy blocks the connection.
+/// Checks a pod that logs that it cannot reach a Service. Returns whether a policy blocks the
+/// connection.
 pub(crate) fn behind_error(
     cx: &mut Context<'_>,
     client: &Pod,
@@ -94,7 +96,7 @@ pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bo
                         .peers
                         .iter()
                         .any(|peer| peer.namespaces.present || !peer.cidr.is_empty());
-                // OpenShift's DNS pods listen on 5353
+                // OpenShift's DNS pods listen on 5353.
                 leaves
                     && [53, 5353]
                         .into_iter()
@@ -116,7 +118,8 @@ pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bo
     true
 }
 
-/// The policy that blocks a client from a Service, whether it does so inbound, and the Service's port.
+/// Returns the policy that blocks a client from a Service, whether it blocks ingress, and the
+/// Service's port.
 fn blocking(
     cx: &Context<'_>,
     client: &Pod,
@@ -158,7 +161,7 @@ fn blocking(
         let blocked = !policies
             .iter()
             .any(|policy| allows(cx, policy, &connection, inbound));
-        // the policy that was written for this pod is the one to change, not the default deny
+        // The policy written for this pod is the one to change, not the default deny.
         let policy = policies
             .into_iter()
             .max_by_key(|policy| policy.peers.len())

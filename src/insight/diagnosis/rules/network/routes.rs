@@ -1,4 +1,4 @@
-//! Ingresses, Routes and Gateway API routes, followed to the Service and the port that they name.
+//! Follows Ingresses, Routes and Gateway API routes to the Service and the port that they name.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ const ADDRESS_GRACE: i64 = 600;
 /// A reference to a port of a Service.
 struct Target {
     service: Key,
-    /// Number or name; empty where none is given.
+    /// Port number or name; empty if none is given.
     port: String,
     path: String,
 }
@@ -51,7 +51,7 @@ fn text_of(value: &Value) -> String {
 }
 
 fn of_ingress(ingress: &Ingress) -> Vec<Target> {
-    // the AWS controller's actions are written as Services with this port
+    // The AWS controller's actions are written as Services with this port.
     let rules = ingress
         .rules
         .iter()
@@ -139,7 +139,7 @@ fn of_custom(object: &Custom) -> Vec<Target> {
     }
 }
 
-/// The first object that forwards to a Service, as evidence.
+/// Returns the first object that forwards to a Service, as evidence.
 pub(crate) fn leading_to(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let (inventory, namespace) = (cx.inventory(), service.meta.namespace());
     let ingresses = inventory.ingresses.in_namespace(namespace);
@@ -154,16 +154,17 @@ pub(crate) fn leading_to(cx: &Context<'_>, service: &Service) -> Option<Evidence
     })
 }
 
-/// Examines an Ingress. Returns whether it fails.
+/// Examines an Ingress. Returns whether it is failing.
 pub(crate) fn ingress(cx: &mut Context<'_>, ingress: &Ingress) -> bool {
     let object = Kind::Ingress.at(&ingress.meta.key);
     let backends = targets(cx, &object, &of_ingress(ingress));
     backends | (missing_class(cx, ingress, &object) || missing_address(cx, ingress, &object))
 }
 
-/// Examines what a Route, an APIService or another of [`KINDS`] forwards to. Returns whether that fails.
+/// Examines the backends of a Route, an APIService or another of [`KINDS`]. Returns whether one is
+/// failing.
 pub(crate) fn custom(cx: &mut Context<'_>, object: &Custom) -> bool {
-    // OpenShift writes a Route for each Ingress, which is the object to change
+    // OpenShift generates a Route for each Ingress. The Ingress is the object to change.
     if object
         .meta
         .owners
@@ -286,7 +287,7 @@ fn missing_service(cx: &mut Context<'_>, object: &ObjectRef, target: &Target) ->
     true
 }
 
-/// The Gateways that a route attaches to.
+/// Examines the Gateways that a route attaches to.
 fn gateways(cx: &mut Context<'_>, route: &Custom) -> bool {
     let mut failing = false;
     for parent in route.list("spec.parentRefs") {
@@ -335,7 +336,7 @@ fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) ->
             .annotations
             .is("ingressclass.kubernetes.io/is-default-class", "true")
     };
-    // OpenShift's router and Traefik serve an Ingress without a class too
+    // OpenShift's router and Traefik also serve an Ingress that has no class.
     let is_lenient = names
         .iter()
         .any(|name| name.starts_with("openshift") || name.contains("traefik"));

@@ -1,4 +1,5 @@
-//! A Service that selects no pod: its workload is scaled to zero, its selector is wrong, or nobody needs it.
+//! Rules for a Service that selects no pod: its workload is scaled to zero, its selector is wrong,
+//! or it is unused.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::{
     },
 };
 
-/// Words in the keys of labels that a controller sets on running pods, so that no template has them.
+/// Substrings of label keys that a controller sets on running pods, so that no template has them.
 const RUNTIME_LABELS: [&str; 7] = [
     "role",
     "active",
@@ -159,8 +160,8 @@ fn is_for_vm_or_job(cx: &Context<'_>, service: &Service) -> bool {
     names_vm || service.selector.iter().any(|(key, _)| of_kind(key))
 }
 
-/// The workload that a selector was most likely written for: the one of the Service's name, else the one whose
-/// labels differ least.
+/// Returns the workload that a selector was most likely written for: the one with the Service's
+/// name, otherwise the one whose labels differ least.
 fn meant_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload>> {
     let index = cx.index(service.meta.namespace());
     let name = service.meta.name();
@@ -226,7 +227,7 @@ fn scaled_to_zero(cx: &mut Context<'_>, service: &Service, stopped: &Workload) -
         _ => {
             cx.pass(
                 format!(
-                    "{} is scaled to zero, and no client of it is known",
+                    "{} is scaled to zero, and has no known client",
                     object.short()
                 ),
                 "",

@@ -1,4 +1,5 @@
-//! Services: does the selector find pods, and do these serve what the Service forwards to them?
+//! Service rules: checks that the selector matches pods and that they serve the ports the Service
+//! forwards to.
 
 use std::sync::Arc;
 
@@ -14,17 +15,17 @@ use crate::{
     },
 };
 
-/// Pods behind one Service that are examined.
+/// Maximum number of pods to examine per Service.
 const MOST_PODS: usize = 4;
 /// Seconds that the EndpointSlice controller is given to list a ready pod.
 const SLICE_DELAY: i64 = 120;
 
-/// Examines a Service and what is behind it. Returns whether it fails.
+/// Examines a Service and its backends. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
     let misconfigured = configuration(cx, service);
     let pods = live_pods(cx, service);
     let mut failing = false;
-    // one ready pod keeps a Service up: the others are their workload's concern
+    // One ready pod keeps a Service up. The others are left to the rules for their workload.
     if !pods.iter().any(|pod| workloads::is_ready(pod)) {
         for one in pods.iter().take(MOST_PODS) {
             cx.descend(&one.reference(), |cx| failing |= pod::examine(cx, one));
@@ -40,7 +41,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
     misconfigured | failing | load_balancer::examine(cx, service)
 }
 
-/// Checks the Services in front of a workload: those that select it, and the one of its name.
+/// Checks the Services in front of a workload: those that select it, and the one with the same
+/// name.
 pub(crate) fn in_front_of(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let index = cx.index(workload.meta.namespace());
     let named = cx.inventory().services.get(&workload.meta.key);
@@ -64,7 +66,7 @@ pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
     }
     let pods = live_pods(cx, service);
     if pods.is_empty() {
-        // a dump may hold the Service without its pods
+        // A dump may contain the Service without its pods.
         return endpoints(cx, service).is_empty() && selector::without_pods(cx, service);
     }
     cx.pass(
@@ -74,14 +76,15 @@ pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
     target_port::examine(cx, service, &pods) || stale_slices(cx, service, &pods)
 }
 
-/// The pods that a Service selects and that have not ended.
+/// Returns the pods that a Service selects and that have not finished.
 pub(crate) fn live_pods(cx: &Context<'_>, service: &Service) -> Vec<Arc<Pod>> {
     let mut pods = workloads::pods_behind(cx, &service.meta.key);
     pods.retain(|pod| !pod.is_finished());
     pods
 }
 
-/// The addresses of the ready endpoints whose pods are not known to be gone or relabelled.
+/// Returns the addresses of the ready endpoints whose pods are not known to be deleted or
+/// relabelled.
 fn endpoints(cx: &Context<'_>, service: &Service) -> Vec<Text> {
     let namespace = service.meta.namespace();
     let index = cx.index(namespace);
@@ -95,7 +98,7 @@ fn endpoints(cx: &Context<'_>, service: &Service) -> Vec<Text> {
         .collect()
 }
 
-/// Pods that have long been ready, and EndpointSlices that list no endpoint at all.
+/// Reports EndpointSlices that list no endpoint although a pod has long been ready.
 fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> bool {
     let index = cx.index(service.meta.namespace());
     let slices = index.slices(service.meta.name());
@@ -139,7 +142,7 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
     true
 }
 
-/// A selector as `oc get -l` takes it.
+/// Formats a selector as `oc get -l` accepts it.
 pub(crate) fn written(labels: &Labels) -> String {
     let pairs: Vec<String> = labels
         .iter()

@@ -1,5 +1,5 @@
-//! Variables that Kubernetes injects for each Service of a namespace, and that a program takes for its own
-//! settings: a Service named `web` sets `WEB_PORT=tcp://10.0.0.7:80`.
+//! Detects variables that Kubernetes injects for each Service in a namespace and that a program
+//! mistakes for its own settings: a Service named `web` sets `WEB_PORT=tcp://10.0.0.7:80`.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// Checks whether the fatal error of a container is about such a variable.
+/// Checks whether a container's fatal error is about an injected variable.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let Some(container) = pod
         .spec
@@ -62,7 +62,7 @@ fn variable_of(service: &str) -> String {
     format!("{}_PORT", service.to_uppercase().replace('-', "_"))
 }
 
-/// The Service whose injected value or variable an error about a bad value names.
+/// Returns the Service whose injected variable or value appears in an error about a bad value.
 fn injected(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Service>> {
     const BAD_VALUE: [&str; 9] = [
         "invalid", "parse", "parsing", "integer", "number", "convert", "nan", "valid ", "format",
