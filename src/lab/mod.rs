@@ -1,5 +1,5 @@
-//! The simulated lab: a real HTTP server on loopback that speaks the Kubernetes API, over a small
-//! simulated cluster in a bad hour. The product's code knows nothing of it.
+//! The simulated lab: a real HTTP server on loopback that serves the Kubernetes API for a small
+//! simulated cluster with several faults. The rest of the product has no special handling for it.
 
 mod argocd;
 mod control;
@@ -33,57 +33,57 @@ use scenario::{faults, scale};
 use sim::controllers;
 use world::World;
 
-/// Seconds until self-heal acts where nothing else is said.
+/// Default delay in seconds before self-heal acts.
 const HEAL_AFTER: i64 = 180;
 
-/// How a lab is set up.
+/// Options for starting a lab.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Port; 0 takes a free one.
+    /// The port to listen on. 0 selects a free port.
     pub port: u16,
-    /// A big cluster instead of the seed's lab.
+    /// Simulates a large cluster instead of the seed lab.
     pub scale: Option<Scale>,
-    /// Faults that are on at the start; `None` means all of the standard scenario.
+    /// Faults that are active at startup. `None` means all faults of the standard scenario.
     pub faults: Option<Vec<String>>,
-    /// Seed of everything that is chosen by chance.
+    /// The seed for all random choices.
     pub seed: u64,
-    /// Seconds until Argo CD's self-heal acts; `None` takes three minutes.
+    /// Seconds until Argo CD's self-heal acts. `None` means three minutes.
     pub heal_after: Option<u32>,
-    /// Version and size of the Proxmox VE beside the cluster.
+    /// Version and size of the simulated Proxmox VE.
     pub pve: PveSetup,
 }
 
-/// A lab.
+/// The state that the lab's servers share.
 #[derive(Debug)]
 pub struct Lab {
     world: World,
-    /// End of every token: tokens are `ROLE-SECRET`.
+    /// The suffix of every token. Tokens have the form `ROLE-SECRET`.
     secret: String,
     outage: Mutex<outage::Outage>,
-    /// The Proxmox VE host beside the cluster.
+    /// The simulated Proxmox VE host.
     pve: Mutex<pve::Host>,
-    /// The same of Argo CD's server.
+    /// The outage of the Argo CD server.
     argo_outage: Mutex<outage::Outage>,
-    /// And of Proxmox VE.
+    /// The outage of Proxmox VE.
     pve_outage: Mutex<outage::Outage>,
     stop: watch::Sender<bool>,
 }
 
 impl Lab {
-    /// Resolves once the lab is told to stop.
+    /// Resolves when the lab stops.
     async fn stopped(&self) {
         let mut stop = self.stop.subscribe();
-        // the sender lives as long as the lab does
+        // The sender lives as long as the lab.
         drop(stop.wait_for(|stop| *stop).await);
     }
 
-    /// Whether open watches are to end now.
+    /// Returns whether an outage requires open watches to close.
     fn is_cut(&self) -> bool {
         outage::cuts(self)
     }
 }
 
-/// A lab that runs. It stops when this is dropped.
+/// A running lab. It stops when this value is dropped.
 #[derive(Debug)]
 pub struct Running {
     lab: Arc<Lab>,
@@ -104,7 +104,7 @@ impl Drop for Running {
 /// Starts a lab on loopback.
 ///
 /// # Errors
-/// When the port cannot be had, or an unknown fault is named.
+/// Fails if the port cannot be bound or a fault name is unknown.
 pub async fn start(options: &Options) -> io::Result<Running> {
     let listener = tokio::net::TcpListener::bind((Ipv4Addr::LOCALHOST, options.port)).await?;
     let address = listener.local_addr()?;
@@ -158,7 +158,7 @@ pub async fn start(options: &Options) -> io::Result<Running> {
     })
 }
 
-/// Starts a server beside the cluster's. They speak HTTP/1.1, whatever a client offers.
+/// Starts an additional server. It speaks HTTP/1.1 regardless of what the client offers.
 async fn beside(
     lab: &Arc<Lab>,
     service: Router,
@@ -225,7 +225,8 @@ async fn answer_argo(
     until_renewed(&lab.argo_outage, response)
 }
 
-/// With another certificate the server was started anew: no connection goes on.
+/// Closes the connection while the certificate is replaced, because that simulates a server
+/// restart.
 fn until_renewed(
     outage: &Mutex<outage::Outage>,
     mut response: axum::response::Response,
@@ -250,13 +251,13 @@ async fn answer_any(
 }
 
 impl Running {
-    /// Where it listens.
+    /// Returns the address of the Kubernetes API server.
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// A kubeconfig with a context for each role.
+    /// Returns a kubeconfig with a context for each role.
     #[must_use]
     pub fn kubeconfig(&self) -> String {
         let mut users = String::new();
@@ -288,12 +289,13 @@ impl Running {
         )
     }
 
-    /// Writes `kubeconfig` and `config.toml` into a folder, readable by its owner only.
+    /// Writes `kubeconfig` and `config.toml` into a folder. The files are readable only by their
+    /// owner.
     ///
     /// # Errors
-    /// When a file cannot be written.
+    /// Fails if a file cannot be written.
     pub fn write_files(&self, folder: &Path) -> io::Result<()> {
-        // the configuration names files, and is read from anywhere
+        // The configuration contains file paths and may be read from any working directory.
         let folder = &std::path::absolute(folder)?;
         std::fs::create_dir_all(folder)?;
         private(&folder.join("kubeconfig"), &self.kubeconfig())?;
@@ -306,7 +308,7 @@ impl Running {
         )?;
         let (argo_address, argo_fingerprint) = &self.argo;
         let (address, fingerprint) = &self.pve;
-        // what is practised here is no real deed: it has books of its own
+        // Actions in the lab are only practice, so they get their own journal and logs.
         let [journal, approved, progress] =
             ["journal", "approved.txt", "PROGRESS.md"].map(|name| folder.join(name));
         let config = format!(
@@ -334,8 +336,8 @@ impl Running {
         private(&folder.join("config.toml"), &config)
     }
 
-    /// Address of the Proxmox VE host, the fingerprint of its certificate, and name and secret of a
-    /// token.
+    /// Returns the URL of the Proxmox VE host, its certificate fingerprint, and the ID and secret
+    /// of a token.
     #[must_use]
     pub fn pve(&self, account: pve::Account) -> (String, &str, &'static str, &str) {
         let (address, fingerprint) = &self.pve;
@@ -347,17 +349,17 @@ impl Running {
         )
     }
 
-    /// Lets something be wrong with Proxmox VE for a while; no time at all ends it.
+    /// Starts a Proxmox VE outage for the given time. A zero duration ends the outage.
     pub fn break_pve(&self, kind: &str, lasts: Duration) {
         outage::begin_at(&self.lab.pve_outage, kind, lasts);
     }
 
-    /// The same with Argo CD's server.
+    /// Starts an Argo CD outage for the given time. A zero duration ends the outage.
     pub fn break_argocd(&self, kind: &str, lasts: Duration) {
         outage::begin_at(&self.lab.argo_outage, kind, lasts);
     }
 
-    /// No ticket counts any more that Proxmox VE gave before.
+    /// Invalidates all tickets that Proxmox VE has issued.
     pub fn void_pve_tickets(&self) {
         let mut host = self
             .lab
@@ -374,14 +376,14 @@ impl Running {
         pve::lock(&self.lab).inject(&path.split('/').collect::<Vec<_>>())
     }
 
-    /// User and password that log in to Proxmox VE.
+    /// Returns the user name and password for Proxmox VE.
     #[must_use]
     pub fn pve_login(&self) -> (&'static str, &str) {
         (pve::USER, &self.lab.secret)
     }
 
-    /// Address of Argo CD's API server, the fingerprint of its certificate, and a token: one that may
-    /// do everything, or one that only reads.
+    /// Returns the URL of Argo CD's API server, its certificate fingerprint, and a token with
+    /// either full or read-only access.
     #[must_use]
     pub fn argocd(&self, reads_only: bool) -> (String, &str, String) {
         let account = if reads_only {
@@ -397,14 +399,14 @@ impl Running {
         )
     }
 
-    /// A token of any account, good or not.
+    /// Returns a token for any account, valid or not.
     #[must_use]
     pub fn argocd_token(&self, account: ArgoAccount, wear: ArgoWear) -> String {
         argocd::token(&self.lab.secret, account, wear)
     }
 
-    /// Brings in objects of Argo CD as another cluster had them, or makes them so again. The
-    /// controller leaves them alone.
+    /// Imports Argo CD objects from another cluster, replacing any that exist. The controller does
+    /// not change them.
     pub fn bring_in(&self, objects: &[serde_json::Value]) {
         let world = &self.lab.world;
         for object in objects {
@@ -419,34 +421,34 @@ impl Running {
         }
     }
 
-    /// Denies all syncs of a project; those by hand too unless they are let through.
+    /// Denies all syncs in a project. Manual syncs are still allowed if `manual` is set.
     pub fn deny_syncs(&self, project: &str, manual: bool) {
         self.lab.world.git.deny(project, manual);
     }
 
-    /// The next sync of an application waits for a hook that does not end.
+    /// Makes the application's next sync wait for a hook that never finishes.
     pub fn hold_sync(&self, app: &str) {
         self.lab.world.git.hold(app, true);
     }
 
-    /// User and password that log in to Argo CD.
+    /// Returns the user name and password for Argo CD.
     #[must_use]
     pub fn argocd_login(&self) -> (&str, &str) {
         (argocd::USER, &self.lab.secret)
     }
 
-    /// Stops it and waits for nothing.
+    /// Stops the lab without waiting for it to shut down.
     pub fn stop(self) {
         drop(self);
     }
 
-    /// Has the API server fail in some way for some seconds.
+    /// Starts an API server outage of the given kind for some seconds.
     pub fn fail(&self, kind: &str, seconds: u32) {
         let lasts = std::time::Duration::from_secs(seconds.into());
         outage::begin(&self.lab, None, kind, lasts);
     }
 
-    /// Turns a fault on or off; says whether there is such a fault.
+    /// Turns a fault on or off. Returns whether the fault exists.
     #[must_use]
     pub fn set_fault(&self, name: &str, on: bool) -> bool {
         faults::set(&self.lab.world, name, on, jiff::Timestamp::now())

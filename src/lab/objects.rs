@@ -1,4 +1,4 @@
-//! Objects as the API server would hold them.
+//! Builders for Kubernetes objects as the API server stores them.
 
 use serde_json::{Value, json};
 
@@ -7,7 +7,7 @@ use super::{
     world::World,
 };
 
-/// A text of an object; empty where there is none.
+/// Returns the string at a JSON pointer, or an empty string if there is none.
 pub fn text<'v>(object: &'v Value, path: &str) -> &'v str {
     object
         .pointer(path)
@@ -15,24 +15,24 @@ pub fn text<'v>(object: &'v Value, path: &str) -> &'v str {
         .unwrap_or_default()
 }
 
-/// A time in the API's form.
+/// Formats a timestamp as the API does.
 pub fn stamp(at: jiff::Timestamp) -> String {
     at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
-/// Puts an object in; one that is there already is left alone.
+/// Creates an object unless it already exists.
 pub fn put(world: &World, object: Value, at: jiff::Timestamp) {
     if world.create(object, &stamp(at)).is_err() {
-        tracing::debug!("the lab has this object already");
+        tracing::debug!("object already exists in the lab");
     }
 }
 
-/// A namespace.
+/// Builds a Namespace.
 pub fn namespace(name: &str) -> Value {
     json!({"kind": "Namespace", "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}, "annotations": {"openshift.io/sa.scc.uid-range": "1000650000/10000"}}, "spec": {"finalizers": ["kubernetes"]}, "status": {"phase": "Active"}})
 }
 
-/// A blade.
+/// Builds a Node.
 pub fn node(name: &str, address: &str, worker_label: &str) -> Value {
     let condition = |kind: &str, status: &str, reason: &str, message: &str| json!({"type": kind, "status": status, "reason": reason, "message": message, "lastHeartbeatTime": stamp(jiff::Timestamp::now()), "lastTransitionTime": "2026-01-02T08:00:00Z"});
     let size = json!({"cpu": "24", "memory": "131072Mi", "pods": "250", "ephemeral-storage": "480Gi", "devices.kubevirt.io/kvm": "1k", "devices.kubevirt.io/tun": "1k", "devices.kubevirt.io/vhost-net": "1k"});
@@ -49,17 +49,17 @@ pub fn node(name: &str, address: &str, worker_label: &str) -> Value {
     })
 }
 
-/// A storage class.
+/// Builds a StorageClass.
 pub fn class(name: &str, provisioner: &str, binding: &str, default: bool) -> Value {
     json!({"kind": "StorageClass", "metadata": {"name": name, "annotations": {"storageclass.kubernetes.io/is-default-class": default.to_string()}}, "provisioner": provisioner, "reclaimPolicy": "Delete", "volumeBindingMode": binding, "allowVolumeExpansion": true})
 }
 
-/// A claim.
+/// Builds a PVC.
 pub fn claim(store: &Store) -> Value {
     json!({"kind": "PersistentVolumeClaim", "metadata": {"namespace": store.namespace, "name": store.name, "labels": {"velero.io/backup": "true"}, "annotations": {"argocd.argoproj.io/sync-options": "Delete=confirm"}, "finalizers": ["kubernetes.io/pvc-protection"]}, "spec": {"accessModes": [store.mode], "resources": {"requests": {"storage": store.size}}, "storageClassName": store.class, "volumeMode": "Filesystem"}, "status": {"phase": "Pending"}})
 }
 
-/// A workload.
+/// Builds a workload.
 pub fn workload(load: &Load) -> Value {
     let labels = json!({"app": load.name});
     let mut spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod_spec(load)}});
@@ -116,20 +116,20 @@ fn pod_spec(load: &Load) -> Value {
     spec
 }
 
-/// A container beside a media application that mounts cloud storage for it.
+/// Builds a sidecar container that mounts cloud storage for a media application.
 fn cloud_mount(remote: &str, path: &str) -> Value {
     json!({"name": format!("rclone-{remote}"), "image": "docker.io/rclone/rclone:1.71.2", "imagePullPolicy": "IfNotPresent", "command": ["/bin/sh", "-c"], "args": [format!("rclone mount {remote}: {path} --allow-other --vfs-cache-mode writes")], "securityContext": {"privileged": true}, "resources": {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"memory": "1Gi"}}, "volumeMounts": [{"name": "media", "mountPath": "/mnt/media", "mountPropagation": "Bidirectional"}]})
 }
 
-/// A service in front of a workload.
+/// Builds a Service for a workload.
 pub fn service(namespace: &str, name: &str, port: u16) -> Value {
     json!({"kind": "Service", "metadata": {"namespace": namespace, "name": name}, "spec": {"type": "ClusterIP", "clusterIP": format!("172.30.{}.{}", name.len(), port % 250), "selector": {"app": name}, "ports": [{"name": "main", "port": port, "targetPort": port, "protocol": "TCP"}]}})
 }
 
-/// Seconds until an event that comes over and over is counted up again.
+/// Minimum number of seconds between increments of a repeated event's count.
 const TOLD_AGAIN: i64 = 15;
 
-/// Who reports an event of this reason.
+/// Returns the component that reports events with this reason.
 fn reporter(reason: &str) -> &'static str {
     match reason {
         "Scheduled" | "FailedScheduling" => "default-scheduler",
@@ -142,7 +142,8 @@ fn reporter(reason: &str) -> &'static str {
     }
 }
 
-/// Reports an event; one of the same object, reason and message is counted up.
+/// Records an event. If one with the same object, reason and message exists, its count is
+/// incremented.
 pub fn event(
     world: &World,
     about: &Value,
@@ -179,7 +180,7 @@ pub fn event(
     }
     let kind = about["kind"].as_str().unwrap_or_default();
     let component = reporter(reason);
-    // a kubelet does not know the UID of its own node
+    // A kubelet does not know the UID of its own node.
     let by_its_kubelet = kind == "Node" && component == "kubelet";
     let uid = if by_its_kubelet {
         &json!(name)

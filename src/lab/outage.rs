@@ -1,4 +1,5 @@
-//! Outages of the lab's servers: for some seconds they fail in the ways that real ones do.
+//! Outages of the lab's servers. For some seconds a server fails in one of the ways that real ones
+//! do.
 
 use std::{sync::Mutex, time::Duration};
 
@@ -12,7 +13,8 @@ use serde_json::json;
 
 use super::{Lab, kube::response};
 
-/// Outages that only writes meet: denied by admission, or done with the answer lost.
+/// Outages that affect only writes: admission denies the write, or it is applied and the response
+/// is lost.
 const WRITES: [&str; 2] = ["deny", "lost"];
 
 /// An outage of the server.
@@ -23,12 +25,12 @@ pub struct Outage {
 }
 
 impl Outage {
-    /// Begins one, or ends it with none.
+    /// Replaces the current outage. The default value ends it.
     fn set(of: &Mutex<Self>, outage: Self) {
         *of.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = outage;
     }
 
-    /// What it is called, while it lasts.
+    /// Returns the outage while it lasts.
     fn now(of: &Mutex<Self>) -> Option<Self> {
         let outage = of
             .lock()
@@ -40,7 +42,7 @@ impl Outage {
             .then_some(outage)
     }
 
-    /// Time that is left of it.
+    /// Returns the remaining time.
     fn left(&self) -> Duration {
         let seconds = self.until.map_or(0, |until| {
             until.duration_since(Timestamp::now()).as_secs().max(0)
@@ -49,17 +51,17 @@ impl Outage {
     }
 }
 
-/// Begins an outage of the API server, or of another one (`argocd`, `proxmox`); those that do not only
-/// meet writes cut the watches that are open.
+/// Starts an outage of the API server or of another server (`argocd`, `proxmox`). An API server
+/// outage closes open watches unless it affects only writes.
 pub fn begin(lab: &Lab, server: Option<&str>, kind: &str, lasts: Duration) {
     begin_at(of(lab, server), kind, lasts);
     if server.is_none() && !WRITES.contains(&kind) {
-        // open watches end when they look up
+        // Wake open watches so that they notice the outage and close.
         lab.world.wake();
     }
 }
 
-/// Begins an outage of one server.
+/// Starts an outage of one server.
 pub fn begin_at(place: &Mutex<Outage>, kind: &str, lasts: Duration) {
     let until = Timestamp::now().checked_add(lasts).ok();
     let outage = Outage {
@@ -69,12 +71,12 @@ pub fn begin_at(place: &Mutex<Outage>, kind: &str, lasts: Duration) {
     Outage::set(place, outage);
 }
 
-/// Ends an outage before its time.
+/// Ends an outage early.
 pub fn end(lab: &Lab, server: Option<&str>) {
     Outage::set(of(lab, server), Outage::default());
 }
 
-/// Where the outage of a server is held.
+/// Returns the outage slot of a server.
 fn of<'l>(lab: &'l Lab, server: Option<&str>) -> &'l Mutex<Outage> {
     match server {
         Some("argocd") => &lab.argo_outage,
@@ -83,36 +85,36 @@ fn of<'l>(lab: &'l Lab, server: Option<&str>) -> &'l Mutex<Outage> {
     }
 }
 
-/// Whether a server has another certificate for now.
+/// Returns whether a server currently presents a different certificate.
 pub fn is_renewed(place: &Mutex<Outage>) -> bool {
     Outage::now(place).is_some_and(|outage| outage.kind == "certificate")
 }
 
-/// Whether watches that are open end now.
+/// Returns whether open watches must close.
 pub fn cuts(lab: &Lab) -> bool {
     present(lab).is_some_and(|outage| !WRITES.contains(&outage.kind.as_str()))
 }
 
-/// What an outage does to requests.
+/// Returns the active outage of the API server.
 fn present(lab: &Lab) -> Option<Outage> {
     Outage::now(&lab.outage)
 }
 
-/// The kind of an outage of Argo CD's server, and how long it lasts.
+/// Returns the kind and remaining time of the active Argo CD outage.
 pub fn of_argocd(lab: &Lab) -> Option<(String, Duration)> {
     let outage = Outage::now(&lab.argo_outage)?;
     let left = outage.left();
     Some((outage.kind, left))
 }
 
-/// The same of the Proxmox VE beside it.
+/// Returns the kind and remaining time of the active Proxmox VE outage.
 pub fn of_pve(lab: &Lab) -> Option<(String, Duration)> {
     let outage = Outage::now(&lab.pve_outage)?;
     let left = outage.left();
     Some((outage.kind, left))
 }
 
-/// The answer to every write while admission denies them, in a webhook's words.
+/// Returns the admission webhook's response to any write during a `deny` outage.
 pub fn denied(lab: &Lab) -> Option<Response> {
     let outage = present(lab).filter(|outage| outage.kind == "deny")?;
     let why = format!(
@@ -122,7 +124,8 @@ pub fn denied(lab: &Lab) -> Option<Response> {
     Some(response::failure(403, "Forbidden", &why, json!({})))
 }
 
-/// The answer to a write on its way back: with `lost` the connection breaks after the work was done.
+/// Passes the response to a write through. During a `lost` outage, the connection breaks instead,
+/// after the write was applied.
 pub fn way_back(lab: &Lab, response: Response) -> Response {
     if present(lab).is_none_or(|outage| outage.kind != "lost") {
         return response;
@@ -133,9 +136,9 @@ pub fn way_back(lab: &Lab, response: Response) -> Response {
     Response::new(Body::from_stream(broken))
 }
 
-/// The answer during an outage.
+/// Returns the response to send during an outage.
 pub async fn outage(lab: &Lab) -> Option<Response> {
-    // these two are about writes alone
+    // Skip the outages that affect only writes.
     let outage = present(lab).filter(|outage| !WRITES.contains(&outage.kind.as_str()))?;
     Some(match outage.kind.as_str() {
         "429" => {

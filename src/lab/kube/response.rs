@@ -1,4 +1,4 @@
-//! Answers in the API server's own words: Status objects, lists, tables.
+//! Responses in the API server's format and wording: Status objects, lists and tables.
 
 use axum::{
     body::Body,
@@ -12,12 +12,12 @@ use super::{
     protobuf::{self, Form},
 };
 
-/// A JSON answer.
+/// Returns a JSON response.
 pub fn json_answer(code: StatusCode, value: &Value) -> Response {
     formed_answer(code, Form::Json, value.to_string().into_bytes())
 }
 
-/// An answer whose body is written already.
+/// Returns a response with a body that is already encoded.
 pub fn formed_answer(code: StatusCode, form: Form, body: Vec<u8>) -> Response {
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = code;
@@ -31,7 +31,7 @@ pub fn formed_answer(code: StatusCode, form: Form, body: Vec<u8>) -> Response {
     response
 }
 
-/// An object, or what stands for it, in the form that was asked for.
+/// Returns an object, or its metadata or table, in the requested encoding.
 pub fn object_answer(kind: &Served, form: Form, object: &Value) -> Response {
     match form {
         Form::Json => json_answer(StatusCode::OK, object),
@@ -39,7 +39,7 @@ pub fn object_answer(kind: &Served, form: Form, object: &Value) -> Response {
     }
 }
 
-/// A failure that was made in JSON, in the form that was asked for.
+/// Converts a JSON error response to the requested encoding.
 pub async fn failure_in(form: Form, answer: Response) -> Response {
     let is_failure = answer.status().is_client_error() || answer.status().is_server_error();
     if form == Form::Json || !is_failure {
@@ -60,7 +60,7 @@ pub async fn failure_in(form: Form, answer: Response) -> Response {
     Response::from_parts(parts, Body::from(protobuf::status(&status)))
 }
 
-/// 406: no form that the kind is served in is accepted.
+/// Returns 406: the client accepts none of the media types that the kind supports.
 pub fn not_acceptable() -> Response {
     failure(
         406,
@@ -70,13 +70,13 @@ pub fn not_acceptable() -> Response {
     )
 }
 
-/// A failure in the API server's form.
+/// Returns a `Status` object for a failure.
 pub fn status(code: u16, reason: &str, message: &str, mut details: Value) -> Value {
     let mut out = json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "message": message});
     if !reason.is_empty() {
         out["reason"] = json!(reason);
     }
-    // what is empty is not written
+    // Empty fields are omitted.
     if let Some(fields) = details.as_object_mut() {
         fields.retain(|_, value| value != "");
     }
@@ -87,7 +87,7 @@ pub fn status(code: u16, reason: &str, message: &str, mut details: Value) -> Val
     out
 }
 
-/// A failure as an answer.
+/// Returns a response with a failure `Status`.
 pub fn failure(code: u16, reason: &str, message: &str, details: Value) -> Response {
     let status_code = StatusCode::from_u16(code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     json_answer(status_code, &status(code, reason, message, details))
@@ -109,7 +109,7 @@ fn details(kind: &Served, name: &str) -> Value {
     out
 }
 
-/// 404 for one object.
+/// Returns 404 for a missing object.
 pub fn not_found(kind: &Served, name: &str) -> Response {
     failure(
         404,
@@ -119,7 +119,7 @@ pub fn not_found(kind: &Served, name: &str) -> Response {
     )
 }
 
-/// 400: a body that is no JSON.
+/// Returns 400 for a body that is not JSON.
 pub fn unparsed(kind: &Served, body: &[u8]) -> Response {
     let why = match serde_json::from_slice::<Value>(body) {
         Err(why) if why.is_eof() => "unexpected end of JSON input".to_owned(),
@@ -134,7 +134,7 @@ pub fn unparsed(kind: &Served, body: &[u8]) -> Response {
     failure(400, "BadRequest", &message, json!({}))
 }
 
-/// 422: a name that no object may have; `None` for a good one.
+/// Returns 422 for an invalid object name, or `None` if the name is valid.
 pub fn bad_name(kind: &Served, name: &str) -> Option<Response> {
     let good = name.split('.').all(|part| {
         let inside = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
@@ -157,7 +157,7 @@ pub fn bad_name(kind: &Served, name: &str) -> Option<Response> {
     Some(failure(422, "Invalid", &message, details))
 }
 
-/// 409 for one that is there.
+/// Returns 409 for an object that already exists.
 pub fn exists(kind: &Served, name: &str) -> Response {
     failure(
         409,
@@ -167,7 +167,8 @@ pub fn exists(kind: &Served, name: &str) -> Response {
     )
 }
 
-/// 409 for a delete whose precondition does not hold; there the server names the kind, not the plural.
+/// Returns 409 for a delete whose precondition fails. Here the real server names the kind instead
+/// of the plural.
 pub fn precondition(kind: &Served, name: &str, field: &str, wanted: &str, held: &str) -> Response {
     let (word, meant) = if field == "uid" {
         ("UID", "been deleted and then recreated")
@@ -183,7 +184,7 @@ pub fn precondition(kind: &Served, name: &str, field: &str, wanted: &str, held: 
     failure(409, "Conflict", &message, details)
 }
 
-/// 409 for a precondition.
+/// Returns 409 for a failed precondition.
 pub fn conflict(kind: &Served, name: &str, why: &str) -> Response {
     failure(
         409,
@@ -196,7 +197,7 @@ pub fn conflict(kind: &Served, name: &str, why: &str) -> Response {
     )
 }
 
-/// 403 in RBAC's words.
+/// Returns 403 with the message that RBAC uses.
 pub fn forbidden(user: &str, verb: &str, kind: &Served, namespace: &str, name: &str) -> Response {
     let place = if namespace.is_empty() {
         "at the cluster scope".to_owned()
@@ -215,18 +216,18 @@ pub fn forbidden(user: &str, verb: &str, kind: &Served, namespace: &str, name: &
     failure(403, "Forbidden", &message, details(kind, name))
 }
 
-/// 401.
+/// Returns 401.
 pub fn unauthorized() -> Response {
     failure(401, "Unauthorized", "Unauthorized", json!({}))
 }
 
-/// 410 for a version that is forgotten.
+/// Returns the 410 `Status` for a resource version that is no longer in the history.
 pub fn expired(wanted: u64, oldest: u64) -> Value {
     let message = format!("too old resource version: {wanted} ({oldest})");
     status(410, "Expired", &message, json!({}))
 }
 
-/// 404 for a path that leads nowhere.
+/// Returns 404 for an unknown path.
 pub fn no_path() -> Response {
     failure(
         404,
@@ -236,7 +237,7 @@ pub fn no_path() -> Response {
     )
 }
 
-/// Only the metadata of an object.
+/// Returns only the metadata of an object.
 pub fn metadata_only(object: &Value) -> Value {
     json!({"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": object["metadata"]})
 }

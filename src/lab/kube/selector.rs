@@ -1,8 +1,8 @@
-//! Label and field selectors, as the API server reads them.
+//! Label and field selectors, parsed as the API server does.
 
 use serde_json::Value;
 
-/// Whether an object's labels meet a selector such as `app=web,tier in (a,b),!old`.
+/// Returns whether an object's labels match a selector such as `app=web,tier in (a,b),!old`.
 #[must_use]
 pub fn labels(selector: &str, object: &Value) -> bool {
     split(selector)
@@ -10,7 +10,7 @@ pub fn labels(selector: &str, object: &Value) -> bool {
         .all(|term| label(term, &object["metadata"]["labels"]))
 }
 
-/// Splits at commas outside of brackets.
+/// Splits at commas outside parentheses.
 fn split(selector: &str) -> Vec<String> {
     let mut out = Vec::new();
     let (mut depth, mut term) = (0, String::new());
@@ -60,7 +60,8 @@ fn listed(list: &str, value: &str) -> bool {
         .any(|one| one.trim() == value)
 }
 
-/// Whether an object's fields meet a selector such as `spec.nodeName=a,status.phase!=Failed`.
+/// Returns whether an object's fields match a selector such as
+/// `spec.nodeName=a,status.phase!=Failed`.
 #[must_use]
 pub fn fields(selector: &str, object: &Value) -> bool {
     selector

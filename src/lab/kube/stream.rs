@@ -1,4 +1,4 @@
-//! Answers that go on: watches and logs.
+//! Streaming responses: watches and logs.
 
 use std::sync::Arc;
 
@@ -20,13 +20,13 @@ use crate::lab::{
     world::{Change, Happened, Place, place},
 };
 
-/// Bookmarks come so often.
+/// Interval between bookmarks.
 const BOOKMARK: std::time::Duration = std::time::Duration::from_secs(20);
 
-/// Objects that are there already are sent in parts of about this many bytes.
+/// Existing objects are sent in chunks of about this many bytes.
 const PART: usize = 64 * 1024;
 
-/// So many objects are read at a time: nobody else is answered meanwhile.
+/// Number of objects read at a time. All other requests wait while a page is read.
 const PAGE: usize = 5000;
 
 type Sender = mpsc::Sender<Result<Bytes, std::convert::Infallible>>;
@@ -41,7 +41,7 @@ fn streamed(content: &'static str) -> (Sender, Response) {
     (tx, response)
 }
 
-/// One event of a watch.
+/// Encodes one watch event.
 fn event(asked: &Asked, happened: &str, object: &Value) -> Vec<u8> {
     if asked.form == Some(Form::Protobuf) {
         protobuf::frame(happened, &protobuf::object(asked.kind, object))
@@ -55,7 +55,7 @@ async fn send(tx: &Sender, asked: &Asked, happened: &str, object: &Value) -> boo
     tx.send(Ok(Bytes::from(event))).await.is_ok()
 }
 
-/// The next objects there are as events, some of them together; and the place after which it goes on.
+/// Returns the next page of existing objects as chunks of events, and the key to resume after.
 fn page(lab: &Lab, asked: &Asked, after: Option<&Place>) -> (Vec<Bytes>, Option<Place>) {
     let namespace = &asked.namespace;
     lab.world.look_in(asked.kind, namespace, after, |all| {
@@ -77,7 +77,7 @@ fn page(lab: &Lab, asked: &Asked, after: Option<&Place>) -> (Vec<Bytes>, Option<
     })
 }
 
-/// Sends the objects there are; whether anybody listens.
+/// Sends all existing objects. Returns whether the client is still connected.
 async fn initial(lab: &Lab, asked: &Asked, tx: &Sender) -> bool {
     let mut after = None;
     loop {
@@ -94,7 +94,7 @@ async fn initial(lab: &Lab, asked: &Asked, tx: &Sender) -> bool {
     }
 }
 
-/// Follows a kind.
+/// Handles a watch request.
 pub fn watch(lab: &Arc<Lab>, asked: &Asked, form: Form) -> Response {
     let initial = asked.flag("sendInitialEvents");
     let wanted = asked.param("resourceVersion");
@@ -164,7 +164,7 @@ async fn follow(lab: &Lab, asked: &Asked, tx: &Sender, from: Option<u64>, initia
     };
     loop {
         let Some(changes) = lab.world.since(asked.kind, at) else {
-            // a client that is told so lists anew
+            // A client that receives this error lists again.
             send(
                 tx,
                 asked,
@@ -205,7 +205,7 @@ async fn bookmark(tx: &Sender, asked: &Asked, version: u64, end: bool) -> bool {
 
 async fn tell(tx: &Sender, asked: &Asked, change: &Change) -> bool {
     if !asked.wants(&change.object) {
-        // what no longer meets the selector is gone for this watcher
+        // An object that no longer matches the selector is reported as deleted.
         let narrowed =
             !asked.param("labelSelector").is_empty() || !asked.param("fieldSelector").is_empty();
         let mine = asked.namespace.is_empty()
@@ -224,7 +224,7 @@ async fn tell(tx: &Sender, asked: &Asked, change: &Change) -> bool {
     .await
 }
 
-/// A container's log.
+/// Handles a request for a container's log.
 pub fn log(lab: &Arc<Lab>, asked: &Asked) -> Response {
     let Some(pod) = lab.world.get(asked.kind, &asked.namespace, &asked.name) else {
         return response::not_found(asked.kind, &asked.name);
@@ -259,7 +259,7 @@ pub fn log(lab: &Arc<Lab>, asked: &Asked) -> Response {
     response
 }
 
-/// The container whose log is asked for, or why there is none.
+/// Returns the container whose log is requested, or the error message.
 fn container(pod: &Value, asked: &Asked) -> Result<String, String> {
     let names = |list: &str| -> Vec<&str> {
         let all = pod["spec"][list].as_array().into_iter().flatten();
@@ -285,7 +285,7 @@ fn container(pod: &Value, asked: &Asked) -> Result<String, String> {
     }
 }
 
-/// Where a log comes from, and how it is told.
+/// The source of a log and its output options.
 struct Source {
     lab: Arc<Lab>,
     namespace: String,
@@ -301,7 +301,7 @@ impl Source {
         world.log(&self.namespace, &self.pod, &self.container, self.previous)
     }
 
-    /// Why there is none, as the kubelet says it.
+    /// Returns the kubelet's message for a log that does not exist.
     fn missing(&self, pod: &Value) -> String {
         let (container, name) = (&self.container, &self.pod);
         if self.previous {
@@ -323,11 +323,11 @@ impl Source {
         format!("container \"{container}\" in pod \"{name}\" is waiting to start: {why}")
     }
 
-    /// Sends lines; says whether somebody still listens.
+    /// Sends lines. Returns whether the client is still connected.
     async fn tell<'l>(&self, tx: &Sender, lines: impl Iterator<Item = &'l str>) -> bool {
         for line in lines {
             let line = if self.stamps {
-                // a line that begins with a time was written then
+                // If a line starts with a timestamp, that is the time it was written.
                 let told = line.split(' ').next().and_then(|word| word.parse().ok());
                 let at: jiff::Timestamp = told.unwrap_or_else(jiff::Timestamp::now);
                 format!("{at} {line}\n")
@@ -341,7 +341,8 @@ impl Source {
         true
     }
 
-    /// Sends what is added behind so many bytes, until nobody listens or the lab stops.
+    /// Sends what is appended after the first `length` bytes, until the client disconnects or the
+    /// lab stops.
     async fn follow(&self, tx: &Sender, mut length: usize) {
         let mut news = self.lab.world.news();
         while !tx.is_closed() {

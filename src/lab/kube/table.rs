@@ -6,22 +6,22 @@ use serde_json::{Value, json};
 
 use super::{kinds::Served, response::metadata_only};
 
-/// How a cell is filled.
+/// The source of a cell's value.
 #[derive(Clone, Copy)]
 enum Cell {
-    /// A text of the object.
+    /// A string field.
     Text(&'static str),
-    /// A text that may be missing.
+    /// A string field that may be missing.
     Maybe(&'static str),
-    /// A number of the object.
+    /// An integer field.
     Count(&'static str),
-    /// How long ago a time of the object was.
+    /// The time since a timestamp field.
     Since(&'static str),
-    /// Whatever is worked out of the object and the time.
+    /// A value computed from the object and the current time.
     Of(fn(&Value, i64) -> String),
 }
 
-/// Title, priority (0 is shown always), cell.
+/// Title, priority (0 is always shown) and cell.
 type Column = (&'static str, i64, Cell);
 
 use Cell::{Count, Maybe, Of, Since, Text};
@@ -202,7 +202,7 @@ fn columns(kind: &Served) -> &'static [Column] {
     }
 }
 
-/// A table of one object. `include` is `Metadata` (the default), `Object` or `None`.
+/// Returns a table with one object. `include` is `Metadata` (the default), `Object` or `None`.
 pub fn of_one(kind: &Served, object: &Value, include: &str, now: i64) -> Value {
     let meta = json!({"resourceVersion": ""});
     let text = written(
@@ -215,8 +215,8 @@ pub fn of_one(kind: &Served, object: &Value, include: &str, now: i64) -> Value {
     serde_json::from_slice(&text).unwrap_or_default()
 }
 
-/// A table of objects as it goes over the wire; a tree of ten thousand rows first would take longer
-/// than the answer.
+/// Serializes a table of objects directly. Building a JSON tree of ten thousand rows first would
+/// take longer than the response itself.
 pub fn written<'v>(
     kind: &Served,
     objects: impl Iterator<Item = Cow<'v, Value>>,
@@ -279,7 +279,7 @@ fn write_row(out: &mut Vec<u8>, columns: &[Column], object: &Value, include: &st
 }
 
 fn write(out: &mut Vec<u8>, value: &(impl serde::Serialize + ?Sized)) {
-    // nothing goes wrong where one writes into memory
+    // Writing to memory cannot fail.
     serde_json::to_writer(out, value).ok();
 }
 
@@ -287,7 +287,8 @@ fn text<'v>(object: &'v Value, path: &str) -> &'v str {
     at(object, path).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// What is at a path. A JSON pointer makes copies of its parts; a table has a dozen of them a row.
+/// Returns the value at a path. `Value::pointer` allocates for each segment, and a table has a
+/// dozen paths per row.
 fn at<'v>(object: &'v Value, path: &str) -> Option<&'v Value> {
     path.split('/')
         .skip(1)
@@ -408,7 +409,7 @@ fn ready_containers(pod: &Value, _: i64) -> String {
     format!("{ready}/{}", list(pod, "/spec/containers").len())
 }
 
-/// Restarts of all containers, and when the last one was.
+/// Returns the restart count of all containers and the time since the last restart.
 fn restarts(pod: &Value, now: i64) -> String {
     let statuses = list(pod, "/status/containerStatuses");
     let count: i64 = statuses
@@ -446,14 +447,14 @@ fn pod_word(pod: &Value, _: i64) -> String {
     of_container.unwrap_or(own).to_owned()
 }
 
-/// An age as kubectl prints it.
+/// Formats an age as kubectl prints it.
 pub fn age(since: &str, now: i64) -> String {
     let Ok(since) = since.parse::<jiff::Timestamp>() else {
         return "<unknown>".into();
     };
     let seconds = (now - since.as_second()).max(0);
     let (minutes, hours, days) = (seconds / 60, seconds / 3600, seconds / 86_400);
-    // two units as long as the smaller one still says something
+    // Show two units while the smaller one is still significant.
     let two = |big: i64, unit: &str, small: i64, less: &str| match small {
         0 => format!("{big}{unit}"),
         small => format!("{big}{unit}{small}{less}"),

@@ -1,4 +1,4 @@
-//! metrics.k8s.io and the kubelets' summaries, from what the simulation says is used.
+//! metrics.k8s.io and kubelet summaries, computed from simulated usage.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ use crate::lab::{
     world::{Held, World, digest},
 };
 
-/// The share of a claim that is used, percent: the seed's lab knows, of others it depends on the name.
+/// Returns the percentage of a PVC that is used. The seed lab defines it for its own PVCs. For
+/// others it is derived from the name.
 fn fill(namespace: &str, name: &str) -> u64 {
     let known = workloads::claims()
         .into_iter()
@@ -21,8 +22,8 @@ fn fill(namespace: &str, name: &str) -> u64 {
     known.map_or_else(|| 10 + digest(name) % 50, |store| u64::from(store.fill))
 }
 
-/// CPU in millicores and memory in MiB that a container uses now: a share of what it asks for that
-/// is its workload's own, and goes up and down a little.
+/// Returns a container's current CPU use in millicores and memory use in MiB. Each is a share of
+/// the request that is fixed per workload and fluctuates slightly.
 fn used(pod: &Value, container: &Value) -> (u64, u64) {
     let asked = schedule::wanted(container);
     let name = container["name"].as_str().unwrap_or_default();
@@ -34,7 +35,7 @@ fn used(pod: &Value, container: &Value) -> (u64, u64) {
     (share(asked.0, 12 + own % 75), share(asked.1, 45 + own % 48))
 }
 
-/// The same of all containers of a pod.
+/// Returns the CPU and memory use of all containers of a pod.
 fn used_by(pod: &Value) -> (u64, u64) {
     let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
     containers
@@ -46,7 +47,7 @@ fn stamp() -> String {
     objects::stamp(jiff::Timestamp::now())
 }
 
-/// `nodes` and `pods` of metrics.k8s.io.
+/// Serves `nodes` and `pods` of metrics.k8s.io.
 pub fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
     let (plural, namespace) = match path {
         ["nodes", ..] => ("nodes", ""),
@@ -96,7 +97,7 @@ fn is_running(pod: &Value) -> bool {
     pod["status"]["phase"] == "Running"
 }
 
-/// CPU and memory of the running pods of each node.
+/// Returns the CPU and memory use of the running pods on each node.
 fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
     let mut used: BTreeMap<String, (u64, u64)> = BTreeMap::new();
     if let Some(kind) = served("", "pods") {
@@ -124,7 +125,7 @@ fn pod_metrics(pod: &Value) -> Value {
     json!({"metadata": {"name": pod["metadata"]["name"], "namespace": pod["metadata"]["namespace"]}, "timestamp": stamp(), "window": "15s", "containers": used})
 }
 
-/// The kubelet's summary of a node.
+/// Serves the kubelet's stats summary for a node.
 pub fn summary(lab: &Lab, role: Role, node: &str) -> Response {
     let Some(kind) = served("", "nodes") else {
         return response::no_path();
@@ -161,7 +162,7 @@ fn volumes(pod: &Value, world: &World) -> Vec<Value> {
             let namespace = pod["metadata"]["namespace"].as_str().unwrap_or_default();
             let claim = world.find("PersistentVolumeClaim", namespace, name)?;
             let size = size(claim["status"]["capacity"]["storage"].as_str()?)?;
-            // whoever runs on a full volume has found room on it
+            // If the pod is ready, its volume cannot be full any more.
             let runs = pod["status"]["containerStatuses"]
                 .as_array()
                 .is_some_and(|all| all.iter().all(|one| one["ready"] == true));

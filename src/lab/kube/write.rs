@@ -1,4 +1,4 @@
-//! Creating, changing and deleting, with preconditions and dry runs.
+//! Create, update, patch and delete requests, with preconditions and dry runs.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::lab::{
     world::Refused,
 };
 
-/// Answers a write.
+/// Handles a write request.
 pub fn write(
     lab: &Arc<Lab>,
     verb: &str,
@@ -68,8 +68,8 @@ pub fn write(
     }
 }
 
-/// Whether a request only asks what would be. The options of a deletion are read from its body where
-/// it has one; what the query says is then ignored.
+/// Returns whether a request is a dry run. If a delete has a body, its options are read from there
+/// and the query is ignored.
 fn is_dry(verb: &str, asked: &Asked, sent: &Value) -> bool {
     let listed = |options: &Value| {
         options["dryRun"]
@@ -91,7 +91,7 @@ fn create(lab: &Lab, asked: &Asked, mut object: Value, dry: bool) -> Response {
         .as_str()
         .unwrap_or_default()
         .to_owned();
-    // some kinds, such as those of RBAC, are named freely; none of them is served here
+    // Every kind is checked, although the real server is less strict for some, such as RBAC kinds.
     if let Some(why) = response::bad_name(asked.kind, &name).filter(|_| !name.is_empty()) {
         return why;
     }
@@ -128,7 +128,7 @@ fn refused(asked: &Asked, why: &Refused) -> Response {
     }
 }
 
-/// Version and UID that the sender saw must still hold.
+/// Checks that the resource version and UID sent by the client still match.
 fn preconditions(held: &Value, sent: &Value) -> Result<(), Refused> {
     let meta = &sent["metadata"];
     for (field, word) in [
@@ -150,7 +150,7 @@ fn preconditions(held: &Value, sent: &Value) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Holds the size of a claim against what may become of it.
+/// Validates a change to the size of a PVC.
 fn resized(before: &Value, after: &Value, grows: bool) -> Result<(), Refused> {
     let size = |claim: &Value| claim["spec"]["resources"]["requests"]["storage"].clone();
     if before["kind"] != "PersistentVolumeClaim" || size(before) == size(after) {
@@ -181,7 +181,7 @@ fn change(
         .and_then(|one| one.to_str().ok())
         .unwrap_or_default()
         .to_owned();
-    // server-side apply makes what is not there
+    // Server-side apply creates a missing object.
     if content == "application/apply-patch+yaml"
         && asked.sub.is_empty()
         && lab
@@ -191,7 +191,7 @@ fn change(
     {
         return create(lab, asked, sent.clone(), dry);
     }
-    // the class is looked up before: the world is locked while an object changes
+    // Look up the StorageClass first, because the world is locked while an object changes.
     let live = lab.world.get(asked.kind, &asked.namespace, &asked.name);
     let grows = live.is_some_and(|live| provision::may_grow(&lab.world, &live));
     let work = |object: &mut Value| -> Result<(), Refused> {
@@ -208,7 +208,7 @@ fn change(
             (_, "application/strategic-merge-patch+json") => patch::strategic(object, sent),
             _ => patch::merge(object, sent),
         }
-        // of what comes out, so that a patch in steps can name a version too
+        // Check the result, so that a JSON patch can set a resource version too.
         preconditions(&before, object)?;
         object["metadata"]["resourceVersion"] = kept_version;
         object["metadata"]["uid"] = kept_uid;
@@ -252,7 +252,7 @@ fn delete(lab: &Lab, asked: &Asked, options: &Value, dry: bool) -> Response {
     remove(lab, asked, &object);
     let details = json!({"name": asked.name, "group": asked.kind.group, "kind": asked.kind.plural, "uid": object["metadata"]["uid"]});
     match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
-        // it stays for a while: finalizers, or the grace of a pod
+        // The object remains for now, because of finalizers or a pod's grace period.
         Some(object) => response::json_answer(StatusCode::OK, &object),
         None => response::json_answer(
             StatusCode::OK,
@@ -261,7 +261,7 @@ fn delete(lab: &Lab, asked: &Asked, options: &Value, dry: bool) -> Response {
     }
 }
 
-/// Takes an object away, or marks it where it has to wait; the simulation does the rest.
+/// Deletes an object, or marks it for deletion if it has to wait. The simulation does the rest.
 fn remove(lab: &Lab, asked: &Asked, object: &Value) {
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
@@ -326,7 +326,7 @@ fn scale_of(object: &Value) -> Value {
     json!({"kind": "Scale", "apiVersion": "autoscaling/v1", "metadata": {"name": meta["name"], "namespace": meta["namespace"], "uid": meta["uid"], "resourceVersion": meta["resourceVersion"], "creationTimestamp": meta["creationTimestamp"]}, "spec": {"replicas": object["spec"]["replicas"]}, "status": {"replicas": object["status"]["replicas"].as_i64().unwrap_or(0), "selector": selector}})
 }
 
-/// The scale of a workload.
+/// Returns the `scale` subresource of a workload.
 pub fn get_scale(lab: &Lab, asked: &Asked) -> Response {
     match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
         Some(object) => response::json_answer(StatusCode::OK, &scale_of(&object)),
@@ -369,7 +369,7 @@ fn scale(lab: &Lab, asked: &Asked, headers: &HeaderMap, sent: &Value, dry: bool)
     }
 }
 
-/// Subresources that only KubeVirt has are served under its own group elsewhere.
+/// Rejects other subresources. Those of KubeVirt are served under its own API group.
 fn virtctl(lab: &Lab, asked: &Asked) -> Response {
     match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
         Some(_) => response::failure(
