@@ -1,4 +1,4 @@
-//! What is asked for on demand: one object as YAML, logs.
+//! On-demand reads: single objects, lists and logs.
 
 use futures::{StreamExt, stream::BoxStream};
 use http::{Response, header};
@@ -19,17 +19,17 @@ use crate::{
     sources::mask::{mask_values, tidy, tidy_but_writers},
 };
 
-/// Lists without what the objects hold.
+/// `Accept` header for metadata-only lists.
 const METADATA: &str = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 
-/// Reads from a cluster and can do nothing else.
+/// A read-only client for a cluster.
 #[derive(Clone)]
 pub struct KubeReader {
     pub(super) getter: Getter,
     pub(super) served: std::sync::Arc<tokio::sync::RwLock<Served>>,
 }
 
-/// Which log, and how much of it.
+/// Selects a container log and the part of it to read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogQuery {
     /// Namespace.
@@ -38,15 +38,15 @@ pub struct LogQuery {
     pub pod: String,
     /// Container.
     pub container: String,
-    /// Of the container that ended before the present one.
+    /// Whether to read the log of the previous container instance.
     pub previous: bool,
-    /// Goes on as the log grows.
+    /// Whether to keep streaming as the log grows.
     pub follow: bool,
-    /// Lines from the end.
+    /// Number of lines to read from the end.
     pub tail: Option<u32>,
-    /// Puts the time before every line.
+    /// Whether to prefix every line with a timestamp.
     pub timestamps: bool,
-    /// Bytes at the most, for a log that is not followed.
+    /// Maximum number of bytes. Ignored if `follow` is set.
     pub limit_bytes: Option<u64>,
 }
 
@@ -67,10 +67,10 @@ impl LogQuery {
 }
 
 impl KubeReader {
-    /// A log as a stream of chunks of text.
+    /// Streams a log as chunks of text.
     ///
     /// # Errors
-    /// In the server's own words.
+    /// Returns the server's error message.
     pub async fn log_stream(
         &self,
         query: &LogQuery,
@@ -85,21 +85,22 @@ impl KubeReader {
             .boxed())
     }
 
-    /// A whole log.
+    /// Reads a whole log.
     ///
     /// # Errors
-    /// In the server's own words.
+    /// Returns the server's error message.
     pub async fn log(&self, query: &LogQuery) -> Result<String, String> {
         let response = self.open_log(query).await?;
         let body = whole(response).await.map_err(|why| why.to_string())?;
         Ok(String::from_utf8_lossy(&body).into_owned())
     }
 
-    /// Opens a log. What stands between here and the server may answer in its place, and that is no log.
+    /// Opens a log. Rejects JSON and HTML responses, which a proxy may send in place of the server.
     async fn open_log(&self, query: &LogQuery) -> Result<Response<Body>, String> {
         let opened = self.getter.open(&query.path(), "*/*").await;
         let (_, response) = opened.map_err(|why| match why {
-            // why there is none: the container waits, or there was no other before it
+            // The message explains why there is no log: the container is waiting or has no previous
+            // instance.
             ReadError::Refused(400, said) => said.to_string(),
             why => why.to_string(),
         })?;
@@ -109,15 +110,15 @@ impl KubeReader {
             .iter()
             .any(|other| form.starts_with(other))
         {
-            return Err(format!("no log came, but {form}"));
+            return Err(format!("expected a log, but the response is {form}"));
         }
         Ok(response)
     }
 
-    /// One object as YAML, without managed fields and without the contents of Secrets.
+    /// Returns one object as YAML, without managed fields and without the contents of Secrets.
     ///
     /// # Errors
-    /// In the server's own words.
+    /// Returns the server's error message.
     pub async fn yaml(&self, reference: &ObjectRef) -> Result<String, String> {
         let mut object = self.object_json(reference).await?;
         match self.other_kind(&reference.kind).await {
@@ -127,18 +128,19 @@ impl KubeReader {
         serde_yaml::to_string(&object).map_err(|why| why.to_string())
     }
 
-    /// All objects of a kind as JSON, page by page, without the contents of Secrets and ConfigMaps.
-    /// Of managed fields only the writers of a workload's replicas and pod template are left.
+    /// Lists all objects of a kind as JSON, page by page, without the contents of Secrets and
+    /// ConfigMaps. Of the managed fields, only the managers of a workload's replicas and pod
+    /// template are kept.
     ///
     /// # Errors
-    /// In the server's own words.
+    /// Returns the server's error message.
     pub async fn list(&self, kind: Kind) -> Result<Vec<Value>, String> {
         let path = self
             .served
             .read()
             .await
             .path(kind, None)
-            .ok_or_else(|| format!("the server has no {}", kind.plural_group()))?;
+            .ok_or_else(|| format!("the server does not serve {}", kind.plural_group()))?;
         let mut items = Vec::new();
         let mut token = String::new();
         loop {
@@ -154,7 +156,7 @@ impl KubeReader {
             let version = page["apiVersion"].clone();
             if let Some(list) = page["items"].as_array_mut() {
                 for mut item in list.drain(..) {
-                    // the items of a list do not say what they are
+                    // List items do not carry their own kind.
                     item["apiVersion"] = version.clone();
                     item["kind"] = kind.as_str().into();
                     match kind {
@@ -176,11 +178,11 @@ impl KubeReader {
         }
     }
 
-    /// Shows the text of each page of a list at a path of the API; `query` may choose among the objects.
+    /// Calls `visit` with the text of each page of the list at an API path. `query` may filter the
+    /// objects. A kind that the server does not serve counts as an empty list.
     ///
     /// # Errors
-    /// In words: the right that is missing, else the server's own. A kind that the server does not have is
-    /// an empty list.
+    /// Names the missing permission, or else returns the server's error message.
     pub async fn pages(
         &self,
         path: &str,
@@ -206,7 +208,7 @@ impl KubeReader {
                 Ok((_, body)) => body,
                 Err(ReadError::NotFound(_)) => return Ok(()),
                 Err(ReadError::Forbidden(denial, _)) => {
-                    return Err(format!("no right to {} {}", denial.verb, denial.resource));
+                    return Err(format!("forbidden: cannot {} {}", denial.verb, denial.resource));
                 }
                 Err(why) => return Err(why.to_string()),
             };
@@ -220,8 +222,9 @@ impl KubeReader {
         }
     }
 
-    /// Usage as metrics.k8s.io has it, and each kubelet's statistics: file name and text of what
-    /// could be had. Usage is no object and may be missing; that alone is no error.
+    /// Fetches the metrics.k8s.io lists and each kubelet's stats summary. Returns a file name and
+    /// the text for each successful request. Usage data is optional, so a failed request is not an
+    /// error.
     pub async fn usage(&self, nodes: &[Text]) -> Vec<(String, String)> {
         let mut wanted = vec![
             ("usage/nodes".to_owned(), format!("{METRICS}/nodes")),
@@ -241,7 +244,7 @@ impl KubeReader {
         out
     }
 
-    /// The kind of a name, where discovery knows it and it is none of [`Kind::ALL`].
+    /// Returns the discovered kind with this name, unless it is in [`Kind::ALL`].
     async fn other_kind(&self, name: &str) -> Option<ApiKind> {
         let served = self.served.read().await;
         let found = served.kinds.iter().find(|kind| *kind.name == *name);
@@ -251,13 +254,13 @@ impl KubeReader {
     async fn object_json(&self, reference: &ObjectRef) -> Result<Value, String> {
         self.found_json(reference)
             .await?
-            .ok_or_else(|| format!("{reference} is not there"))
+            .ok_or_else(|| format!("{reference} does not exist"))
     }
 
-    /// UID of an object; `None` where the server says that it is not there.
+    /// Returns the UID of an object, or `None` if the server reports that it does not exist.
     ///
     /// # Errors
-    /// In the server's own words.
+    /// Returns the server's error message.
     pub async fn uid(&self, reference: &ObjectRef) -> Result<Option<String>, String> {
         let found = self.found_json(reference).await?;
         Ok(found.map(|object| {
@@ -268,18 +271,18 @@ impl KubeReader {
         }))
     }
 
-    /// One object as the server holds it; `None` where it says that it is not there.
+    /// Returns an object unmodified, or `None` if the server reports that it does not exist.
     ///
     /// # Errors
-    /// In the server's own words.
+    /// Returns the server's error message.
     pub(crate) async fn found_json(&self, reference: &ObjectRef) -> Result<Option<Value>, String> {
-        // the key of an application may carry the instance that tells of it
+        // The key of an application may include the Argo CD instance that reports it.
         let namespace = namespace_there(&reference.key);
         let path = match Kind::parse(&reference.kind) {
             Some(kind) => {
                 let namespace = (!namespace.is_empty()).then_some(namespace);
                 let path = self.served.read().await.path(kind, namespace);
-                path.ok_or_else(|| format!("the server has no {}", kind.plural_group()))?
+                path.ok_or_else(|| format!("the server does not serve {}", kind.plural_group()))?
             }
             None => self
                 .other_kind(&reference.kind)

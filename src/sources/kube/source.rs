@@ -1,4 +1,4 @@
-//! Starts everything that follows a cluster.
+//! Starts all tasks that watch a cluster.
 
 use std::{sync::Arc, time::Duration};
 
@@ -28,26 +28,28 @@ use crate::{
     inventory::{Identity, Update},
 };
 
-/// What was denied or absent is asked for again after this time: rights and kinds come and go.
+/// Delay before retrying a forbidden or missing kind, because permissions and kinds can change.
 const ASK_AGAIN: Duration = Duration::from_secs(60);
-/// So long the lists of objects wait for the first screen: both at once would only make it later.
+/// Maximum time that the object lists wait for the pod table of the first screen. Running both at
+/// once would delay that screen.
 const FIRST_SCREEN: Duration = Duration::from_secs(2);
-/// Between two tries to find out what the server has.
+/// Delay between discovery attempts.
 const DISCOVER_AGAIN: Duration = Duration::from_secs(2);
 
-/// A cluster that is being followed. Dropping it ends that.
+/// A cluster that is being watched. Dropping this value stops the watches.
 pub struct KubeSource {
-    /// Reads single things on demand.
+    /// Reads objects and logs on demand.
     pub reader: KubeReader,
-    /// Context that is followed.
+    /// Name of the watched context.
     pub context: String,
     _tasks: JoinSet<()>,
 }
 
-/// Follows a cluster.
+/// Starts watching a cluster.
 ///
 /// # Errors
-/// When no client can be made. A server that does not answer is no error: it is tried for ever.
+/// Fails if no client can be built. An unresponsive server is not an error: it is retried
+/// indefinitely.
 pub fn follow(
     settings: KubeSettings,
     tx: mpsc::Sender<Update>,
@@ -105,13 +107,13 @@ struct Run {
     /// Notified whenever `served` was read again.
     discovered: Arc<Notify>,
     translator: SharedTranslator,
-    /// What OpenShift shows one, asked once.
+    /// The OpenShift projects visible to the user, requested once.
     projects: OnceCell<Vec<Text>>,
 }
 
 impl Run {
     async fn all(self: Arc<Self>) {
-        // the kubeconfig says where one is, whatever the server will say
+        // The kubeconfig already identifies the cluster, whatever the server responds.
         self.tx.send(Update::Identity(self.place())).await.ok();
         let mut tasks = JoinSet::new();
         let (done, shown) = oneshot::channel();
@@ -175,19 +177,20 @@ impl Run {
         }
     }
 
-    /// Waits until the server may have kinds that it did not have before.
+    /// Waits for the next discovery run, which may find new kinds.
     async fn next_discovery(&self) {
-        // either end is a reason to look
+        // Both a notification and a timeout are a reason to check again.
         drop(tokio::time::timeout(ASK_AGAIN, self.discovered.notified()).await);
     }
 
-    /// Reads usage, once there is any: metrics may be installed later, or be down at the start.
+    /// Polls usage once the metrics API is available. It may be installed later or be down at
+    /// startup.
     async fn usage(self: Arc<Self>) {
         if !self.settings.metrics {
-            return metrics::none(&self.tx, "switched off").await;
+            return metrics::none(&self.tx, "disabled").await;
         }
         while !self.served.read().await.metrics {
-            metrics::none(&self.tx, "the server has no metrics.k8s.io").await;
+            metrics::none(&self.tx, "the server does not serve metrics.k8s.io").await;
             self.next_discovery().await;
             if self.tx.is_closed() {
                 return;
@@ -196,7 +199,7 @@ impl Run {
         metrics::metrics(self.getter.clone(), self.tx.clone(), self.health.clone()).await;
     }
 
-    /// The table of all pods. Whatever goes wrong here, the watch will say.
+    /// Fetches the table of all pods. Errors are ignored because the watch reports them.
     async fn first_screen(self: Arc<Self>, done: oneshot::Sender<()>) {
         if let Ok(rows) = pod_table::pod_rows(&self.getter).await {
             self.tx.send(Update::PodRows(rows)).await.ok();
@@ -204,7 +207,7 @@ impl Run {
         done.send(()).ok();
     }
 
-    /// Where one is, before it is known who one is there.
+    /// Returns the context, cluster and namespace, which are known before the user is.
     fn place(&self) -> Identity {
         Identity {
             context: self.connection.name.as_str().into(),
@@ -242,9 +245,9 @@ impl Run {
         Some(version.text("status.desired.version").into())
     }
 
-    /// Follows one kind for ever, in all namespaces or in those that may be read.
+    /// Watches one kind indefinitely, in all namespaces or in those that the user may read.
     async fn kind(self: Arc<Self>, kind: Kind) {
-        // configuration objects may hold secrets and are named by the events that matter
+        // ConfigMaps and Secrets may contain secrets, and the relevant events name them anyway.
         if matches!(kind, Kind::ConfigMap | Kind::Secret) {
             self.tx
                 .send(Update::Freshness(kind, Freshness::NotConfigured))
@@ -351,8 +354,8 @@ impl Run {
             );
         }
         let begun = Instant::now();
-        // the first one that ends (its right was withdrawn) has all of them begin anew, but not at once:
-        // a server may refuse what it says is allowed
+        // When the first watcher ends (its permission was revoked), restart all of them, but after
+        // a delay: a server may deny a request that its access review allows.
         watchers.join_next().await;
         tokio::time::sleep_until(begun + ASK_AGAIN).await;
     }

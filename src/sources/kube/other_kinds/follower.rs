@@ -1,7 +1,8 @@
 //! Keeps the objects of one kind up to date.
 //!
-//! A kind without objects is listed again every minute. One with objects has a watch that stays open or,
-//! once those are all taken, a watch of one second every half minute, which brings only what changed.
+//! A kind without objects is listed again every minute. A kind with objects gets a long-running
+//! watch. Once all watch slots are taken, it gets a one-second watch every 30 seconds instead,
+//! which returns only the changes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,17 +36,17 @@ use crate::{
     },
 };
 
-/// Time between two lists of a kind that has no objects.
+/// Interval between lists of a kind that has no objects.
 const EMPTY_AGAIN: Duration = Duration::from_secs(60);
-/// Time between two looks at a kind that has no open watch.
+/// Interval between polls of a kind that has no open watch.
 const POLL_AGAIN: Duration = Duration::from_secs(30);
-/// Time between two lists that are forbidden or too large.
+/// Delay before retrying a list that was forbidden or too large.
 const REFUSED_AGAIN: Duration = Duration::from_secs(600);
-/// Seconds after which the server ends a watch that stays open.
+/// Server-side timeout of a long-running watch, in seconds.
 const WATCH_SECONDS: u64 = 290;
-/// A watch that ends sooner is not opened again at once.
+/// A watch that ends sooner than this is not reopened immediately.
 const STEADY: Duration = Duration::from_secs(5);
-/// Shared strings that nothing uses any more are forgotten after so many changes.
+/// Unused interned strings are freed after this many changes.
 const SWEEP_EVERY: usize = 2_000;
 
 pub(super) struct Follower {
@@ -54,7 +55,7 @@ pub(super) struct Follower {
     sent: Mutex<Sent>,
 }
 
-/// What the inventory was told.
+/// The state last sent to the inventory.
 struct Sent {
     state: ReadState,
     /// Hash and length of each object's JSON.
@@ -91,7 +92,7 @@ impl Follower {
         }
     }
 
-    /// Follows until nobody listens.
+    /// Lists and watches until the receiver is dropped.
     pub(super) async fn run(self: Arc<Self>) {
         let mut health = self.shared.health.clone();
         while !self.shared.tx.is_closed() {
@@ -102,7 +103,7 @@ impl Follower {
                 }
                 Err(why) => self.give_up(why).await,
             };
-            // spread out, so that the kinds do not all ask in the same second
+            // Add jitter so that the kinds do not all send requests in the same second.
             let wait = wait.mul_f64(1.0 - fastrand::f64() / 4.0);
             if !wait.is_zero() {
                 health::pause(&mut health, wait).await;
@@ -110,20 +111,20 @@ impl Follower {
         }
     }
 
-    /// The changes that take all its objects out of the inventory.
+    /// Returns the changes that remove all objects of this kind from the inventory.
     pub(super) async fn forget_all(&self) -> Vec<Change> {
         let objects = std::mem::take(&mut self.sent.lock().await.objects);
         objects.into_keys().map(|key| self.gone(key)).collect()
     }
 
-    /// Says why there is no list, and gives the time until the next try.
+    /// Reports a failed list and returns the delay until the next attempt.
     async fn give_up(&self, why: ListError) -> Duration {
         let (state, wait, mut changes) = match why {
             ListError::TooLarge => (ReadState::TooLarge, REFUSED_AGAIN, self.forget_all().await),
             ListError::Read(ReadError::Forbidden(..)) => {
                 (ReadState::Forbidden, REFUSED_AGAIN, self.forget_all().await)
             }
-            // what was read before is kept
+            // Keep the objects that were read earlier.
             ListError::Read(why) => (ReadState::Failed(why.to_string()), POLL_AGAIN, Vec::new()),
         };
         changes.extend(self.set_state(&mut *self.sent.lock().await, state));
@@ -131,7 +132,8 @@ impl Follower {
         wait
     }
 
-    /// Sends how the list differs from what is known, and gives its version.
+    /// Lists the kind, sends the differences from the previous state, and returns the list's
+    /// resource version.
     async fn list(&self) -> Result<String, ListError> {
         let _turn = self.shared.requests.acquire().await;
         let list = requests::list(&self.shared.getter, &self.kind, "").await?;
@@ -150,7 +152,8 @@ impl Follower {
         Ok(list.version)
     }
 
-    /// Watches for as long as that works, and gives the time until the next list.
+    /// Watches until the watch fails or is no longer needed, and returns the delay until the next
+    /// list.
     async fn keep_up(&self, mut version: String) -> Duration {
         let is_essential = selection::is_essential(&self.kind);
         let mut health = self.shared.health.clone();
@@ -205,7 +208,7 @@ impl Follower {
         }
     }
 
-    /// Sends what whole lines of a watch say. After an error a new list must follow.
+    /// Applies complete lines of a watch stream. After an error, the kind must be listed again.
     async fn apply(&self, lines: &[u8], version: &mut String) -> Result<(), ListError> {
         let mut sent = self.sent.lock().await;
         let mut changes = Vec::new();
@@ -241,7 +244,7 @@ impl Follower {
         Ok(read?)
     }
 
-    /// The change for a slimmed object, unless nothing that is kept of it has changed.
+    /// Returns the change for a slimmed object, or `None` if none of the retained fields changed.
     fn put(&self, sent: &mut Sent, mut object: Value) -> Option<Change> {
         let version = object
             .pointer_mut("/metadata/resourceVersion")

@@ -1,7 +1,8 @@
-//! Follows the kinds that discovery knows beyond [`Kind::ALL`](crate::domain::Kind::ALL).
+//! Watches the discovered kinds that are not in [`Kind::ALL`](crate::domain::Kind::ALL).
 //!
-//! A cluster may have hundreds, and each open watch costs a connection. So only a bounded number of
-//! kinds have one; the others share a few connections and take turns (`follower.rs`).
+//! A cluster may have hundreds of them, and each open watch costs a connection. Only a limited
+//! number of kinds therefore get one. The others share a few connections and poll in turn (see
+//! `follower.rs`).
 
 mod follower;
 mod on_demand;
@@ -33,16 +34,16 @@ use follower::Follower;
 pub(crate) use on_demand::FetchError;
 pub(super) use slim::without_secrets;
 
-/// Lists and short watches that are under way at once.
+/// Maximum number of concurrent lists and short watches.
 const MOST_REQUESTS: usize = 8;
-/// Watches that stay open, beside those of the kinds that are always followed.
+/// Maximum number of long-running watches, not counting those of essential kinds.
 const MOST_WATCHES: usize = 24;
-/// Time between two discoveries.
+/// Interval between discovery runs.
 const DISCOVER_EVERY: Duration = Duration::from_secs(60);
-/// Time before discovery is repeated after it failed, or after an APIService changed.
+/// Delay before discovery is repeated after a failure or after an APIService changed.
 const DISCOVER_SOON: Duration = Duration::from_secs(2);
 
-/// What the followers of one cluster share.
+/// State shared by the kind watchers of one cluster.
 pub(super) struct OtherKinds {
     getter: Getter,
     tx: mpsc::Sender<Update>,
@@ -50,17 +51,17 @@ pub(super) struct OtherKinds {
     translator: SharedTranslator,
     requests: Semaphore,
     watches: Semaphore,
-    /// An APIService changed, as one does when the first CRD of a group is installed.
+    /// Notified when an APIService changes, for example when the first CRD of a group is installed.
     apis_changed: Notify,
 }
 
-/// A kind that the inventory was told of.
+/// A kind that was reported to the inventory.
 struct Known {
     kind: ApiKind,
     follower: Option<(Arc<Follower>, AbortHandle)>,
 }
 
-/// Stands for all other kinds until discovery has named them.
+/// Returns the placeholder that represents all other kinds until discovery completes.
 fn undiscovered() -> ApiKind {
     ApiKind {
         name: "custom resources".into(),
@@ -94,14 +95,14 @@ impl OtherKinds {
         })
     }
 
-    /// Tells the inventory that more kinds are to come, so that nobody takes it for complete.
+    /// Marks the other kinds as loading, so that the inventory is not mistaken for complete.
     pub(super) async fn announce(&self) {
         let loading = record(&undiscovered(), &ReadState::Loading);
         self.send(vec![loading]).await;
     }
 
-    /// Repeats discovery for ever and keeps a follower running for each kind that is to be read.
-    /// `served` is kept up to date, and `discovered` is notified each time.
+    /// Repeats discovery and keeps a watcher running for each selected kind. After each run,
+    /// updates `served` and notifies `discovered`.
     pub(super) async fn run(self: Arc<Self>, served: Arc<RwLock<Served>>, discovered: Arc<Notify>) {
         let mut health = self.health.clone();
         let mut tasks = JoinSet::new();
@@ -132,7 +133,8 @@ impl OtherKinds {
         }
     }
 
-    /// Forgets the kinds that are gone or served differently now, and starts on those that are new.
+    /// Removes the kinds that are no longer served or have changed, and starts watchers for new
+    /// ones.
     async fn reconcile(
         self: &Arc<Self>,
         known: &mut BTreeMap<Text, Known>,
@@ -156,7 +158,7 @@ impl OtherKinds {
         }
         let is_new = |kind: &ApiKind| !known.contains_key(&kind.name);
         let mut new: Vec<_> = kinds.into_iter().filter(is_new).collect();
-        // turns are given in the order of asking
+        // Permits are granted in request order, so start the essential kinds first.
         new.sort_by_key(|kind| !selection::is_essential(kind));
         changes.extend(
             new.iter()
@@ -174,7 +176,7 @@ impl OtherKinds {
 
     async fn send(&self, changes: Vec<Change>) {
         if !changes.is_empty() {
-            // the loops end once nobody listens
+            // The loops end once the receiver is dropped.
             self.tx.send(Update::Changes(changes)).await.ok();
         }
     }

@@ -1,4 +1,4 @@
-//! Reads objects of any kind that discovery knows, when they are asked for.
+//! Reads objects of any discovered kind on demand.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// Why objects that were asked for could not be read.
+/// An error while reading objects on demand.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub(crate) struct FetchError(#[from] ListError);
@@ -30,12 +30,12 @@ impl From<ReadError> for FetchError {
 }
 
 impl KubeReader {
-    /// All objects of a kind as JSON texts, masked and slimmed as those that are followed.
+    /// Returns all objects of a kind as JSON strings, masked and slimmed like watched objects.
     pub(crate) async fn list_other(&self, kind: &ApiKind) -> Result<Vec<String>, FetchError> {
         Ok(requests::list(&self.getter, kind, "").await?.objects)
     }
 
-    /// The object of a name in a namespace; `None` where there is none.
+    /// Returns the object with this namespace and name, or `None` if it does not exist.
     pub(crate) async fn fetch(
         &self,
         kind: &ApiKind,
@@ -61,7 +61,7 @@ impl KubeReader {
         }))))
     }
 
-    /// The namespaces that have an object of a name.
+    /// Returns the namespaces that contain an object with this name.
     pub(crate) async fn namespaces_with(
         &self,
         kind: &ApiKind,

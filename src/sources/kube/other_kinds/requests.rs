@@ -1,4 +1,4 @@
-//! Lists and watches of a kind whose schema is unknown, as JSON.
+//! JSON list and watch requests for kinds whose schema is unknown.
 
 use serde::Deserialize;
 use serde_json::{Value, value::RawValue};
@@ -12,18 +12,18 @@ use crate::{
     },
 };
 
-/// Objects on a page.
+/// Number of objects per page.
 const PAGE: usize = 250;
 const METADATA: &str =
     "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 const METADATA_LIST: &str =
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
-/// How much is kept of one kind.
+/// The maximum amount of data kept for one kind.
 #[derive(Clone, Copy)]
 pub(super) struct Limit {
     objects: usize,
-    /// Of JSON, after slimming.
+    /// Bytes of JSON, after slimming.
     bytes: usize,
 }
 
@@ -50,7 +50,7 @@ impl Limit {
     }
 }
 
-/// Why there is no list.
+/// An error while listing a kind.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ListError {
     #[error("its list is too large")]
@@ -69,12 +69,12 @@ struct Page<'a> {
 
 /// All objects of a kind, slimmed.
 pub(super) struct List {
-    /// Each as JSON text, which takes a fraction of the room of its tree.
+    /// The objects as JSON text, which takes far less memory than a parsed tree.
     pub objects: Vec<String>,
     pub version: String,
 }
 
-/// The `Accept` header for one object, or for a watch.
+/// Returns the `Accept` header for a single object or a watch.
 pub(super) fn accept(kind: &ApiKind) -> &'static str {
     if selection::is_metadata_only(kind) {
         METADATA
@@ -126,7 +126,7 @@ pub(super) async fn list(getter: &Getter, kind: &ApiKind, query: &str) -> Result
     }
 }
 
-/// The path of a watch that goes on from a version.
+/// Returns the path of a watch that resumes from `version`.
 pub(super) fn watch_path(kind: &ApiKind, version: &str, seconds: u64) -> String {
     format!(
         "{}?watch=1&allowWatchBookmarks=true&resourceVersion={}&timeoutSeconds={seconds}{}",

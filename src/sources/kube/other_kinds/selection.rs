@@ -1,4 +1,4 @@
-//! Which of the kinds that discovery knows are followed.
+//! Selects the discovered kinds to watch.
 
 use crate::domain::{ApiKind, Kind, ReadState};
 
@@ -13,10 +13,11 @@ const ESSENTIAL: [&str; 7] = [
     "virtualmachineinstancetypes.instancetype.kubevirt.io",
 ];
 
-/// Velero's records of copied volumes. They prove a backup, and have no status subresource.
+/// Velero's records of copied volumes. They are evidence of a backup and have no status
+/// subresource.
 const BACKUP_RECORDS: [&str; 2] = ["datauploads.velero.io", "podvolumebackups.velero.io"];
 
-/// Kubernetes' own groups, beside those without a dot.
+/// Built-in Kubernetes API groups, in addition to those without a dot.
 const BUILT_IN: [&str; 17] = [
     "admissionregistration.k8s.io",
     "apiextensions.k8s.io",
@@ -80,26 +81,28 @@ pub(super) fn is_essential(kind: &ApiKind) -> bool {
     is_among(kind, &ESSENTIAL)
 }
 
-/// Whether its objects record that Velero copied a volume. There is one per volume and Backup.
+/// Whether the kind's objects record that Velero copied a volume. There is one per volume and
+/// Backup.
 pub(super) fn is_backup_record(kind: &ApiKind) -> bool {
     is_among(kind, &BACKUP_RECORDS)
 }
 
-/// Whether nothing but the metadata of its objects is read.
+/// Whether only the metadata of the kind's objects is read.
 pub(super) fn is_metadata_only(kind: &ApiKind) -> bool {
     &*kind.name == "ServiceAccount" || is_among(kind, &CREDENTIALS)
 }
 
-/// The query that leaves out objects which are only copies; empty, or it begins with `&`.
+/// Returns the query that excludes objects which are only copies. It is empty or begins with `&`.
 pub(super) fn filter(kind: &ApiKind) -> &'static str {
     match &*kind.name {
-        // OLM copies each into every namespace that its operator watches
+        // OLM copies each CSV into every namespace that its operator watches.
         "ClusterServiceVersion" => "&labelSelector=%21olm.copiedFrom",
         _ => "",
     }
 }
 
-/// [`ReadState::Loading`] for a kind that is to be followed here, else why not.
+/// Returns [`ReadState::Loading`] for a kind that this module should watch, or else the reason why
+/// not.
 pub(super) fn first_state(kind: &ApiKind) -> ReadState {
     let why = if Kind::parse(&kind.name).is_some() {
         return ReadState::Core;
@@ -108,9 +111,9 @@ pub(super) fn first_state(kind: &ApiKind) -> ReadState {
     } else if is_essential(kind) || is_backup_record(kind) {
         return ReadState::Loading;
     } else if is_among(kind, &CREDENTIALS) {
-        "it may hold secrets"
+        "it may contain secrets"
     } else if is_among(kind, &BULKY) {
-        "its objects are large or many"
+        "its objects are large or numerous"
     } else if !kind.group.contains('.') || is_among(kind, &BUILT_IN) {
         "diagnosis does not use it"
     } else if !kind.has_status {

@@ -1,4 +1,4 @@
-//! What is kept of an object whose schema is unknown: no secrets, and nothing large.
+//! Removes secrets and large fields from objects whose schema is unknown.
 
 use serde_json::Value;
 
@@ -8,7 +8,7 @@ use crate::{
     sources::mask::{mask_by_field_name, tidy},
 };
 
-/// Bytes of JSON that are kept of `spec`, and of `status` beside its conditions.
+/// Maximum bytes of JSON kept for `spec`, and for `status` not counting its conditions.
 const LARGEST_PART: usize = 8 << 10;
 /// Fields that are of no use to diagnosis, at any depth: certificates, and Helm values as text.
 const UNUSED: [&str; 3] = ["caBundle", "valuesContent", "openAPIV3Schema"];
@@ -17,9 +17,9 @@ const UNUSED: [&str; 3] = ["caBundle", "valuesContent", "openAPIV3Schema"];
 const RECORD_SPEC: [&str; 4] = ["pod", "volume", "sourceNamespace", "sourcePVC"];
 const RECORD_STATUS: [&str; 3] = ["phase", "message", "completionTimestamp"];
 
-/// Masks what may be a secret in an object of any kind.
+/// Masks possible secrets in an object of any kind.
 pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Value) {
-    // the items of a list, and partial objects, do not say what they are
+    // List items and partial objects do not carry their own kind.
     if let Some(fields) = object.as_object_mut() {
         if selection::is_metadata_only(kind) {
             fields.retain(|name, _| name == "metadata");
@@ -31,7 +31,7 @@ pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Val
     mask_by_field_name(object);
 }
 
-/// Makes an object fit to be kept.
+/// Prepares an object for storage: drops unused and large fields and masks secrets.
 pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
     drop_unused(object);
     if selection::is_backup_record(kind) {
@@ -39,7 +39,7 @@ pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
         keep_only(object.get_mut("status"), &RECORD_STATUS);
     }
     if let Some(spec) = object.get_mut("spec").and_then(Value::as_object_mut) {
-        // Helm values hold anything under any name
+        // Helm values can contain anything under any name.
         spec.shift_remove("values");
     }
     for part in ["spec", "status"] {
@@ -67,7 +67,8 @@ fn drop_unused(value: &mut Value) {
     }
 }
 
-/// Drops the largest fields until the rest is small enough. What tells of health always stays.
+/// Drops the largest fields until the rest is small enough. Always keeps `conditions` and
+/// `message`, which describe health.
 fn shrink(part: &mut Value) {
     let Some(fields) = part.as_object_mut() else {
         return;

@@ -1,4 +1,4 @@
-//! Claims and volumes.
+//! Translates PVCs and PVs.
 
 use super::{Translator, meta::conditions, moment, wire};
 use crate::domain::{Backend, Claim, ClaimSource, Key, Volume};

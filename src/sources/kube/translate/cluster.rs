@@ -1,4 +1,4 @@
-//! Namespaces, quotas, limit ranges, names of configuration objects.
+//! Translates namespaces, quotas, limit ranges, and the names of ConfigMaps and Secrets.
 
 use super::{Translator, meta::conditions, wire};
 use crate::domain::{ConfigObject, Extra, LimitItem, LimitRange, Namespace, Quota};
@@ -46,7 +46,7 @@ impl Translator {
         }
     }
 
-    /// A ConfigMap or Secret of which only metadata came.
+    /// Translates a ConfigMap or Secret for which only metadata was received.
     pub(crate) fn config_object(&mut self, wire: wire::Partial) -> ConfigObject {
         ConfigObject {
             meta: self.meta(wire.metadata),
@@ -54,7 +54,8 @@ impl Translator {
         }
     }
 
-    /// A ConfigMap or Secret from a dump: its keys, and no value but a Velero resource policy.
+    /// Translates a ConfigMap or Secret from a dump. Keeps the keys and drops all values except a
+    /// Velero resource policy.
     pub(crate) fn keyed_object(&mut self, wire: wire::Keyed) -> ConfigObject {
         let keys = wire
             .data

@@ -1,9 +1,9 @@
-//! Events of both API groups.
+//! Translates events of both API groups.
 
 use super::{Translator, moment, wire};
 use crate::domain::{Event, Key, Time};
 
-/// What client-go writes before the newest message of several that are alike.
+/// The prefix that client-go adds to the latest message when it combines similar events.
 const COMBINED: &str = "(combined from similar events): ";
 
 impl Translator {
@@ -91,7 +91,7 @@ impl Translator {
     }
 }
 
-/// The times an event carries; which of them are set depends on who wrote it.
+/// The timestamps of an event. Which of them are set depends on the reporter.
 struct EventTimes {
     first: Option<Time>,
     last: Option<Time>,

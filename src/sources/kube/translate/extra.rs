@@ -125,7 +125,7 @@ mod tests {
         assert!(!annotations.has(Extra::DnsPolicy.key()));
     }
 
-    /// The field numbers are held against the API's own.
+    /// Checks the field numbers against the API's own protobuf types.
     #[test]
     fn protobuf_gives_the_same_fields() {
         use k8s_pb::api::{core::v1 as core, networking::v1 as net};

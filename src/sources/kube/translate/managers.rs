@@ -1,4 +1,4 @@
-//! Who last wrote the replicas and the pod template of a workload, from `managedFields`.
+//! Finds the last writer of a workload's replicas and pod template in `managedFields`.
 
 use serde::{Deserialize, de::IgnoredAny};
 
@@ -36,7 +36,8 @@ impl Translator {
             .collect();
         let last = |owns: fn(&SpecFields) -> bool| {
             let owners = owners.iter().filter(|(_, fields)| owns(fields));
-            // a write to the scale subresource has no time; it takes the field from all who had it before
+            // A write to the scale subresource has no timestamp, and takes the field from all
+            // previous managers.
             let last = owners.max_by_key(|(entry, _)| moment(entry.time).unwrap_or(Time::MAX));
             last.map_or_else(String::new, |(entry, _)| {
                 let time = moment(entry.time).map(|time| time.as_second().to_string());

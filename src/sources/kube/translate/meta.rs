@@ -1,4 +1,4 @@
-//! Metadata, owners, selectors, conditions.
+//! Translates metadata, owners, selectors and conditions.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use crate::domain::{
     Truth,
 };
 
-/// Annotations longer than this are not kept: they are for machines.
+/// Annotations longer than this are dropped: they are not meant for people to read.
 const LONGEST_ANNOTATION: usize = 1024;
-/// Annotations that only machines read: what was applied, and what the network gave each single pod.
+/// Annotations that only programs read: the last applied configuration and per-pod network state.
 const FOR_MACHINES: [&str; 6] = [
     "kubectl.kubernetes.io/last-applied-configuration",
     "k8s.ovn.org/pod-networks",
@@ -25,13 +25,13 @@ impl Translator {
         self.meta_with(wire, Extras::new())
     }
 
-    /// Metadata that also holds fields of the spec under reserved keys.
+    /// Translates metadata and stores spec fields under reserved keys.
     pub(crate) fn meta_with(&mut self, wire: Option<wire::ObjectMeta>, extras: Extras) -> Meta {
         let wire = wire.unwrap_or_default();
         Meta {
             key: Key {
                 namespace: self.text(&wire.namespace),
-                // owners, endpoints, events and usage name it too
+                // Interned, because owners, endpoints, events and usage refer to the name too.
                 name: self.text(&wire.name),
             },
             uid: Text::from(wire.uid.as_str()),
@@ -126,7 +126,7 @@ impl Translator {
     }
 }
 
-/// Translates a list of conditions of any of the API's equal-looking types.
+/// Translates a list of conditions of any of the API's structurally identical types.
 macro_rules! conditions {
     ($translator:expr, $list:expr) => {
         $list

@@ -1,4 +1,5 @@
-//! From the wire to the domain: shares strings and templates, keeps nothing that is not read.
+//! Translates wire types to domain types. Shares strings and templates, and drops fields that are
+//! never read.
 
 mod claim;
 mod cluster;
@@ -31,7 +32,7 @@ use crate::domain::{
     self, Container, Interner, Labels, Owner, PodSpec, ResourceList, Said, Shared, Text, Which,
 };
 
-/// Translates objects of one source; keeps what they share.
+/// Translates the objects of one source and interns the values that they share.
 #[derive(Debug, Default)]
 pub(crate) struct Translator {
     strings: Interner,
@@ -45,12 +46,13 @@ pub(crate) struct Translator {
 }
 
 impl Translator {
-    /// The shared form of a text.
+    /// Interns a string.
     pub(crate) fn text(&mut self, text: &str) -> Text {
         self.strings.text(text)
     }
 
-    /// The shared name of a kind, with its group where another group has a kind of that name.
+    /// Returns the interned name of a kind, qualified with its group if another group has a kind of
+    /// that name.
     pub(crate) fn kind(&mut self, kind: &str, api_version: &str) -> Text {
         self.text(&domain::kind_name(kind, domain::group_of(api_version)))
     }
@@ -67,7 +69,7 @@ impl Translator {
         self.shared_pairs(pairs)
     }
 
-    /// The shared form of pairs: the pods of one template carry the same.
+    /// Interns key-value pairs. All pods of one template have the same ones.
     fn shared_pairs(&mut self, pairs: Vec<(Text, Text)>) -> Labels {
         let labels = Labels::new(pairs);
         self.labels
@@ -84,15 +86,15 @@ impl Translator {
         self.amounts.get_or_insert_with(&list, Clone::clone).clone()
     }
 
-    /// The shared form of a template.
+    /// Interns a pod template.
     pub(crate) fn template(&mut self, spec: PodSpec) -> Arc<PodSpec> {
         let mut spec = spec;
         spec.volumes.shrink_to_fit();
         one_of(&mut self.templates, spec)
     }
 
-    /// The shared form of a container: those of a template and of its pods are mostly the same, though
-    /// the server adds to the pods' other parts.
+    /// Interns a container. A template and its pods usually have equal containers, even though the
+    /// server adds to other parts of the pod spec.
     fn shared_container(&mut self, container: Container) -> Arc<Container> {
         let mut container = container;
         container.mounts.shrink_to_fit();
@@ -100,7 +102,8 @@ impl Translator {
         one_of(&mut self.containers, container)
     }
 
-    /// Forgets what no object uses any more; to be called now and then on a long-lived source.
+    /// Frees interned values that no object uses any more. Call this periodically on a long-lived
+    /// source.
     pub(crate) fn sweep(&mut self) {
         self.templates
             .retain(|template| Arc::strong_count(template) > 1);
@@ -115,7 +118,7 @@ impl Translator {
     }
 }
 
-/// The one that is held of all equal ones.
+/// Returns the shared instance equal to `new`, inserting it if there is none.
 fn one_of<T: Eq + Hash>(held: &mut HashSet<Arc<T>>, new: T) -> Arc<T> {
     if let Some(held) = held.get(&new) {
         return held.clone();
@@ -125,20 +128,22 @@ fn one_of<T: Eq + Hash>(held: &mut HashSet<Arc<T>>, new: T) -> Arc<T> {
     new
 }
 
-/// A translator that all kinds of one cluster share: a template of a Deployment is that of its
-/// ReplicaSet and of their pods. It is held for one object at a time and never across a wait.
+/// A translator shared by all kinds of one cluster, because a Deployment, its ReplicaSet and their
+/// pods have the same template. The lock is held for one object at a time and never across an
+/// `await`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedTranslator(Arc<Mutex<Translator>>);
 
 impl SharedTranslator {
-    /// Does something with it.
+    /// Locks the translator and runs `work` on it.
     pub(crate) fn with<T>(&self, work: impl FnOnce(&mut Translator) -> T) -> T {
-        // what a panic of another task left behind is whole: entries are put in one by one
+        // A poisoned lock is safe to use: entries are inserted one at a time, so a panic leaves the
+        // state consistent.
         work(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-/// The moment of an optional wire time.
+/// Converts an optional wire timestamp.
 pub(crate) fn moment(time: Option<wire::Time>) -> Option<domain::Time> {
     time.and_then(wire::Time::moment)
 }

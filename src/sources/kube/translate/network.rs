@@ -1,4 +1,4 @@
-//! Services, ingresses, network policies, endpoints.
+//! Translates Services, Ingresses, NetworkPolicies and EndpointSlices.
 
 use super::{Translator, wire};
 use crate::domain::{
@@ -156,7 +156,7 @@ impl Translator {
     pub(crate) fn endpoint_slice(&mut self, wire: wire::EndpointSlice) -> EndpointSlice {
         let mut endpoints = List::with_capacity(wire.endpoints.len());
         for endpoint in &wire.endpoints {
-            // an absent condition means ready
+            // A missing condition means ready.
             let ready = endpoint
                 .conditions
                 .as_ref()

@@ -1,4 +1,4 @@
-//! Nodes.
+//! Translates nodes.
 
 use super::{Translator, meta::conditions, moment, wire};
 use crate::domain::{Node, Taint};

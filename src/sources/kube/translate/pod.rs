@@ -1,4 +1,4 @@
-//! Pods and the states of their containers.
+//! Translates pods and their container states.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ impl Translator {
         self.pod_with(wire, spec, extras, &node)
     }
 
-    /// A pod whose spec is known already; `node` is empty where it has none.
+    /// Translates a pod whose spec is already translated. `node` is empty for an unscheduled pod.
     pub(crate) fn pod_with(
         &mut self,
         wire: wire::Pod,
