@@ -1,4 +1,4 @@
-//! `redbutton capture`: the live cluster as files that `--dump` opens again.
+//! `redbutton capture`: saves the live cluster as files that `--dump` can open.
 
 use std::{
     collections::BTreeMap,
@@ -28,22 +28,22 @@ use crate::{
 /// Options of `capture`.
 #[derive(Debug, Args)]
 pub struct CaptureArgs {
-    /// Folder to write into; it must not hold a capture already
+    /// Directory to write to; it must not already contain a capture
     dir: PathBuf,
 }
 
-/// Rounds of surveys, each after the logs that the one before wanted.
+/// Maximum number of scans. Each scan uses the logs that the previous one requested.
 const ROUNDS: usize = 3;
 
 /// Runs the command.
 pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     if ctx.globals.dump.is_some() {
-        complain!("redbutton: capture reads a live cluster; --dump is one already");
+        complain!("redbutton: capture reads a live cluster; it cannot be used with --dump");
         return Exit::Usage;
     }
     if args.dir.join("objects").exists() {
         complain!(
-            "redbutton: {}: there is a capture already",
+            "redbutton: {}: already contains a capture",
             args.dir.display()
         );
         return Exit::Usage;
@@ -81,7 +81,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         }
     };
     say!(
-        "{}: {kinds} kinds, {logs} logs of what is unhealthy; Secrets and ConfigMaps by their keys only. Logs are as the programs wrote them: look through them before you hand this on.",
+        "{}: {kinds} kinds, {logs} logs of unhealthy objects; only the keys of Secrets and ConfigMaps. Logs are not redacted: review them before you share this capture.",
         dir.display(),
     );
     if missing == 0 {
@@ -91,14 +91,14 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     }
 }
 
-/// Why a back end could not be read at all.
+/// Returns the reason why a backend could not be read at all.
 fn unreached(scene: &Scene, source: &SourceId) -> Option<Text> {
     let status = scene.inventory.sources.get(source)?;
     match &status.state {
         SourceState::Refused { why, .. } | SourceState::Unreachable { why, .. } => {
             Some(why.clone())
         }
-        SourceState::Connecting => Some("no answer".into()),
+        SourceState::Connecting => Some("no response".into()),
         _ => None,
     }
 }
@@ -125,7 +125,8 @@ async fn read_logs(scene: &mut Scene, books: &Runbooks, ctx: &Ctx) {
     }
 }
 
-/// Writes the objects of each kind; says how many kinds, and how many could not be read.
+/// Writes the objects of each kind. Returns the number of kinds written and the number that could
+/// not be read.
 async fn write_objects(
     dir: &Path,
     scene: &Scene,
@@ -154,7 +155,7 @@ async fn write_objects(
                 kinds += 1;
             }
             Err(why) => {
-                complain!("redbutton: {} left out: {why}", kind.plural_group());
+                complain!("redbutton: {} skipped: {why}", kind.plural_group());
                 missing += 1;
             }
         }
@@ -162,7 +163,7 @@ async fn write_objects(
     Ok((kinds, missing))
 }
 
-/// The same for the other kinds that are followed. Those that are forbidden are not missed.
+/// Like `write_objects`, for the other watched kinds. Forbidden kinds do not count as missing.
 async fn write_other_kinds(
     dir: &Path,
     scene: &Scene,
@@ -199,7 +200,7 @@ async fn write_other_kinds(
                 kinds += 1;
             }
             Err(why) => {
-                complain!("redbutton: {} left out: {why}", kind.name);
+                complain!("redbutton: {} skipped: {why}", kind.name);
                 missing += 1;
             }
         }
@@ -207,7 +208,8 @@ async fn write_other_kinds(
     Ok((kinds, missing))
 }
 
-/// What the APIs of Argo CD tell, by their names, and how much of that could not be read.
+/// Reads the applications from each Argo CD API. Returns them by instance name, with the number of
+/// failed reads.
 async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
     let (mut told, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
     for one in &ctx.config.argocd {
@@ -224,7 +226,7 @@ async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>
             match answer {
                 Ok(app) => told.entry(one.name.as_str().into()).or_default().push(app),
                 Err(why) => {
-                    complain!("redbutton: left out of Argo CD {}: {why}", one.name);
+                    complain!("redbutton: skipped data of Argo CD {}: {why}", one.name);
                     unread += 1;
                 }
             }
@@ -233,7 +235,8 @@ async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>
     (told, unread)
 }
 
-/// Writes what is no object: usage, Argo CD, Proxmox VE, probes, and what the cluster is.
+/// Writes everything other than objects: usage, Argo CD, Proxmox VE, probes and the cluster's
+/// identity.
 async fn write_beside(
     dir: &Path,
     scene: &Scene,
@@ -261,7 +264,7 @@ async fn write_beside(
     }
 }
 
-/// Writes the logs that were read; says how many.
+/// Writes the logs that were read and returns their number.
 fn write_logs(dir: &Path, scene: &Scene) -> Result<usize, Unwritten> {
     let mut logs = 0;
     for (key, text) in scene.logs.iter() {
@@ -281,7 +284,7 @@ fn write_logs(dir: &Path, scene: &Scene) -> Result<usize, Unwritten> {
     Ok(logs)
 }
 
-/// A file that only its owner may read: a capture tells much.
+/// Writes a file that only its owner can read, because a capture contains sensitive data.
 fn private(file: PathBuf, text: &str) -> Result<(), Unwritten> {
     use io::Write;
     let write = || {

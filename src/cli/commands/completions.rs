@@ -7,7 +7,7 @@ use crate::cli::{Cli, Exit};
 /// Print shell completions.
 #[derive(Debug, Args)]
 pub struct Completions {
-    /// Shell
+    /// Shell to generate completions for
     #[arg(value_enum)]
     shell: clap_complete::Shell,
 }

@@ -12,18 +12,18 @@ use crate::{
     tui::{Ground, Keymap, Theme},
 };
 
-/// Write, check and find the configuration file.
+/// Create, check and locate the configuration file.
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
     /// Write a configuration with every option commented out
     Init {
-        /// Replace a file that is there
+        /// Overwrite an existing file
         #[arg(long)]
         force: bool,
     },
     /// Check the configuration, the profile and the runbooks
     Check,
-    /// Print where the configuration is
+    /// Print the path of the configuration file
     Path,
     /// Print the JSON schema of the configuration
     Schema,
@@ -68,14 +68,14 @@ fn init(path: &Path, force: bool) -> Exit {
     {
         Ok(()) => {
             say!(
-                "{} written: every option is in it, commented out",
+                "{} written: it lists every option, commented out",
                 path.display()
             );
             Exit::Healthy
         }
         Err(why) if why.kind() == std::io::ErrorKind::AlreadyExists => {
             complain!(
-                "redbutton: {} is there already; use --force to replace it",
+                "redbutton: {} already exists; use --force to replace it",
                 path.display()
             );
             Exit::Config
@@ -101,7 +101,7 @@ fn check(path: &Path, globals: &Globals) -> Exit {
 fn check_file(path: &Path, globals: &Globals) -> Exit {
     if !path.exists() && globals.config.is_none() {
         say!(
-            "{}: not there; everything has its default (write one with `redbutton config init`)",
+            "{}: not found; using the defaults (create it with `redbutton config init`)",
             path.display()
         );
         return Exit::Healthy;
@@ -123,13 +123,13 @@ fn check_file(path: &Path, globals: &Globals) -> Exit {
     }
     say!("{}: ok{}", path.display(), summary(&config));
     for action in Keymap::new(&config.keys).iter().flat_map(Keymap::keyless) {
-        say!("`{action}` has no key any more: its own was given to another action under [keys]");
+        say!("`{action}` has no key: its default key is bound to another action under [keys]");
     }
     Exit::Healthy
 }
 
-/// What the file's own form does not tell: names of profiles, themes and keys that are not there. Each
-/// with the text to look for in the file.
+/// Finds errors that parsing does not catch: unknown profiles, themes and keys. Each error comes
+/// with the text to search for in the file.
 fn faults(config: &Config) -> Vec<(String, String)> {
     let mut found = Vec::new();
     let quoted = |text: &str| format!("\"{text}\"");
@@ -138,7 +138,7 @@ fn faults(config: &Config) -> Vec<(String, String)> {
         match config::profile(name) {
             Ok(profile) => {
                 for id in policy::unknown_rules(profile.policy.off.iter()) {
-                    let why = format!("the profile turns off `{id}`, and there is no such rule");
+                    let why = format!("the profile turns off `{id}`, but there is no such rule");
                     found.push((quoted(name), why));
                 }
             }
@@ -155,7 +155,7 @@ fn faults(config: &Config) -> Vec<(String, String)> {
     for id in policy::unknown_rules(suppressed) {
         found.push((
             quoted(id),
-            format!("there is no rule `{id}`; `redbutton policy` names them"),
+            format!("unknown rule `{id}`; `redbutton policy` lists the rules"),
         ));
     }
     if let Err(why) = Theme::named(&config.theme, &Paths::of_user().themes(), Ground::Dark) {
@@ -165,7 +165,7 @@ fn faults(config: &Config) -> Vec<(String, String)> {
         let named = config.keys.iter().find(|(action, key)| {
             Keymap::new(&[((*action).clone(), (*key).clone())].into()).is_err()
         });
-        // each may be right by itself and two of them the same
+        // each binding may be valid alone, while two of them conflict
         let needle = named.map_or_else(|| "[keys]".to_owned(), |(action, _)| action.clone());
         found.push((needle, why.to_string()));
     }

@@ -1,4 +1,4 @@
-//! `redbutton diagnose`: the cause of one object's fault, or every incident.
+//! `redbutton diagnose`: finds the cause of one object's problem, or lists all incidents.
 
 use clap::Args;
 use serde_json::json;
@@ -21,14 +21,15 @@ use crate::{
 /// Options of `diagnose`.
 #[derive(Debug, Args)]
 pub struct DiagnoseArgs {
-    /// What to look at: pvc/NAME, pod/NAME, deploy/NAME, app/NAME, vmi/NAME, node/NAME or kind/namespace/name; none: everything that is wrong
+    /// Object to diagnose: pvc/NAME, pod/NAME, deploy/NAME, app/NAME, vmi/NAME, node/NAME or
+    /// kind/namespace/name; if omitted, list all incidents
     subject: Option<String>,
-    /// Form of the answer
+    /// Output format
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
 }
 
-/// Logs are asked for in so many rounds: what one log says may lead to another.
+/// Maximum number of diagnosis rounds. One log may point to another, which the next round reads.
 const ROUNDS: usize = 3;
 /// Maximum pieces of evidence per cause in Markdown.
 const MAX_EVIDENCE: usize = 8;
@@ -78,7 +79,7 @@ async fn one(
         Err(exit) => return exit,
     };
     let Some(mut answer) = diagnosed(ctx, scene, books, &object).await else {
-        complain!("redbutton: {object} is not known");
+        complain!("redbutton: {object} not found");
         return Exit::Unreadable;
     };
     super::journal::remember(&super::journal::past(ctx), &mut answer, None, ctx.now());
@@ -94,7 +95,7 @@ async fn one(
     }
 }
 
-/// Diagnoses one object, with the logs read that help to tell why.
+/// Diagnoses one object, fetching the logs that the diagnosis requests.
 async fn diagnosed(
     ctx: &Ctx,
     scene: &mut Scene,
@@ -118,7 +119,7 @@ fn print_json(value: &impl serde::Serialize) {
     }
 }
 
-/// Everything that is wrong, with the logs read that help to tell why.
+/// Scans the cluster for incidents, fetching the logs that the scan requests.
 pub async fn surveyed(ctx: &Ctx, scene: &mut Scene, books: &Runbooks) -> Survey {
     let mut cache = incidents::Cache::default();
     let mut survey = cache.survey(&case(ctx, scene, books), &[]);
@@ -201,7 +202,7 @@ async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &R
     }
 }
 
-/// A diagnosis as JSON, with each cause's certainty beside its confidence.
+/// Converts a diagnosis to JSON, adding each cause's certainty next to its confidence.
 fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
     let mut value = json!(diagnosis);
     let causes = value
@@ -215,7 +216,7 @@ fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
     value
 }
 
-/// An incident as JSON.
+/// Converts an incident to JSON.
 pub fn incident_json(one: &Incident) -> serde_json::Value {
     let held: Vec<_> = one
         .holds_up
@@ -267,7 +268,7 @@ fn mark(result: CheckResult) -> &'static str {
     }
 }
 
-/// The prefix of a cause: its rank, or `Note:` if there is no fault.
+/// Returns the prefix of a cause: its rank, or `Note:` if there is no fault.
 fn prefix(answer: &Diagnosis, nth: usize) -> String {
     if answer.fault {
         format!("{}.", nth + 1)
@@ -276,7 +277,7 @@ fn prefix(answer: &Diagnosis, nth: usize) -> String {
     }
 }
 
-/// A diagnosis as plain text.
+/// Formats a diagnosis as plain text.
 fn text(answer: &Diagnosis) -> String {
     let clean = crate::tui::clean;
     let mut out = format!("{}  {}\n", answer.subject.short(), clean(&answer.state));
@@ -326,7 +327,7 @@ fn text(answer: &Diagnosis) -> String {
     out
 }
 
-/// A diagnosis as Markdown.
+/// Formats a diagnosis as Markdown.
 fn markdown(answer: &Diagnosis) -> String {
     let clean = |text: &str| crate::tui::clean(text).replace('`', "'");
     let mut out = format!(

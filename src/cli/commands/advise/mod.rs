@@ -1,5 +1,5 @@
-//! `redbutton advise`: which storage, where to run, which way in; by questions, or by what the cluster
-//! knows of an object.
+//! `redbutton advise`: recommends storage, scheduling or ingress, from the user's answers or from
+//! an existing object.
 
 mod print;
 mod prompt;
@@ -21,34 +21,34 @@ use crate::{
 /// Options of `advise`.
 #[derive(Debug, Args)]
 pub struct AdviseArgs {
-    /// What is to be decided
+    /// Topic to get advice on
     #[arg(value_parser = ["storage", "scheduling", "ingress"])]
     decision: String,
-    /// An object to judge by what the cluster knows of it: pvc/NS/NAME for storage, deploy/NS/NAME or
-    /// sts/NS/NAME for scheduling, svc/NS/NAME for ingress; none: questions are asked
+    /// Existing object to assess: pvc/NS/NAME for storage, deploy/NS/NAME or sts/NS/NAME for
+    /// scheduling, svc/NS/NAME for ingress; if omitted, you are asked questions
     subject: Option<String>,
-    /// Answers a question beforehand, as `shared=yes`
+    /// Answer a question in advance, for example `shared=yes`
     #[arg(long, value_name = "QUESTION=ANSWER")]
     answer: Vec<String>,
-    /// Name in the manifest
+    /// Name to use in the manifest
     #[arg(long, default_value = "my-app")]
     name: String,
-    /// Form of the answer
+    /// Output format
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Form {
-    /// For people
+    /// Human-readable text
     Text,
-    /// For programs
+    /// Machine-readable JSON
     Json,
-    /// The manifest alone, to commit
+    /// Only the manifest, ready to commit
     Yaml,
 }
 
-/// The advice, and how one came to it.
+/// The advice and the answers that led to it.
 struct Advice<'a> {
     tree: &'a Tree,
     way: Vec<(&'a Question, &'a str)>,
@@ -56,7 +56,7 @@ struct Advice<'a> {
     outcome: &'a Outcome,
     title: String,
     manifest: String,
-    /// What has to be filled in by hand.
+    /// Values that the user must fill in.
     open: Vec<String>,
     object: Option<ObjectRef>,
     verdict: Option<Verdict>,
@@ -111,7 +111,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     let Some(object) = judged(&tree, inventory, &found) else {
         let kinds = tree.about.join(" or ");
         complain!(
-            "redbutton: {} is judged for a {kinds}, not for {}",
+            "redbutton: {} applies to a {kinds}, not to {}",
             tree.title,
             found.short()
         );
@@ -125,7 +125,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     advise(args, ctx, &tree, inventory, answers, &target)
 }
 
-/// The answers of the command line.
+/// Parses the answers given on the command line.
 fn given(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, String> {
     let questions = || {
         let all = tree.question.iter().map(|question| question.id.as_str());
@@ -134,11 +134,11 @@ fn given(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, St
     let each = answers.iter().map(|text| {
         let (question, answer) = text
             .split_once('=')
-            .ok_or_else(|| format!("`{text}`: expected QUESTION=ANSWER, as shared=yes"))?;
+            .ok_or_else(|| format!("`{text}`: expected QUESTION=ANSWER, such as shared=yes"))?;
         match tree.question(question) {
             Some(_) => Ok((question.to_owned(), answer.to_owned())),
             None => Err(format!(
-                "no question `{question}`; there are: {}",
+                "unknown question `{question}`; expected one of: {}",
                 questions()
             )),
         }
@@ -157,7 +157,7 @@ fn advise(
     let mut facts = BTreeMap::new();
     if let Some(object) = &target.object {
         facts = known(tree, inventory, &ctx.profile, object);
-        // what was answered on the command line is not for the cluster to say
+        // answers from the command line take precedence over those derived from the cluster
         facts.retain(|question, _| !answers.contains_key(question));
         let by_itself = facts
             .iter()
@@ -167,7 +167,7 @@ fn advise(
     let outcome = loop {
         let (question, why) = match walk(tree, &answers).1 {
             Some(Step::End(outcome)) => break outcome,
-            Some(Step::Wrong(question, given)) => (question, format!("`{given}` is no answer. ")),
+            Some(Step::Wrong(question, given)) => (question, format!("`{given}` is not a valid answer. ")),
             Some(Step::Ask(question)) => match prompt::question(question) {
                 Some(answer) => {
                     answers.insert(question.id.clone(), answer);
@@ -189,7 +189,7 @@ fn advise(
     let judge = |object| verdict(tree, inventory, &ctx.profile, object, outcome);
     let verdict = target.object.as_ref().and_then(judge);
     let mut target = target.clone();
-    // the class of a claim stays: what follows the advice is another claim beside it
+    // the StorageClass of a PVC is immutable, so following the advice takes a second PVC
     if matches!(target.object, Some(Object::Claim(_))) && !follows(verdict.as_ref()) {
         target.name.push_str("-new");
     }
@@ -220,7 +220,7 @@ fn advise(
     }
 }
 
-/// Where there is nothing to judge, nothing speaks against it.
+/// Whether the object follows the advice. True if there is no object to assess.
 fn follows(verdict: Option<&Verdict>) -> bool {
     verdict.is_none_or(|verdict| verdict.follows)
 }

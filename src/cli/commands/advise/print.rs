@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use super::Advice;
 use crate::{cli::output::table::Grid, tui::clean};
 
-/// For people: how one came to it, the advice, whether it is followed, and the manifest.
+/// Formats the advice as text: the answers, the recommendation, whether it is followed, and the
+/// manifest.
 pub(super) fn text(advice: &Advice<'_>) -> String {
     let about = advice.object.as_ref();
     let about = about.map_or_else(String::new, |object| format!(" of {}", object.short()));
@@ -21,19 +22,19 @@ pub(super) fn text(advice: &Advice<'_>) -> String {
     out.push_str(&grid.text());
     let _ = writeln!(out, "\n→ {}", clean(&advice.title));
     let _ = writeln!(out, "  {}", advice.outcome.why);
-    let _ = writeln!(out, "  Right for {}.", advice.outcome.examples.join(", "));
+    let _ = writeln!(out, "  Suitable for {}.", advice.outcome.examples.join(", "));
     if let Some(verdict) = &advice.verdict {
         let mark = if verdict.follows { "●" } else { "▲" };
         let _ = writeln!(out, "\n{mark} {}", clean(&verdict.words));
     }
     let _ = write!(out, "\n{}\n", manifest(&advice.manifest));
     for line in &advice.open {
-        let _ = writeln!(out, "\nBefore you commit it, look at {}", clean(line));
+        let _ = writeln!(out, "\nBefore you commit it, check {}", clean(line));
     }
     out
 }
 
-/// A manifest with its lines kept, each of them harmless.
+/// Indents a manifest and sanitises each line, keeping the line breaks.
 fn manifest(text: &str) -> String {
     let lines: Vec<String> = text
         .lines()
@@ -42,7 +43,7 @@ fn manifest(text: &str) -> String {
     lines.join("\n")
 }
 
-/// For programs.
+/// Formats the advice as JSON.
 pub(super) fn json(advice: &Advice<'_>) -> Value {
     let answers = advice.way.iter().map(|(question, answer)| {
         let because = advice

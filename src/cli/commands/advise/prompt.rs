@@ -1,4 +1,5 @@
-//! A question in the terminal: answered by arrow keys and enter, or by the first letter of an answer.
+//! Interactive prompt. The user answers with the arrow keys and Enter, or with the first letter of
+//! an answer.
 
 use std::io::{IsTerminal, Write};
 
@@ -12,7 +13,7 @@ use crossterm::{
 
 use crate::insight::advise::Question;
 
-/// Gives the terminal back as it was, however the question ends.
+/// Leaves raw mode when dropped, however the prompt ends.
 struct Raw;
 
 impl Drop for Raw {
@@ -21,7 +22,7 @@ impl Drop for Raw {
     }
 }
 
-/// What a key does to the choice.
+/// The effect of a key press on the selection.
 #[derive(Debug, PartialEq, Eq)]
 enum Pressed {
     Moved(usize),
@@ -29,7 +30,7 @@ enum Pressed {
     GivenUp,
 }
 
-/// Asks; none where nobody is there, or the question was given up.
+/// Asks a question. Returns `None` if there is no terminal or the user cancels.
 pub(super) fn question(question: &Question) -> Option<String> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return None;
@@ -79,7 +80,7 @@ fn press(question: &Question, at: usize, key: KeyEvent) -> Pressed {
     }
 }
 
-/// The answers on one line, the chosen one marked.
+/// Draws the answers on one line and highlights the selected one.
 fn draw(question: &Question, at: usize) -> std::io::Result<()> {
     let mut out = std::io::stderr().lock();
     queue!(

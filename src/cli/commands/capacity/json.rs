@@ -1,4 +1,4 @@
-//! Capacity for programs: CPU in cores, memory and storage in bytes, shares with 1.0 as all.
+//! Capacity as JSON: CPU in cores, memory and storage in bytes, shares as fractions of 1.0.
 
 use serde_json::{Value, json};
 

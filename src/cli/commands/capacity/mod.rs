@@ -1,4 +1,5 @@
-//! `redbutton capacity`: what there is and what is asked for; what if more came, or a blade went.
+//! `redbutton capacity`: shows capacity and requests, and simulates new workloads or the loss of a
+//! node.
 
 mod json;
 mod print;
@@ -17,19 +18,21 @@ use crate::{
 /// Options of `capacity`.
 #[derive(Debug, Args)]
 pub struct CapacityArgs {
-    /// Would this fit: [N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE] [tolerate:TAINT],
-    /// as `3 x medium` or `2 x 4/8Gi truenas-nfs/20Gi`; quotas are those of --namespace
+    /// Check whether a workload fits: [N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE]
+    /// [tolerate:TAINT], for example `3 x medium` or `2 x 4/8Gi truenas-nfs/20Gi`; uses the quotas
+    /// of --namespace
     #[arg(long, value_name = "SPEC", conflicts_with = "lose")]
     what_if: Option<String>,
-    /// Would the pods of this node be scheduled elsewhere; exit code 0 they fit, 1 tight or not checked, 2 no
+    /// Check whether the pods of this node could be scheduled elsewhere; exit code 0 if they fit, 1
+    /// if tight or not checked, 2 if they do not fit
     #[arg(long, value_name = "NODE")]
     lose: Option<String>,
-    /// Form of the answer
+    /// Output format
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
 }
 
-/// Everything there is to say without a question.
+/// The capacity overview, shown when nothing is simulated.
 pub(crate) struct Stand {
     pub(super) blades: Vec<Blade>,
     pub(super) cluster: Cluster,
@@ -55,7 +58,7 @@ impl Stand {
         }
     }
 
-    /// The name that the profile gives a blade.
+    /// Returns the label that the profile gives a node.
     pub(super) fn label(&self, node: &str) -> String {
         let known = self.blades.iter().find(|blade| *blade.node == *node);
         known.map_or_else(|| node.to_owned(), |blade| blade.label.clone())
@@ -70,7 +73,7 @@ impl Stand {
                 limits.storage_critical,
             )
         });
-        // one full blade is a warning: the others may take what comes
+        // a single full node is only a warning: the other nodes may have room for new pods
         let blades = self
             .blades
             .iter()
@@ -147,7 +150,7 @@ fn lost(form: Form, ctx: &Ctx, scene: &Scene, name: &str) -> Exit {
     let Some(blade) = blades.iter().find(meant) else {
         let known: Vec<&str> = blades.iter().map(|blade| blade.label.as_str()).collect();
         complain!(
-            "redbutton: no blade {name} is known here, only {}",
+            "redbutton: unknown node {name}; known nodes: {}",
             known.join(", ")
         );
         return Exit::Unreadable;

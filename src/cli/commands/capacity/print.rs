@@ -1,4 +1,4 @@
-//! Capacity in words and tables.
+//! Capacity as text and tables.
 
 use std::{collections::BTreeMap, fmt::Write};
 
@@ -27,13 +27,13 @@ fn size(amount: Quantity) -> String {
     bytes(amount.value().unsigned_abs())
 }
 
-/// CPU, as `11.8/23.5 50%`.
+/// Formats CPU, such as `11.8/23.5 50%`.
 fn cores(share: &Share) -> String {
     let (asked, all) = (share.requested.as_f64(), share.allocatable.as_f64());
     format!("{asked:.1}/{all:.1} {:>3}", short(share.requested_share()))
 }
 
-/// Memory, as `87/125 Gi 69%`.
+/// Formats memory, such as `87/125 Gi 69%`.
 fn memory(share: &Share) -> String {
     let (asked, all) = (size(share.requested), size(share.allocatable));
     // one unit is enough for both
@@ -48,7 +48,7 @@ fn short(share: Option<f64>) -> String {
     percent(share).replace(' ', "")
 }
 
-/// Limits and usage, each as a share of what there is.
+/// Formats limits and usage, each as a share of the allocatable amount.
 fn others(share: &Share) -> [String; 2] {
     let limits = share.limited.share_of(share.allocatable);
     [
@@ -81,17 +81,17 @@ fn blade_row(
     ]
 }
 
-/// Blades and the sum of them.
+/// Returns the table of nodes, with a row for their total.
 pub(crate) fn blade_grid(stand: &Stand) -> Grid {
     let cluster = &stand.cluster;
     let mut grid = Grid::new(&[
         "",
-        "BLADE",
+        "NODE",
         ">LINK",
-        ">CPU ASKED",
+        ">CPU REQ",
         ">LIMIT",
         ">USED",
-        ">MEMORY ASKED",
+        ">MEMORY REQ",
         ">LIMIT",
         ">USED",
         ">PODS",
@@ -130,10 +130,10 @@ pub(crate) fn blade_grid(stand: &Stand) -> Grid {
 fn namespaces(stand: &Stand) -> Grid {
     let mut grid = Grid::new(&[
         "NAMESPACE",
-        ">CPU ASKED",
+        ">CPU REQ",
         ">LIMITS",
         ">USED",
-        ">MEMORY ASKED",
+        ">MEMORY REQ",
         ">LIMITS",
         ">USED",
         ">PODS",
@@ -164,10 +164,10 @@ fn namespaces(stand: &Stand) -> Grid {
     grid
 }
 
-/// Storage classes, how much of them is given away, and what waits for them.
+/// Returns the table of StorageClasses, with the space in use and the pending PVCs.
 pub(crate) fn class_grid(stand: &Stand) -> Grid {
     let mut grid = Grid::new(&[
-        "CLASS", "MODES", ">TAKEN", ">OF", ">SHARE", ">CLAIMS", ">PENDING",
+        "CLASS", "MODES", ">IN USE", ">OF", ">SHARE", ">PVCS", ">PENDING",
     ]);
     for one in &stand.classes {
         let (taken, all) = one
@@ -189,11 +189,11 @@ pub(crate) fn class_grid(stand: &Stand) -> Grid {
     grid
 }
 
-/// A line for the loss of each blade.
+/// Returns one line per node about the effect of losing it.
 pub(crate) fn loss_lines(stand: &Stand) -> Vec<(Level, String)> {
     let line = |forecast: &Forecast| {
         let (level, text) = match forecast.verdict() {
-            Verdict::Fits => (Level::Ok, "all that moves fits on the others".into()),
+            Verdict::Fits => (Level::Ok, "its pods fit on the other nodes".into()),
             Verdict::Unknown => (
                 Level::Off,
                 format!("not checked: {}", forecast.unchecked.join("; ")),
@@ -201,7 +201,7 @@ pub(crate) fn loss_lines(stand: &Stand) -> Vec<(Level, String)> {
             Verdict::Tight => (Level::Warning, tight(forecast)),
             Verdict::No => (
                 Level::Warning,
-                format!("no place for {}", forecast.loss.words()),
+                format!("cannot schedule {}", forecast.loss.words()),
             ),
         };
         (
@@ -212,7 +212,7 @@ pub(crate) fn loss_lines(stand: &Stand) -> Vec<(Level, String)> {
     stand.losses.iter().map(line).collect()
 }
 
-/// Why a loss is tight.
+/// Describes why the loss of a node is tight.
 fn tight(forecast: &Forecast) -> String {
     match forecast.preemptions.len() {
         0 => format!(
@@ -261,7 +261,7 @@ pub(super) fn stand(stand: &Stand, markdown: bool) -> String {
     out
 }
 
-/// What was asked about, as `3 x medium`.
+/// Describes the simulated workload, such as `3 x medium`.
 pub(super) fn wish_words(wish: &Wish) -> String {
     let mut words = format!("{} x {}", wish.count, wish.size);
     if let Some((class, amount)) = &wish.storage {
@@ -290,19 +290,19 @@ pub(super) fn answer(wish: &Wish, answer: &Answer, markdown: bool) -> String {
     }
     let _ = writeln!(
         out,
-        "{list}· each asks for {} CPU and {} of memory\n{list}· {}\n",
+        "{list}· each requests {} CPU and {} of memory\n{list}· {}\n",
         cpu,
         size(memory),
         not_modelled()
     );
     let mut grid = Grid::new(&[
         "",
-        "BLADE",
+        "NODE",
         ">REPLICAS",
         ">CPU NOW",
-        ">THEN",
+        ">AFTER",
         ">MEMORY NOW",
-        ">THEN",
+        ">AFTER",
         ">PODS",
     ]);
     let mut row =
@@ -350,13 +350,13 @@ pub(super) fn loss(
     let loss = &forecast.loss;
     let all = loss.moves.len() + loss.stranded.len();
     let mut out = match forecast.verdict() {
-        Verdict::Fits => format!("● lose {name}: all {all} pods that move fit on the others\n"),
+        Verdict::Fits => format!("● lose {name}: all {all} pods to reschedule fit on the other nodes\n"),
         Verdict::Unknown => format!(
             "○ lose {name}: unknown: there is room for {all} pods, but not everything could be checked\n"
         ),
         Verdict::Tight => format!("▲ lose {name}: {}\n", tight(forecast)),
         Verdict::No => format!(
-            "✖ lose {name}: no place for {} of {all} pods\n",
+            "✖ lose {name}: {} of {all} pods cannot be scheduled\n",
             loss.stranded.len()
         ),
     };
@@ -393,7 +393,7 @@ pub(super) fn loss(
     if !targets.is_empty() {
         let _ = writeln!(
             out,
-            "{} find a place: {}",
+            "{} can be rescheduled: {}",
             loss.moves.len(),
             targets.join(", ")
         );

@@ -1,4 +1,4 @@
-//! The back ends as a whole: reached or not, and what to do.
+//! Checks whether each backend is reachable, and suggests fixes.
 
 use super::checklist::Sheet;
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
     inventory::{Inventory, SourceId, SourceState},
 };
 
-/// Looks at each source that was followed, and at each probed endpoint.
+/// Checks each watched source and each probed endpoint.
 pub(super) fn look(inventory: &Inventory, now: Time, sheet: &mut Sheet) {
     let identity = &inventory.identity;
     if !identity.kubernetes.is_empty() {
@@ -40,25 +40,25 @@ pub(super) fn look(inventory: &Inventory, now: Time, sheet: &mut Sheet) {
     for probe in inventory.probes.iter() {
         let place = format!("{} ({})", probe.name, probe.target);
         let down = |why: &str| format!("{place}: {why}");
-        let way = "is the host up, and does a firewall or a missing route stand between?";
+        let way = "check that the host is up and that no firewall or missing route blocks it";
         let (silent, advice) = match probe.last().map(|result| &result.outcome) {
             Some(ProbeOutcome::Open(took)) => {
-                sheet.good(&format!("{place} answers in {took:.1} ms"));
+                sheet.good(&format!("{place} responds in {took:.1} ms"));
                 certificate(&place, probe.certificate_until, now, sheet);
                 continue;
             }
             None => {
-                sheet.note(&down("not tried yet"));
+                sheet.note(&down("not probed yet"));
                 continue;
             }
             Some(ProbeOutcome::Refused) => (
-                down("refused: the host is up, nothing listens there"),
-                "start the service there, or correct the port in [[probe]]",
+                down("connection refused: the host is up, but nothing listens on the port"),
+                "start the service, or correct the port in [[probe]]",
             ),
-            Some(ProbeOutcome::TimedOut) => (down("no answer in time"), way),
+            Some(ProbeOutcome::TimedOut) => (down("timed out"), way),
             Some(ProbeOutcome::NoName(why)) => (
                 down(why),
-                "correct its name in [[probe]], or look at the name servers of this machine",
+                "correct its name in [[probe]], or check the DNS servers of this computer",
             ),
             Some(ProbeOutcome::Failed(why)) => (down(why), way),
         };
@@ -66,7 +66,7 @@ pub(super) fn look(inventory: &Inventory, now: Time, sheet: &mut Sheet) {
     }
 }
 
-/// What a Proxmox VE that answers does not tell, and what to do about each.
+/// Reports the data that a reachable Proxmox VE does not return, with a fix for each gap.
 fn limits(name: &str, told: &PveState, sheet: &mut Sheet) {
     for right in &told.missing {
         let what = format!(
@@ -78,25 +78,25 @@ fn limits(name: &str, told: &PveState, sheet: &mut Sheet) {
     for gap in &told.gaps {
         sheet.poor(
             &format!("{name}: {gap}"),
-            "look at the host that is named; no right is missing for this",
+            "check the named host; this is not caused by a missing privilege",
         );
     }
 }
 
-/// Days before the end of a certificate from which on it is told.
+/// Number of days before a certificate expires at which the warning starts.
 const SOON: i64 = 21;
 
-/// Until when the certificate of an endpoint is valid, where it was asked for.
+/// Reports when an endpoint's certificate expires, if the probe checks it.
 fn certificate(place: &str, until: Option<Time>, now: Time, sheet: &mut Sheet) {
     let Some(until) = until else { return };
     let days = until.duration_since(now).as_hours() / 24;
     let date = until.strftime("%Y-%m-%d");
     if until < now {
-        let what = format!("{place}: its certificate ended on {date}");
+        let what = format!("{place}: its certificate expired on {date}");
         sheet.bad(Exit::Warnings, &what, "renew it");
     } else if days < SOON {
-        let what = format!("{place}: its certificate ends in {days} days, on {date}");
-        sheet.poor(&what, "renew it in time");
+        let what = format!("{place}: its certificate expires in {days} days, on {date}");
+        sheet.poor(&what, "renew it before then");
     } else {
         sheet.good(&format!("{place}: its certificate is valid until {date}"));
     }
@@ -112,8 +112,8 @@ fn one(id: &SourceId, name: &str, state: &SourceState, version: &str, sheet: &mu
         SourceState::Live(_) => sheet.good(format!("{name} {version}").trim_end()),
         SourceState::Connecting => sheet.bad(
             exit,
-            &format!("{name}: no answer yet"),
-            "try again; if it stays so, look at the address and at the network between",
+            &format!("{name}: no response yet"),
+            "try again; if this persists, check the address and the network",
         ),
         SourceState::Stale { why, .. } | SourceState::Unreachable { why, .. } => {
             sheet.bad(exit, &format!("{name}: {why}"), advice(id));
@@ -122,7 +122,7 @@ fn one(id: &SourceId, name: &str, state: &SourceState, version: &str, sheet: &mu
             sheet.bad(exit, &format!("{name}: {why}"), advice);
         }
         SourceState::Limited { why, .. } => {
-            sheet.poor(&format!("{name}: answers, but {why}"), "the rest is shown")
+            sheet.poor(&format!("{name}: responds, but {why}"), "all other data is shown")
         }
     }
 }
@@ -130,19 +130,19 @@ fn one(id: &SourceId, name: &str, state: &SourceState, version: &str, sheet: &mu
 const fn advice(id: &SourceId) -> &'static str {
     match id {
         SourceId::Kube => {
-            "is the server address of the context right, and the network to it up? kubectl get --raw /readyz"
+            "check the context's server address and the network: kubectl get --raw /readyz"
         }
         SourceId::Metrics => {
-            "without metrics.k8s.io only requests are shown, not usage; install the metrics server where it is wanted"
+            "without metrics.k8s.io only requests are shown, not usage; install the metrics server to see usage"
         }
         SourceId::Kubelets => {
-            "the fill of volumes comes from the kubelets: grant get on nodes/proxy, or set no_kubelet_stats = true"
+            "volume usage comes from the kubelets: grant get on nodes/proxy, or set no_kubelet_stats = true"
         }
         SourceId::Argo(_) => {
-            "is the url of [[argocd]] right, and its certificate trusted or pinned?"
+            "check the url in [[argocd]], and that its certificate is trusted or pinned"
         }
         SourceId::Proxmox(_) => {
-            "is the url of [[proxmox]] right, and its certificate trusted or pinned?"
+            "check the url in [[proxmox]], and that its certificate is trusted or pinned"
         }
         SourceId::Probes | SourceId::Dump => "",
     }

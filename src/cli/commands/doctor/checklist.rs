@@ -1,54 +1,54 @@
-//! What the doctor writes down: a mark, a finding, and what to do where it is not good.
+//! The output of `doctor`: each line has a mark, a finding and, for a problem, a suggested fix.
 
 use crate::{cli::Exit, tui::clean};
 
-/// Columns after which a list of names goes on in the next line.
+/// Width in columns at which a list of names wraps.
 const WIDTH: usize = 96;
 
-/// The findings so far, printed as they come, and the worst of them.
+/// Prints findings as they are added and tracks the worst one.
 pub(super) struct Sheet {
     worst: Exit,
 }
 
 impl Sheet {
-    /// An empty one.
+    /// Creates an empty checklist.
     pub(super) const fn new() -> Self {
         Self {
             worst: Exit::Healthy,
         }
     }
 
-    /// The worst finding.
+    /// Returns the exit code of the worst finding.
     pub(super) const fn worst(&self) -> Exit {
         self.worst
     }
 
-    /// Something that is as it should be.
+    /// Prints a check that passed.
     pub(super) fn good(&self, what: &str) {
         say!("● {}", clean(what));
     }
 
-    /// Something to know, neither good nor bad.
+    /// Prints an informational note.
     pub(super) fn note(&self, what: &str) {
         say!("- {}", clean(what));
     }
 
-    /// Something that lacks a part, and what to do.
+    /// Prints a warning with a suggested fix.
     pub(super) fn poor(&mut self, what: &str, advice: &str) {
         self.add("▲", Exit::Warnings, what, &[], advice);
     }
 
-    /// Something that lacks a part: the same for all these names.
+    /// Prints a warning that applies to all of `names`.
     pub(super) fn poor_of(&mut self, what: &str, names: &[String], advice: &str) {
         self.add("▲", Exit::Warnings, what, names, advice);
     }
 
-    /// Something that does not work, and what to do.
+    /// Prints a failure with a suggested fix.
     pub(super) fn bad(&mut self, exit: Exit, what: &str, advice: &str) {
         self.add("✖", exit, what, &[], advice);
     }
 
-    /// Names that belong to the line before.
+    /// Prints names under the previous line.
     pub(super) fn names(&self, names: &[String]) {
         for line in wrapped(names) {
             say!("    {}", clean(&line));

@@ -1,5 +1,5 @@
-//! The kinds of the cluster, grouped by how far they can be read: one line and one piece of advice
-//! for each reason, however many kinds share it.
+//! Checks which kinds can be read. Kinds are grouped by reason, with one line and one suggestion
+//! per group.
 
 use std::collections::BTreeMap;
 
@@ -19,18 +19,18 @@ struct Groups {
     troubled: BTreeMap<String, Vec<String>>,
 }
 
-/// Looks at each kind; of a cluster that does not answer all is said by then.
+/// Checks each kind. Does nothing if the cluster is unreachable, which has already been reported.
 pub(super) fn look(inventory: &Inventory, sheet: &mut Sheet) {
     if kube_gone(inventory) {
         return;
     }
     let groups = grouped(inventory);
     if !groups.live.is_empty() {
-        sheet.good(&format!("{} kinds are followed:", groups.live.len()));
+        sheet.good(&format!("{} kinds are watched:", groups.live.len()));
         sheet.names(&groups.live);
     }
     if !groups.absent.is_empty() {
-        sheet.note("this cluster has none of:");
+        sheet.note("not installed on this cluster:");
         sheet.names(&groups.absent);
     }
     for (namespaces, kinds) in &groups.partly {
@@ -40,10 +40,10 @@ pub(super) fn look(inventory: &Inventory, sheet: &mut Sheet) {
     for (verb, kinds) in &groups.denied {
         let advice = grant(kinds, &inventory.identity.user);
         if groups.live.is_empty() && groups.partly.is_empty() {
-            let what = format!("no right to {verb} any of {} kinds", kinds.len());
+            let what = format!("forbidden: cannot {verb} any of {} kinds", kinds.len());
             sheet.poor(&what, &advice);
         } else {
-            let what = format!("no right to {verb} {} kinds:", kinds.len());
+            let what = format!("forbidden: cannot {verb} {} kinds:", kinds.len());
             sheet.poor_of(&what, kinds, &advice);
         }
     }
@@ -54,7 +54,8 @@ pub(super) fn look(inventory: &Inventory, sheet: &mut Sheet) {
     other_kinds(inventory, sheet);
 }
 
-/// The kinds that only discovery knows. The console works without them, so a missing permission is a note.
+/// Checks the kinds known only through discovery. The console works without them, so a missing
+/// permission is only a note.
 fn other_kinds(inventory: &Inventory, sheet: &mut Sheet) {
     let (mut listed, mut forbidden, mut too_large) = (0, 0, Vec::new());
     let mut failed = BTreeMap::<String, Vec<String>>::new();
@@ -104,7 +105,7 @@ fn grouped(inventory: &Inventory) -> Groups {
     for kind in Kind::ALL {
         let name = kind.plural_group();
         let (group, key) = match inventory.freshness(*kind) {
-            // read when asked for, never followed
+            // read on demand, never watched
             Freshness::NotConfigured => continue,
             Freshness::Live(_) => {
                 groups.live.push(name);

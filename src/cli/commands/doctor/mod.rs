@@ -1,4 +1,4 @@
-//! `redbutton doctor`: is everything reachable, is every right there, and what to do where not.
+//! `redbutton doctor`: checks connectivity and permissions, and suggests fixes.
 
 mod backends;
 mod checklist;
@@ -21,7 +21,7 @@ pub async fn run(ctx: &Ctx) -> Exit {
         Err(exit) => sheet.bad(
             exit,
             "Kubernetes",
-            "correct what is named above, name another kubeconfig with --kubeconfig, or look at the demo: redbutton --demo",
+            "fix the error above, select another kubeconfig with --kubeconfig, or try the demo: redbutton --demo",
         ),
     }
     sheet.worst()
@@ -33,7 +33,7 @@ fn own_files(ctx: &Ctx, sheet: &mut Sheet) {
         sheet.good(&format!("configuration {file}"));
     } else {
         sheet.note(&format!(
-            "no configuration: everything has its default ({file})"
+            "no configuration: using the defaults ({file})"
         ));
     }
     match runbooks::of(ctx) {
@@ -41,7 +41,7 @@ fn own_files(ctx: &Ctx, sheet: &mut Sheet) {
         Err(_) => sheet.bad(
             Exit::Warnings,
             "runbooks",
-            "correct the line that is named above",
+            "fix the line reported above",
         ),
     }
     let audit = journal::of(ctx);
@@ -52,7 +52,7 @@ fn own_files(ctx: &Ctx, sheet: &mut Sheet) {
             return sheet.bad(
                 Exit::Warnings,
                 &format!("journal {path}: {why}"),
-                "make the state folder readable for you",
+                "make the state directory readable by your user",
             );
         }
     };
@@ -63,13 +63,13 @@ fn own_files(ctx: &Ctx, sheet: &mut Sheet) {
         sheet.bad(
             Exit::Warnings,
             &entries,
-            "redbutton journal verify names the lines; keep the file as it is and find out who wrote to it",
+            "redbutton journal verify lists the lines; leave the file unchanged and find out who wrote to it",
         );
     }
     if !found.open.is_empty() {
         sheet.poor(
-            &format!("{} changes were begun and never ended", found.open.len()),
-            "the console shows them at its start and looks again whether they were done",
+            &format!("{} changes were started but have no recorded outcome", found.open.len()),
+            "the console shows them at startup and checks whether they were applied",
         );
     }
 }
@@ -77,7 +77,7 @@ fn own_files(ctx: &Ctx, sheet: &mut Sheet) {
 async fn secrets(ctx: &Ctx, sheet: &mut Sheet) {
     for (name, what, reference) in references(ctx) {
         match reference.resolve().await {
-            Ok(_) => sheet.good(&format!("{what} of {name} by {}", reference.place())),
+            Ok(_) => sheet.good(&format!("{what} of {name} from {}", reference.place())),
             Err(why) => sheet.bad(
                 Exit::Warnings,
                 &format!("{what} of {name}: {why}"),

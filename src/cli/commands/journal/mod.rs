@@ -1,4 +1,4 @@
-//! `redbutton journal`: look through what was done, add a line, check the chain.
+//! `redbutton journal`: searches the history, adds an entry, or verifies the hash chain.
 
 mod page;
 mod search;
@@ -19,27 +19,27 @@ use crate::{
     journal::{EntryKind, Journal, Past, Record, Scribe, Verified},
 };
 
-/// What to do with the journal.
+/// Subcommands of `journal`.
 #[derive(Debug, Subcommand)]
 pub enum JournalCommand {
-    /// Look through journal, PROGRESS.md and runbooks
+    /// Search the journal, PROGRESS.md and the runbooks
     Search {
-        /// Words that must all be in a line
+        /// Words that must all appear in a line
         #[arg(required = true)]
         text: Vec<String>,
     },
-    /// Append an entry to the PROGRESS.md of the configuration
+    /// Append an entry to the configured PROGRESS.md
     Add {
-        /// Task
+        /// Name of the task
         task: String,
-        /// What was done
+        /// Description of the work done
         description: String,
     },
-    /// Check that no entry was changed, removed or torn
+    /// Check that no entry was changed, removed or partly written
     Verify,
 }
 
-/// The journal of a context.
+/// Returns the configured journal.
 #[must_use]
 pub fn of(ctx: &Ctx) -> Journal {
     let folder = ctx
@@ -51,18 +51,18 @@ pub fn of(ctx: &Ctx) -> Journal {
     Journal::in_folder(&folder)
 }
 
-/// What was done and seen before, by this configuration.
+/// Reads the history from the configured journal and progress log.
 #[must_use]
 pub fn past(ctx: &Ctx) -> Past {
     let progress = ctx.config.journal.progress.as_deref().map(config::expand);
     Past::read(progress.as_deref(), &of(ctx))
 }
 
-/// Said of a change without an outcome: a program carries it out now, or nobody does any more.
-const UNDER_WAY: &str = "under way";
-const NEVER_ENDED: &str = "unknown: its end was never recorded";
+/// Status of a change without an outcome, while a process is still running it.
+const UNDER_WAY: &str = "in progress";
+const NEVER_ENDED: &str = "unknown: its outcome was never recorded";
 
-/// What became of a change.
+/// Returns the result or status of a change.
 fn end<'r>(journal: &Journal, intent: &Record, outcome: Option<&'r Record>) -> &'r str {
     match outcome {
         Some(outcome) => &outcome.result,
@@ -71,17 +71,17 @@ fn end<'r>(journal: &Journal, intent: &Record, outcome: Option<&'r Record>) -> &
     }
 }
 
-/// What became of changes, by their numbers.
+/// Returns the outcomes by change ID.
 fn outcomes(entries: &[Record]) -> BTreeMap<&str, &Record> {
     let ended = entries.iter().filter(|one| one.kind == EntryKind::Outcome);
     ended.map(|one| (one.id.as_str(), one)).collect()
 }
 
-/// What was done from here to the objects of a context, for the timeline; to all there are where it has no
-/// name.
+/// Returns the journal's changes to the objects of a context, for the timeline. An empty name
+/// selects all contexts.
 #[must_use]
 pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
-    // a journal that cannot be read has commands of its own that say so
+    // an unreadable journal is reported by the journal commands
     let journal = of(ctx);
     let entries = journal.entries().unwrap_or_default();
     let ended = outcomes(&entries);
@@ -117,10 +117,10 @@ pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     out
 }
 
-/// The journal's records in full, the newest first; or those of what was begun at a time.
+/// Formats all journal records in full, newest first, or only those that started at `started`.
 ///
 /// # Errors
-/// Why the journal cannot be read.
+/// A message if the journal cannot be read.
 pub fn told(ctx: &Ctx, begun: Option<Time>) -> Result<String, String> {
     let journal = of(ctx);
     let entries = journal.entries();
@@ -142,23 +142,24 @@ pub fn told(ctx: &Ctx, begun: Option<Time>) -> Result<String, String> {
         })
         .collect();
     if told.is_empty() {
-        return Ok("Nothing was recorded yet.".into());
+        return Ok("No records yet.".into());
     }
     Ok(told.join("\n"))
 }
 
-/// Whether an object of the journal is the same one on every context: a guest of Proxmox VE, or an
-/// application `of` an Argo CD that is configured.
+/// Whether a journal object is the same in every context: a Proxmox VE guest, or an application
+/// `of` a configured Argo CD.
 fn is_of_all(object: &str) -> bool {
     let of_proxmox = ["lxc/", "qemu/"];
     of_proxmox.iter().any(|kind| object.starts_with(kind)) || object.contains(" of ")
 }
 
-/// Hours back within which a record may be about this very trouble, where its beginning is not known.
+/// Assumed maximum age of a problem whose start is unknown. Records within this many hours may be
+/// about the same problem.
 const MAYBE_NOW: i64 = 24;
 
-/// Adds to a diagnosis what was seen of its causes before the trouble began: what was done about it
-/// since then is no former one.
+/// Adds earlier occurrences of each cause to a diagnosis. Records made after the problem began are
+/// left out, because they are not earlier occurrences.
 pub fn remember(past: &Past, found: &mut Diagnosis, began: Option<Time>, now: Time) {
     let day = SignedDuration::from_hours(MAYBE_NOW);
     let before = began.or_else(|| now.checked_sub(day).ok()).unwrap_or(now);
@@ -184,7 +185,7 @@ fn complain(why: impl std::fmt::Display) -> Exit {
 fn add(ctx: &Ctx, task: &str, description: &str) -> Exit {
     let Some(progress) = &ctx.config.journal.progress else {
         complain!(
-            "redbutton: {}: [journal] names no `progress` file to append to",
+            "redbutton: {}: [journal] has no `progress` file to append to",
             ctx.config_file.display()
         );
         return Exit::Config;
@@ -220,7 +221,7 @@ fn verify(ctx: &Ctx) -> Exit {
         Ok(verified) => verified,
         Err(why) => return complain(format!("{}: {why}", journal.path().display())),
     };
-    say!("{}: {entries} sound entries", journal.path().display());
+    say!("{}: {entries} valid entries", journal.path().display());
     for (line, why) in &faults {
         say!("  line {line}: {why}");
     }
@@ -229,7 +230,7 @@ fn verify(ctx: &Ctx) -> Exit {
     }
     for intent in &open {
         say!(
-            "  unknown: {} at {}: its end was never recorded; look whether it was done",
+            "  unknown: {} at {}: its outcome was never recorded; check whether it was applied",
             intent.command,
             intent.at
         );
@@ -281,8 +282,8 @@ mod tests {
         let intent = Record::new(EntryKind::Intent, "1-2", "2026-11-20T12:00:00Z");
         let held = of(&ctx).begin(&intent).unwrap();
         let page = || told(&ctx, None).unwrap();
-        assert!(page().contains("  under way\n"), "{}", page());
+        assert!(page().contains("  in progress\n"), "{}", page());
         drop(held);
-        assert!(page().contains("its end was never recorded"), "{}", page());
+        assert!(page().contains("its outcome was never recorded"), "{}", page());
     }
 }

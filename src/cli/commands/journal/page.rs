@@ -1,5 +1,5 @@
-//! A record of the journal as one reads it: what was done and what came of it first, then why and with which
-//! damage in sight.
+//! Formats a journal record: the command and its result first, then the reason and the predicted
+//! impact.
 
 use crate::{
     journal::{EntryKind, Record},
@@ -7,18 +7,18 @@ use crate::{
     tui::{clean, seconds, wrap},
 };
 
-/// Cells of a line: it fits on every terminal, and longer ones are hard to read.
+/// Line width. It fits every terminal, and longer lines are hard to read.
 const WIDE: usize = 76;
-/// Cells before what a line says, behind its label.
+/// Width of the label column.
 const INSET: usize = 12;
 
-/// How a change ended, or that it has not.
+/// The result of a change, or its status if it has no outcome.
 pub(super) struct End<'r> {
     pub words: &'r str,
     pub took_ms: Option<u64>,
 }
 
-/// The page of a record.
+/// Formats a record.
 pub(super) fn record(one: &Record, end: &End<'_>) -> String {
     let kind = match one.kind {
         EntryKind::Intent | EntryKind::Outcome => "change",
@@ -44,7 +44,7 @@ pub(super) fn record(one: &Record, end: &End<'_>) -> String {
     let mut impact = one.plan.clone();
     impact.retain(|line| !line.starts_with(UNKNOWN) && !line.starts_with(GIT_WAY));
     for (label, lines) in [
-        ("why", std::slice::from_ref(&one.reason)),
+        ("reason", std::slice::from_ref(&one.reason)),
         ("objects", &one.objects),
         ("impact", &impact),
         ("unknown", &of(UNKNOWN)),
@@ -57,7 +57,7 @@ pub(super) fn record(one: &Record, end: &End<'_>) -> String {
     page
 }
 
-/// Lines behind their label; what goes on below keeps its place.
+/// Appends lines after their label, with continuation lines aligned.
 fn said(page: &mut String, label: &str, lines: &[String]) {
     let inset = if label.is_empty() { 2 } else { INSET };
     let several = lines.len() > 1;
@@ -108,7 +108,7 @@ mod tests {
             "2026-01-02 03:04:05 UTC  change by sre on lab\n  \
              oc scale deploy/sonarr --replicas=0\n  \
              done: deploy/media/sonarr wants 0 replicas (after 2s)\n  \
-             why       too loud\n  \
+             reason    too loud\n  \
              impact    · service sonarr answers nobody\n            \
              · Argo CD app media-stack manages this: self-heal reverts the\n              \
              number of replicas\n  \
