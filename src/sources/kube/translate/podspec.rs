@@ -1,4 +1,4 @@
-//! Templates of pods and their containers.
+//! Translates pod templates and their containers.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::domain::{
     Security, Text,
 };
 
-/// Volumes that the API server itself adds to every pod, each under a random name.
+/// Name prefix of the token volume that the API server adds to every pod with a random suffix.
 pub(crate) const TOKEN_VOLUME: &str = "kube-api-access-";
 
 impl Translator {

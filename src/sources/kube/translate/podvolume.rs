@@ -1,4 +1,4 @@
-//! Volumes of pods, affinity, tolerations, spread.
+//! Translates pod volumes, affinity, tolerations and topology spread constraints.
 
 use super::{Translator, wire};
 use crate::domain::{

@@ -19,7 +19,8 @@ impl Translator {
                 Extra::ResourceClaims,
                 flag(!spec.resource_claims.is_empty()),
             ),
-            // a pod's own node has been taken out of its spec before
+            // For a pod, `nodeName` was already removed from the spec, so this only applies to
+            // templates.
             (Extra::TemplateNode, &spec.node_name),
         ]);
         let labels = self.pairs(&spec.node_selector);

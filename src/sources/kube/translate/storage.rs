@@ -1,4 +1,4 @@
-//! Storage classes and the CSI objects.
+//! Translates StorageClasses and CSI objects.
 
 use super::{Translator, wire};
 use crate::domain::{CsiDriver, CsiNode, StorageCapacity, StorageClass, VolumeAttachment};

@@ -1,4 +1,4 @@
-//! Controllers of pods.
+//! Translates workload controllers.
 
 use std::sync::Arc;
 
@@ -147,7 +147,7 @@ impl Translator {
     }
 
     pub(crate) fn revision(&mut self, wire: wire::ControllerRevision) -> Revision {
-        // the stored form is a patch {"spec":{"template":{...}}} of the owner
+        // The data is stored as a patch of the owner: `{"spec":{"template":{...}}}`.
         let data: serde_json::Value = (wire.data.as_ref())
             .and_then(|data| serde_json::from_slice(&data.raw).ok())
             .unwrap_or_default();

@@ -1,4 +1,4 @@
-//! What an open watch tells: objects, deletions, bookmarks, errors.
+//! Handles the events of an open watch: objects, deletions, bookmarks and errors.
 
 use std::{
     collections::BTreeSet,
@@ -15,29 +15,29 @@ use crate::{
     sources::kube::{client::http::ReadError, translate::Translator},
 };
 
-/// A watch that ends sooner was not ended as planned.
+/// A watch that ends sooner than this ended abnormally.
 const STEADY: Duration = Duration::from_secs(1);
-/// So many changes go into one update.
+/// Maximum number of changes in one update.
 const BATCH: usize = 512;
-/// Strings and templates that nothing uses any more are forgotten after so many changes.
+/// Unused interned strings and templates are freed after this many changes.
 const SWEEP_EVERY: usize = 20_000;
 
-/// What an open watch has told so far.
+/// The progress of one open watch.
 pub(super) struct Told {
     pub(super) frames: Frames,
-    /// It begins with the whole list.
+    /// Whether the watch begins with a streaming list.
     pub(super) stream: bool,
-    /// Of that list.
+    /// Keys seen in the streaming list.
     pub(super) seen: BTreeSet<Key>,
-    /// Length of that list, in bytes.
+    /// Size of the streaming list, in bytes.
     pub(super) streamed: usize,
-    /// Whether the server will go on from the version is not known yet.
+    /// Whether the server has yet to confirm that it resumes from the requested version.
     pub(super) unproven: bool,
     begun: Instant,
 }
 
 impl Told {
-    /// Nothing yet.
+    /// Creates the progress of a watch that was just opened.
     pub(super) fn new(frames: Frames, stream: bool, unproven: bool) -> Self {
         Self {
             frames,
@@ -49,23 +49,23 @@ impl Told {
         }
     }
 
-    /// What it means that the server ends the stream here.
+    /// Classifies the end of the stream when the server closes it.
     pub(super) fn end(&self, state: &State) -> Result<End, End> {
         if self.frames.is_torn() {
-            let why = "the stream ended inside an object";
+            let why = "the stream ended in the middle of an object";
             return Err(End::Failed(ReadError::Unreadable(why.into())));
         }
         if self.stream && !state.listed {
             return Ok(End::NoStream);
         }
         if self.begun.elapsed() < STEADY {
-            let why = "each watch ends as soon as it has begun";
+            let why = "every watch closes immediately after it starts";
             return Err(End::Cut(ReadError::Transport(why.into())));
         }
         Ok(End::Again)
     }
 
-    /// What it means that the stream breaks here.
+    /// Classifies a transport error in the stream.
     pub(super) fn broken(&self, why: ReadError) -> End {
         if self.begun.elapsed() < STEADY {
             End::Cut(why)
@@ -76,7 +76,7 @@ impl Told {
 }
 
 impl Watcher {
-    /// Takes in what has arrived.
+    /// Processes a chunk of the response body.
     pub(super) async fn take(
         &self,
         state: &mut State,
@@ -140,7 +140,7 @@ impl Watcher {
                 }
             }
             Frame::Error(410, _) => return Err(End::Failed(ReadError::Gone)),
-            // an etcd that is too old for this: the server says so inside the stream
+            // etcd is too old for streaming lists. The server reports this inside the stream.
             Frame::Error(500, why) if !state.listed && why.contains("storage feature") => {
                 return Err(End::NoStream);
             }

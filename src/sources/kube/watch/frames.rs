@@ -1,4 +1,4 @@
-//! The frames of a watch, in either form.
+//! Decodes watch frames from JSON or protobuf.
 
 use bytes::{Buf, BytesMut};
 use prost::Message;
@@ -14,24 +14,24 @@ use crate::{
     },
 };
 
-/// A frame larger than this is broken: the server's own bound on an object is far below.
+/// A larger frame is corrupt: the server's limit on object size is far lower.
 const LARGEST: usize = 64 * 1024 * 1024;
 const INITIAL_END: &str = "k8s.io/initial-events-end";
 
-/// What one frame says.
+/// One decoded watch event.
 #[derive(Debug)]
 pub(in crate::sources::kube) enum Frame {
-    /// Added or changed.
+    /// An object was added or modified.
     Put(Object),
-    /// Gone.
+    /// An object was deleted: its key and resource version.
     Gone(Key, String),
-    /// Nothing happened up to this version; the flag ends a streaming list.
+    /// Nothing changed up to this resource version. The flag marks the end of a streaming list.
     Bookmark(String, bool),
     /// The server ends the watch: code and message.
     Error(i32, String),
 }
 
-/// Cuts a stream of bytes into frames.
+/// Splits a byte stream into frames.
 #[derive(Debug)]
 pub(super) struct Frames {
     kind: Kind,
@@ -60,8 +60,8 @@ impl Frames {
         self.buffer.extend_from_slice(part);
     }
 
-    /// Gives back the room of a large part once all its frames are out: there is one such buffer for
-    /// each kind, and after the first list they stay nearly empty.
+    /// Frees the buffer once all its frames are consumed. There is one buffer per kind, and after
+    /// the initial list it stays nearly empty.
     pub(in crate::sources::kube) fn rest(&mut self) {
         if self.buffer.is_empty() {
             self.buffer = BytesMut::new();
@@ -73,7 +73,7 @@ impl Frames {
         self.buffer.iter().any(|byte| !byte.is_ascii_whitespace())
     }
 
-    /// The next whole frame.
+    /// Returns the next complete frame.
     pub(in crate::sources::kube) fn next(
         &mut self,
         translator: &mut Translator,

@@ -1,4 +1,4 @@
-//! One kind in one scope, followed for ever.
+//! Watches one kind, cluster-wide or in one namespace, and reconnects indefinitely.
 
 mod events;
 mod frames;
@@ -29,67 +29,69 @@ use events::Told;
 use frames::Frames;
 use stall::{StallDetector, StallEvent};
 
-/// First wait between two tries; doubled each time.
+/// Initial delay between attempts. It doubles after each failure.
 const FIRST_WAIT: Duration = Duration::from_millis(250);
-/// Longest wait between two tries: a server that is back is followed again within ten seconds.
+/// Maximum delay between attempts, so that watching resumes within ten seconds after a server
+/// recovers.
 const LONGEST_WAIT: Duration = Duration::from_secs(6);
-/// An answer is waited for so long once a silent server speaks again, at first and at the most.
+/// Initial and maximum time to wait for a response after an unresponsive server recovers.
 const PATIENCE: Duration = Duration::from_secs(5);
 const LONGEST_PATIENCE: Duration = Duration::from_secs(80);
-/// A streamed list of so many bytes leaves large buffers in its connection, up to half a megabyte: what
-/// comes after it comes over another one.
+/// A streaming list larger than this leaves up to 500 kB of buffers in its connection, so the watch
+/// continues on a new one.
 const LONG: usize = 64 * 1024;
-/// The server ends a watch after this time; a new one goes on from the same version.
+/// Server-side timeout of a watch. The next watch resumes from the same resource version.
 const WATCH_SECONDS: u64 = 290;
-/// A watch that goes on from a version is live when it has said nothing for so long: a refusal inside the
-/// stream comes at once, and who has nothing to tell is silent for a minute.
+/// A resumed watch counts as live after this long without an event. An error inside the stream
+/// arrives immediately, whereas an idle watch sends nothing for a minute.
 const QUIET: Duration = Duration::from_millis(300);
-/// After so many watches in a row that did not last, though the server was there, it is asked for lists.
+/// After this many consecutive watches end early although the server is reachable, the watcher
+/// falls back to lists.
 const MOST_CUT: u32 = 5;
-/// Time between two lists where there is no watch.
+/// Interval between lists when watching is not possible.
 const LIST_AGAIN: Duration = Duration::from_secs(30);
 
-/// What a watcher is to follow.
+/// Watches one kind and sends its changes to the inventory.
 pub(super) struct Watcher {
     pub getter: Getter,
     pub kind: Kind,
     /// Path of the list.
     pub path: String,
-    /// Namespace, or all.
+    /// Namespace, or `None` for all namespaces.
     pub namespace: Option<Text>,
     pub tx: mpsc::Sender<Update>,
     pub health: watch::Receiver<Health>,
-    /// What is said of the kind while it is followed live.
+    /// Builds the freshness to report while the watch is live.
     pub live: fn(Time, &Partly) -> Freshness,
-    /// What `live` is told.
+    /// The second argument of `live`.
     pub partly: Partly,
-    /// Gives equal parts of objects one place.
+    /// Interns the parts that objects have in common.
     pub translator: SharedTranslator,
 }
 
-/// Readable in some namespaces only.
+/// Describes a kind that is readable in some namespaces only.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Partly {
-    /// Those.
+    /// The readable namespaces.
     pub namespaces: Vec<Text>,
-    /// What is denied elsewhere.
+    /// The permission that is denied in the other namespaces.
     pub denial: crate::domain::Denial,
 }
 
-/// Why following ended.
+/// The reason why a watch ended.
 enum End {
-    /// Nobody listens any more.
+    /// The receiver of the updates was dropped.
     Unheard,
-    /// Something went wrong.
+    /// The request or the stream failed.
     Failed(ReadError),
-    /// The server ended the watch as planned, or it can go on from the same version.
+    /// The watch ended normally, or can resume from the same resource version.
     Again,
-    /// The watch did not begin, or ended as soon as it had, and why: to open the next one at once would
-    /// go on for ever.
+    /// The watch failed to start or ended immediately. Reopening it without a delay would loop
+    /// forever.
     Cut(ReadError),
     /// The server cannot stream lists.
     NoStream,
-    /// What was just listed cannot be watched.
+    /// The kind can be listed but not watched.
     NoWatch,
 }
 
@@ -100,16 +102,17 @@ struct State {
     streams: bool,
     listed: bool,
     live_at: Option<Time>,
-    /// Nothing is known to be amiss since then.
+    /// Whether no failure was detected since `live_at`.
     is_live: bool,
-    /// So long a question that costs the server much is waited for after a silence; doubled each time.
+    /// Time to wait for an expensive request after the server recovers. Doubles after each timeout.
     patience: Duration,
-    /// Watches in a row that were cut though the server was there.
+    /// Number of consecutive watches that ended early although the server was reachable.
     cut: u32,
 }
 
 impl Watcher {
-    /// Follows until nobody listens or the kind turns out to be denied or absent; then says which.
+    /// Watches until the receiver is dropped (`None`), or until the kind is forbidden or not found
+    /// (that error).
     pub(super) async fn run(mut self) -> Option<ReadError> {
         let mut state = State {
             version: String::new(),
@@ -170,7 +173,7 @@ impl Watcher {
     }
 
     async fn say_stale(&self, state: &mut State, why: &ReadError, pause: Duration) -> bool {
-        // a watch that was open told all until the server was last heard of
+        // An open watch was up to date until the last response from the server.
         if std::mem::take(&mut state.is_live)
             && let Some((_, heard)) = self.health.borrow().away()
         {
@@ -188,10 +191,10 @@ impl Watcher {
             .is_ok()
     }
 
-    /// Waits for the pause to end, or for the server to come back, whichever is sooner.
+    /// Waits until the delay ends or the server recovers, whichever comes first.
     async fn pause(&mut self, pause: Duration) -> bool {
         let back = async {
-            // a change to Up is what matters; an error means that the program ends
+            // Only a change to `Up` matters. An error means that the program is exiting.
             while self.health.changed().await.is_ok() {
                 if *self.health.borrow_and_update() == Health::Up {
                     return true;
@@ -202,12 +205,13 @@ impl Watcher {
         tokio::time::timeout(pause, back).await.unwrap_or(true) && !self.tx.is_closed()
     }
 
-    /// Waits for the next list, where there is no watch; says whether anybody still listens.
+    /// Waits for the next list when watching is not possible. Returns whether the receiver still
+    /// exists.
     async fn rest(&mut self, state: &mut State) -> bool {
         state.version.clear();
         state.is_live = false;
         let time = LIST_AGAIN.mul_f64(0.9 + fastrand::f64() / 5.0);
-        // one that goes away is asked at once, so that this is said
+        // The pause ends early if the server goes down, so that the next list reports the failure.
         health::pause(&mut self.health, time).await;
         !self.tx.is_closed()
     }
@@ -223,10 +227,10 @@ impl Watcher {
         }
         let (Ok(end) | Err(end)) = self.watch(state, anew && !lists).await;
         let is_hopeless = match end {
-            // where the server is away it is no wonder
+            // An early end is expected while the server is down.
             End::Cut(why) if self.health.borrow().away().is_some() => return End::Failed(why),
             End::Cut(_) => state.cut >= MOST_CUT,
-            // to list it may be allowed all the same
+            // Listing may still be allowed.
             End::Failed(ReadError::Forbidden(..)) => true,
             _ => false,
         };
@@ -268,7 +272,8 @@ impl Watcher {
         self.tx.send(update).await.map_err(|_| End::Unheard)
     }
 
-    /// Opens a watch: one that begins with the whole list, or one that goes on from the version.
+    /// Opens a watch that begins with a streaming list (`stream`) or resumes from the last resource
+    /// version.
     async fn open(&mut self, state: &mut State, stream: bool) -> Result<(Form, Body), End> {
         let seconds = WATCH_SECONDS + fastrand::u64(0..60);
         let from = if stream {
@@ -285,7 +290,7 @@ impl Watcher {
         } else {
             JSON
         };
-        // a server that takes the request and says nothing is noticed by its health
+        // The health check detects a server that accepts the request but never responds.
         let getter = self.getter.clone();
         let opening = getter.open(&path, accept);
         tokio::pin!(opening);
@@ -298,7 +303,7 @@ impl Watcher {
         };
         match opened {
             Ok((form, response)) => Ok((form, response.into_body())),
-            // 422: the feature is off; 400: an older server does not know the parameters
+            // 422: the feature is disabled. 400: an older server does not know the parameters.
             Err(ReadError::Refused(400 | 422, _)) if stream => Err(End::NoStream),
             Err(why @ ReadError::Transport(_)) => Err(End::Cut(why)),
             Err(why) => Err(End::Failed(why)),
@@ -313,7 +318,7 @@ impl Watcher {
             !stream && state.listed,
         );
         self.health.mark_unchanged();
-        // to go on from a version costs nothing
+        // Resuming from a resource version is cheap, so only a streaming list gets a timeout.
         let mut detector = StallDetector::new(stream.then_some(state.patience));
         let quiet = tokio::time::sleep(QUIET);
         tokio::pin!(quiet);
@@ -352,7 +357,7 @@ impl Watcher {
         }
     }
 
-    /// Goes by what is heard of the server while a request is open.
+    /// Handles a change in the server's health while a request is open.
     async fn heed(&self, state: &mut State, stall: StallEvent) -> Result<(), End> {
         if let StallEvent::Silent(why) = &stall {
             let why = ReadError::Transport(why.clone());
@@ -368,12 +373,12 @@ impl Watcher {
     }
 }
 
-/// How a stall event ends the watch. `None` if the watch continues.
+/// Returns the end of the watch that a stall event causes, or `None` if the watch continues.
 fn end_of(stall: StallEvent) -> Option<End> {
     match stall {
         StallEvent::Lost(why) => Some(End::Failed(why)),
         StallEvent::Unanswered => {
-            let why = "the server answers others, and not this request";
+            let why = "the server responds to other requests, but not to this one";
             Some(End::Failed(ReadError::Transport(why.into())))
         }
         StallEvent::Back => Some(End::Again),

@@ -1,4 +1,4 @@
-//! Lists page by page, where the server cannot stream them.
+//! Paginated lists for servers that cannot stream them.
 
 use super::{End, State, Watcher, end_of, stall::StallDetector};
 use crate::{
@@ -11,11 +11,11 @@ use crate::{
     },
 };
 
-/// Objects on a page.
+/// Number of objects per page.
 const PAGE: usize = 1000;
 
 impl Watcher {
-    /// Reads a list, as long as that is worth waiting for.
+    /// Reads a list, unless the request stalls.
     pub(super) async fn list(&self, state: &mut State) -> Result<(), End> {
         let mut health = self.health.clone();
         let mut detector = StallDetector::new(Some(state.patience));

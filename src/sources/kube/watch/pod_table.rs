@@ -1,8 +1,9 @@
-//! The pod table as the server prints it: a first screen while the objects stream in.
+//! Fetches the server-side pod table, which fills the first screen while the objects stream in.
 //!
-//! Cells do not name the namespace, and rows that come with their objects' metadata are ten times as
-//! large. So each namespace is asked for its own table, several at a time; only who may not list
-//! namespaces gets the large one, which is read as it arrives and never held together.
+//! Table cells do not include the namespace, and rows with object metadata are ten times as large.
+//! The table is therefore requested per namespace, several at a time. Only a user who may not list
+//! namespaces gets the large table, which is parsed as it arrives and never held in memory as a
+//! whole.
 
 use std::{fmt, io::BufReader};
 
@@ -25,14 +26,14 @@ use crate::{
 };
 
 const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
-/// Path of the namespaces; core kinds need no discovery.
+/// Path of the namespace list. Core kinds need no discovery.
 const NAMESPACES: &str = "/api/v1/namespaces";
-/// So many namespaces are asked for at a time.
+/// Number of namespaces requested concurrently.
 const AT_A_TIME: usize = 6;
-/// So many bytes are taken from the stream at once.
+/// Size of the read buffer, in bytes.
 const PART: usize = 64 * 1024;
 
-/// Asks for the table of all pods.
+/// Fetches the table of all pods.
 pub(in crate::sources::kube) async fn pod_rows(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
     match namespaces(getter).await {
         Ok(names) => by_namespace(getter, names).await,
@@ -91,7 +92,7 @@ async fn with_metadata(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
     .map_err(|why| ReadError::Unreadable(why.to_string().into()))?
 }
 
-/// The rows of a table that name their namespaces themselves.
+/// Reads a table whose rows include their namespace.
 fn whole<'de, R: serde_json::de::Read<'de>>(
     from: &mut serde_json::Deserializer<R>,
 ) -> Result<Vec<PodRow>, ReadError> {
@@ -114,9 +115,9 @@ fn read<'de, R: serde_json::de::Read<'de>>(
         .map_err(|why| ReadError::Unreadable(why.to_string().into()))
 }
 
-/// Reads the rows of a table into those that were read before.
+/// Deserializes a table and appends its rows to `rows`.
 struct Table<'t> {
-    /// Where all of them live, if the rows do not say.
+    /// The namespace of all rows, if the rows do not include it.
     namespace: Option<&'t Text>,
     names: &'t mut Interner,
     rows: &'t mut Vec<PodRow>,
@@ -166,7 +167,7 @@ impl<'de> Visitor<'de> for Table<'_> {
         let mut columns: Vec<Column> = Vec::new();
         while let Some(field) = map.next_key::<String>()? {
             match field.as_str() {
-                // servers write them before the rows
+                // Servers send the column definitions before the rows.
                 "columnDefinitions" => columns = map.next_value()?,
                 "rows" => map.next_value_seed(Rows(At::of(&columns), &mut self))?,
                 _ => {
@@ -178,7 +179,7 @@ impl<'de> Visitor<'de> for Table<'_> {
     }
 }
 
-/// Where in a row the cells of each column are.
+/// The index of each column in a row.
 #[derive(Clone, Copy)]
 struct At {
     name: Option<usize>,

@@ -1,6 +1,6 @@
-//! Doubts about a request that is open: what else is heard of the server says whether it is still worth
-//! waiting for. A server that says nothing for some seconds may have much to do, a long list for one; to ask
-//! it all over again would only keep it from that.
+//! Detects stalled requests. Uses the health check to decide whether to keep waiting or to retry. A
+//! server that is unresponsive for a few seconds may just be busy, for example with a long list,
+//! and repeating the request would only slow it down.
 
 use std::time::Duration;
 
@@ -11,24 +11,25 @@ use crate::{
     sources::kube::client::{health::Health, http::ReadError},
 };
 
-/// What a change of the server's health means for an open request.
+/// The effect of a change in the server's health on an open request.
 #[derive(Debug, PartialEq)]
 pub(in crate::sources::kube) enum StallEvent {
-    /// Nobody will answer it any more.
+    /// The server is down, so no response will arrive.
     Lost(ReadError),
-    /// The server says nothing to anybody; the request may be answered yet.
+    /// The server responds to no request, but this one may still complete.
     Silent(Text),
-    /// The server speaks again, and a request from before has nothing to lose: ask anew.
+    /// The server responds again and the request is cheap to repeat, so retry it.
     Back,
-    /// The server has spoken for a while again, and did not answer this.
+    /// The server has been responding again for a while, but not to this request.
     Unanswered,
-    /// The program ends.
+    /// The program is exiting.
     Over,
 }
 
-/// Doubts about one open request.
+/// Tracks whether one open request has stalled.
 pub(super) struct StallDetector {
-    /// So long it is waited for once the server speaks again; `None` where asking anew costs little.
+    /// Time to wait for the response after the server recovers. `None` if the request is cheap to
+    /// repeat.
     patience: Option<Duration>,
     silent: bool,
     is_back: bool,
@@ -43,7 +44,7 @@ impl StallDetector {
         }
     }
 
-    /// It was heard of: says whether that had been in doubt.
+    /// Records that data arrived. Returns whether the server was considered unresponsive.
     pub(super) const fn reset(&mut self) -> bool {
         self.is_back = false;
         std::mem::replace(&mut self.silent, false)
@@ -121,7 +122,7 @@ mod tests {
             detector.next_event(&mut rx).await,
             StallEvent::Silent("quiet".into())
         );
-        assert!(detector.reset(), "it was in doubt");
+        assert!(detector.reset(), "the server was considered unresponsive");
         tx.send_replace(silent());
         assert_eq!(
             detector.next_event(&mut rx).await,

@@ -1,4 +1,4 @@
-//! Controllers of pods.
+//! Wire types of workload controllers.
 
 use prost::Message;
 use serde::Deserialize;
@@ -125,7 +125,8 @@ pub(crate) struct ReplicaSetStatus {
     pub conditions: Vec<SetCondition>,
 }
 
-/// A condition of those who keep a number of equal pods: the numbers of its fields differ from the others'.
+/// A condition of a ReplicaSet, StatefulSet or DaemonSet. Its protobuf field numbers differ from
+/// those of other conditions.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
 pub(crate) struct SetCondition {
