@@ -1,7 +1,7 @@
-//! The ports of a Service against the ports of its pods.
+//! Compares the ports of a Service with the ports of its pods.
 //!
-//! A container may listen on a port that it does not declare, so a `targetPort` that is not declared is a
-//! fault only where something else shows which port the container serves.
+//! A container may listen on a port that it does not declare, so an undeclared `targetPort` is a
+//! fault only if something else shows which port the container serves.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::{
 /// Sidecars whose ports say nothing about the application.
 const PROXIES: [&str; 4] = ["istio-proxy", "linkerd-proxy", "envoy", "kube-rbac-proxy"];
 
-/// Checks each port of a Service. Returns whether one of them leads nowhere.
+/// Checks each port of a Service. Returns whether one of them is not served.
 pub(crate) fn examine(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> bool {
     let Some(pod) = pods.iter().max_by_key(|pod| pod.meta.created.time()) else {
         return false;
@@ -42,7 +42,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]
     failing
 }
 
-/// The declared ports of a pod that have this name or number.
+/// Returns the declared ports of a pod that have this name or number.
 fn declared<'p>(pod: &'p Pod, target: &'p str) -> impl Iterator<Item = &'p Port> {
     let number = target.parse::<i32>().ok();
     let all = pod.spec.all_containers().flat_map(|one| &one.ports);
@@ -57,7 +57,7 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
     else {
         return false;
     };
-    // DNS servers and the like serve both protocols and often declare one
+    // DNS and similar servers serve both protocols and often declare only one.
     let mut siblings = service
         .ports
         .iter()
@@ -81,7 +81,7 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
         ),
     ];
     let usage = usage::of(cx, service);
-    // TCP is also what a port is declared as when its author left the protocol out
+    // TCP is also the default for a port that is declared without a protocol.
     let number = declared(pod, &target).next().map(|one| one.container);
     let probed = pod.spec.all_containers().any(|container| {
         ports::probes(container).any(|(_, probe)| ports::of_probe(container, probe) == number)
@@ -128,7 +128,8 @@ fn undeclared(
     let target = ports::target(port);
     let index = cx.index(service.meta.namespace());
     let mut slices = index.slices(service.meta.name()).iter();
-    // the EndpointSlice controller has resolved the name, whatever is known of the pods here
+    // The EndpointSlice controller has resolved the port name, whatever the pods in the inventory
+    // declare.
     if target.parse::<i32>().is_err() && slices.any(|slice| slice.has_port(&port.name)) {
         return false;
     }
@@ -201,11 +202,11 @@ fn undeclared(
     )
 }
 
-/// The port that a pod serves in place of the one that a Service forwards to.
+/// The port that a pod serves instead of the one that a Service forwards to.
 struct Served {
     port: i32,
     evidence: Vec<Evidence>,
-    /// More than its declaration shows that it is the application's port.
+    /// Whether something besides its declaration shows that it is the application's port.
     is_shown: bool,
 }
 
@@ -239,7 +240,7 @@ fn served_instead(
         let probed = ports::probes(container)
             .any(|(_, probe)| ports::of_probe(container, probe) == Some(one.container));
         let same_role = one.container == port.port || !one.name.is_empty() && one.name == port.name;
-        // a second Service of the same pods is usually there for a second port
+        // A second Service for the same pods usually exists for a second port.
         let mut others = index
             .services(&pod.meta.labels)
             .filter(|other| other.meta.key != service.meta.key);
@@ -259,7 +260,7 @@ fn served_instead(
     candidates.max_by_key(|served| served.is_shown)
 }
 
-/// The ports that the logs at hand say these containers listen on.
+/// Returns the ports that these containers listen on, according to the logs fetched so far.
 pub(crate) fn listening(
     cx: &Context<'_>,
     pod: &Pod,

@@ -1,4 +1,4 @@
-//! Who uses a Service. A Service without pods is a fault only if somebody needs it.
+//! Finds the users of a Service. A Service without pods is a fault only if something needs it.
 
 use crate::{
     domain::{LogKey, Service},
@@ -17,27 +17,27 @@ use crate::{
     },
 };
 
-/// Clients whose logs are requested.
+/// Maximum number of clients whose logs are requested.
 const MOST_CLIENTS: usize = 2;
 
-/// What shows that a Service is needed.
+/// Evidence that a Service is needed.
 #[derive(Debug, Default)]
 pub(crate) struct Usage {
-    /// An error line of another pod that names it.
+    /// An error line in another pod's log that names the Service.
     pub complaint: Option<Evidence>,
-    /// The setting of a running client that has its address.
+    /// The setting of a running client that contains the Service's address.
     pub client: Option<Evidence>,
-    /// An Ingress, Route, webhook or APIService that forwards to it.
+    /// An Ingress, Route, webhook or APIService that forwards to the Service.
     pub route: Option<Evidence>,
 }
 
 impl Usage {
-    /// Whether anything needs it.
+    /// Whether anything needs the Service.
     pub(crate) const fn is_used(&self) -> bool {
         self.complaint.is_some() || self.client.is_some() || self.route.is_some()
     }
 
-    /// All of it as evidence, the strongest first.
+    /// Returns all the evidence, strongest first.
     pub(crate) fn evidence(self) -> impl Iterator<Item = Evidence> {
         [self.complaint, self.client, self.route]
             .into_iter()
@@ -45,7 +45,7 @@ impl Usage {
     }
 }
 
-/// Who needs a Service. Logs of its clients that are not at hand are requested.
+/// Finds the users of a Service, and requests the clients' logs that are not fetched yet.
 pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
     let index = cx.index(service.meta.namespace());
     let clients = index.clients(service.meta.name()).iter();
@@ -75,7 +75,7 @@ pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
     }
 }
 
-/// The newest error line in which a pod that is not behind a Service fails to reach it.
+/// Returns the newest error line in which a pod that is not behind the Service fails to reach it.
 fn complaint(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let (namespace, name) = (service.meta.namespace(), service.meta.name());
     let mentions = cx.mentions();

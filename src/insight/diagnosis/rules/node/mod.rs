@@ -106,7 +106,7 @@ pub(crate) fn common_cause(cx: &Context<'_>) -> &'static str {
     }
 }
 
-/// Tells an unready CNI from any other reason for NotReady.
+/// Distinguishes an unready CNI from other reasons for NotReady.
 fn not_ready_cause(node: &Node) -> &'static str {
     let message = node
         .conditions
@@ -126,7 +126,7 @@ fn not_ready_cause(node: &Node) -> &'static str {
     }
 }
 
-/// Names of the nodes in the state that a cause describes. Appends their evidence.
+/// Returns the names of the nodes in the state that a cause describes, and appends their evidence.
 pub(crate) fn in_state(cx: &Context<'_>, cause: &str, evidence: &mut Vec<Evidence>) -> Vec<String> {
     let mut names = Vec::new();
     for node in cx.inventory().nodes.iter() {

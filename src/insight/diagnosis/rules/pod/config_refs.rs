@@ -1,4 +1,5 @@
-//! Secrets and ConfigMaps that a pod names: are they there, is the key there, and who should make them?
+//! Checks the Secrets and ConfigMaps that a pod refers to: whether they and their keys exist, and
+//! which controller should create them.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::{
     },
 };
 
-/// One reference: kind, name, key (may be empty), path in the pod.
+/// A reference to a Secret or ConfigMap: its kind, name, key (may be empty) and path in the pod.
 struct Wanted {
     kind: Kind,
     name: String,
@@ -22,7 +23,8 @@ struct Wanted {
     path: String,
 }
 
-/// Follows what the findings say is missing, and looks for what nobody complained about yet.
+/// Follows the Secrets and ConfigMaps that the findings report as missing, and looks for missing
+/// ones that no event has reported yet.
 pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     let missing: Vec<(Kind, String)> = cx
         .findings
@@ -44,8 +46,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     }
 }
 
-/// Whoever should have made a Secret: an ExternalSecret, a SealedSecret or a Certificate that failed
-/// is the deeper cause.
+/// Examines whatever should have created a Secret. A failed ExternalSecret, SealedSecret or
+/// Certificate is the deeper cause.
 fn maker(cx: &mut Context<'_>, one: &Pod, kind: Kind, name: &str) {
     if kind != Kind::Secret {
         return;
@@ -80,7 +82,7 @@ fn maker(cx: &mut Context<'_>, one: &Pod, kind: Kind, name: &str) {
                     broken = custom_resource::examine(cx, &object)
                 });
             }
-            // a Secret that its maker cannot make is missing for that reason alone
+            // If its producer is failing, the missing Secret is only a symptom.
             for found in cx.findings.iter_mut().filter(|found| {
                 broken
                     && &*found.cause == "missing-secret"
@@ -95,7 +97,8 @@ fn maker(cx: &mut Context<'_>, one: &Pod, kind: Kind, name: &str) {
     }
 }
 
-/// Objects of other kinds with the name of a Secret: mostly somebody is to make the one from the other.
+/// Returns objects of other kinds that have the Secret's name. Usually an operator creates the
+/// Secret from such an object.
 fn named_alike(cx: &Context<'_>, namespace: &str, name: &str) -> Vec<Arc<Custom>> {
     let tables = cx.inventory().customs.values();
     tables
@@ -104,7 +107,8 @@ fn named_alike(cx: &Context<'_>, namespace: &str, name: &str) -> Vec<Arc<Custom>
         .collect()
 }
 
-/// What was never complained about can only be called missing where its kind was read.
+/// Looks up a reference that no event has reported. It can be called missing only if its kind was
+/// read.
 fn lookup(cx: &mut Context<'_>, one: &Pod, wanted: &Wanted) {
     let inventory = cx.inventory();
     let key = Key {

@@ -1,4 +1,4 @@
-//! The logs of a failing container, matched against the runbooks, and the fallback where none matches.
+//! Matches the logs of a failing container against the runbooks, with a fallback if none matches.
 
 use crate::{
     domain::{ContainerState, ContainerStatus, LogKey, Pod},
@@ -13,17 +13,18 @@ use crate::{
     },
 };
 
-/// An error more lines than this before the fatal one is one that the program survived.
+/// The program is assumed to have survived an error that is more than this many lines before the
+/// fatal one.
 const NEAR_THE_END: usize = 12;
 
-/// Reads the logs of a container, and requests those that are not at hand.
+/// Reads the logs of a container, and requests those that are not fetched yet.
 pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, exit: Option<i32>) {
     let keys = [true, false].map(|previous| LogKey::of(&pod.meta.key, &status.name, previous));
     let logs = cx.case.logs;
     let unfetched = keys
         .iter()
         .filter(|key| logs.at(key).is_none() && has_log(status, key.previous));
-    // one log at a time: the other is needed only if the first has no error
+    // Request one log at a time: the other is needed only if the first has no error.
     if log_tail::of_failure(cx, pod, status).is_none_or(|(_, digest)| digest.fatal.is_none()) {
         let just_ended = matches!(status.state, ContainerState::Terminated(_));
         cx.wanted.extend(
@@ -76,7 +77,8 @@ fn follow_retry(cx: &mut Context<'_>, pod: &Pod, line: &Signal) {
     service_dependency::service_down(cx, pod, &signal, &service);
 }
 
-/// How much a line counts: the fatal error in full, and what the program survived less.
+/// Returns the weight of a line: full for the fatal error, less for errors that the program
+/// survived.
 fn weight(entry: &Entry, fatal: Option<&Entry>) -> f64 {
     match fatal {
         Some(fatal) if fatal.text == entry.text => 1.0,
@@ -103,7 +105,7 @@ const fn has_log(status: &ContainerStatus, previous: bool) -> bool {
     }
 }
 
-/// Why no line of a container's log can be quoted.
+/// Explains why no line of a container's log can be quoted.
 fn why_none(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> String {
     let logs = [false, true].map(|previous| {
         cx.case
@@ -124,7 +126,7 @@ fn why_none(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> String {
     }
 }
 
-/// Adds the fatal error to the likeliest cause that an earlier line showed.
+/// Adds the fatal error as evidence to the most likely cause found in an earlier line.
 pub(crate) fn add_fatal_error(
     cx: &mut Context<'_>,
     pod: &Pod,
@@ -145,7 +147,7 @@ pub(crate) fn add_fatal_error(
     }
 }
 
-/// No rule knows why a container failed: its fatal error is quoted as it is.
+/// Quotes a container's fatal error verbatim, for when no rule explains the failure.
 pub(crate) fn unexplained(
     cx: &mut Context<'_>,
     pod: &Pod,

@@ -1,4 +1,5 @@
-//! Containers that crash, or run and are not ready: exit code, events and logs read together.
+//! Rules for containers that crash or run without becoming ready, based on exit code, events and
+//! logs.
 
 use crate::{
     domain::{ContainerState, ContainerStatus, Pod, Quantity, Terminated, counted},
@@ -17,7 +18,7 @@ use crate::{
 
 const CONFIG: &str = "app-config-error";
 
-/// Examines one container that fails.
+/// Examines a failing container.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let object = pod.reference();
     let end = log_tail::ended(status);
@@ -70,7 +71,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     }
 }
 
-/// A signal with the names of its container.
+/// Adds facts about the container to a signal.
 pub(crate) fn named(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Signal {
     let limit = pod
         .spec
@@ -91,7 +92,7 @@ pub(crate) fn named(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Sign
         .with("node", pod.node.as_deref().unwrap_or_default())
 }
 
-/// A full volume is fixed at its PVC, where it is plain which one it is.
+/// Attributes a full volume to the pod's PVC, if it has exactly one.
 fn full_claim(cx: &mut Context<'_>, pod: &Pod) {
     let object = pod.reference();
     let mut claims = pod.spec.claims();
@@ -143,7 +144,7 @@ fn how_it_ended(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: 
     );
 }
 
-/// A process that ends with 0 where one is expected to stay.
+/// Reports a process that exits with 0 although it should keep running.
 fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Option<&Terminated>) {
     let Some(end) = end.filter(|end| end.exit_code == 0) else {
         return;
@@ -163,13 +164,14 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Op
             .iter()
             .map(Signal::evidence),
     );
-    // told to stop by a probe, a program ends with 0 too: only events tell the two apart
+    // A program stopped after a failed probe also exits with 0. Only events distinguish the two
+    // cases.
     let probed = pod
         .spec
         .container(&status.name)
         .is_some_and(|one| one.liveness.is_some() || one.startup.is_some());
     let blind = probed && cx.events("Pod", pod).is_empty();
-    // and some say what they met, and end with 0 all the same
+    // Some programs log an error and exit with 0 anyway.
     let doubtful = blind || cx.knows(0.8);
     cx.report(
         "process-exits-cleanly",
@@ -180,8 +182,8 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Op
     );
 }
 
-/// Programs read their configuration before anything else, and wrap what they meet then in words about
-/// it: what was met is the cause.
+/// Ranks a configuration error below a more specific cause. Programs read their configuration first
+/// and report any error at that stage as a configuration error.
 fn demote_config_error(cx: &mut Context<'_>, before: usize) {
     let of_log = &mut cx.findings[before..];
     let surest = of_log

@@ -1,4 +1,4 @@
-//! Refused writes: whether the path lies on a volume or in the image decides what has to be fixed.
+//! Rules for denied writes. The fix depends on whether the path is on a volume or in the image.
 
 use std::sync::LazyLock;
 
@@ -20,14 +20,15 @@ const IMAGE: &str = "permission-denied-image-path";
 const READ_ONLY: &str = "readonly-filesystem";
 const LOCK: &str = "data-dir-locked";
 
-/// Absolute paths in a line; addresses have slashes too.
+/// Matches absolute paths in a line, but not URLs, which also contain slashes.
 static PATHS: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"(?:^|[^\w./-])((?:/[\w.+-]+)+)").ok());
-/// Words of a system that refuses; a program that only tried may have met a read-only file system.
+/// Matches an explicit permission error. A write that fails without one may have hit a read-only
+/// file system.
 static REFUSED: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"(?i)denied|EACCES|not permitted|errno 13").ok());
 
-/// Judges the refused writes of a container by what is mounted where it wrote.
+/// Classifies the denied writes of a container by what is mounted at their paths.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let Some(container) = pod.spec.container(&status.name) else {
         return;
@@ -58,7 +59,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     who_wrote(cx, pod, container, &place);
 }
 
-/// A lock that may not be written is not held by anybody.
+/// Lowers the confidence of a lock conflict: a lock file that cannot be written is not held by
+/// another process.
 fn lock_is_refused(cx: &mut Context<'_>, place: &ObjectRef) {
     let locks = cx.findings.iter_mut();
     for found in locks.filter(|found| &*found.cause == LOCK && found.object == *place) {
@@ -66,7 +68,7 @@ fn lock_is_refused(cx: &mut Context<'_>, place: &ObjectRef) {
     }
 }
 
-/// What has to be fixed for a refused write.
+/// Returns the cause of a denied write: the volume, the image or a read-only root file system.
 fn whose(found: &Finding, container: &Container, storage: &[&str]) -> &'static str {
     let paths: Vec<&str> = found.evidence.iter().flat_map(paths_in).collect();
     let on_storage = |path: &&str| storage.iter().any(|mount| lies_under(path, mount));
@@ -77,7 +79,7 @@ fn whose(found: &Finding, container: &Container, storage: &[&str]) -> &'static s
     if container.security.read_only_root == Some(true) && !found.evidence.iter().any(said) {
         return READ_ONLY;
     }
-    // a socket that no path is told of lies in /run
+    // A socket whose path is not logged is in /run.
     let socket = |one: &Evidence| one.quote.contains("unix socket");
     if !paths.is_empty() || storage.is_empty() || found.evidence.iter().any(socket) {
         return IMAGE;
@@ -85,7 +87,7 @@ fn whose(found: &Finding, container: &Container, storage: &[&str]) -> &'static s
     VOLUME
 }
 
-/// Paths that a line of a log names.
+/// Returns the paths in a log line.
 fn paths_in(one: &Evidence) -> Vec<&str> {
     let Some(regex) = PATHS.as_ref() else {
         return Vec::new();
@@ -96,7 +98,7 @@ fn paths_in(one: &Evidence) -> Vec<&str> {
         .collect()
 }
 
-/// The user and groups that a container writes with are half of the evidence.
+/// Adds the user and groups that the container runs as to the evidence.
 fn who_wrote(cx: &mut Context<'_>, pod: &Pod, container: &Container, place: &ObjectRef) {
     let (own, of_pod) = (&container.security, &pod.spec.security);
     let ids = [
@@ -114,7 +116,7 @@ fn who_wrote(cx: &mut Context<'_>, pod: &Pod, container: &Container, place: &Obj
     }
 }
 
-/// Where a container has storage that outlives it.
+/// Returns the paths at which a container mounts storage that outlives it.
 fn storage_paths<'p>(pod: &'p Pod, container: &'p Container) -> Vec<&'p str> {
     container
         .mounts

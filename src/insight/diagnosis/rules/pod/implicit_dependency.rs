@@ -12,14 +12,14 @@ use crate::{
     },
 };
 
-/// The cause of a pod that runs and is not ready, as long as nothing better is known.
+/// The default cause for a pod that is running but not ready.
 const UNREADY: &str = "app-not-ready";
-/// The same of an init container that does not end well.
+/// The default cause for a failing init container.
 const FAILING_INIT: &str = "init-container-failing";
-/// Words as short as this stand in many names.
+/// Minimum length of a name part to match on. Shorter ones occur in too many names.
 const SHORTEST: usize = 6;
 
-/// Looks at all three.
+/// Examines all three kinds of dependency.
 pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     let before = cx.findings.len();
     unscheduled_peers(cx, one);
@@ -30,7 +30,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
     }
 }
 
-/// A member of a set may wait for the others, and those for a node.
+/// Examines unscheduled StatefulSet peers, which the pod may be waiting for.
 fn unscheduled_peers(cx: &mut Context<'_>, one: &Pod) {
     let owner = one.meta.controller();
     let Some(owner) = owner.filter(|owner| &*owner.kind == "StatefulSet") else {
@@ -47,7 +47,7 @@ fn unscheduled_peers(cx: &mut Context<'_>, one: &Pod) {
     }
 }
 
-/// Its settings name a service that nobody answers for.
+/// Examines the Services in the pod's settings that have no ready pods.
 fn silent_services(cx: &mut Context<'_>, one: &Pod) {
     let running = stage(cx, one) == Stage::Running;
     let ready = one.conditions.as_slice().condition("Ready");
@@ -58,13 +58,13 @@ fn silent_services(cx: &mut Context<'_>, one: &Pod) {
     let signal = Signal::field(&one.reference(), "condition:Ready", path, &*ready.message);
     for service in service_dependency::silent_by_name(cx, one) {
         service_dependency::service_down(cx, one, &signal, &service);
-        // it says nowhere that it is this one that it misses
+        // Nothing confirms that this is the Service the pod is waiting for.
         cx.cap_confidence("dependency-refused", 0.7);
     }
 }
 
-/// An init container that waits for what a Job is to do is mostly named like that Job; a program that misses
-/// its schema speaks of a migration.
+/// Examines the Jobs that the pod may be waiting for. An init container that waits for a Job
+/// usually has a similar name, and a program that lacks its schema mentions a migration.
 fn preparing_jobs(cx: &mut Context<'_>, one: &Pod) {
     let waits = one.init_statuses.iter().filter(|status| !status.ready);
     let mut words: Vec<String> = waits

@@ -1,4 +1,4 @@
-//! Pods, examined by the stage that they are stuck in.
+//! Pod rules, chosen by the stage that the pod is stuck in.
 
 pub(crate) mod config_refs;
 pub(crate) mod container_logs;
@@ -31,10 +31,10 @@ use crate::{
     },
 };
 
-/// A pod that starts, and of which nothing is said, is called a fault after this, seconds.
+/// Seconds after which a starting pod with no findings and no warnings counts as failing.
 const SILENT: i64 = 600;
 
-/// Examines a pod. Returns whether it fails.
+/// Examines a pod. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let stage = stage(cx, pod);
     let state = match stage {
@@ -85,7 +85,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
             .is_none_or(|made| cx.age(made) > SILENT)
 }
 
-/// What a pod waits for that has no node yet and is too young to be a fault.
+/// Examines the scheduling of a pod that has no node yet and is too new to count as failing.
 pub(crate) fn waits_for(cx: &mut Context<'_>, pod: &Pod) {
     if stage(cx, pod) == Stage::Young && pod.node.is_none() {
         scheduling::examine(cx, pod);
@@ -125,7 +125,7 @@ fn starting(cx: &mut Context<'_>, pod: &Pod) {
     mounts(cx, pod);
 }
 
-/// An init container that runs and does not end may say in its log what it waits for.
+/// Examines init containers that are still running. Their logs may show what they are waiting for.
 fn initializing(cx: &mut Context<'_>, pod: &Pod) {
     for status in &pod.init_statuses {
         let sidecar = pod
@@ -202,11 +202,12 @@ fn stuck(cx: &mut Context<'_>, pod: &Pod) {
     }
 }
 
-/// Examines the PVCs of a pod that are not bound, or that fail.
+/// Examines the PVCs of a pod that are missing, not bound or being deleted.
 pub(crate) fn claims(cx: &mut Context<'_>, pod: &Pod) {
     for key in pod.claims() {
         let Some(claim) = cx.inventory().claims.get(&key).cloned() else {
-            // that of an ephemeral volume is made by a controller, whose event says why it is not
+            // The PVC of an ephemeral volume is created by a controller, whose event explains why
+            // it is missing.
             let is_named = pod.spec.claims().any(|name| *name == key.name);
             if is_named && cx.readable(crate::domain::Kind::Claim) {
                 missing_claim(cx, pod, &key);
@@ -259,7 +260,8 @@ fn missing_claim(cx: &mut Context<'_>, pod: &Pod, key: &Key) {
     );
 }
 
-/// Volumes that cannot be mounted because their driver is not there, or the volume is held elsewhere.
+/// Examines volumes that cannot be mounted because their driver is missing or they are in use
+/// elsewhere.
 fn mounts(cx: &mut Context<'_>, pod: &Pod) {
     for key in pod.claims() {
         if let Some(claim) = cx.inventory().claims.get(&key).cloned() {
@@ -268,7 +270,7 @@ fn mounts(cx: &mut Context<'_>, pod: &Pod) {
     }
 }
 
-/// Checks what a ready pod can still get wrong. Returns whether it fails.
+/// Checks for problems that a ready pod can still have. Returns whether it is failing.
 pub(crate) fn while_ready(cx: &mut Context<'_>, pod: &Pod) -> bool {
     workloads::is_ready(pod)
         && pod.meta.deleting.is_none()

@@ -1,4 +1,4 @@
-//! Probes that have a container restarted or keep it from being ready, and what is wrong with them.
+//! Rules for probes that restart a container or keep it from becoming ready.
 
 use crate::{
     domain::{
@@ -15,14 +15,14 @@ use crate::{
     },
 };
 
-/// Words of a probe whose connection was not accepted.
+/// Phrases in the message of a probe whose connection was not accepted.
 const NOT_LISTENING: [&str; 4] = [
     "connection refused",
     "failed to connect service",
     "i/o timeout",
     "no route to host",
 ];
-/// Words of a probe that reached a server of another protocol.
+/// Phrases in the message of a probe that reached a server with a different protocol.
 const WRONG_PROTOCOL: [&str; 9] = [
     "malformed HTTP",
     "HTTP response to HTTPS client",
@@ -45,11 +45,11 @@ struct Failing<'a> {
     probe: Option<&'a HealthProbe>,
     unhealthy: Option<&'a Event>,
     killed: Option<&'a Event>,
-    /// How often it failed, over all its messages.
+    /// Total number of failures, over all events.
     count: i32,
 }
 
-/// What is wrong with a probe, as the end of a runbook's id, with its evidence and facts.
+/// A probe misconfiguration, with its evidence and facts. `kind` is the suffix of the runbook id.
 struct Mistake {
     kind: &'static str,
     confidence: f64,
@@ -84,7 +84,8 @@ fn failing<'a>(
             && event.message.contains(&format!("failed {name} probe"))
             && event.message.contains(&format!(" {} ", status.name))
     });
-    // while a container starts or stops its probes fail for that reason: the commonest message is the real one
+    // Probes also fail while a container starts or stops. The most frequent message shows the real
+    // problem.
     let unhealthy = failures
         .iter()
         .copied()
@@ -92,7 +93,7 @@ fn failing<'a>(
     let probe = ports::probes(container)
         .find(|(own, _)| *own == name)
         .map(|(_, probe)| probe);
-    // an event without a field path may be about the probe of another container
+    // An event without a field path may be about the probe of another container.
     let is_others = probe.is_none() && pod.spec.containers.len() > 1;
     (unhealthy.or(killed).is_some() && !is_others).then(|| Failing {
         name,
@@ -108,7 +109,8 @@ fn has_any(event: &Event, words: &[&str]) -> bool {
     words.iter().any(|word| event.message.contains(word))
 }
 
-/// Whether a probe has failed lately in a way that waiting will not cure, or has just had its container killed.
+/// Whether a probe failed recently in a way that waiting will not fix, or has just caused its
+/// container to be killed.
 pub(crate) fn fail_for_good(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
     let names = ["liveness", "startup", "readiness"].into_iter();
     let open = names.filter(|name| *name == "liveness" || !status.ready);
@@ -134,7 +136,8 @@ pub(crate) fn fail_for_good(cx: &Context<'_>, pod: &Pod, status: &ContainerStatu
         })
 }
 
-/// Examines the probes of a container that failed or is not ready. `log_explains` says that its log has a cause.
+/// Examines the probes of a container that failed or is not ready. `log_explains` is true if a
+/// cause was found in its log.
 pub(crate) fn examine(
     cx: &mut Context<'_>,
     pod: &Pod,
@@ -160,9 +163,10 @@ pub(crate) fn examine(
         {
             continue;
         }
-        // told to stop, a program ends by the signal, or with 0 where it handles it
+        // A program that is asked to stop is terminated by the signal, or exits with 0 if it
+        // handles it.
         let by_signal = end.is_some_and(|end| matches!(end.exit_code, 0 | 137 | 143));
-        // a container that died by itself also fails its probes on the way
+        // A container that crashes on its own also fails its probes in the process.
         let by_events = match (name, one.killed.is_some(), by_signal, log_explains) {
             ("readiness", ..) => 0.4,
             (_, true, true, _) => 0.88,
@@ -260,7 +264,8 @@ fn mistake(
     {
         return Some(found);
     }
-    // the same port answers another kind of probe, so the server is up and this one cannot talk to it
+    // The same port responds to another kind of probe, so the server is up and this probe uses the
+    // wrong protocol.
     let hangs_up = event.message.ends_with("EOF") || event.message.contains("connection reset");
     let differs = |other: &HealthProbe| {
         ports::of_probe(one.container, other) == port
@@ -284,7 +289,7 @@ fn mistake(
         .flatten()
 }
 
-/// The other probes of a container that show that it is up.
+/// Returns the container's other probes that show that it is up.
 fn passing_probes<'a>(
     cx: &'a Context<'_>,
     pod: &'a Pod,
@@ -294,17 +299,18 @@ fn passing_probes<'a>(
     let others = ports::probes(one.container).filter(|(name, _)| *name != one.name);
     let passes = move |name| {
         let failures = failing(cx, pod, status, name).map_or(0, |other| other.count);
-        // a liveness probe that really failed would have had the container restarted
+        // A liveness probe that really failed would have restarted the container.
         let survives = name == "liveness" && status.restarts == 0 && failures < one.count;
         name == "readiness" && status.ready || survives || failures * 2 < one.count
     };
-    // until the startup probe passes no other one runs
+    // No other probe runs until the startup probe passes.
     others
         .filter(move |(name, _)| one.name != "startup" && passes(name))
         .map(|(_, probe)| probe)
 }
 
-/// A probe of a port that the container neither declares nor is configured with, or does not listen on.
+/// Detects a probe of a port that the container neither declares nor is configured with, or does
+/// not listen on.
 fn wrong_port(
     cx: &Context<'_>,
     pod: &Pod,
@@ -350,12 +356,13 @@ fn wrong_port(
     })
 }
 
-/// A liveness probe without a startup probe that had the container killed as early as it can.
+/// Detects a liveness probe that killed the container as early as possible, with no startup probe
+/// to delay it.
 fn too_early(status: &ContainerStatus, one: &Failing<'_>, probe: &HealthProbe) -> Option<Mistake> {
     let end = log_tail::ended(status).filter(|_| one.container.startup.is_none())?;
     let lived = end.finished?.duration_since(end.started?).as_secs();
     let allowed = i64::from(probe.delay) + i64::from(probe.period) * i64::from(probe.failures);
-    // the kubelet waits up to 30 s after its signal
+    // The kubelet waits up to 30 s after it sends the signal.
     (lived <= allowed + i64::from(probe.period) + 30).then(|| Mistake {
         kind: "timing",
         confidence: 0.8,

@@ -1,4 +1,5 @@
-//! A dependency that is back: the container only waits for its next restart.
+//! Detects a dependency that has recovered, so that the container is only waiting for its next
+//! restart.
 
 use std::sync::Arc;
 
@@ -7,7 +8,8 @@ use crate::{
     insight::diagnosis::engine::{context::Context, signal::Signal},
 };
 
-/// Whether all that answer now began to after the container had ended that complained.
+/// Whether all ready backends became ready after the container that logged the error had
+/// terminated.
 pub(crate) fn is_back(pod: &Pod, signal: &Signal, behind: &[Arc<Pod>]) -> bool {
     let container = signal.log.as_ref().map(|key| &key.container);
     let status = pod
@@ -27,7 +29,8 @@ pub(crate) fn is_back(pod: &Pod, signal: &Signal, behind: &[Arc<Pod>]) -> bool {
     ready.peek().is_some() && ready.all(|one| one.since.time().is_some_and(|at| at > ended))
 }
 
-/// What was missed is there again, and the container only waits for its next start.
+/// Reports that the dependency is available again and the container is only waiting for its next
+/// start.
 pub(crate) fn tell(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, service: &str) {
     let object = pod.reference();
     let (proof, facts) = (vec![signal.evidence()], [("service", service)]);
