@@ -1,6 +1,6 @@
-//! ResourceQuotas as the reason why an object does not exist.
+//! Rules for ResourceQuotas that prevent an object from being created.
 //!
-//! The API server refuses such an object to whoever applies it and records no event, so only the quota shows it.
+//! The API server rejects the request and records no event, so only the quota shows the reason.
 
 use crate::{
     domain::{Key, Kind, Quantity, Workload},
@@ -11,8 +11,8 @@ use crate::{
     },
 };
 
-/// Checks whether a quota leaves no room for a missing object. If so, the quota is reported and outranks the
-/// cause that says only that the object is missing. Returns whether it does.
+/// Checks whether a quota leaves no room for a missing object, and returns the result. If so, the
+/// quota is reported and outranks the cause that says only that the object is missing.
 pub(crate) fn behind_missing(
     cx: &mut Context<'_>,
     kind: Kind,
@@ -76,7 +76,7 @@ fn amount(resource: &str, quantity: Quantity) -> String {
     }
 }
 
-/// How likely it is that a limit refused an object of a kind.
+/// Returns the confidence that a quota limit rejected an object of this kind.
 fn leaves_no_room(
     cx: &Context<'_>,
     kind: Kind,
@@ -93,7 +93,7 @@ fn leaves_no_room(
     if kind != Kind::Claim || limited != "requests.storage" {
         return None;
     }
-    // the size of a PVC that does not exist is unknown, but a PV that waits for one hints at it
+    // The size of a missing PVC is unknown, but an unclaimed PV hints at it.
     let left = hard.minus(used);
     let mut waiting = cx
         .inventory()
@@ -103,7 +103,7 @@ fn leaves_no_room(
     (left <= Quantity::whole(1 << 30) || waiting.any(|one| one.capacity > left)).then_some(0.7)
 }
 
-/// The same for the Secrets, ConfigMaps and PVCs that findings say are missing.
+/// Checks the quotas for the Secrets, ConfigMaps and PVCs that findings report as missing.
 pub(crate) fn behind_findings(cx: &mut Context<'_>) {
     for (cause, kind, fact) in MISSING {
         let found = cx
@@ -122,14 +122,15 @@ pub(crate) fn behind_findings(cx: &mut Context<'_>) {
     }
 }
 
-/// Causes that name a missing object: its kind, and the fact that has its name.
+/// Causes that name a missing object, with its kind and the fact that holds its name.
 pub(crate) const MISSING: [(&str, Kind, &str); 3] = [
     ("pvc-missing", Kind::Claim, "claim"),
     ("missing-secret", Kind::Secret, "secret"),
     ("missing-configmap", Kind::ConfigMap, "configmap"),
 ];
 
-/// A workload that serves a port, has no Service, and lives in a namespace that may have no more Services.
+/// Reports a workload that serves a port but has no Service, in a namespace whose Service quota is
+/// used up.
 pub(crate) fn without_service(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let namespace = workload.meta.namespace();
     if cx

@@ -1,5 +1,5 @@
-//! From a failing custom resource to the failing objects behind it: those that it refers to, names in its
-//! status, or owns.
+//! Follows a failing custom resource to the failing objects that it refers to, names in its status,
+//! or owns.
 
 use serde_json::Value;
 
@@ -15,10 +15,10 @@ use crate::{
     },
 };
 
-/// Objects behind one resource that are examined.
+/// Maximum number of related objects to examine per resource.
 const MOST: usize = 4;
 
-/// Examines them. Returns whether one of them has a cause of its own.
+/// Examines the related objects. Returns whether one of them has a cause of its own.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) -> bool {
     let mut behind = Vec::new();
     referenced(cx, object, &object.body["spec"], "", &mut behind);
@@ -87,7 +87,7 @@ fn names(message: &str, object: &Custom) -> bool {
         && message.to_lowercase().contains(&kind.to_lowercase())
 }
 
-/// The objects of the fields that end in `Ref`, and of Flux's `dependsOn`.
+/// Collects the objects named by fields that end in `Ref` and by Flux's `dependsOn`.
 fn referenced(
     cx: &Context<'_>,
     object: &Custom,
@@ -126,7 +126,7 @@ fn referenced(
     }
 }
 
-/// References that are plain names, and dependencies that no field states.
+/// Returns references that are plain names, and dependencies that no field states.
 fn by_convention(cx: &Context<'_>, object: &Custom, problems: &[Problem]) -> Vec<ObjectRef> {
     let named = |kind: &str, namespace: Option<&str>, path: &str| {
         Some(ObjectRef::new(

@@ -8,10 +8,10 @@ use crate::{
     },
 };
 
-/// Seconds after which a workload that has no status at all is taken as unattended.
+/// Seconds after which a workload with no status at all counts as not observed by its controller.
 const UNATTENDED: i64 = 60;
 
-/// Returns whether a rollout has stalled. A cause among its pods, where there is one, says more.
+/// Returns whether a rollout has stalled. A cause found in its pods, if any, is more specific.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let object = workload.reference();
     let progressing = workload.conditions.as_slice().condition("Progressing");
@@ -34,7 +34,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
     {
         return false;
     }
-    // when a spec was changed is not recorded, so only a workload that was never observed has a known delay
+    // The time of a spec change is not recorded, so the delay is known only for a workload that was
+    // never observed.
     let never = workload.observed_generation == 0
         && workload.current == 0
         && workload.conditions.is_empty();

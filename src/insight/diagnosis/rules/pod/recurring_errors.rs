@@ -1,5 +1,5 @@
-//! Pods that are ready and keep logging the same error. Only logs that are at hand are read: none is fetched
-//! for a ready pod.
+//! Rules for ready pods that keep logging the same error. Only logs that were already fetched are
+//! read: none is requested for a ready pod.
 
 use crate::{
     domain::{LogKey, Pod, counted},
@@ -16,11 +16,11 @@ use crate::{
     },
 };
 
-/// An error that came less often may have been part of the start.
+/// Minimum number of occurrences. An error that occurs less often may have been part of startup.
 const REPEATED: usize = 3;
-/// So often an error that no runbook knows has to come.
+/// Minimum number of occurrences of an error that no runbook matches.
 const OFTEN: usize = 10;
-/// Causes that keep a running program from its work.
+/// Prefixes of the causes that stop a running program from doing its work.
 const CRIPPLING: [&str; 6] = [
     "db-",
     "disk-full",
@@ -30,7 +30,7 @@ const CRIPPLING: [&str; 6] = [
     "permission-denied-volume",
 ];
 
-/// Returns whether a ready pod's log shows a failure that is still going on.
+/// Returns whether a ready pod's log shows an ongoing failure.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let mut failing = false;
     for status in &pod.statuses {
@@ -38,7 +38,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         let Some(digest) = cx.digest(&key) else {
             continue;
         };
-        // it is going on if the next occurrence is not overdue
+        // An error is ongoing if its next occurrence is not overdue.
         let is_current = |entry: &&Entry| {
             entry.count >= REPEATED
                 && (entry.role >= Role::Warning || entry.distance == 0)
@@ -80,8 +80,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     failing
 }
 
-/// The platform's own operators log errors all day, so this is a fault only for an application that serves
-/// requests, and only where the error is much of its log.
+/// Reports a recurring error that no runbook matches. Platform operators log errors all the time,
+/// so this is a fault only for an application that serves requests, and only if the error makes up
+/// much of its log.
 fn unexplained(
     cx: &mut Context<'_>,
     pod: &Pod,
@@ -101,7 +102,8 @@ fn unexplained(
     let is_frequent = worst.count >= OFTEN && worst.count * 20 >= digest.length;
     let is_all_it_says = worst.distance == 0 && worst.count * 2 >= digest.length;
     let fault = !is_platform && serves && (is_frequent || is_all_it_says);
-    // with errors of its own, an exception's root cause says more than the line that announces it
+    // If the log has an exception, its root cause is more informative than the line that announces
+    // it.
     let root = digest
         .fatal
         .as_ref()

@@ -1,4 +1,4 @@
-//! Dependencies in a container's log, followed from the host or address to the Service and its pods.
+//! Follows a host or address in a container's log to the Service and its pods.
 
 use std::{
     collections::BTreeSet,
@@ -25,27 +25,27 @@ use crate::{
     },
 };
 
-/// The cause where all that is known is that a dependency does not answer.
+/// The cause to report if all that is known is that a dependency does not respond.
 const REFUSED_BY: &str = "dependency-refused";
-/// How sure it is that the only silent service is meant where nothing names one.
+/// Confidence that an error which names no Service is about the only one without ready pods.
 const GUESSED: f64 = 0.75;
-/// Pods behind one Service that are examined.
+/// Maximum number of pods to examine per Service.
 const MOST_PODS: usize = 6;
 
-/// Words of a connection that was not taken.
+/// Matches errors about a failed connection.
 static REFUSED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i)connection refused|connection to [^\n]{1,80} refused|ECONNREFUSED|connect: no route to host|EHOSTUNREACH|could not connect to server|can.?t connect to (mysql|server)|no servers available|endpoints were reachable|(can.?t|can ?not|could not|unable to) reach|connection to server at|error connecting to|dial tcp [^ ]+: (connect|i/o)|ECONNRESET|failed to connect|no endpoints available|Connection timed out|ETIMEDOUT").ok()
 });
-/// Words of any complaint or wait: they count where they name a service that nobody answers for.
+/// Matches any error or wait. It counts only if the line names a Service that has no ready pods.
 static COMPLAINS: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i)\b(error|fail(ed|ure|s)?|fatal|unable|can ?not|can.?t|could ?n.?o?t|time[ds]? ?out|timeout|unreachable|not (be )?(reachable|reached|available|established)|unavailable|waiting|retry(ing)?|refused|no [\w ]{0,30}available)\b").ok()
 });
-/// An IPv4 address and the port after it.
+/// Matches an IPv4 address and the port after it.
 static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r#"\b(\d{1,3}(?:\.\d{1,3}){3})["')]?[:,] ?(?:port )?(\d{2,5})\b"#).ok()
 });
 
-/// Checks whether a log line names a dependency that is not there, and examines that one.
+/// Checks whether a log line names an unavailable dependency, and examines that dependency.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let (text, namespace) = (&*signal.text, &pod.meta.key.namespace);
     let (refused, no_name) = (hits(&REFUSED, text), hostnames::is_unresolved(text));
@@ -83,18 +83,18 @@ fn hits(words: &LazyLock<Option<Regex>>, text: &str) -> bool {
     words.as_ref().is_some_and(|one| one.is_match(text))
 }
 
-/// Whether a service has pods to ask, and none of them is ready.
+/// Whether a Service has a selector but no ready pods.
 fn is_silent(cx: &Context<'_>, service: &Service) -> bool {
     !service.selector.is_empty() && !answers(cx, &service.meta.key)
 }
 
-/// The same for a service that is not the pod's own.
+/// Whether a Service other than the pod's own has no ready pods.
 pub(crate) fn is_silent_to(cx: &Context<'_>, pod: &Pod, service: &Service) -> bool {
     !pod.meta.labels.contains(&service.selector) && is_silent(cx, service)
 }
 
-/// Looks behind the service that an event or a condition says was not reached. Returns whether it has
-/// pods, none of which answers.
+/// Examines the pods of a Service that an event or a condition reports as unreachable. Returns
+/// whether it has pods and none is ready.
 pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool {
     if !hits(&REFUSED, text) {
         return false;
@@ -110,8 +110,8 @@ pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool 
     !pods.is_empty()
 }
 
-/// Checks whether a container that does not end waits for a service, which its command or its log
-/// names, and nobody is behind that one.
+/// Checks whether a running init container is waiting for a Service that its command or log names
+/// and that has no ready pods.
 pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
     let object = pod.reference();
     let (namespace, name) = (&pod.meta.key.namespace, &pod.meta.key.name);
@@ -138,7 +138,7 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
     }
 }
 
-/// Whether a pod behind a service is ready.
+/// Whether a pod behind a Service is ready.
 fn answers(cx: &Context<'_>, service: &Key) -> bool {
     let index = cx.index(&service.namespace);
     let found = cx.inventory().services.get(service);
@@ -149,8 +149,8 @@ fn answers(cx: &Context<'_>, service: &Key) -> bool {
     })
 }
 
-/// The one service of the namespace at the port that a line names by a bare address, where the pod's
-/// own settings or log name that service, or nobody answers for it.
+/// Identifies the Service behind a bare IP address by its port. It must be the only one with that
+/// port that the pod's settings or log name, or the only one without ready pods.
 fn service_at_port(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Service>> {
     let place = PORT.as_ref()?.captures(text)?;
     let port: i32 = place[2].parse().ok()?;
@@ -163,8 +163,9 @@ fn service_at_port(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Servic
     named.or_else(|| only_silent(cx, pod, |one| inside && listens(one)))
 }
 
-/// A refusal that says neither name nor address: meant are the silent services that the pod's settings or
-/// log name. There may be several: they often need one another.
+/// Handles a connection error that has neither a name nor an address. It is attributed to the
+/// Services without ready pods that the pod's settings or log name. There may be several, since
+/// they often depend on each other.
 fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let named: Vec<_> = silent_by_name(cx, pod)
         .into_iter()
@@ -174,7 +175,8 @@ fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     for service in &named {
         service_down(cx, pod, signal, service);
     }
-    // settings may come from where they cannot be seen: then it may be the only one that there is
+    // The settings may come from a source that is not visible. In that case, assume the only
+    // Service without ready pods.
     let is_known = |found: &Finding| &*found.cause == REFUSED_BY && &*found.object.kind != "Pod";
     if !cx.findings.iter().any(is_known)
         && let Some(service) = only
@@ -184,7 +186,7 @@ fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     }
 }
 
-/// The services that the pod's settings or log name and that nobody answers for.
+/// Returns the Services that the pod's settings or log name and that have no ready pods.
 pub(crate) fn silent_by_name(cx: &Context<'_>, pod: &Pod) -> Vec<Arc<Service>> {
     if cx.index(pod.meta.namespace()).silent_services().is_empty() {
         return Vec::new();
@@ -193,7 +195,7 @@ pub(crate) fn silent_by_name(cx: &Context<'_>, pod: &Pod) -> Vec<Arc<Service>> {
     named_services(cx, pod, |one| is_silent(cx, one) && !own(one))
 }
 
-/// A service that exists and does not answer.
+/// Examines a Service that exists but does not respond.
 pub(crate) fn service_down(
     cx: &mut Context<'_>,
     pod: &Pod,
@@ -263,14 +265,16 @@ pub(crate) fn service_down(
     );
 }
 
-/// Whether it is known why the pods behind a service do not answer: the line is evidence of that too.
+/// Whether a cause is known for the Service's pods not responding. If so, the line is added to its
+/// evidence.
 fn has_cause(cx: &mut Context<'_>, signal: &Signal, behind: &[Arc<Pod>], before: usize) -> bool {
-    // an earlier line may have led to the same pods
+    // An earlier line may have led to the same pods.
     let theirs = |found: &Finding| {
         let of = |object: &ObjectRef| behind.iter().any(|one| one.reference() == *object);
         of(&found.object) || found.evidence.iter().any(|one| of(&one.object))
     };
-    // even where it is not known why they fail, they are what has to be fixed, and their error says most
+    // Even if the reason is unknown, the failing backends are what must be fixed, and their error
+    // is the most informative.
     for found in cx.findings.iter_mut().filter(|found| {
         found.cause == "app-error-unknown" && found.confidence >= 0.3 && theirs(found)
     }) {
@@ -291,7 +295,7 @@ fn has_cause(cx: &mut Context<'_>, signal: &Signal, behind: &[Arc<Pod>], before:
     !causes.is_empty()
 }
 
-/// What depends on it finds nobody, for it was told to run no pods.
+/// Reports a dependency whose workload is scaled to zero.
 fn scaled_down(
     cx: &mut Context<'_>,
     service: &Service,
@@ -316,12 +320,12 @@ fn scaled_down(
     );
 }
 
-/// A name that resolves to nothing.
+/// Reports a host name that does not resolve.
 fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
     let namespace = pod.meta.key.namespace.clone();
     let inside = !host.contains('.') || host.ends_with(".svc") || host.contains(".svc.");
     let readable = cx.readable(crate::domain::Kind::Service);
-    // a lookup that got no answer says nothing about whether the name exists
+    // A lookup that got no response says nothing about whether the name exists.
     if hostnames::is_unanswered(&signal.text)
         && !addresses::of(&pod.spec).iter().any(|one| one.host == host)
     {
@@ -373,10 +377,12 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
     }
 }
 
-/// A name that does not resolve may be one that should: then the fault is on the way to cluster DNS.
+/// Checks whether an unresolved name should have resolved, in which case the fault is between the
+/// pod and cluster DNS.
 fn lookup_failed(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
     let host = hostnames::lost_name(&signal.text);
-    // the host of a Route is not resolved by cluster DNS, and a text about a failed lookup does not find it
+    // Cluster DNS does not resolve the host of a Route, and a text about a failed lookup does not
+    // match such a host.
     let service = host.and_then(|host| {
         hostnames::service_in(
             cx,
@@ -387,7 +393,8 @@ fn lookup_failed(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
     dns::failed_lookup(cx, pod, signal, service.as_deref())
 }
 
-/// Whether the Service itself, or a NetworkPolicy, keeps a client from its pods. The client's line is evidence of that.
+/// Whether the Service's configuration or a NetworkPolicy blocks a client from its pods. If so, the
+/// client's log line is added as evidence.
 fn is_cut_off(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, target: &Service) -> bool {
     let object = target.reference();
     let before = cx.findings.len();
@@ -404,14 +411,15 @@ fn is_cut_off(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, target: &Service
     !causes.is_empty() || network_policy::behind_error(cx, pod, target, signal)
 }
 
-/// The only Service of a pod's namespace that fits, has no ready pod and is not the pod's own.
+/// Returns the only Service in a pod's namespace that matches `fits`, has no ready pod and is not
+/// the pod's own.
 fn only_silent(
     cx: &Context<'_>,
     pod: &Pod,
     fits: impl Fn(&Service) -> bool,
 ) -> Option<Arc<Service>> {
     let index = cx.index(pod.meta.namespace());
-    // a Service that never had a workload is a leftover, not a dependency that went down
+    // A Service that never had a workload is a leftover, not a dependency that went down.
     let is_down = |one: &Service| {
         index.pods(&one.selector).next().is_some()
             || index.workloads(&one.selector).next().is_some()
@@ -425,7 +433,8 @@ fn only_silent(
     first.filter(|_| fitting.next().is_none())
 }
 
-/// The Services of a pod's namespace that fit, and that its settings or the errors in its log name.
+/// Returns the Services in a pod's namespace that match `fits` and are named in its settings or
+/// log.
 fn named_services(
     cx: &Context<'_>,
     pod: &Pod,
@@ -442,7 +451,7 @@ fn named_services(
             .map(|text| &**text)
     });
     let logs = cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name());
-    // a program says where it connects to as it starts, and in its errors
+    // A program logs the addresses it connects to at startup and in its errors.
     let lines = logs.flat_map(|(_, text)| text.lines().take(30).chain(text.lines().rev().take(30)));
     let words = settings.chain(lines).flat_map(|text| {
         text.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.'))
@@ -456,7 +465,8 @@ fn named_services(
     services.filter(|one| fits(one)).cloned().collect()
 }
 
-/// Every pod behind a Service is ready and its client does not reach it: the client's address is the suspect.
+/// Reports a client that cannot reach a Service although all its pods are ready. The client's
+/// address is the suspect.
 fn reachable(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, service: &Service) {
     let (name, ports) = (service.meta.name(), ports::of_service(service));
     let port_after = |host: &str| {
@@ -489,7 +499,8 @@ fn reachable(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, service: &Service
     cx.report(cause, &pod.reference(), confidence, evidence, &facts);
 }
 
-/// A program has its own name in many of its lines. That is its Service only where a port or a domain follows.
+/// Whether a line mentions the pod's own Service name only as the program's name. It refers to the
+/// Service only if a port or a domain follows.
 fn is_own_name(pod: &Pod, service: &Service, text: &str) -> bool {
     let is_own = !service.selector.is_empty() && pod.meta.labels.contains(&service.selector);
     let mut after = text.split(&**service.meta.name()).skip(1);

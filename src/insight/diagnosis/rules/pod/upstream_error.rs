@@ -1,4 +1,4 @@
-//! Errors that a client logs and that have to be fixed at its server.
+//! Errors that a client logs but that must be fixed at its server.
 
 use std::sync::{Arc, LazyLock};
 
@@ -16,16 +16,16 @@ use crate::{
     },
 };
 
-/// Words by which a server says that it cannot write, and what its image is called.
+/// Patterns for a server's write error and for the name of its image.
 const SERVERS: [(&str, &str); 4] = [
     ("MISCONF Redis", "redis|valkey|keydb"),
     ("could not extend file", "postgres|pgvecto|timescale"),
     ("The table '[^']+' is full", "mysql|mariadb|percona"),
     ("disk watermark|flood.stage", "elasticsearch|opensearch"),
 ];
-/// What a server says that cannot write for another reason than a full disk.
+/// The error of a server that cannot write for a reason other than a full disk.
 const READ_ONLY: &str = "read-only file system";
-/// The same, ready to be matched.
+/// The compiled patterns of `SERVERS`.
 static MATCHERS: LazyLock<Vec<(Regex, Regex)>> = LazyLock::new(|| {
     let both = SERVERS.iter().map(|(words, image)| {
         let image = Regex::new(image).ok()?;
@@ -34,7 +34,8 @@ static MATCHERS: LazyLock<Vec<(Regex, Regex)>> = LazyLock::new(|| {
     both.flatten().collect()
 });
 
-/// A client mostly tells only that it was refused; for whom the server's log has.
+/// Adds the server's log line to a failed login. The client usually logs only that it was refused,
+/// while the server logs which user.
 pub(crate) fn login(cx: &mut Context<'_>, client: &Pod) {
     if !cx.blames("db-auth-failed") {
         return;
@@ -49,7 +50,7 @@ pub(crate) fn login(cx: &mut Context<'_>, client: &Pod) {
     cx.support("db-auth-failed", told.as_slice());
 }
 
-/// Puts a full disk that a server told of where it is: at the server.
+/// Attributes a full disk that a server reported to its client to that server.
 pub(crate) fn full_disk(cx: &mut Context<'_>, client: &Pod) {
     let told = |text: &str| MATCHERS.iter().find(|(words, _)| words.is_match(text));
     let itself = client.reference();
@@ -104,9 +105,9 @@ pub(crate) fn full_disk(cx: &mut Context<'_>, client: &Pod) {
     found.evidence.extend(words.iter().map(Signal::evidence));
 }
 
-/// Causes that a client's log shows and that are fixed at the database server.
+/// Causes that appear in a client's log but are fixed at the database server.
 const AT_THE_SERVER: [&str; 2] = ["db-connections-exhausted", "db-read-only"];
-/// Words in the images of database servers.
+/// Substrings of the image names of database servers.
 const ENGINES: [&str; 8] = [
     "mysql", "mariadb", "percona", "postgres", "spilo", "redis", "valkey", "mongo",
 ];
@@ -119,8 +120,8 @@ fn engine_of(pod: &Pod) -> Option<&'static str> {
         .find(|engine| image.contains(engine) || main.name == *engine)
 }
 
-/// Moves what a database told its client to the database: the one that reports the same, else the one that the
-/// client has the address of, else the only one of the namespace.
+/// Attributes a database error in a client's log to the server: the one that reports the same
+/// error, otherwise the one whose address the client has, otherwise the only one in the namespace.
 pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
     let itself = client.reference();
     let of_client = |found: &Finding| {
@@ -150,7 +151,8 @@ pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
         .flat_map(|service| workloads::pods_behind(cx, &service))
         .collect();
     addressed.retain(|pod| engine_of(pod).is_some());
-    // a cache beside a database is rarely the one that ran out of connections
+    // If there is both a cache and a database, the cache is rarely the one that ran out of
+    // connections.
     let is_cache = |pod: &Arc<Pod>| matches!(engine_of(pod), Some("redis" | "valkey"));
     addressed.sort_by_key(is_cache);
     let only = servers.first().filter(|first| {
@@ -178,7 +180,7 @@ pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
     cx.add(found);
 }
 
-/// The event or log line in which a server shows a cause itself.
+/// Returns the event or log line in which the server itself shows the cause.
 fn reports(cx: &mut Context<'_>, server: &Pod, cause: &str) -> Option<Evidence> {
     let container = &server.spec.containers.first()?.name;
     cx.request_log(server, container);

@@ -196,7 +196,7 @@ pub(crate) fn task_proof(task: &PveTask) -> Evidence {
 fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveState) {
     let mut evidence = vec![field(subject, "status", &*guest.status)];
     let (cause, confidence) = match guest.state() {
-        // a full or inactive storage under its disks is the deeper cause
+        // A full or inactive storage behind its disks is the deeper cause.
         GuestState::IoError if cx.findings.is_empty() => ("guest-io-error", 0.95),
         GuestState::IoError => ("guest-io-error", 0.85),
         GuestState::Crashed => ("guest-crashed", 0.95),

@@ -17,7 +17,7 @@ fn share(one: &PveStorage) -> Option<f64> {
     Some(used as f64 / total as f64)
 }
 
-/// How full a storage is.
+/// Describes how full a storage is.
 pub(crate) fn fill_words(one: &PveStorage) -> String {
     share(one).map_or_else(
         || "usage unknown".to_owned(),
@@ -198,7 +198,7 @@ mod tests {
             first(&diagnosed(state.clone(), "storage", "tank")),
             "pve-storage-full"
         );
-        // a guest that runs is no fault because its storage is nearly full
+        // A running guest is not at fault just because its storage is nearly full.
         assert!(!diagnosed(state.clone(), "lxc", "101").fault);
         state.storages[0].active = Some(false);
         assert_eq!(

@@ -40,7 +40,8 @@ pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
     (total, out)
 }
 
-/// Why a pod cannot be scheduled: the scheduler's message without its boilerplate.
+/// Returns the reason that a pod cannot be scheduled: the scheduler's message without its
+/// boilerplate.
 #[must_use]
 pub fn unplaced(message: &str) -> String {
     let reasons = clauses(message).1.into_iter().map(|part| match part.nodes {
