@@ -1,4 +1,4 @@
-//! Recent Warning events of an object that nothing else finds fault with.
+//! Reports the recent Warning events of an object in which no other rule finds a fault.
 
 use crate::{
     domain::{Event, Meta, ObjectRef, counted},
@@ -7,11 +7,12 @@ use crate::{
 
 /// Seconds for which a Warning event counts as current.
 pub(crate) const RECENT: i64 = 600;
-/// A warning that came less often may have been a single failed attempt.
+/// Minimum number of occurrences. A warning that occurs less often may come from a single failed
+/// attempt.
 const REPEATED: i32 = 3;
 
-/// Reports a warning that keeps coming. Where the object's status says that it is healthy, that is only a note.
-/// Returns whether it is a fault.
+/// Reports a recurring warning, only as a note if the object's status is healthy. Returns whether
+/// it is a fault.
 pub(crate) fn examine(
     cx: &mut Context<'_>,
     object: &ObjectRef,
@@ -25,7 +26,7 @@ pub(crate) fn examine(
     let Some(newest) = events.iter().rfind(|event| is_current(event)) else {
         return false;
     };
-    // a controller that has reported progress since then got past it
+    // A controller that has reported progress since then has recovered.
     if events
         .iter()
         .any(|later| !later.warning && later.last > newest.last)

@@ -285,7 +285,8 @@ fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
         "node-disk-pressure" => node.conditions.as_slice().holds("DiskPressure"),
         _ => false,
     });
-    // the node that the pod would go to: one that it selects, a worker, and the one that changed last
+    // Pick the node that the pod would be scheduled on: prefer one that it selects, then a worker,
+    // then the one cordoned last.
     let node = nodes.rev().max_by_key(|node| {
         let is_worker = node.roles().contains(&"worker");
         let events = cx.events("Node", &***node);

@@ -275,8 +275,8 @@ fn multi_attach_evidence(
         .collect()
 }
 
-/// Examines the other node if it is not ready, since it then cannot detach. Returns whether it is
-/// not.
+/// Examines the other node if it is not ready, since it then cannot detach the volume. Returns
+/// whether it is down.
 fn attached_node_is_down(
     cx: &mut Context<'_>,
     own: &str,

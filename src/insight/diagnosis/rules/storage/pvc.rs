@@ -193,7 +193,7 @@ fn class_of(
                     evidence,
                     &[("classes", &names.join(", "))],
                 );
-                // with a PV on offer that has no class either, the PVC was meant for that one
+                // If an available PV has no StorageClass either, the PVC was meant for it.
                 if cx
                     .inventory()
                     .volumes

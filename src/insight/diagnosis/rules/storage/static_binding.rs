@@ -93,7 +93,7 @@ fn candidate(claim: &Claim, volume: &Volume, wanted: &str, has_others: bool) -> 
         volume: reference.clone(),
         taken: true,
     };
-    // freeing a PV that would not fit anyway helps only where no other one is on offer
+    // Releasing a PV that would not match anyway helps only if no other PV is available.
     if released && (mismatched.is_empty() || named || (reserved || selected) && !has_others) {
         let weight = if mismatched.is_empty() { 0.95 } else { 0.6 };
         return Some(taken(weight, "status.phase", volume.phase.to_string()));
