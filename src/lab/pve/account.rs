@@ -1,4 +1,4 @@
-//! Who may ask what: tokens, a user with a password, and their rights.
+//! Proxmox VE accounts: API tokens, a user with a password, and their privileges.
 
 use std::collections::BTreeMap;
 
@@ -9,33 +9,33 @@ use super::{answer::Failure, release::Release};
 
 /// The user that all tokens belong to.
 pub const USER: &str = "sre-bot@pve";
-/// The guests that a narrow token may see.
+/// The guests that the narrow token may see.
 const HALF: [&str; 6] = [
     "/vms/210", "/vms/211", "/vms/212", "/vms/213", "/vms/215", "/vms/216",
 ];
 
-/// Whose rights count.
+/// An account, which determines the privileges of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Account {
-    /// May do everything with guests and storages, and see everything.
+    /// Can see everything and perform all actions on guests and storages.
     Console,
-    /// May see all guests and the host, but do nothing, and see no backups.
+    /// Can see all guests and the host, but no backups. Cannot change anything.
     Auditor,
-    /// May see half of the guests, and do nothing.
+    /// Can see half of the guests. Cannot change anything.
     Narrow,
-    /// May see nothing.
+    /// Has no privileges.
     Nobody,
 }
 
-/// Who asks.
+/// An authenticated client.
 pub(super) struct Login {
     pub account: Account,
-    /// As it stands in the names of tasks.
+    /// The user name as it appears in task IDs.
     pub user: String,
 }
 
 impl Account {
-    /// Name of its token, with the user's.
+    /// Returns the full ID of the account's token, including the user.
     #[must_use]
     pub const fn token_id(self) -> &'static str {
         match self {
@@ -46,7 +46,7 @@ impl Account {
         }
     }
 
-    /// Paths of the access list, and what is granted there and below.
+    /// Returns the ACL paths, each with the privileges granted on it and below it.
     fn grants(self, release: Release) -> Vec<(&'static str, Vec<&'static str>)> {
         let sees = vec!["VM.Audit", "Datastore.Audit", "Sys.Audit"];
         match self {
@@ -64,7 +64,7 @@ impl Account {
                 ];
                 vec![("/", [sees, acts.to_vec()].concat())]
             }
-            // the role for auditors may ask the agent since 9 only
+            // The auditor role can query the guest agent only since version 9.
             Self::Auditor if release.is_nine() => {
                 vec![("/", [sees, vec![release.agent_privilege()]].concat())]
             }
@@ -85,7 +85,7 @@ impl Account {
         })
     }
 
-    /// `/access/permissions`: the access list's paths and the few that are always listed.
+    /// Returns `/access/permissions`: the ACL paths plus the few that are always listed.
     pub(super) fn permissions(self, release: Release) -> Value {
         let always = [
             "/",
@@ -108,7 +108,7 @@ impl Account {
         Value::Object(out)
     }
 
-    /// What is held on a path.
+    /// Returns the account's privileges on a path.
     pub(super) fn held(self, release: Release, path: &str) -> Map<String, Value> {
         self.grants(release)
             .into_iter()
@@ -119,7 +119,7 @@ impl Account {
     }
 }
 
-/// What tickets are made of: the secret, and how often all tickets were made void.
+/// The inputs of a ticket: the secret, and the number of times all tickets were invalidated.
 #[derive(Clone, Copy)]
 pub(super) struct Seal<'a> {
     pub secret: &'a str,
@@ -135,13 +135,13 @@ impl Seal<'_> {
         )
     }
 
-    /// The second half of a ticket.
+    /// Returns the CSRF prevention token that goes with the ticket.
     fn csrf(self) -> String {
         format!("{:08X}:{}", 0x6B00_3594 + self.turn, self.secret)
     }
 }
 
-/// `POST /access/ticket`.
+/// Handles `POST /access/ticket`.
 pub(super) fn log_in(
     seal: Seal<'_>,
     parameters: &BTreeMap<String, String>,
@@ -161,7 +161,8 @@ pub(super) fn log_in(
     )
 }
 
-/// Who it is, by token or by ticket; a ticket beats a token, and writes only with its second half.
+/// Authenticates a request by ticket or token. A ticket takes precedence, and needs its CSRF token
+/// for writes.
 pub(super) fn login(headers: &HeaderMap, seal: Seal<'_>, writes: bool) -> Option<Login> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let cookie = text(header::COOKIE.as_str())
@@ -193,7 +194,8 @@ pub(super) fn login(headers: &HeaderMap, seal: Seal<'_>, writes: bool) -> Option
     })
 }
 
-/// Why nobody is logged in, as versions before 9.1.5 say it in the status line.
+/// Returns the reason why authentication failed, as versions before 9.1.5 put it in the status
+/// line.
 pub(super) fn refusal(headers: &HeaderMap) -> &'static str {
     let cookie = headers
         .get(header::COOKIE)
@@ -207,7 +209,7 @@ pub(super) fn refusal(headers: &HeaderMap) -> &'static str {
     }
 }
 
-/// Percent signs are decoded in what is sent to log in; a plus stays one.
+/// Percent-decodes credentials. A plus sign is left as it is.
 fn percent(text: &str) -> String {
     let kept = text.replace('+', "%2B");
     url::form_urlencoded::parse(format!("v={kept}").as_bytes())

@@ -1,4 +1,4 @@
-//! How the API answers: an envelope, or a code with its words in the status line.
+//! Proxmox VE responses: a JSON envelope, or a status code with the error in the reason phrase.
 
 use axum::{
     body::Body,
@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 
 use super::release::Release;
 
-/// What is answered: the `data`, or a code and its words.
+/// The result of an API call: the `data`, or an error.
 pub(super) type Answered = Result<Value, Failure>;
 
-/// An error as the API has them.
+/// An API error.
 pub(super) struct Failure {
     code: u16,
     message: String,
-    /// Parameter and what is wrong with it, only with 400.
+    /// The invalid parameter and the reason. Only set for status 400.
     errors: Option<Value>,
 }
 
@@ -43,12 +43,14 @@ impl Failure {
         )
     }
 
-    /// The hop from the API to the daemon, or to the node of the path, did not succeed.
+    /// Returns the error for a request that could not be proxied to the daemon or to the node in
+    /// the path.
     pub(super) fn hop(code: u16, words: &str) -> Self {
         Self::new(code, words)
     }
 
-    /// The words stand in the status line; later versions have them in the body too.
+    /// Builds the response. The message is in the status line, and in later versions also in the
+    /// body.
     pub(super) fn answer(&self, release: Release) -> Response {
         let first = self.message.lines().next().unwrap_or_default();
         if (595..=599).contains(&self.code) {
@@ -80,7 +82,7 @@ fn envelope(code: u16, body: &Value) -> Response {
     response
 }
 
-/// The envelope, with how many there are in all where there are any.
+/// Returns a success envelope, with `total` if it is greater than zero.
 pub(super) fn success(answer: &Value, total: Option<usize>) -> Response {
     let mut body = json!({"data": answer});
     if let Some(total) = total.filter(|total| *total > 0) {
@@ -89,14 +91,14 @@ pub(super) fn success(answer: &Value, total: Option<usize>) -> Response {
     envelope(200, &body)
 }
 
-/// A code with words in the status line, and no body.
+/// Returns a response with a reason phrase and no body.
 pub(super) fn bare(code: u16, words: &str) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::from_u16(code).unwrap_or(StatusCode::UNAUTHORIZED);
     with_phrase(close(response), words)
 }
 
-/// Half of a document, and the connection ends.
+/// Returns a truncated document and closes the connection.
 pub(super) fn half() -> Response {
     let mut response = envelope(200, &Value::Null);
     *response.body_mut() = Body::from("{\"data\":[{\"id\":\"lxc/2");
@@ -110,7 +112,7 @@ fn with_phrase(mut response: Response, words: &str) -> Response {
     response
 }
 
-/// After an error the server always closes.
+/// Closes the connection, as the real server does after every error.
 pub(super) fn close(mut response: Response) -> Response {
     response
         .headers_mut()

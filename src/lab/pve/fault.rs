@@ -4,9 +4,9 @@
 //! |---|---|
 //! | `guest/ID/STATE` | a running VM enters one of [`QMP_STATES`], or is `hibernated` |
 //! | `guest/ID/snapshot-with-memory` | the VM's snapshots include its memory |
-//! | `guest/ID/backup-corrupt`, `backup-unfinished`, `backup-of-other-type` | its only backup is such a one |
+//! | `guest/ID/backup-corrupt`, `backup-unfinished`, `backup-of-other-type` | the guest's only backup has this defect |
 //! | `revoke/PRIVILEGE` | every account loses the privilege |
-//! | `tasks/TYPE/COUNT` | so many tasks have succeeded since the failed backup |
+//! | `tasks/TYPE/COUNT` | COUNT tasks have succeeded since the failed backup |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +43,7 @@ pub(super) struct BadBackup {
 }
 
 impl BadBackup {
-    /// Its row in the storage's content list.
+    /// Returns the backup's row in the storage's content list.
     pub(super) fn row(self, id: u32, second: i64) -> Value {
         let (group, subtype) = if self.is_of_vm {
             ("vm", "qemu")
@@ -51,7 +51,7 @@ impl BadBackup {
             ("ct", "lxc")
         };
         let time = jiff::Timestamp::from_second(second).unwrap_or_default();
-        // without a manifest the server reports no size, and Proxmox VE lists 1
+        // Without a manifest the server reports no size, and Proxmox VE lists 1.
         let size = if self.is_unfinished { 1 } else { 1_u64 << 34 };
         let mut row = json!({"volid": format!("pbs:backup/{group}/{id}/{time}"), "content": "backup", "format": format!("pbs-{group}"), "subtype": subtype, "vmid": id, "size": size, "ctime": second});
         if self.is_corrupt {

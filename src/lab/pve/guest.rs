@@ -1,4 +1,4 @@
-//! The guests of the lab's Proxmox VE host, and their rows.
+//! The guests of the lab's Proxmox VE host, and their API representations.
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -12,18 +12,18 @@ use super::{
 #[derive(Debug)]
 pub(super) struct Guest {
     pub id: u32,
-    /// Name of its host.
+    /// The name of the guest's host.
     pub node: &'static str,
     /// `lxc` or `qemu`.
     pub kind: &'static str,
     pub name: &'static str,
     pub cores: u32,
-    /// MiB.
+    /// Memory in MiB.
     pub memory: u64,
     pub address: &'static str,
-    /// Second of its start; `None` while stopped.
+    /// Start time in Unix seconds, or `None` while stopped.
     pub since: Option<i64>,
-    /// QEMU's run state, where a VM has a process and is not running.
+    /// QEMU's run state if the VM has a process but is not running.
     pub frozen: Option<&'static str>,
     pub lock: Option<&'static str>,
     pub onboot: bool,
@@ -35,18 +35,18 @@ pub(super) struct Guest {
 pub(super) struct Snapshot {
     pub name: String,
     pub at: i64,
-    /// It includes the VM's memory.
+    /// Whether the snapshot includes the VM's memory.
     pub vmstate: bool,
 }
 
 impl Guest {
-    /// `CT 210` or `VM 215`.
+    /// Returns a label such as `CT 210` or `VM 215`.
     pub(super) fn title(&self) -> String {
         let word = if self.kind == "lxc" { "CT" } else { "VM" };
         format!("{word} {}", self.id)
     }
 
-    /// Whether its memory is saved on disk.
+    /// Returns whether the guest's memory is saved to disk.
     pub(super) fn is_hibernated(&self) -> bool {
         self.lock == Some("suspended")
     }
@@ -59,7 +59,8 @@ impl Guest {
         }
     }
 
-    /// Its row in `/cluster/resources`. Of one whose host is off no more is known than where it was.
+    /// Returns the guest's row in `/cluster/resources`. If its host is offline, only its location
+    /// is known.
     pub(super) fn row(&self, release: Release, now: i64) -> Value {
         let mut row = json!({"id": format!("{}/{}", self.kind, self.id), "type": self.kind, "vmid": self.id, "node": self.node, "status": "unknown", "tags": "infra"});
         if self.node == OFF {
@@ -106,7 +107,7 @@ impl Guest {
         row
     }
 
-    /// Size of its disk in bytes.
+    /// Returns the disk size in bytes.
     fn disk_size(&self) -> u64 {
         if self.kind == "lxc" {
             20 << 30
@@ -115,20 +116,20 @@ impl Guest {
         }
     }
 
-    /// Its row in the list of its kind.
+    /// Returns the guest's row in `/nodes/N/lxc` or `/nodes/N/qemu`.
     pub(super) fn listed(&self, release: Release, now: i64) -> Value {
         let mut row = self.current(release, now);
         if let Some(fields) = row.as_object_mut() {
             fields.remove("ha");
         }
         if self.kind == "lxc" && !release.is_nine() {
-            // a text in this one list, of this one kind
+            // The ID is a string only in this list, and only for containers.
             row["vmid"] = json!(self.id.to_string());
         }
         row
     }
 
-    /// `status/current`.
+    /// Returns the response for `status/current`.
     pub(super) fn current(&self, release: Release, now: i64) -> Value {
         let mut row = self.row(release, now);
         let Some(fields) = row.as_object_mut() else {
@@ -139,7 +140,7 @@ impl Guest {
         }
         if self.kind == "qemu" {
             fields.remove("type");
-            // here `status` only says whether there is a process
+            // Here `status` only indicates whether a process exists.
             fields.insert("qmpstatus".into(), fields["status"].clone());
             fields.insert("status".into(), json!(self.word()));
             fields.insert("agent".into(), json!(1));
@@ -151,7 +152,7 @@ impl Guest {
         if self.since.is_some() {
             fields.insert("pid".into(), json!(4000 + self.id));
             if release.is_nine() {
-                // texts for containers, numbers for machines
+                // These are strings for containers and numbers for VMs.
                 let none = if self.kind == "lxc" {
                     json!("0.00")
                 } else {
@@ -167,7 +168,8 @@ impl Guest {
         row
     }
 
-    /// Where its disk is: most are shared, two fill the host's own pool.
+    /// Returns the guest's disk entry. Most disks are on shared storage, and two fill the host's
+    /// local pool.
     fn disk(&self, form: &str, size: u32) -> String {
         let id = self.id;
         let volume = match (id, self.kind) {
@@ -178,7 +180,7 @@ impl Guest {
         format!("{volume},size={size}G")
     }
 
-    /// Its configuration, with `digest`.
+    /// Returns the guest's configuration, including `digest`.
     pub(super) fn config(&self) -> Value {
         let mut config = if self.kind == "lxc" {
             json!({"arch": "amd64", "ostype": "ubuntu", "hostname": self.name, "cores": self.cores, "memory": self.memory, "swap": 512, "rootfs": self.disk("raw", 20), "net0": format!("name=eth0,bridge=vmbr0,gw=172.16.100.1,ip={}/24,type=veth", self.address), "unprivileged": 1, "features": "nesting=1"})
@@ -192,14 +194,14 @@ impl Guest {
         if let Some(lock) = self.lock {
             config["lock"] = json!(lock);
         }
-        // the file holds its snapshots too; 20 bytes, as of the SHA-1 that a real host takes
+        // The config file includes the snapshots. Use 20 bytes, like the SHA-1 of a real host.
         let snapshots: Vec<_> = self.snapshots.iter().map(|one| &one.name).collect();
         let digest = Sha256::digest(json!([config, snapshots]).to_string());
         config["digest"] = json!(hex::encode(&digest[..20]));
         config
     }
 
-    /// `interfaces`: nothing while it is stopped.
+    /// Returns the response for `interfaces`, which is null while the guest is stopped.
     pub(super) fn interfaces(&self, release: Release) -> Value {
         if self.since.is_none() {
             return Value::Null;
@@ -220,7 +222,7 @@ impl Guest {
         ])
     }
 
-    /// What the agent inside a machine tells.
+    /// Returns the interfaces that a VM's guest agent reports.
     pub(super) fn agent_interfaces(&self) -> Value {
         json!({"result": [
             {"name": "lo", "hardware-address": "00:00:00:00:00:00", "ip-addresses": [{"ip-address": "127.0.0.1", "ip-address-type": "ipv4", "prefix": 8}]},
@@ -228,7 +230,7 @@ impl Guest {
         ]})
     }
 
-    /// Its snapshots, and the row that stands for the present.
+    /// Returns the guest's snapshots, followed by the `current` row.
     pub(super) fn snapshot_rows(&self) -> Value {
         let mut parent = "";
         let mut rows = Vec::new();
@@ -243,8 +245,8 @@ impl Guest {
     }
 }
 
-/// The guests as they are when the lab starts: one is stopped though it should run, one is held by
-/// a backup. In a cluster the second host, which is off, has two more.
+/// Returns the guests at startup. One is stopped although it should run, and one is locked by a
+/// backup. In a cluster, the offline second host has two more.
 pub(super) fn all(now: i64, cluster: bool) -> Vec<Guest> {
     const DAY: i64 = 86_400;
     let guest = |id, kind, name, cores, memory, address, days: i64| Guest {
@@ -258,7 +260,7 @@ pub(super) fn all(now: i64, cluster: bool) -> Vec<Guest> {
         since: (days > 0).then_some(now - days * DAY),
         frozen: None,
         lock: (id == 216).then_some("backup"),
-        // all but the one that was made for a day
+        // All guests except the temporary test VM start on boot.
         onboot: id != 220,
         snapshots: vec![Snapshot {
             name: "pre-upgrade".into(),

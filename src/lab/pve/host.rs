@@ -1,4 +1,4 @@
-//! The lab's Proxmox VE: a host, or a cluster, with its guests and its tasks.
+//! The lab's Proxmox VE: a host or a cluster, with its guests and tasks.
 
 use serde_json::{Value, json};
 
@@ -12,27 +12,27 @@ use super::{
     task::{Deed, Task},
 };
 
-/// The lists of everything are so many seconds old at the most.
+/// Maximum age in seconds of the data in `/cluster/resources`.
 const REPORT: i64 = 10;
-/// Ended tasks that `/cluster/tasks` lists for a node.
+/// Number of finished tasks that `/cluster/tasks` lists for a node.
 const RECENT_TASKS: usize = 25;
 
-/// What there is.
+/// The state of the simulated Proxmox VE.
 #[derive(Debug)]
 pub struct Host {
     setup: Setup,
     began: i64,
     guests: Vec<Guest>,
     tasks: Vec<Task>,
-    /// Second of the last report, and what it said of the guests.
+    /// The time of the last status report, and its guest rows.
     report: (i64, Vec<Value>),
     pid: u32,
-    /// How often all tickets were made void.
+    /// The number of times all tickets were invalidated.
     pub(super) turn: u32,
     pub(super) faults: Faults,
 }
 
-/// What was done before: a stop that explains the stopped guest, and a backup that failed.
+/// Returns the task history, which has a stop that explains the stopped guest and a failed backup.
 fn past(now: i64) -> Vec<Task> {
     let night = [
         "INFO: starting new backup job: vzdump --storage truenas-nfs --mode snapshot --all 1",
@@ -62,7 +62,7 @@ fn past(now: i64) -> Vec<Task> {
 }
 
 impl Host {
-    /// As it is when the lab starts.
+    /// Creates the initial state.
     pub fn new(setup: Setup) -> Self {
         let now = jiff::Timestamp::now().as_second();
         Self {
@@ -77,18 +77,18 @@ impl Host {
         }
     }
 
-    /// From now on no ticket counts that was given before, as when the key that seals them changes.
+    /// Invalidates all tickets issued so far, as when the signing key changes.
     pub fn void_tickets(&mut self) {
         self.turn += 1;
     }
 
-    /// Somebody else gives a guest one more core; says whether there is such a guest.
+    /// Simulates another user adding a core to a guest. Returns whether the guest exists.
     pub fn reconfigure(&mut self, id: &str) -> bool {
         let guest = self.guests.iter_mut().find(|one| one.id.to_string() == id);
         guest.map(|one| one.cores += 1).is_some()
     }
 
-    /// Somebody else destroys a guest; says whether there was such a guest.
+    /// Simulates another user destroying a guest. Returns whether the guest existed.
     pub fn destroy(&mut self, id: &str) -> bool {
         let place = self.guests.iter().position(|one| one.id.to_string() == id);
         place.map(|at| self.guests.remove(at)).is_some()
@@ -116,7 +116,7 @@ impl Host {
         }
     }
 
-    /// Adds successful tasks about guest 210 that ended a minute ago.
+    /// Adds successful tasks for guest 210 that ended a minute ago.
     fn add_tasks(&mut self, kind: &str, count: u16) {
         let times = (60, 1, jiff::Timestamp::now().as_second());
         for _ in 0..count {
@@ -126,23 +126,23 @@ impl Host {
         }
     }
 
-    /// Its hosts.
+    /// Returns the hosts.
     pub(super) fn nodes(&self) -> &'static [Node] {
         let count = if self.setup.cluster { 2 } else { 1 };
         node::ALL.get(..count).unwrap_or_default()
     }
 
-    /// Which Proxmox VE it is.
+    /// Returns the simulated version and size.
     pub(super) const fn setup(&self) -> Setup {
         self.setup
     }
 
-    /// When the lab began.
+    /// Returns the lab's start time in Unix seconds.
     pub(super) const fn began(&self) -> i64 {
         self.began
     }
 
-    /// Ends what is over.
+    /// Applies the effects of tasks that have finished.
     pub(super) fn settle(&mut self, now: i64) {
         for task in &mut self.tasks {
             task.settle(&mut self.guests, now);
@@ -155,7 +155,7 @@ impl Host {
             .find(|one| one.node == node && one.kind == kind && one.id.to_string() == id)
     }
 
-    /// Begins something, and says the name of its task.
+    /// Starts a task and returns its UPID.
     pub(super) fn begin(&mut self, id: u32, deed: Deed, user: &str, now: i64) -> String {
         self.pid += 1;
         let Some(guest) = self.guests.iter_mut().find(|one| one.id == id) else {
@@ -167,13 +167,13 @@ impl Host {
         upid
     }
 
-    /// `/cluster/status`: a host by itself has no row for the cluster.
+    /// Returns `/cluster/status`. A standalone host has no cluster row.
     pub(super) fn members(&self) -> Value {
         let nodes = self.nodes();
         if !self.setup.cluster {
             return nodes.iter().map(|node| node.member(0)).collect();
         }
-        // a third vote is elsewhere, so that one host alone goes on
+        // A third vote lives elsewhere, so a single host keeps quorum.
         let mut rows = vec![
             json!({"type": "cluster", "id": "cluster", "name": "lab", "version": 4, "nodes": nodes.len(), "quorate": 1}),
         ];
@@ -181,7 +181,7 @@ impl Host {
         json!(rows)
     }
 
-    /// `/cluster/resources`: as last reported; locks are from now.
+    /// Returns `/cluster/resources` as last reported, except that locks are current.
     pub(super) fn resources(&mut self, asked: &Asked<'_>) -> Answered {
         if asked.now - self.report.0 >= REPORT {
             let rows = self
@@ -211,12 +211,12 @@ impl Host {
         if asks("storage") {
             rows.extend(storage::rows(asked, self.nodes()));
         }
-        // the real one has no order either
+        // The real server does not sort them either.
         fastrand::shuffle(&mut rows);
         Ok(json!(rows))
     }
 
-    /// The guests that somebody may see, as last reported.
+    /// Returns the guests that the client may see, as last reported.
     fn reported(&self, asked: &Asked<'_>) -> Vec<Value> {
         let all = self.report.1.iter().zip(&self.guests);
         all.filter(|(_, guest)| asked.may(&format!("/vms/{}", guest.id), "VM.Audit"))
@@ -233,8 +233,8 @@ impl Host {
             .collect()
     }
 
-    /// `/cluster/tasks`. Who may not see the whole sees the tasks of the same name, which a token
-    /// never has.
+    /// Returns `/cluster/tasks`. A client without `Sys.Audit` on `/` sees only tasks with its own
+    /// user name, which never matches a token.
     pub(super) fn recent_tasks(&self, asked: &Asked<'_>) -> Value {
         let all = asked.may("/", "Sys.Audit");
         let first_recent = self.tasks.len().saturating_sub(RECENT_TASKS);
@@ -249,7 +249,7 @@ impl Host {
         json!(rows)
     }
 
-    /// `/nodes/N/tasks`: without the right to see the whole, the own ones.
+    /// Returns `/nodes/N/tasks`. A client without `Sys.Audit` on the node sees only its own tasks.
     pub(super) fn tasks(&self, asked: &Asked<'_>) -> (Value, Option<usize>) {
         let all = asked.may(&format!("/nodes/{HERE}"), "Sys.Audit");
         let source = asked.parameter("source").unwrap_or("archive");
@@ -283,7 +283,7 @@ impl Host {
         (page, Some(total))
     }
 
-    /// `/nodes/N/tasks/UPID` and below.
+    /// Handles `/nodes/N/tasks/UPID` and the routes below it.
     pub(super) fn task(
         &self,
         asked: &Asked<'_>,
@@ -316,7 +316,7 @@ impl Host {
         }
     }
 
-    /// `/nodes/N/lxc` and `/nodes/N/qemu`.
+    /// Returns `/nodes/N/lxc` or `/nodes/N/qemu`.
     pub(super) fn list(&self, asked: &Asked<'_>, node: &str, kind: &str) -> Value {
         let mut rows: Vec<Value> = self
             .guests

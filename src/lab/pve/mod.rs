@@ -1,6 +1,6 @@
-//! Proxmox VE in the lab: a host, or a cluster of two, beside the cluster with its containers and
-//! machines, in the real API's shapes, with its rights, its tasks that take time, and its errors in
-//! the reason phrase.
+//! The simulated Proxmox VE: one host, or a cluster of two, with containers and VMs. It follows the
+//! real API's formats and privileges, runs tasks that take time, and reports errors in the reason
+//! phrase.
 
 mod account;
 mod answer;
@@ -33,29 +33,29 @@ use node::HERE;
 pub use release::Release;
 use task::Deed;
 
-/// The server thinks for so long before it refuses credentials.
+/// Delay before the server rejects invalid credentials.
 const REFUSAL: Duration = Duration::from_secs(3);
-/// An idle connection is closed after so long.
+/// Time after which an idle connection is closed.
 pub const IDLE: Duration = Duration::from_secs(5);
 
-/// Which Proxmox VE a lab has.
+/// The version and size of a lab's Proxmox VE.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Setup {
     /// Version.
     pub release: Release,
-    /// A cluster of two hosts, one of which is off.
+    /// Whether to simulate a cluster of two hosts, one of which is offline.
     pub cluster: bool,
 }
 
-/// One request, taken apart.
+/// A parsed request.
 struct Asked<'a> {
     method: &'a Method,
     login: Login,
     release: Release,
-    /// Query and body together; the query wins.
+    /// Parameters from the query and the body. The query takes precedence.
     parameters: BTreeMap<String, String>,
     now: i64,
-    /// When the lab began.
+    /// The lab's start time in Unix seconds.
     began: i64,
     /// The injected faults that are not part of a guest.
     faults: Faults,
@@ -77,7 +77,7 @@ impl Asked<'_> {
             && self.login.account.may(self.release, path, privilege)
     }
 
-    /// Refuses who lacks a right.
+    /// Fails with 403 unless the client has the privilege.
     fn needs(&self, path: &str, privilege: &str) -> Result<(), Failure> {
         if self.may(path, privilege) {
             return Ok(());
@@ -88,7 +88,7 @@ impl Asked<'_> {
         ))
     }
 
-    /// Refuses parameters that the call does not know.
+    /// Fails with 400 if the request has a parameter that is not in `names`.
     fn knows(&self, names: &[&str]) -> Result<(), Failure> {
         match self
             .parameters
@@ -104,7 +104,7 @@ impl Asked<'_> {
     }
 }
 
-/// Answers a request.
+/// Handles a request.
 pub async fn handle(
     lab: &Lab,
     (method, uri): (Method, Uri),
@@ -126,7 +126,7 @@ pub async fn handle(
         .collect();
     let path = match transport(&method, &headers, &path) {
         Ok(path) => path,
-        // such errors have their text as a plain body, which the lab leaves out
+        // The real server also sends this text as a plain body. The lab omits it.
         Err((code, words)) => return bare(code, &words),
     };
     let outage = super::outage::of_pve(lab);
@@ -146,7 +146,7 @@ pub async fn handle(
         };
     }
     let Some(mut login) = account::login(&headers, seal, method != Method::GET) else {
-        // the end of such an answer is the end of the connection
+        // This response also closes the connection.
         tokio::time::sleep(REFUSAL).await;
         return bare(401, account::refusal(&headers));
     };
@@ -175,14 +175,14 @@ pub async fn handle(
     }
 }
 
-/// The host, for as long as nobody else is to touch it.
+/// Locks the host's state.
 pub(super) fn lock(lab: &Lab) -> std::sync::MutexGuard<'_, Host> {
     lab.pve
         .lock()
         .unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-/// What is refused before anybody is asked who he is; else the path below the format.
+/// Runs the checks that precede authentication. Returns the path below `/api2/json`.
 fn transport<'p>(
     method: &Method,
     headers: &HeaderMap,
@@ -201,7 +201,7 @@ fn transport<'p>(
     }
 }
 
-/// What is refused of a body.
+/// Returns the status and message if the request body is rejected.
 fn content(method: &Method, headers: &HeaderMap, body: &Bytes) -> Option<(u16, String)> {
     if body.is_empty() {
         return None;
@@ -241,7 +241,7 @@ fn parameters(uri: &Uri, headers: &HeaderMap, body: &Bytes) -> BTreeMap<String, 
     out
 }
 
-/// The answer, and how many there are in all where the envelope says so.
+/// Routes a request. Returns the data and, for paged lists, the total count.
 fn route(
     host: &mut Host,
     asked: &Asked<'_>,
@@ -303,7 +303,7 @@ fn below_node(
 ) -> Result<(Value, Option<usize>), Failure> {
     let reads = asked.method == Method::GET;
     let plain = |answer: Value| Ok((answer, None));
-    // what a right is needed for is looked at first, the way to the node after that
+    // Privileges are checked before the node's reachability.
     match rest {
         ["status"] => asked.needs(&format!("/nodes/{}", node.name), "Sys.Audit")?,
         ["lxc" | "qemu", id, below @ ..] => allowed(asked, id, below)?,
@@ -325,7 +325,7 @@ fn below_node(
     }
 }
 
-/// Who lacks the right learns nothing of what is there.
+/// Checks the privilege first, so that a client without it cannot learn whether the guest exists.
 fn allowed(asked: &Asked<'_>, id: &str, rest: &[&str]) -> Result<(), Failure> {
     let privilege = match deed(asked, rest)? {
         Some(deed) => deed.privilege(),
@@ -363,7 +363,7 @@ fn one_guest(host: &mut Host, asked: &Asked<'_>, kind: &str, id: &str, rest: &[&
     Ok(json!(host.begin(id, deed, &asked.login.user, asked.now)))
 }
 
-/// What is to be done, where the call is one that does something.
+/// Returns the action that the request asks for, or `None` for a read.
 fn deed(asked: &Asked<'_>, rest: &[&str]) -> Result<Option<Deed>, Failure> {
     if asked.method == Method::GET {
         return Ok(None);

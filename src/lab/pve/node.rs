@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use super::{Asked, release::Release};
 
-/// Name of the host that answers.
+/// The name of the host that serves the API.
 pub(super) const HERE: &str = "wow-prox1";
-/// Name of the second host of a cluster, which is off.
+/// The name of a cluster's second host, which is offline.
 pub(super) const OFF: &str = "wow-prox2";
 
 /// A host.
@@ -17,7 +17,7 @@ pub(super) struct Node {
     pub online: bool,
 }
 
-/// The host of a lab, or those of a cluster.
+/// All hosts. A standalone setup uses only the first.
 pub(super) const ALL: [Node; 2] = [
     Node {
         name: HERE,
@@ -32,7 +32,8 @@ pub(super) const ALL: [Node; 2] = [
 ];
 
 impl Node {
-    /// Its row; its load only for those who may see it, and only while it reports.
+    /// Returns the host's row. Load is included only if the host is online and the client may see
+    /// it.
     pub(super) fn row(&self, asked: &Asked<'_>) -> Value {
         let mut row = json!({"id": format!("node/{}", self.name), "node": self.name, "type": "node", "status": if self.online { "online" } else { "offline" }, "level": ""});
         if self.online && asked.may(&format!("/nodes/{}", self.name), "Sys.Audit") {
@@ -51,13 +52,13 @@ impl Node {
         row
     }
 
-    /// Its row in `/cluster/status`.
+    /// Returns the host's row in `/cluster/status`.
     pub(super) fn member(&self, number: usize) -> Value {
         json!({"type": "node", "id": format!("node/{}", self.name), "name": self.name, "nodeid": number, "ip": self.address, "online": i32::from(self.online), "local": i32::from(self.name == HERE), "level": ""})
     }
 }
 
-/// `/nodes/N/status`.
+/// Returns `/nodes/N/status`.
 pub(super) fn status(release: Release) -> Value {
     let mut out = json!({
         "uptime": 1_893_442, "idle": 0, "cpu": 0.0421, "wait": 0.0013, "loadavg": ["2.31", "2.05", "1.98"],

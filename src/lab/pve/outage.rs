@@ -1,4 +1,4 @@
-//! What can go wrong with the API as a whole: `POST /lab/outage/KIND?server=proxmox`.
+//! Outages of the whole Proxmox VE API, started with `POST /lab/outage/KIND?server=proxmox`.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use super::{
     release::Release,
 };
 
-/// A daemon that does not answer holds a call for so long; 30 s in life, shortened here.
+/// Time that a call waits for an unresponsive daemon. The real timeout is 30 s.
 const HELD: Duration = Duration::from_secs(2);
 
-/// The answer during an outage; nothing where it does not touch this call.
+/// Returns the response during an outage, or `None` if the outage does not affect this call.
 pub(super) async fn answer(
     kind: &str,
     left: Duration,
@@ -41,8 +41,8 @@ pub(super) async fn answer(
     }
 }
 
-/// Whether a call is passed on to the daemon that runs as root. The rest is answered from memory,
-/// so that it goes on when that daemon is down.
+/// Returns whether a call is proxied to the daemon that runs as root. Other calls are served from
+/// memory and keep working when that daemon is down.
 fn is_behind_the_hop(path: &[&str]) -> bool {
     match path {
         ["cluster", "status"] | ["access", "ticket"] => true,

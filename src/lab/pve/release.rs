@@ -1,11 +1,11 @@
-//! Which Proxmox VE the lab has: what an older API does not say yet, or says in another way.
+//! The simulated Proxmox VE versions and the differences between their APIs.
 
 use serde_json::{Value, json};
 
 /// A version of Proxmox VE.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Release {
-    /// 8.1: the words of an error stand in the status line alone, and many fields are not there.
+    /// 8.1. Error messages appear only in the status line, and many fields are missing.
     Eight,
     /// 9.1.
     #[default]
@@ -19,13 +19,13 @@ impl std::str::FromStr for Release {
         match text {
             "8" => Ok(Self::Eight),
             "9" => Ok(Self::Nine),
-            other => Err(format!("no Proxmox VE `{other}` is simulated: 8 or 9")),
+            other => Err(format!("Proxmox VE `{other}` is not simulated: expected 8 or 9")),
         }
     }
 }
 
 impl Release {
-    /// `/version`.
+    /// Returns the response for `/version`.
     pub(super) fn version(self) -> Value {
         match self {
             Self::Eight => {
@@ -41,7 +41,7 @@ impl Release {
         matches!(self, Self::Nine)
     }
 
-    /// The right to ask the agent inside a machine.
+    /// Returns the privilege needed to query a VM's guest agent.
     pub(super) const fn agent_privilege(self) -> &'static str {
         match self {
             Self::Eight => "VM.Monitor",

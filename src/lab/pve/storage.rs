@@ -8,7 +8,7 @@ use super::{
     node::Node,
 };
 
-/// A storage; sizes in GiB.
+/// A storage. Sizes are in GiB.
 pub(super) struct Storage {
     name: &'static str,
     kind: &'static str,
@@ -17,7 +17,7 @@ pub(super) struct Storage {
     total: u64,
 }
 
-/// One that all hosts share, one that is almost full, and the one that every host begins with.
+/// One shared storage, one that is almost full, and the default storage of every host.
 const STORAGES: [Storage; 3] = [
     Storage {
         name: "truenas-nfs",
@@ -61,7 +61,8 @@ impl Storage {
         matches!(self.kind, "nfs" | "pbs")
     }
 
-    /// Its row in `/cluster/resources`, one for each node. A node that is off reports no sizes.
+    /// Returns the storage's row for one node in `/cluster/resources`. An offline node reports no
+    /// sizes.
     fn row(&self, node: &Node) -> Value {
         let mut row = json!({"id": format!("storage/{}/{}", node.name, self.name), "type": "storage", "storage": self.name, "node": node.name, "plugintype": self.kind, "status": "unknown", "shared": i32::from(self.is_shared()), "content": self.content});
         if node.online {
@@ -72,7 +73,7 @@ impl Storage {
         row
     }
 
-    #[allow(clippy::cast_precision_loss)] // a share
+    #[allow(clippy::cast_precision_loss)] // only a ratio
     fn listed(&self) -> Value {
         json!({"storage": self.name, "type": self.kind, "content": self.content, "enabled": 1, "active": 1, "shared": i32::from(self.is_shared()), "total": self.total << 30, "used": self.used << 30, "avail": (self.total - self.used) << 30, "used_fraction": self.used as f64 / self.total as f64})
     }
@@ -83,7 +84,7 @@ impl Storage {
     }
 }
 
-/// Rows of `/cluster/resources`.
+/// Returns the storage rows of `/cluster/resources`.
 pub(super) fn rows(asked: &Asked<'_>, nodes: &[Node]) -> Vec<Value> {
     nodes
         .iter()
@@ -94,7 +95,7 @@ pub(super) fn rows(asked: &Asked<'_>, nodes: &[Node]) -> Vec<Value> {
         .collect()
 }
 
-/// `/nodes/N/storage` and below.
+/// Handles `/nodes/N/storage` and the routes below it.
 pub(super) fn route(asked: &Asked<'_>, rest: &[&str]) -> Answered {
     match rest {
         [] => {
@@ -128,7 +129,7 @@ fn find(asked: &Asked<'_>, name: &str) -> Option<&'static Storage> {
     storages(asked).find(|one| one.name == name)
 }
 
-/// What a storage holds. Rows that somebody may not see are dropped without a word.
+/// Lists a storage's content. Rows that the client may not see are silently omitted.
 fn content(asked: &Asked<'_>, name: &str) -> Answered {
     let place = format!("/storage/{name}");
     asked.needs(&place, "Datastore.Audit")?;
@@ -156,8 +157,8 @@ fn content(asked: &Asked<'_>, name: &str) -> Answered {
         .collect())
 }
 
-/// Backups of a storage, and whose they are: of last night for most, old for one, none for another.
-/// A guest with a backup fault has only its bad backup.
+/// Returns a storage's backups with their guest IDs. Most guests have one from last night, one has
+/// an old one, and another has none. A guest with a backup fault has only its bad backup.
 fn backups(storage: &str, asked: &Asked<'_>) -> Vec<(u32, Value)> {
     let night = asked.began - 10_800;
     let bad = &asked.faults.bad_backups;

@@ -1,4 +1,4 @@
-//! Tasks: what takes time on a Proxmox VE host, with its log, and what it changes when it ends.
+//! Tasks: long-running operations on a Proxmox VE host, with their logs and their effects.
 
 use serde_json::{Value, json};
 
@@ -9,7 +9,7 @@ use super::{
     node::HERE,
 };
 
-/// Something that is done to a guest.
+/// An action on a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Deed {
     Start,
@@ -23,7 +23,7 @@ pub(super) enum Deed {
 }
 
 impl Deed {
-    /// The right that it needs on the guest.
+    /// Returns the privilege that the action needs on the guest.
     pub(super) const fn privilege(&self) -> &'static str {
         match self {
             Self::Start | Self::Shutdown | Self::Stop | Self::Reboot | Self::Resume => {
@@ -33,7 +33,7 @@ impl Deed {
         }
     }
 
-    /// Type of its task, without `vz` or `qm`.
+    /// Returns the task type without the `vz` or `qm` prefix.
     const fn word(&self) -> &'static str {
         match self {
             Self::Start => "start",
@@ -47,7 +47,7 @@ impl Deed {
         }
     }
 
-    /// Seconds that it takes.
+    /// Returns the duration in seconds.
     const fn takes(&self) -> i64 {
         match self {
             Self::Reboot | Self::Rollback { .. } => 3,
@@ -55,7 +55,7 @@ impl Deed {
         }
     }
 
-    /// The lock that the guest has meanwhile.
+    /// Returns the lock that the guest has while the task runs.
     const fn lock(&self) -> Option<&'static str> {
         match self {
             Self::Snapshot(_) => Some("snapshot"),
@@ -65,7 +65,7 @@ impl Deed {
         }
     }
 
-    /// Looks at the parameters, as the schema does.
+    /// Validates the parameters, as the API schema does.
     pub(super) fn check(&self, asked: &Asked<'_>) -> Result<(), Failure> {
         match self {
             Self::Start => asked.knows(&["debug", "timeout"]),
@@ -104,7 +104,8 @@ impl Deed {
         }
     }
 
-    /// What is refused at once. Locks are not: they show in the task.
+    /// Returns the error if the action is rejected at once. A lock is not checked here: it fails
+    /// the task.
     pub(super) fn refused(&self, guest: &Guest) -> Option<String> {
         let (running, id) = (guest.since.is_some(), guest.id);
         let container = guest.kind == "lxc";
@@ -113,7 +114,7 @@ impl Deed {
             Self::Stop | Self::Shutdown if !running && container => {
                 Some(format!("CT {id} not running"))
             }
-            // the real one says VM of a container too
+            // The real server says "VM" for containers too.
             Self::Reboot if !running => Some(format!("VM {id} not running")),
             Self::Resume if !running && !guest.is_hibernated() => {
                 Some(format!("VM {id} not running"))
@@ -125,7 +126,7 @@ impl Deed {
         }
     }
 
-    /// Why its task will fail.
+    /// Returns the error with which the task will fail, if any.
     fn fails(&self, guest: &Guest) -> Option<String> {
         let known = |name: &str| guest.snapshots.iter().any(|one| one.name == name);
         let wakes = guest.is_hibernated() && matches!(self, Self::Start | Self::Resume);
@@ -150,7 +151,7 @@ impl Deed {
         }
     }
 
-    /// What is different afterwards.
+    /// Applies the action's effect to the guest.
     fn apply(&self, guest: &mut Guest, now: i64) {
         if !matches!(self, Self::Snapshot(_) | Self::DeleteSnapshot(_)) {
             guest.frozen = None;
@@ -168,7 +169,8 @@ impl Deed {
                 vmstate: false,
             }),
             Self::DeleteSnapshot(name) => guest.snapshots.retain(|one| one.name != *name),
-            // it is stopped first, and stays so unless the snapshot has its memory
+            // The guest is stopped first, and stays stopped unless the snapshot includes memory or
+            // `start` is set.
             Self::Rollback { name, start } => {
                 let mut snapshots = guest.snapshots.iter();
                 let resumes = snapshots.any(|snapshot| snapshot.name == *name && snapshot.vmstate);
@@ -183,23 +185,23 @@ impl Deed {
 pub(super) struct Task {
     pub upid: String,
     pub pid: u32,
-    /// `vzstart`, …
+    /// The task type, such as `vzstart`.
     pub kind: String,
-    /// Guest number; empty where it is about several.
+    /// The guest ID, or empty if the task covers several guests.
     pub about: String,
-    /// User, with the token where there is one.
+    /// The user, including the token if one was used.
     pub user: String,
     pub started: i64,
     pub due: i64,
-    /// Its last line, `OK` or the error: once it is over.
+    /// The exit status, `OK` or the error. It is reported once the task has finished.
     pub exit: String,
     pub log: Vec<String>,
-    /// What is to be done when it is over, and was not yet.
+    /// The action to apply when the task finishes, if it has not been applied yet.
     pub deed: Option<(u32, Deed)>,
 }
 
 impl Task {
-    /// A task that is over.
+    /// Creates a task that has already finished.
     pub(super) fn past(
         number: u32,
         kind: &str,
@@ -224,7 +226,7 @@ impl Task {
         }
     }
 
-    /// A task that begins.
+    /// Starts a task.
     pub(super) fn begin(guest: &mut Guest, deed: Deed, user: &str, pid: u32, now: i64) -> Self {
         let family = if guest.kind == "lxc" { "vz" } else { "qm" };
         let kind = format!("{family}{}", deed.word());
@@ -253,7 +255,7 @@ impl Task {
         now >= self.due
     }
 
-    /// Does what it is about, once it is over.
+    /// Applies the task's action if the task has finished.
     pub(super) fn settle(&mut self, guests: &mut [Guest], now: i64) {
         if !self.is_over(now) {
             return;
@@ -269,7 +271,7 @@ impl Task {
         }
     }
 
-    /// The row of lists of tasks.
+    /// Returns the task's row in task lists.
     pub(super) fn row(&self, now: i64) -> Value {
         let (user, token) = self.user.split_once('!').unwrap_or((&self.user, ""));
         let mut row = json!({"upid": self.upid, "node": HERE, "pid": self.pid, "pstart": 188_486_098, "starttime": self.started, "type": self.kind, "id": self.about, "user": user});
@@ -284,7 +286,7 @@ impl Task {
         row
     }
 
-    /// The row of a list that has running ones too: those look another way.
+    /// Returns the task's row in lists that include running tasks, which have a different format.
     pub(super) fn active_row(&self, now: i64) -> Value {
         let mut row = self.row(now);
         if !self.is_over(now)
@@ -298,7 +300,7 @@ impl Task {
         row
     }
 
-    /// `tasks/UPID/status`: no end time here.
+    /// Returns `tasks/UPID/status`, which has no end time.
     pub(super) fn status(&self, now: i64) -> Value {
         let mut row = self.row(now);
         if let Some(fields) = row.as_object_mut() {
@@ -314,7 +316,7 @@ impl Task {
         row
     }
 
-    /// `tasks/UPID/log`: the lines from a place on, and how many there are.
+    /// Returns `tasks/UPID/log`: the lines from `start` on, and the total number of lines.
     pub(super) fn log(&self, start: usize, limit: usize, now: i64) -> (Value, usize) {
         let mut lines = self.log.clone();
         if self.is_over(now) {

@@ -1,4 +1,4 @@
-//! What runs by the clock, and what bounds and shields the rest: jobs, quotas, budgets, policies.
+//! Routine objects of the scenario: CronJobs, quotas, PDBs and NetworkPolicies.
 
 use jiff::{Span, Timestamp};
 use serde_json::{Value, json};
@@ -27,20 +27,21 @@ const DAILY: [(&str, &str, i8, &str, &str); 2] = [
     ),
 ];
 
-/// Budgets of what runs more than once: namespace, name, replicas.
+/// PDBs of replicated workloads: namespace, name, replicas.
 const GUARDED: [(&str, &str, i64); 2] = [
     ("openshift-etcd", "etcd", 3),
     ("cloudflared", "cloudflared", 2),
 ];
 
-/// An autoscaler of a Deployment that is called as its namespace is; it wants what there is.
+/// Builds an HPA for the Deployment that is named after its namespace. It is at its desired replica
+/// count.
 fn autoscaler(name: &str) -> Value {
     let target = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": name});
     let cpu = json!({"type": "Resource", "resource": {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 80}}});
     json!({"kind": "HorizontalPodAutoscaler", "metadata": {"namespace": name, "name": name}, "spec": {"scaleTargetRef": target, "minReplicas": 1, "maxReplicas": 4, "metrics": [cpu]}, "status": {"currentReplicas": 1, "desiredReplicas": 1, "conditions": [{"type": "AbleToScale", "status": "True", "reason": "ReadyForNewScale", "message": "recommended size matches current size"}]}})
 }
 
-/// Puts all of it in; `now` says when the clock struck last.
+/// Creates all of these objects. `now` determines when each CronJob last ran.
 pub(super) fn build(world: &World, long: Timestamp, now: Timestamp) {
     for (namespace, name, hour, image, command) in DAILY {
         let ran = last_strike(hour, now);
@@ -94,7 +95,7 @@ pub(super) fn build(world: &World, long: Timestamp, now: Timestamp) {
     }
 }
 
-/// When it was this hour last.
+/// Returns the most recent time at which this hour began.
 fn last_strike(hour: i8, now: Timestamp) -> Timestamp {
     const DAY: i64 = 24 * 3600;
     let today = now.as_second() - now.as_second().rem_euclid(DAY) + i64::from(hour) * 3600;

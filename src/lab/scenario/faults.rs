@@ -1,4 +1,4 @@
-//! Faults of the scenario; they can be turned on and off while the lab runs.
+//! The faults of the scenario. They can be turned on and off while the lab runs.
 
 mod effects;
 
@@ -6,25 +6,25 @@ use jiff::Timestamp;
 
 use crate::lab::{argocd::git::with_git, world::World};
 
-/// How a container fails.
+/// The way in which a container fails.
 #[derive(Debug)]
 pub enum Crash {
-    /// It starts and ends.
+    /// The container starts and exits.
     Exit {
         /// Exit code.
         code: i64,
         /// `Error`, `OOMKilled`, …
         reason: &'static str,
-        /// Its last words.
+        /// The end of the container's log.
         log: &'static str,
     },
-    /// It does not start.
+    /// The container does not start.
     Wait {
-        /// Reason of waiting.
+        /// The reason in the waiting state.
         reason: &'static str,
-        /// Its message; `{image}` is filled in.
+        /// The message in the waiting state. `{image}` is filled in.
         message: &'static str,
-        /// Message of the event.
+        /// The message of the event.
         event: &'static str,
     },
 }
@@ -34,13 +34,13 @@ pub enum Crash {
 pub struct Fault {
     /// Name.
     pub name: &'static str,
-    /// Kind of the object that carries it.
+    /// The kind of the affected object.
     pub kind: &'static str,
-    /// Its namespace; empty for none.
+    /// The namespace of the affected object, or empty if it has none.
     pub namespace: &'static str,
-    /// Its name.
+    /// The name of the affected object.
     pub object: &'static str,
-    /// How its containers fail, where it is a workload.
+    /// The way its containers fail, if the object is a workload.
     pub crash: Option<Crash>,
 }
 
@@ -175,7 +175,7 @@ pub const FAULTS: &[Fault] = &[
     ),
 ];
 
-/// How containers fail under a fault.
+/// Returns the way in which a fault makes containers fail.
 #[must_use]
 pub fn crash_of(name: &str) -> Option<&'static Crash> {
     FAULTS
@@ -185,7 +185,7 @@ pub fn crash_of(name: &str) -> Option<&'static Crash> {
         .as_ref()
 }
 
-/// Turns a fault on or off; says whether there is such a fault.
+/// Turns a fault on or off. Returns whether the fault exists.
 pub fn set(world: &World, name: &str, on: bool, at: Timestamp) -> bool {
     let Some(fault) = FAULTS.iter().find(|fault| fault.name == name) else {
         return false;
@@ -198,7 +198,7 @@ fn turn(world: &World, fault: &Fault, on: bool, at: Timestamp) {
     let name = fault.name;
     let place = (fault.namespace.to_owned(), fault.object.to_owned());
     world.set_fault(fault.kind, place, on.then_some(name));
-    // Argo CD looks at everything again
+    // Make Argo CD compare all applications again.
     world.git.see(0);
     effects::of(world, name, on, at);
     if !on && let Some(Crash::Exit { .. } | Crash::Wait { .. }) = &fault.crash {

@@ -1,4 +1,4 @@
-//! What keeps the rules of the house, and what breaks them.
+//! Objects that pass the policy checks, and objects that violate them.
 
 use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
@@ -11,11 +11,11 @@ use crate::lab::{
 
 const OBJECTS: &str = include_str!("../../../assets/lab/house.yaml");
 
-/// Puts the objects of the table in.
+/// Creates the objects in `OBJECTS`.
 pub(super) fn build(world: &World, at: Timestamp, now: Timestamp) {
     for document in serde_yaml::Deserializer::from_str(OBJECTS) {
         let Ok(mut object) = Value::deserialize(document) else {
-            tracing::debug!("the lab's table of objects ends early");
+            tracing::debug!("cannot parse one of the lab's objects; skipping the rest");
             return;
         };
         date(&mut object, now);
@@ -23,7 +23,7 @@ pub(super) fn build(world: &World, at: Timestamp, now: Timestamp) {
     }
 }
 
-/// Puts times in place of `@58d`.
+/// Replaces offsets such as `@58d` with timestamps.
 fn date(value: &mut Value, now: Timestamp) {
     match value {
         Value::Object(fields) => fields.values_mut().for_each(|one| date(one, now)),

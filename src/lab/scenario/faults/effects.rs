@@ -1,4 +1,4 @@
-//! What a fault does to the world beyond its mark, and what its cure undoes.
+//! The side effects of faults on other objects, and their reversal.
 
 use jiff::Timestamp;
 use serde_json::json;
@@ -9,7 +9,7 @@ use crate::lab::{
     world::World,
 };
 
-/// Does it, or undoes it.
+/// Applies or reverts the side effects of a fault.
 pub(super) fn of(world: &World, name: &str, on: bool, at: Timestamp) {
     match name {
         "csi-unreachable" => unreachable(world, on, at),
@@ -23,7 +23,7 @@ pub(super) fn of(world: &World, name: &str, on: bool, at: Timestamp) {
     }
 }
 
-/// Pods of a cured workload start anew.
+/// Restarts the pods of a workload whose fault was turned off.
 pub(super) fn restart(world: &World, fault: &Fault) {
     for pod in world.all("Pod") {
         let mine = pod["metadata"]["namespace"] == fault.namespace
