@@ -1,4 +1,4 @@
-//! Container logs at hand, and why others are not.
+//! Cache of container logs, and of the errors for logs that could not be fetched.
 
 use std::{collections::BTreeMap, hash::BuildHasher, sync::Arc};
 
@@ -6,7 +6,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::{Key, Text};
 
-/// Which log.
+/// Identifies a container log.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogKey {
     /// Namespace.
@@ -15,12 +15,12 @@ pub struct LogKey {
     pub pod: Text,
     /// Container.
     pub container: Text,
-    /// Of the container that ended before the present one.
+    /// Whether it is the log of the previous container instance.
     pub previous: bool,
 }
 
 impl LogKey {
-    /// The present log of a container, or that of the one before it.
+    /// Returns the key of a container's current or previous log.
     #[must_use]
     pub fn of(pod: &Key, container: &Text, previous: bool) -> Self {
         Self {
@@ -32,23 +32,23 @@ impl LogKey {
     }
 }
 
-/// Logs by container. What was never asked for is not in it.
+/// Logs by container. Logs that were never requested have no entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogBook {
-    /// Each log, or why it cannot be had, with a hash of that.
+    /// Each log or fetch error, with its hash.
     logs: BTreeMap<LogKey, (Result<Arc<str>, Text>, u64)>,
     /// The sum of all hashes.
     fingerprint: u64,
 }
 
 impl LogBook {
-    /// An empty book.
+    /// Creates an empty cache.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Puts in a log, or why it cannot be had.
+    /// Stores a log, or the error from fetching it.
     pub fn put(&mut self, key: LogKey, log: Result<Arc<str>, Text>) {
         self.forget(&key);
         let hash = FxBuildHasher.hash_one((&key, &log));
@@ -56,14 +56,14 @@ impl LogBook {
         self.logs.insert(key, (log, hash));
     }
 
-    /// Takes a log out.
+    /// Removes a log.
     pub fn forget(&mut self, key: &LogKey) {
         if let Some((_, hash)) = self.logs.remove(key) {
             self.fingerprint = self.fingerprint.wrapping_sub(hash);
         }
     }
 
-    /// The log, or why it cannot be had; `None` where nobody asked.
+    /// Returns the log or the fetch error; `None` if the log was never requested.
     #[must_use]
     pub fn get(
         &self,
@@ -80,7 +80,7 @@ impl LogBook {
         })
     }
 
-    /// The same by its key.
+    /// Like [`Self::get`], but takes a key.
     #[must_use]
     pub fn at(&self, key: &LogKey) -> Option<Result<&str, &str>> {
         self.logs
@@ -88,7 +88,7 @@ impl LogBook {
             .map(|(log, _)| log.as_ref().map(|text| &**text).map_err(|why| &**why))
     }
 
-    /// All logs of a pod that are at hand.
+    /// Returns all available logs of a pod.
     pub fn of_pod<'a>(
         &'a self,
         namespace: &'a str,
@@ -99,14 +99,14 @@ impl LogBook {
             .filter_map(|(key, (log, _))| Some((key, log.as_deref().ok()?)))
     }
 
-    /// All logs that are at hand.
+    /// Returns all available logs.
     pub fn iter(&self) -> impl Iterator<Item = (&LogKey, &str)> {
         self.logs
             .iter()
             .filter_map(|(key, (log, _))| Some((key, log.as_deref().ok()?)))
     }
 
-    /// The logs of a namespace, from those of a pod on.
+    /// Returns the entries of a namespace, starting at the given pod.
     fn from<'a>(
         &'a self,
         namespace: &'a str,
@@ -118,7 +118,7 @@ impl LogBook {
             .take_while(move |(key, _)| *key.namespace == *namespace)
     }
 
-    /// The logs of a namespace that were asked for.
+    /// Returns the keys of the requested logs of a namespace.
     pub(crate) fn in_namespace<'a>(
         &'a self,
         namespace: &'a str,
@@ -126,14 +126,14 @@ impl LogBook {
         self.from(namespace, "").map(|(key, _)| key)
     }
 
-    /// A log that is at hand, with a hash of its text.
+    /// Returns an available log and its hash.
     pub(crate) fn hashed(&self, key: &LogKey) -> Option<(&str, u64)> {
         let (log, hash) = self.logs.get(key)?;
         Some((log.as_deref().ok()?, *hash))
     }
 
-    /// Keeps only the last lines of a log, in so many bytes. It counts as the same log, so a digest of the whole
-    /// that was made before stays valid.
+    /// Truncates a log to the last lines that fit in `bytes`. The hash does not change, so a digest
+    /// computed earlier from the full log stays valid.
     pub(crate) fn shorten(&mut self, key: &LogKey, bytes: usize) {
         if let Some((Ok(text), _)) = self.logs.get_mut(key)
             && let Some(from) = text.len().checked_sub(bytes).filter(|from| *from > 0)
@@ -143,24 +143,24 @@ impl LogBook {
         }
     }
 
-    /// Changes whenever a log does.
+    /// Returns a hash that changes whenever any log does.
     pub(crate) const fn fingerprint(&self) -> u64 {
         self.fingerprint
     }
 
-    /// Changes whenever a log of a namespace does.
+    /// Returns a hash that changes whenever a log in `namespace` does.
     pub(crate) fn fingerprint_of(&self, namespace: &str) -> u64 {
         self.from(namespace, "")
             .fold(0, |sum, (_, (_, hash))| sum.wrapping_add(*hash))
     }
 
-    /// How many logs are at hand.
+    /// Returns the number of available logs.
     #[must_use]
     pub fn len(&self) -> usize {
         self.logs.values().filter(|(log, _)| log.is_ok()).count()
     }
 
-    /// Whether there is none.
+    /// Whether no log is available.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0

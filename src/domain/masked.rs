@@ -1,9 +1,9 @@
-//! Commands as they are written down: without the values of passwords, tokens and the like.
+//! Masks passwords, tokens and similar values in commands before they are recorded.
 
-/// Stands in place of a value.
+/// Replaces a secret value.
 const MASK: &str = "***";
 
-/// Flags whose values may hold anything.
+/// Flags whose values are arbitrary and may contain secrets.
 const FLAGS: [&str; 5] = [
     "--set",
     "--set-string",
@@ -12,7 +12,7 @@ const FLAGS: [&str; 5] = [
     "--from-literal",
 ];
 
-/// How the names of flags and variables end whose value is a secret.
+/// Name suffixes of flags and variables whose value is a secret.
 const ENDS: [&str; 9] = [
     "requirepass",
     "-pass",
@@ -25,7 +25,8 @@ const ENDS: [&str; 9] = [
     "api_key",
 ];
 
-/// A command without its secrets. Where quotes leave it open where a value ends, more than that is masked.
+/// Masks the secrets in a command. If quoting makes the end of a value ambiguous, more than the
+/// value is masked.
 #[must_use]
 pub fn masked(command: &str) -> String {
     let mut out = String::with_capacity(command.len());
@@ -39,7 +40,7 @@ pub fn masked(command: &str) -> String {
     without_passwords(&(out + rest))
 }
 
-/// A text whose addresses have no password: `postgres://riven:***@db`.
+/// Masks the passwords in URLs: `postgres://riven:***@db`.
 #[must_use]
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
@@ -49,7 +50,7 @@ pub fn without_passwords(text: &str) -> String {
         let end = part.find(|c: char| matches!(c, '/' | '"') || c.is_whitespace());
         let authority = &part[..end.unwrap_or(part.len())];
         match (authority.find(':'), authority.rfind('@')) {
-            // `name:tag@sha256:…` is an image
+            // `name:tag@sha256:…` is an image reference.
             (Some(colon), Some(at)) if colon < at && !part[at..].starts_with("@sha256:") => {
                 out.extend([&part[..=colon], MASK, &part[at..]]);
             }
@@ -59,13 +60,13 @@ pub fn without_passwords(text: &str) -> String {
     out
 }
 
-/// Whether the word after this one is a secret.
+/// Whether the argument after this one is a secret.
 #[must_use]
 pub fn takes_secret(word: &str) -> bool {
     word.starts_with("--") && !word.contains('=') && holds_secret(word)
 }
 
-/// Where the first secret value of a text begins.
+/// Returns the offset of the first secret value in `text`.
 fn secret(text: &str) -> Option<usize> {
     let is_mark = |c: char| c == '=' || c.is_whitespace();
     text.match_indices(is_mark).find_map(|(at, mark)| {
@@ -84,7 +85,7 @@ fn holds_secret(name: &str) -> bool {
     FLAGS.contains(&name) || ENDS.iter().any(|end| lower.ends_with(end))
 }
 
-/// Where a value ends: at the first blank outside of quotes.
+/// Returns the end of a value: the first whitespace outside quotes.
 fn end(value: &str) -> usize {
     let mut open = None;
     let mut letters = value.char_indices();

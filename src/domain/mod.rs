@@ -1,8 +1,8 @@
-//! The nouns of the lab: plain data, no I/O, no clock.
+//! Domain types: plain data, with no I/O and no clock.
 //!
-//! Objects are slim: only the fields that the console reads, repeated strings shared, equal pod
-//! templates stored once. The contents of Secrets never get here, and of `managedFields` only who last
-//! wrote the replicas and the pod template of a workload.
+//! Objects are compact: they hold only the fields that the console reads, repeated strings are
+//! shared, and equal pod templates are stored once. Secret values are never stored. Of
+//! `managedFields`, only the last writers of a workload's replicas and pod template are kept.
 
 mod argocd;
 mod format;
@@ -54,5 +54,5 @@ pub use quantity::*;
 pub use subject::*;
 pub use text::*;
 
-/// A moment, exact to the nanosecond, always UTC.
+/// A UTC timestamp with nanosecond precision.
 pub type Time = jiff::Timestamp;

@@ -1,28 +1,29 @@
-//! Moments as objects carry them.
+//! Compact optional timestamps.
 
 use std::num::NonZeroI64;
 
 use super::Time;
 
-/// A moment, or none, to the nanosecond in eight bytes: a pod carries a dozen, and an optional
-/// [`Time`] is three times as large. It holds the years 1678 to 2261; what is outside is none.
+/// An optional timestamp with nanosecond precision, stored in eight bytes. A pod has about a dozen,
+/// and an optional [`Time`] is three times as large. It covers the years 1678 to 2261; a time
+/// outside that range is stored as none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Moment(Option<NonZeroI64>);
 
 impl Moment {
-    /// The time, where there is one.
+    /// Returns the time, if set.
     #[must_use]
     pub fn time(self) -> Option<Time> {
         Time::from_nanosecond(i128::from(self.0?.get())).ok()
     }
 
-    /// Whether there is one.
+    /// Whether a time is set.
     #[must_use]
     pub const fn is_some(self) -> bool {
         self.0.is_some()
     }
 
-    /// Whether there is none.
+    /// Whether no time is set.
     #[must_use]
     pub const fn is_none(self) -> bool {
         self.0.is_none()

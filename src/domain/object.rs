@@ -1,16 +1,16 @@
-//! Any object, as the sources hand it on.
+//! The enum of all object types that sources produce.
 
 use std::sync::Arc;
 
 use super::*;
 
-/// Builds the enum of all objects from the kinds that have a noun of their own. Four kinds are workloads,
-/// and what the console knows no noun for is a custom object.
+/// Defines `Object` from the kinds that have their own struct. Four kinds share `Workload`; kinds
+/// without a struct are `Custom`.
 macro_rules! objects {
     ($( $kind:ident($noun:ident) )*) => {
         /// One object of any kind.
         #[derive(Clone, Debug, PartialEq)]
-        #[allow(missing_docs)] // each variant is the noun of its name
+        #[allow(missing_docs)] // each variant is named after its kind
         pub enum Object {
             $( $kind(Arc<$noun>), )*
             Workload(Arc<Workload>),
@@ -18,7 +18,7 @@ macro_rules! objects {
         }
 
         impl Object {
-            /// Its metadata.
+            /// Returns the object's metadata.
             #[must_use]
             pub fn meta(&self) -> &Meta {
                 match self {
@@ -28,7 +28,7 @@ macro_rules! objects {
                 }
             }
 
-            /// Its kind's word, as `Deployment`.
+            /// Returns the kind name, such as `Deployment`.
             #[must_use]
             pub fn kind(&self) -> &str {
                 match self {
@@ -72,12 +72,12 @@ objects! {
     App(App)
 }
 
-/// Gives each noun whose kind is called like it a reference to itself.
+/// Implements `reference` for each struct that has the same name as its `Kind` variant.
 macro_rules! references {
     ($( $noun:ident )*) => {
         $(
             impl $noun {
-                /// A reference to it.
+                /// Returns a reference to the object.
                 #[must_use]
                 pub fn reference(&self) -> ObjectRef {
                     Kind::$noun.at(&self.meta.key)
@@ -93,7 +93,7 @@ references! {
 }
 
 impl Object {
-    /// A reference to it.
+    /// Returns a reference to the object.
     #[must_use]
     pub fn reference(&self) -> ObjectRef {
         ObjectRef::at(self.kind(), &self.meta().key)
@@ -101,7 +101,7 @@ impl Object {
 }
 
 impl WorkloadKind {
-    /// The kind that the API serves it as.
+    /// Returns the corresponding API kind.
     #[must_use]
     pub const fn kind(self) -> Kind {
         match self {

@@ -1,4 +1,4 @@
-//! What the probes of configured endpoints found.
+//! Results of probing the configured endpoints.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ pub struct ProbeState {
     pub target: Text,
     /// Results, oldest first, a bounded number.
     pub history: Vec<ProbeResult>,
-    /// End of the server certificate's life, where TLS was asked for.
+    /// Expiry of the server certificate, if the probe uses TLS.
     pub certificate_until: Option<Time>,
 }
 
@@ -28,24 +28,24 @@ impl ProbeState {
 /// One result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ProbeResult {
-    /// When.
+    /// Time of the probe.
     pub at: Time,
-    /// What was found.
+    /// The outcome.
     pub outcome: ProbeOutcome,
 }
 
-/// What a probe found.
+/// The outcome of a probe.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ProbeOutcome {
-    /// Connected, after so many milliseconds.
+    /// Connected. Holds the latency in milliseconds.
     Open(f64),
-    /// Refused by the far side.
+    /// The connection was refused.
     Refused,
-    /// No answer in time.
+    /// The connection timed out.
     TimedOut,
-    /// Name could not be resolved; the resolver's words.
+    /// The name could not be resolved. Holds the resolver's error message.
     NoName(Text),
-    /// Anything else; the system's words.
+    /// Any other failure. Holds the system's error message.
     Failed(Text),
 }
 
@@ -54,7 +54,7 @@ impl std::fmt::Display for ProbeOutcome {
         match self {
             Self::Open(milliseconds) => write!(f, "open after {milliseconds:.1} ms"),
             Self::Refused => f.write_str("connection refused"),
-            Self::TimedOut => f.write_str("no answer in time"),
+            Self::TimedOut => f.write_str("timed out"),
             Self::NoName(why) => write!(f, "its name cannot be resolved: {why}"),
             Self::Failed(why) => f.write_str(why),
         }

@@ -1,35 +1,36 @@
-//! What a user says about his own lab: link speeds, storage back ends, thresholds, sizes.
+//! Profiles: user-supplied facts about an environment, such as link speeds, storage backends,
+//! thresholds and sizes.
 //!
-//! Nothing of a particular lab is in the program; it is in a profile, and the neutral one holds
-//! where nobody says otherwise.
+//! Everything specific to one environment belongs in a profile rather than in the code. The neutral
+//! profile is the default.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// A profile: facts about a lab that no API tells.
+/// Facts about an environment that no API reports.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Profile {
-    /// Name, as the header and `--profile` know it.
+    /// Name, as shown in the header and given to `--profile`.
     pub name: String,
-    /// Blades by node name.
+    /// Node facts by node name.
     pub blades: BTreeMap<String, Blade>,
-    /// Storage classes by name and what they can do.
+    /// Capabilities of StorageClasses, by name.
     pub storage: BTreeMap<String, StorageFacts>,
-    /// When a share is a warning and when it is critical.
+    /// Warning and critical thresholds.
     pub thresholds: Thresholds,
-    /// Networks by name: address block.
+    /// Address blocks by network name.
     pub networks: BTreeMap<String, String>,
     /// The static media library, if there is one.
     pub media: Media,
-    /// Where Git keeps the manifests.
+    /// Location of the manifests in Git.
     pub git: GitFacts,
     /// Sizes of workloads by name (`small`, `medium`, `large`).
     pub sizes: BTreeMap<String, Size>,
     /// Sizes of virtual machines by name (`light`, `standard`, `heavy`).
     pub vm_sizes: BTreeMap<String, Size>,
-    /// How web applications are reached from outside.
+    /// Ingress settings for web applications.
     pub ingress: IngressFacts,
     /// Backups older than this many days do not count.
     pub backup_max_age_days: u32,
@@ -37,57 +38,58 @@ pub struct Profile {
     pub backup_namespace: String,
     /// Name of the approved registry that comes with the profile; may be empty.
     pub approved: String,
-    /// Endpoints that the lab stands on: probed only if the configuration asks for it.
+    /// Endpoints that the environment depends on. They are probed only if the configuration enables
+    /// it.
     pub endpoints: Vec<Endpoint>,
-    /// Thresholds and switches of the rules of `policy`.
+    /// Thresholds and switches of the `policy` rules.
     pub policy: PolicyFacts,
 }
 
-/// What is known of a blade.
+/// Facts about a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Blade {
-    /// Short name for narrow places.
+    /// Short name for narrow columns.
     pub label: String,
-    /// Speed of the workload link in Gbit/s; 0 where not known.
+    /// Speed of the workload link in Gbit/s; 0 if unknown.
     pub link_gbit: u32,
-    /// Where it stands or what it is; may be empty.
+    /// Location or description; may be empty.
     pub note: String,
 }
 
-/// What a storage class can do.
+/// Capabilities of a StorageClass.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct StorageFacts {
-    /// Several nodes may use a volume at once, and machines on it can migrate live.
+    /// Whether several nodes can use a volume at once, so that VMs on it can be live-migrated.
     pub shared: bool,
-    /// Volumes live on one node's own disks.
+    /// Whether volumes are on the local disks of one node.
     pub local: bool,
-    /// Snapshots work.
+    /// Whether snapshots are supported.
     pub snapshots: bool,
-    /// Address of the back end; may be empty.
+    /// Address of the backend; may be empty.
     pub server: String,
-    /// Size of the back end as a quantity; empty where the cluster tells it itself.
+    /// Size of the backend as a quantity; empty if the cluster reports it.
     pub capacity: String,
 }
 
-/// Shares between 0 and 1 at which a warning or a critical state begins.
+/// Warning and critical thresholds, as fractions between 0 and 1.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Thresholds {
-    /// Requests of the whole cluster.
+    /// Warning threshold for the requests of the whole cluster.
     pub cluster_warning: f64,
-    /// Requests of the whole cluster.
+    /// Critical threshold for the requests of the whole cluster.
     pub cluster_critical: f64,
-    /// Requests of one blade.
+    /// Warning threshold for the requests of one node.
     pub blade_warning: f64,
-    /// Requests of one blade.
+    /// Critical threshold for the requests of one node.
     pub blade_critical: f64,
-    /// Fill of a claim or storage.
+    /// Warning threshold for the usage of a PVC or storage.
     pub storage_warning: f64,
-    /// Fill of a claim or storage.
+    /// Critical threshold for the usage of a PVC or storage.
     pub storage_critical: f64,
-    /// Share of the cluster from which on what one wants to deploy is large.
+    /// Fraction of the cluster at which a planned workload counts as large.
     pub large_share: f64,
 }
 
@@ -117,39 +119,39 @@ pub struct Media {
     pub apps: Vec<String>,
     /// Containers that are mount sidecars.
     pub sidecars: Vec<String>,
-    /// Folder in the pods in which the sidecars mount; may be empty.
+    /// Directory in the pods where the sidecars mount; may be empty.
     pub mount: String,
 }
 
-/// Thresholds and switches of the rules of `policy`.
+/// Thresholds and switches of the `policy` rules.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct PolicyFacts {
-    /// Rules that are off, by their id.
+    /// IDs of disabled rules.
     pub off: Vec<String>,
-    /// Annotations that say why a workload is as large as it is.
+    /// Annotations that justify the size of a large workload.
     pub explained_by: Vec<String>,
-    /// Claims that must be backed up, as `namespace/name`; `*` stands for any text.
+    /// PVCs that must be backed up, as `namespace/name`; `*` matches any text.
     pub critical_claims: Vec<String>,
-    /// Namespaces that are the platform's own, beside `openshift-*` and `kube-*`.
+    /// Platform namespaces in addition to `openshift-*` and `kube-*`.
     pub system_namespaces: Vec<String>,
-    /// A pod with more cores has to say why.
+    /// A pod with more cores than this needs a justification.
     pub large_cpu: f64,
-    /// A pod with more GiB of memory has to say why.
+    /// A pod with more GiB of memory than this needs a justification.
     pub large_memory_gib: f64,
-    /// A memory limit may be so many times its request.
+    /// Maximum ratio of a memory limit to its request.
     pub limit_ratio: u32,
-    /// So many minutes a machine may run until its guest agent answers.
+    /// Minutes that a VM may run before its guest agent must respond.
     pub agent_minutes: u32,
-    /// So many hours an application may be out of sync.
+    /// Hours that an application may be out of sync.
     pub out_of_sync_hours: u32,
-    /// So many days a claim may be unused.
+    /// Days that a PVC may be unused.
     pub unused_days: u32,
-    /// A certificate that ends within so many days is a finding.
+    /// A certificate that expires within this many days is a finding.
     pub certificate_days: u32,
-    /// A certificate that ends within so many days is critical.
+    /// A certificate that expires within this many days is critical.
     pub certificate_critical_days: u32,
-    /// Share of a blade, or of the cluster, that may be requested.
+    /// Fraction of a node, or of the cluster, that may be requested.
     pub requested: f64,
 }
 
@@ -173,44 +175,44 @@ impl Default for PolicyFacts {
     }
 }
 
-/// Where Git keeps the manifests.
+/// Location of the manifests in Git.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct GitFacts {
     /// Repository; may be empty.
     pub repository: String,
-    /// Local checkout, so that paths can be shown whole; may be empty.
+    /// Local checkout, used to show full paths; may be empty.
     pub checkout: String,
-    /// How a guest of Proxmox VE is destroyed, in a sentence: the console leaves that to whatever makes
-    /// them. May be empty.
+    /// One sentence on how to destroy a Proxmox VE guest; may be empty. The console leaves that to
+    /// the tool that creates the guests.
     pub guest_removal: String,
 }
 
-/// How web applications are reached from outside.
+/// Ingress settings for web applications.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct IngressFacts {
-    /// Domain below which each has its name; may be empty.
+    /// Parent domain of the applications' host names; may be empty.
     pub domain: String,
-    /// Annotations that every Ingress needs, as those of the certificate manager.
+    /// Annotations that every Ingress needs, such as those of cert-manager.
     pub annotations: BTreeMap<String, String>,
 }
 
-/// A size by name.
+/// A named workload or VM size.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Size {
-    /// CPU asked for, as a quantity.
+    /// CPU request, as a quantity.
     pub cpu: String,
-    /// Memory asked for, as a quantity.
+    /// Memory request, as a quantity.
     pub memory: String,
-    /// Most CPU, as a quantity; empty where there is no limit.
+    /// CPU limit, as a quantity; empty if there is none.
     pub cpu_limit: String,
-    /// Most memory, as a quantity; empty where there is no limit.
+    /// Memory limit, as a quantity; empty if there is none.
     pub memory_limit: String,
 }
 
-/// An endpoint that the lab stands on.
+/// An endpoint that the environment depends on.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Endpoint {

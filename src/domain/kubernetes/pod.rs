@@ -1,4 +1,4 @@
-//! Pods: a shared template and what became of it.
+//! Pods and container statuses.
 
 use std::{ops::Deref, sync::Arc};
 
@@ -10,17 +10,17 @@ use crate::domain::{
 /// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Pod {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Its template, shared with the pods made of the same one.
+    /// The pod spec, shared with other pods created from the same template.
     pub spec: Arc<PodSpec>,
-    /// The node it was given to.
+    /// The node it is assigned to.
     pub node: Option<Text>,
     /// `Pending`, `Running`, `Succeeded`, `Failed` or `Unknown`.
     pub phase: Text,
-    /// Reason of the whole pod (`Evicted`, `NodeLost`); may be empty.
+    /// Pod-level reason (`Evicted`, `NodeLost`); may be empty.
     pub reason: Text,
-    /// Message of the whole pod; may be empty.
+    /// Pod-level message; may be empty.
     pub message: Text,
     /// Conditions.
     pub conditions: List<Condition>,
@@ -28,7 +28,7 @@ pub struct Pod {
     pub statuses: List<ContainerStatus>,
     /// States of the init containers.
     pub init_statuses: List<ContainerStatus>,
-    /// Address; may be empty.
+    /// Pod IP; may be empty.
     pub ip: Text,
     /// `Guaranteed`, `Burstable` or `BestEffort`.
     pub qos: Text,
@@ -41,7 +41,7 @@ impl HasMeta for Pod {
 }
 
 impl Pod {
-    /// Its claims, those that are made for its generic ephemeral volumes included.
+    /// Returns the pod's PVCs, including those created for generic ephemeral volumes.
     pub fn claims(&self) -> impl Iterator<Item = Key> {
         let volumes = self.spec.volumes.iter();
         volumes.filter_map(|volume| self.claim_of(volume))
@@ -60,7 +60,7 @@ impl Pod {
         Some(Key { namespace, name })
     }
 
-    /// Whether it belongs to its node and stays when that is drained: static pods and those of DaemonSets.
+    /// Whether the pod stays on its node during a drain, as static pods and DaemonSet pods do.
     #[must_use]
     pub fn stays_with_node(&self) -> bool {
         let owner = self.meta.controller();
@@ -73,45 +73,45 @@ impl Pod {
         self.init_statuses.iter().chain(&self.statuses)
     }
 
-    /// The state of the container of this name.
+    /// Returns the status of the named container.
     #[must_use]
     pub fn status_of(&self, container: &str) -> Option<&ContainerStatus> {
         self.all_statuses()
             .find(|status| *status.name == *container)
     }
 
-    /// Restarts of all containers together.
+    /// Returns the total restart count of all containers.
     #[must_use]
     pub fn restarts(&self) -> i32 {
         self.all_statuses().map(|status| status.restarts).sum()
     }
 
-    /// Ready main containers.
+    /// Returns the number of ready main containers.
     #[must_use]
     pub fn ready_count(&self) -> usize {
         self.statuses.iter().filter(|status| status.ready).count()
     }
 
-    /// Whether it ended and holds no resources any more.
+    /// Whether the pod has terminated and no longer holds resources.
     #[must_use]
     pub fn is_finished(&self) -> bool {
         matches!(&*self.phase, "Succeeded" | "Failed")
     }
 
-    /// Whether it has a directory that ends with it.
+    /// Whether the pod has an `emptyDir` volume.
     #[must_use]
     pub fn has_scratch(&self) -> bool {
         let mut volumes = self.spec.volumes.iter();
         volumes.any(|volume| matches!(volume.source, VolumeSource::EmptyDir { .. }))
     }
 
-    /// What the scheduler counts for it.
+    /// Returns the effective request for `resource`, as the scheduler computes it.
     #[must_use]
     pub fn request(&self, resource: &str) -> Quantity {
         self.spec.request(resource)
     }
 
-    /// The word `kubectl get pods` prints under STATUS.
+    /// Returns the STATUS column of `kubectl get pods`.
     #[must_use]
     pub fn status_word(&self) -> String {
         let mut word = if self.reason.is_empty() {
@@ -189,20 +189,20 @@ impl Pod {
     }
 }
 
-/// What became of one container.
+/// The status of one container.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ContainerStatus {
-    /// Which container it is: the same in all pods of a template.
+    /// Name and image of the container, shared by all pods of a template.
     pub which: Arc<Which>,
-    /// Passes its readiness probe.
+    /// Whether it passes its readiness probe.
     pub ready: bool,
-    /// Passed its startup probe.
+    /// Whether it has passed its startup probe.
     pub started: bool,
-    /// Restarts so far.
+    /// Restart count.
     pub restarts: i32,
-    /// State now.
+    /// Current state.
     pub state: ContainerState,
-    /// How it ended the last time. Most never did: no room is kept for it.
+    /// The previous termination. Boxed, because most containers have none.
     pub last: Option<Box<Terminated>>,
 }
 
@@ -214,12 +214,12 @@ impl Deref for ContainerStatus {
     }
 }
 
-/// Which container a status is about.
+/// The name and image of the container that a status describes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Which {
     /// Name.
     pub name: Text,
-    /// Image that runs, as the runtime names it.
+    /// The running image, as the container runtime reports it.
     pub image: Text,
     /// Digest of the image; may be empty.
     pub image_id: Text,
@@ -228,41 +228,41 @@ pub struct Which {
 /// State of a container.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum ContainerState {
-    /// Not said.
+    /// Not reported.
     #[default]
     Unknown,
     /// Not started: reason and message.
     Waiting {
-        /// Machine word.
+        /// Machine-readable reason.
         reason: Text,
-        /// Sentence.
+        /// Human-readable message.
         message: Text,
     },
-    /// Runs since then.
+    /// Running since the given time.
     Running(Moment),
-    /// Ended.
+    /// Terminated.
     Terminated(Box<Terminated>),
 }
 
-/// How a container ended.
+/// Details of a container's termination.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Terminated {
     /// Exit code.
     pub exit_code: i32,
-    /// Signal, 0 where none was reported.
+    /// Signal; 0 if none was reported.
     pub signal: i32,
     /// `OOMKilled`, `Error`, `Completed`, `ContainerCannotRun`, …
     pub reason: Text,
-    /// Last words of the container, or the runtime's error.
+    /// The container's termination message, or the runtime's error.
     pub message: Text,
-    /// Start.
+    /// Start time.
     pub started: Option<Time>,
-    /// End.
+    /// End time.
     pub finished: Option<Time>,
 }
 
 impl Terminated {
-    /// Why it ended, in a word.
+    /// Returns the termination reason, or else the signal or exit code.
     #[must_use]
     pub fn word(&self) -> String {
         if !self.reason.is_empty() {

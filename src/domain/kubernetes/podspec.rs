@@ -1,16 +1,16 @@
-//! The template part of a pod: what its owner wrote. Equal templates are stored once.
+//! Pod specs. Equal specs are stored once.
 
 use std::sync::Arc;
 
 use crate::domain::{Extra, Labels, List, Quantity, ResourceList, Text};
 
-/// What a pod is made of; shared by all pods of one template (without the node it runs on and
-/// without the token volume that the API server adds under a random name).
+/// A pod spec, shared by all pods of one template. It omits the node name and the token volume that
+/// the API server adds under a random name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct PodSpec {
     /// Main containers.
     pub containers: List<Arc<Container>>,
-    /// Init containers, native sidecars among them, in their order.
+    /// Init containers in order, including native sidecars.
     pub init_containers: List<Arc<Container>>,
     /// Volumes.
     pub volumes: List<PodVolume>,
@@ -18,7 +18,7 @@ pub struct PodSpec {
     pub node_selector: Labels,
     /// Required and preferred node affinity, pod affinity and anti-affinity.
     pub affinity: Affinity,
-    /// Taints it accepts.
+    /// Tolerations.
     pub tolerations: List<Toleration>,
     /// Spread constraints.
     pub spread: List<Spread>,
@@ -32,23 +32,23 @@ pub struct PodSpec {
     pub priority: i32,
     /// `Always`, `OnFailure` or `Never`.
     pub restart_policy: Text,
-    /// Uses the node's network.
+    /// Whether it uses the node's network namespace.
     pub host_network: bool,
-    /// Sees the node's processes.
+    /// Whether it uses the node's PID namespace.
     pub host_pid: bool,
-    /// Shares the node's IPC.
+    /// Whether it uses the node's IPC namespace.
     pub host_ipc: bool,
     /// Security context of the pod.
     pub security: Security,
     /// Pull secrets by name.
     pub pull_secrets: List<Text>,
-    /// Gates that hold back scheduling.
+    /// Scheduling gates.
     pub gates: List<Text>,
     /// Overhead of the runtime class.
     pub overhead: ResourceList,
     /// Runtime class; may be empty.
     pub runtime_class: Text,
-    /// Seconds between TERM and KILL.
+    /// Termination grace period in seconds.
     pub grace_seconds: Option<i64>,
 }
 
@@ -61,14 +61,14 @@ impl PodSpec {
             .map(|one| &**one)
     }
 
-    /// The container of this name.
+    /// Returns the container with the given name.
     #[must_use]
     pub fn container(&self, name: &str) -> Option<&Container> {
         self.all_containers()
             .find(|container| *container.name == *name)
     }
 
-    /// Claims that the pod mounts, by name (not those of generic ephemeral volumes).
+    /// Returns the names of the PVCs that the pod mounts, excluding generic ephemeral volumes.
     pub fn claims(&self) -> impl Iterator<Item = &Text> {
         self.volumes
             .iter()
@@ -78,9 +78,11 @@ impl PodSpec {
             })
     }
 
-    /// What the scheduler counts: sum of main containers and sidecars, or the largest init
-    /// container on top of the sidecars started before it, whichever is more, plus overhead.
-    /// A pod-level request takes the place of the containers'.
+    /// Returns the effective request for `resource`, as the scheduler computes it.
+    ///
+    /// This is the larger of two amounts, plus overhead: the sum of main containers and sidecars,
+    /// and the largest init container together with the sidecars started before it. A pod-level
+    /// request replaces the containers' requests.
     #[must_use]
     pub fn request(&self, resource: &str) -> Quantity {
         let of_containers = || {
@@ -88,7 +90,7 @@ impl PodSpec {
                 let request = container.requests.get(resource);
                 request.or_else(|| container.limits.get(resource))
             });
-            // the API server's default for a pod-level limit without any request
+            // The API server defaults the request to the pod-level limit if nothing is requested.
             let limit = || self.pod_level_amount(Extra::PodLimits, resource);
             sum.is_zero().then(limit).flatten().unwrap_or(sum)
         };
@@ -96,7 +98,8 @@ impl PodSpec {
         of_pod.unwrap_or_else(of_containers) + self.overhead.of(resource)
     }
 
-    /// The same sum over limits; `None` where neither the pod nor every main container has one.
+    /// Returns the effective limit, summed like [`Self::request`]; `None` unless the pod or every
+    /// main container has a limit.
     #[must_use]
     pub fn limit(&self, resource: &str) -> Option<Quantity> {
         let limit = |container: &Container| container.limits.get(resource);
@@ -145,7 +148,7 @@ pub struct Container {
     pub args: List<Text>,
     /// Environment.
     pub env: List<EnvVar>,
-    /// Whole objects taken into the environment.
+    /// Secrets and ConfigMaps imported with `envFrom`.
     pub env_from: List<EnvFrom>,
     /// Requests.
     pub requests: ResourceList,
@@ -163,18 +166,18 @@ pub struct Container {
     pub readiness: Option<HealthProbe>,
     /// Startup probe.
     pub startup: Option<HealthProbe>,
-    /// Security context of the container; wins over the pod's.
+    /// Security context of the container; overrides the pod's.
     pub security: Security,
-    /// `Always` on an init container makes it a sidecar; else empty.
+    /// `Always` on an init container makes it a sidecar; otherwise empty.
     pub restart_policy: Text,
-    /// The command of a postStart hook; empty where there is none (an HTTP hook reads `httpGet`).
+    /// The command of the postStart hook; empty if there is none, and `httpGet` for an HTTP hook.
     pub post_start: List<Text>,
     /// Working directory; may be empty.
     pub working_dir: Text,
 }
 
 impl Container {
-    /// Whether this init container keeps running beside the main ones.
+    /// Whether this init container keeps running alongside the main containers.
     #[must_use]
     pub fn is_sidecar(&self) -> bool {
         &*self.restart_policy == "Always"
@@ -186,32 +189,32 @@ impl Container {
 pub struct EnvVar {
     /// Name.
     pub name: Text,
-    /// Where its value comes from.
+    /// The source of its value.
     pub value: EnvValue,
 }
 
-/// Where the value of a variable comes from.
+/// The source of an environment variable's value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum EnvValue {
-    /// Nowhere: the variable is empty.
+    /// The variable is empty.
     #[default]
     Empty,
-    /// Written in the template. May be a secret: never drawn without a mask.
+    /// A literal in the spec. It may be a secret, so it is never displayed unmasked.
     Literal(Text),
-    /// A key of a Secret: name, key, whether it may be absent.
+    /// A key of a Secret: name, key, and whether it is optional.
     Secret(Text, Text, bool),
-    /// A key of a ConfigMap: name, key, whether it may be absent.
+    /// A key of a ConfigMap: name, key, and whether it is optional.
     ConfigMap(Text, Text, bool),
     /// A field of the pod or a resource of a container.
     Field(Text),
 }
 
-/// A whole object taken into the environment.
+/// An `envFrom` source.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum EnvFrom {
-    /// Secret: name, whether it may be absent.
+    /// A Secret: name, and whether it is optional.
     Secret(Text, bool),
-    /// ConfigMap: name, whether it may be absent.
+    /// A ConfigMap: name, and whether it is optional.
     ConfigMap(Text, bool),
 }
 
@@ -222,7 +225,7 @@ pub struct Port {
     pub name: Text,
     /// Port in the container.
     pub container: i32,
-    /// Port on the node, 0 where none.
+    /// Host port; 0 if there is none.
     pub host: i32,
     /// `TCP`, `UDP` or `SCTP`.
     pub protocol: Text,
@@ -246,24 +249,24 @@ pub struct Mount {
 /// A probe of a container.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HealthProbe {
-    /// What it does.
+    /// The probe handler.
     pub action: ProbeAction,
-    /// Seconds before the first one.
+    /// Initial delay in seconds.
     pub delay: i32,
-    /// Seconds between two.
+    /// Period in seconds.
     pub period: i32,
-    /// Seconds until one counts as failed.
+    /// Timeout in seconds.
     pub timeout: i32,
-    /// Failures in a row that count.
+    /// Failure threshold: the number of consecutive failures after which the probe has failed.
     pub failures: i32,
 }
 
-/// What a probe does.
+/// The handler of a probe.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ProbeAction {
-    /// A GET: path, port (number or name), scheme.
+    /// An HTTP GET: path, port (number or name), scheme.
     Http(Text, Text, Text),
-    /// A connection: port (number or name).
+    /// A TCP connection: port (number or name).
     Tcp(Text),
     /// A command in the container.
     Exec(List<Text>),
@@ -274,7 +277,7 @@ pub enum ProbeAction {
     Unknown,
 }
 
-/// Security context of a pod or a container; `None` means "not said".
+/// Security context of a pod or a container; `None` means that a field is not set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Security {
     /// User.
@@ -285,9 +288,9 @@ pub struct Security {
     pub run_as_non_root: Option<bool>,
     /// Group of mounted volumes (pods only).
     pub fs_group: Option<i64>,
-    /// Everything allowed (containers only).
+    /// Privileged mode (containers only).
     pub privileged: Option<bool>,
-    /// May gain rights (containers only).
+    /// `allowPrivilegeEscalation` (containers only).
     pub escalation: Option<bool>,
     /// Read-only root file system (containers only).
     pub read_only_root: Option<bool>,
@@ -304,25 +307,25 @@ pub struct Security {
 pub struct PodVolume {
     /// Name in the pod.
     pub name: Text,
-    /// What is behind it.
+    /// The volume source.
     pub source: VolumeSource,
 }
 
-/// What is behind a volume of a pod.
+/// The source of a pod's volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum VolumeSource {
-    /// A claim.
+    /// A PVC.
     Claim {
         /// Its name.
         name: Text,
         /// Mounted read-only.
         read_only: bool,
     },
-    /// A claim made for this pod, named `POD-VOLUME`.
+    /// A generic ephemeral volume: a PVC created for this pod, named `POD-VOLUME`.
     Ephemeral {
-        /// Class; `None` means the default one.
+        /// StorageClass; `None` means the default one.
         class: Option<Text>,
-        /// Wanted size.
+        /// Requested size.
         size: Quantity,
     },
     /// A Secret.
@@ -333,7 +336,7 @@ pub enum VolumeSource {
     Projected(Vec<ProjectedSource>),
     /// A directory that lives as long as the pod.
     EmptyDir {
-        /// Upper bound; zero where there is none.
+        /// Size limit; zero if there is none.
         limit: Quantity,
         /// `Memory` or empty.
         medium: Text,
@@ -344,7 +347,7 @@ pub enum VolumeSource {
     Nfs(Text, Text),
     /// An inline CSI volume: driver and, if any, the Secret it needs.
     Csi(Text, Option<Text>),
-    /// Anything else, by the name of its field.
+    /// Any other source.
     #[default]
     Other,
 }
@@ -354,9 +357,9 @@ pub enum VolumeSource {
 pub struct RefVolume {
     /// Name of the object.
     pub name: Text,
-    /// May be absent.
+    /// Whether the object is optional.
     pub optional: bool,
-    /// Chosen keys and their paths; empty means all.
+    /// Selected keys and their paths; empty means all.
     pub items: List<(Text, Text)>,
 }
 
@@ -380,40 +383,40 @@ pub struct Toleration {
     pub value: Text,
     /// Effect; empty means every effect.
     pub effect: Text,
-    /// How long a NoExecute taint is borne.
+    /// Number of seconds for which a NoExecute taint is tolerated.
     pub seconds: Option<i64>,
 }
 
-/// Wishes and demands on where a pod runs.
+/// Node affinity, pod affinity and pod anti-affinity.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Affinity {
-    /// Node must match one of these terms (empty: no demand).
+    /// The node must match one of these terms; empty means no requirement.
     pub node_required: List<NodeTerm>,
-    /// Node should match: weight and term.
+    /// Preferred node affinity: weight and term.
     pub node_preferred: List<(i32, NodeTerm)>,
-    /// Must run with such pods.
+    /// Required pod affinity.
     pub pod_required: List<PodTerm>,
-    /// Must not run with such pods.
+    /// Required pod anti-affinity.
     pub anti_required: List<PodTerm>,
-    /// Should not run with such pods: weight and term.
+    /// Preferred pod anti-affinity: weight and term.
     pub anti_preferred: List<(i32, PodTerm)>,
 }
 
-/// A term over nodes: all its requirements must hold.
+/// A node selector term. All its requirements must be met.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct NodeTerm {
-    /// Over labels.
+    /// Requirements on labels.
     pub labels: List<Requirement>,
-    /// Over fields (`metadata.name`).
+    /// Requirements on fields (`metadata.name`).
     pub fields: List<Requirement>,
 }
 
-/// A term over pods.
+/// A pod affinity term.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct PodTerm {
-    /// Which pods.
+    /// Pod selector.
     pub selector: Selector,
-    /// What "together" means: a node label.
+    /// The node label that defines the topology domain.
     pub topology_key: Text,
     /// Namespaces of those pods; empty means the pod's own.
     pub namespaces: List<Text>,
@@ -428,7 +431,7 @@ pub struct Spread {
     pub topology_key: Text,
     /// `DoNotSchedule` or `ScheduleAnyway`.
     pub when: Text,
-    /// Which pods count.
+    /// Selects the pods that are counted.
     pub selector: Selector,
 }
 
@@ -474,11 +477,12 @@ impl Requirement {
 /// A label selector.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Selector {
-    /// Equal pairs.
+    /// `matchLabels`.
     pub labels: Labels,
-    /// Requirements.
+    /// `matchExpressions`.
     pub expressions: List<Requirement>,
-    /// Whether the selector was there at all: an absent one matches nothing, an empty one everything.
+    /// Whether the selector is set. An absent selector matches nothing; an empty one matches
+    /// everything.
     pub present: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Storage: claims, volumes, classes and the CSI objects around them.
+//! Storage: PVCs, PVs, StorageClasses and CSI objects.
 
 use crate::domain::{
     Condition, HasMeta, Labels, List, Meta, NodeTerm, Quantity, Selector, Text, Time,
@@ -7,33 +7,33 @@ use crate::domain::{
 /// A PersistentVolumeClaim.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Claim {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Class: `None` means the default one, empty means none at all.
+    /// StorageClass: `None` means the default one, empty means no class.
     pub class: Option<Text>,
-    /// Wanted size.
+    /// Requested size.
     pub requested: Quantity,
-    /// Size it has; zero while unbound.
+    /// Actual size; zero while unbound.
     pub capacity: Quantity,
-    /// Wanted access modes (`ReadWriteOnce`, …).
+    /// Requested access modes (`ReadWriteOnce`, …).
     pub modes: Vec<Text>,
     /// `Filesystem` or `Block`.
     pub volume_mode: Text,
-    /// Bound or wanted volume; may be empty.
+    /// The bound or requested PV; may be empty.
     pub volume: Text,
-    /// Which volumes may be bound.
+    /// Selects the PVs that may be bound.
     pub selector: Selector,
-    /// What it is filled from.
+    /// Data source.
     pub source: Option<ClaimSource>,
     /// `Pending`, `Bound` or `Lost`.
     pub phase: Text,
     /// Conditions (`Resizing`, `FileSystemResizePending`, …).
     pub conditions: List<Condition>,
-    /// State of a resize by resource name, as `NodeResizePending`; may be empty.
+    /// Resize status by resource name, such as `NodeResizePending`; may be empty.
     pub resize_status: Text,
 }
 
-/// What a claim is filled from.
+/// The data source of a PVC.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClaimSource {
     /// API group; empty for core.
@@ -51,13 +51,15 @@ impl HasMeta for Claim {
 }
 
 impl Claim {
-    /// The claim that the importer of KubeVirt fills first, and whose volume it hands over.
+    /// Returns the name of the prime PVC, which the KubeVirt importer populates before it rebinds
+    /// the PV to this PVC.
     #[must_use]
     pub fn prime(&self) -> String {
         format!("prime-{}", self.meta.uid)
     }
 
-    /// The class by field or by the old annotation: `None` default, empty none at all.
+    /// Returns the StorageClass from the field or the legacy annotation. `None` means the default
+    /// one, empty means no class.
     #[must_use]
     pub fn class_name(&self) -> Option<&Text> {
         self.class.as_ref().or_else(|| {
@@ -67,7 +69,7 @@ impl Claim {
         })
     }
 
-    /// The node the scheduler chose for a claim that waits for its first consumer.
+    /// Returns the node that the scheduler selected for a `WaitForFirstConsumer` PVC.
     #[must_use]
     pub fn selected_node(&self) -> Option<&Text> {
         self.meta
@@ -75,7 +77,7 @@ impl Claim {
             .get("volume.kubernetes.io/selected-node")
     }
 
-    /// The provisioner that was asked.
+    /// Returns the provisioner that was asked to provision the PVC.
     #[must_use]
     pub fn provisioner(&self) -> Option<&Text> {
         self.meta
@@ -114,9 +116,9 @@ pub fn short_modes(modes: &[Text]) -> String {
 /// A PersistentVolume.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Volume {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Class; may be empty.
+    /// StorageClass; may be empty.
     pub class: Text,
     /// Size.
     pub capacity: Quantity,
@@ -126,11 +128,12 @@ pub struct Volume {
     pub volume_mode: Text,
     /// `Retain`, `Delete` or `Recycle`.
     pub reclaim: Text,
-    /// Claim that it is bound to or reserved for: key and UID (UID empty when reserved by hand).
+    /// Key and UID of the PVC that it is bound to or reserved for. The UID is empty for a manual
+    /// reservation.
     pub claim: Option<(crate::domain::Key, Text)>,
     /// Nodes it can be used on (empty: all).
     pub node_affinity: Vec<NodeTerm>,
-    /// What is behind it.
+    /// The storage backend.
     pub backend: Backend,
     /// `Available`, `Bound`, `Released`, `Failed` or `Pending`.
     pub phase: Text,
@@ -150,16 +153,16 @@ impl HasMeta for Volume {
     }
 }
 
-/// What is behind a volume.
+/// The storage backend of a PV.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Backend {
     /// A CSI driver.
     Csi {
         /// Driver name.
         driver: Text,
-        /// The driver's handle.
+        /// Volume handle.
         handle: Text,
-        /// Attributes, as `server` and `share`.
+        /// Volume attributes, such as `server` and `share`.
         attributes: Labels,
         /// File system; may be empty.
         fs: Text,
@@ -192,7 +195,7 @@ impl Backend {
 /// A StorageClass.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StorageClass {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Provisioner.
     pub provisioner: Text,
@@ -200,7 +203,7 @@ pub struct StorageClass {
     pub binding: Text,
     /// `Delete` or `Retain`.
     pub reclaim: Text,
-    /// Claims may grow.
+    /// Whether PVCs can be expanded.
     pub expandable: bool,
     /// Parameters.
     pub parameters: Labels,
@@ -215,7 +218,7 @@ impl HasMeta for StorageClass {
 }
 
 impl StorageClass {
-    /// Whether claims without a class get this one.
+    /// Whether this is the default StorageClass.
     #[must_use]
     pub fn is_default(&self) -> bool {
         self.meta
@@ -237,7 +240,7 @@ impl StorageClass {
 /// A CSIDriver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CsiDriver {
-    /// Identity; the name is the driver's.
+    /// Object metadata. The name is the driver's name.
     pub meta: Meta,
     /// Volumes must be attached before they are mounted.
     pub attach_required: bool,
@@ -251,10 +254,10 @@ impl HasMeta for CsiDriver {
     }
 }
 
-/// A CSINode: which drivers are registered on a node.
+/// A CSINode: the drivers registered on a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CsiNode {
-    /// Identity; the name is the node's.
+    /// Object metadata. The name is the node's name.
     pub meta: Meta,
     /// Drivers and how many volumes each may attach there.
     pub drivers: Vec<(Text, Option<i32>)>,
@@ -266,18 +269,18 @@ impl HasMeta for CsiNode {
     }
 }
 
-/// A CSIStorageCapacity: free space of a class in a part of the cluster.
+/// A CSIStorageCapacity: the free space of a StorageClass in one topology segment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StorageCapacity {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Class.
+    /// StorageClass.
     pub class: Text,
     /// Free space.
     pub capacity: Quantity,
-    /// Largest volume; zero where not said.
+    /// Maximum volume size; zero if not reported.
     pub maximum: Quantity,
-    /// Which nodes.
+    /// The nodes that have access to this capacity.
     pub nodes: Selector,
 }
 
@@ -290,19 +293,19 @@ impl HasMeta for StorageCapacity {
 /// A VolumeAttachment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VolumeAttachment {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Attacher (driver name).
     pub attacher: Text,
     /// Node.
     pub node: Text,
-    /// Volume; empty for inline volumes.
+    /// PV name; empty for inline volumes.
     pub volume: Text,
-    /// Done.
+    /// Whether the volume is attached.
     pub attached: bool,
-    /// Why attaching fails; may be empty.
+    /// The attach error; may be empty.
     pub attach_error: Text,
-    /// Why detaching fails; may be empty.
+    /// The detach error; may be empty.
     pub detach_error: Text,
 }
 

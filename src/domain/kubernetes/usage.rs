@@ -1,4 +1,4 @@
-//! What is really used: metrics.k8s.io and the kubelets' statistics.
+//! Measured usage, from `metrics.k8s.io` and kubelet statistics.
 
 use crate::domain::{Key, Quantity, Text, Time};
 
@@ -11,11 +11,11 @@ pub struct NodeUsage {
     pub cpu: Quantity,
     /// Working set in bytes.
     pub memory: Quantity,
-    /// End of the window.
+    /// End of the measurement window.
     pub at: Option<Time>,
 }
 
-/// Usage of a pod, all its containers together.
+/// Total usage of all containers of a pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PodUsage {
     /// Pod.
@@ -25,12 +25,12 @@ pub struct PodUsage {
 }
 
 impl PodUsage {
-    /// So much CPU in cores and so large a working set in bytes.
+    /// Creates a sample from CPU in cores and the working set in bytes.
     #[must_use]
     pub fn new(pod: Key, cpu: Quantity, memory: Quantity) -> Self {
         Self {
             pod,
-            // ten thousand million cores are more than any pod uses
+            // Saturates at about nine billion cores, more than any pod uses.
             nanocores: i64::try_from(cpu.nano()).unwrap_or(i64::MAX),
             bytes: memory.value(),
         }
@@ -49,33 +49,33 @@ impl PodUsage {
     }
 }
 
-/// How full a claim is, as a kubelet sees its file system.
+/// File system usage of a PVC, as reported by a kubelet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VolumeUsage {
-    /// Claim.
+    /// The PVC.
     pub claim: Key,
     /// Bytes used.
     pub used: u64,
-    /// Bytes of the file system.
+    /// Size of the file system in bytes.
     pub capacity: u64,
     /// Bytes free for the container.
     pub available: u64,
-    /// Inodes used and in all, where reported.
+    /// Used and total inodes, if reported.
     pub inodes: Option<(u64, u64)>,
-    /// When.
+    /// Time of the sample.
     pub at: Option<Time>,
 }
 
 impl VolumeUsage {
-    /// Used share (1.0 = full); `None` where the file system reports no size.
+    /// Returns the used fraction (1.0 is full); `None` if the file system reports no size.
     #[must_use]
-    #[allow(clippy::cast_precision_loss)] // a share, for thresholds and bars
+    #[allow(clippy::cast_precision_loss)] // only used for thresholds and bars
     pub fn share(&self) -> Option<f64> {
         (self.capacity > 0).then(|| self.used as f64 / self.capacity as f64)
     }
 }
 
-/// How full a node's own file systems are.
+/// Usage of a node's own file systems.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeDisk {
     /// Node.
@@ -86,20 +86,20 @@ pub struct NodeDisk {
     pub images: Option<(u64, u64)>,
 }
 
-/// A row of the pod table as the server prints it: what can be shown while the pods stream in.
+/// A row of the server-side pod table. It is displayed while the full pod list is loading.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PodRow {
     /// Pod.
     pub pod: Key,
-    /// Ready containers, as `2/3`.
+    /// Ready containers, such as `2/3`.
     pub ready: Text,
-    /// Status word.
+    /// The STATUS column.
     pub status: Text,
     /// Restarts, as printed.
     pub restarts: Text,
     /// Age, as printed.
     pub age: Text,
-    /// Address.
+    /// Pod IP.
     pub ip: Text,
     /// Node.
     pub node: Text,

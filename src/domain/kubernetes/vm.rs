@@ -1,4 +1,4 @@
-//! KubeVirt: virtual machines, their running instances, migrations and disk imports.
+//! KubeVirt VMs, VMIs, migrations and DataVolumes.
 
 use crate::domain::{
     Condition, Conditions, HasMeta, Labels, List, Meta, Quantity, Text, Time, short_modes,
@@ -7,11 +7,11 @@ use crate::domain::{
 /// A VirtualMachine.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Vm {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// `Always`, `Halted`, `RerunOnFailure`, `Manual` or `Once`.
     pub run_strategy: Text,
-    /// The status people read, as `Running` or `ErrorUnschedulable`.
+    /// Printable status, such as `Running` or `ErrorUnschedulable`.
     pub status: Text,
     /// Ready.
     pub ready: bool,
@@ -19,11 +19,11 @@ pub struct Vm {
     pub spec: VmSpec,
     /// Conditions.
     pub conditions: List<Condition>,
-    /// Names of the DataVolumes it makes itself.
+    /// Names of its DataVolume templates.
     pub data_volumes: Vec<Text>,
     /// Instance type and preference; may be empty.
     pub instance_type: (Text, Text),
-    /// A start, stop or other change that is asked for and not done.
+    /// Pending state change requests, such as a start or a stop.
     pub pending: Vec<Text>,
 }
 
@@ -34,8 +34,8 @@ impl HasMeta for Vm {
 }
 
 impl Vm {
-    /// Whether it runs, rests or is on its way to one of them, and nothing keeps KubeVirt from making its
-    /// instance.
+    /// Whether the VM is running, intentionally stopped or in transition, and no failure prevents
+    /// KubeVirt from creating its VMI.
     #[must_use]
     pub fn is_in_order(&self) -> bool {
         let rests = &*self.status == "Stopped" && &*self.run_strategy != "Always";
@@ -52,13 +52,14 @@ impl Vm {
         fine && !self.conditions.as_slice().holds("Failure")
     }
 
-    /// Conditions that say in words what is wrong.
+    /// Returns the conditions that indicate a problem and have a message.
     pub fn complaints(&self) -> impl Iterator<Item = &Condition> {
         complaints(&self.conditions)
     }
 }
 
-/// That a machine cannot move to another node is no complaint: it runs all the same.
+/// Returns the conditions that indicate a problem and have a message. Not being migratable does not
+/// count, because the VM still runs.
 fn complaints(conditions: &[Condition]) -> impl Iterator<Item = &Condition> {
     conditions
         .iter()
@@ -66,22 +67,22 @@ fn complaints(conditions: &[Condition]) -> impl Iterator<Item = &Condition> {
         .filter(|one| !matches!(&*one.kind, "LiveMigratable" | "StorageLiveMigratable"))
 }
 
-/// What a machine is made of.
+/// The hardware and placement of a VM.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VmSpec {
-    /// Cores a socket, sockets, threads a core; zero where not said.
+    /// Cores per socket, sockets, and threads per core; zero if not set.
     pub topology: (u32, u32, u32),
     /// Guest memory.
     pub memory: Quantity,
     /// CPU model; may be empty.
     pub cpu_model: Text,
-    /// Disks and what is behind them.
+    /// Disks and their sources.
     pub disks: Vec<Disk>,
     /// Interfaces: name and binding (`masquerade`, `bridge`, …), and its network (`pod` or a NAD).
     pub interfaces: Vec<Interface>,
     /// Host devices and GPUs by name.
     pub host_devices: Vec<Text>,
-    /// Node labels it needs.
+    /// Node selector.
     pub node_selector: Labels,
     /// `LiveMigrate`, `None`, …; may be empty.
     pub eviction: Text,
@@ -106,7 +107,7 @@ pub(crate) struct VmSize {
 }
 
 impl VmSize {
-    /// The size that an instancetype object gives.
+    /// Reads the size from an instancetype object.
     pub(crate) fn of_instancetype(object: &serde_json::Value) -> Option<Self> {
         let spec = &object["spec"];
         let memory = &spec["memory"]["guest"];
@@ -120,37 +121,37 @@ impl VmSize {
     }
 }
 
-/// A disk of a machine.
+/// A disk of a VM.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Disk {
-    /// Name in the machine.
+    /// Name within the VM.
     pub name: Text,
-    /// What is behind it.
+    /// The volume source.
     pub source: DiskSource,
 }
 
-/// What is behind a disk.
+/// The volume source of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum DiskSource {
-    /// A claim.
+    /// A PVC.
     Claim(Text),
-    /// A DataVolume (its claim has the same name).
+    /// A DataVolume. Its PVC has the same name.
     DataVolume(Text),
-    /// An image in a container; nothing is kept.
+    /// A container disk image. Writes are not persisted.
     Container(Text),
     /// A file on the node.
     Host(Text),
-    /// Cloud-init, with its Secret where it names one.
+    /// Cloud-init, with its Secret if it references one.
     CloudInit(Option<Text>),
     /// Anything else, by its field name.
     Kind(Text),
-    /// Not said.
+    /// Not specified.
     #[default]
     Unknown,
 }
 
 impl DiskSource {
-    /// The claim behind it.
+    /// Returns the name of the backing PVC.
     #[must_use]
     pub const fn claim(&self) -> Option<&Text> {
         match self {
@@ -160,7 +161,7 @@ impl DiskSource {
     }
 }
 
-/// An interface of a machine.
+/// A network interface of a VM.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Interface {
     /// Name.
@@ -174,29 +175,29 @@ pub struct Interface {
 /// A VirtualMachineInstance.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Vmi {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Phase (`Running`, `Scheduling`, …).
     pub phase: Text,
     /// Node; may be empty.
     pub node: Text,
-    /// What it is made of.
+    /// Hardware and placement.
     pub spec: VmSpec,
     /// Conditions.
     pub conditions: List<Condition>,
     /// Addresses.
     pub addresses: Vec<Text>,
-    /// Guest operating system as the agent names it; may be empty.
+    /// Guest operating system as reported by the guest agent; may be empty.
     pub guest_os: Text,
-    /// Virtual CPUs now, where reported.
+    /// Current number of vCPUs, if reported.
     pub vcpus: Option<u32>,
-    /// Guest memory now, where reported.
+    /// Current guest memory, if reported.
     pub memory: Option<Quantity>,
-    /// Claims of its disks as the instance sees them: name and access modes.
+    /// Name and access modes of the PVCs of its disks, as the VMI reports them.
     pub claims: Vec<(Text, Vec<Text>)>,
     /// Running or last migration.
     pub migration: Option<MigrationState>,
-    /// Reached `Running`.
+    /// When it reached `Running`.
     pub running_since: Option<Time>,
     /// UIDs of its launcher pods.
     pub pods: Vec<Text>,
@@ -209,20 +210,21 @@ impl HasMeta for Vmi {
 }
 
 impl Vmi {
-    /// Its size now, with hot-plugged CPUs and memory.
+    /// Returns the current size, including hot-plugged CPUs and memory.
     pub(crate) fn size(&self) -> Option<VmSize> {
         let memory = self.memory.unwrap_or(self.spec.memory);
         let vcpus = self.vcpus.unwrap_or_else(|| self.spec.vcpus());
         (!memory.is_zero()).then_some(VmSize { vcpus, memory })
     }
 
-    /// Conditions that say in words what is wrong.
+    /// Returns the conditions that indicate a problem and have a message.
     pub fn complaints(&self) -> impl Iterator<Item = &Condition> {
         complaints(&self.conditions)
     }
 
-    /// Every reason why it cannot move to another node; none where it can. The condition tells the
-    /// first one alone, so the others are found in what it is made of.
+    /// Returns every reason why the VMI cannot be live-migrated; empty if it can be. The
+    /// `LiveMigratable` condition reports only the first reason, so the others are derived from the
+    /// spec.
     #[must_use]
     pub fn immobile(&self) -> Vec<String> {
         let conditions = self.conditions.as_slice();
@@ -245,7 +247,7 @@ impl Vmi {
             .map(|(name, modes)| {
                 (
                     name,
-                    format!("claim {name} is {}, not RWX", short_modes(modes)),
+                    format!("PVC {name} is {}, not RWX", short_modes(modes)),
                 )
             });
         let disks = self
@@ -255,7 +257,7 @@ impl Vmi {
             .filter_map(|disk| match &disk.source {
                 DiskSource::Host(path) => Some((
                     &disk.name,
-                    format!("disk {} is the file {path} of its node", disk.name),
+                    format!("disk {} is the host file {path}", disk.name),
                 )),
                 _ => None,
             });
@@ -263,14 +265,14 @@ impl Vmi {
             .spec
             .host_devices
             .iter()
-            .map(|name| (name, format!("it holds the device {name} of its node")));
+            .map(|name| (name, format!("it uses the host device {name}")));
         let links = self
             .spec
             .interfaces
             .iter()
             .filter(|one| &*one.binding == "bridge" && &*one.network == "pod")
             .map(|one| {
-                let words = format!("interface {} is a bridge on the pod network", one.name);
+                let words = format!("interface {} uses bridge binding on the pod network", one.name);
                 (&one.name, words)
             });
         let more: Vec<String> = claims
@@ -287,19 +289,19 @@ impl Vmi {
 /// Progress of a migration as the instance reports it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MigrationState {
-    /// From which node.
+    /// Source node.
     pub source: Text,
-    /// To which node.
+    /// Target node.
     pub target: Text,
-    /// Start.
+    /// Start time.
     pub started: Option<Time>,
-    /// End.
+    /// End time.
     pub finished: Option<Time>,
-    /// Ended well.
+    /// Whether it completed.
     pub completed: bool,
-    /// Ended badly.
+    /// Whether it failed.
     pub failed: bool,
-    /// Why; may be empty.
+    /// Failure reason; may be empty.
     pub failure: Text,
     /// `PreCopy`, `PostCopy`, …; may be empty.
     pub mode: Text,
@@ -308,9 +310,9 @@ pub struct MigrationState {
 /// A VirtualMachineInstanceMigration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Migration {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Machine.
+    /// Name of the VMI.
     pub vmi: Text,
     /// Phase.
     pub phase: Text,
@@ -329,19 +331,19 @@ impl HasMeta for Migration {
 /// A CDI DataVolume.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DataVolume {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Phase (`ImportInProgress`, `Succeeded`, …).
     pub phase: Text,
     /// Progress as printed (`45.30%`); may be `N/A` or empty.
     pub progress: Text,
-    /// What it is filled from, as `registry docker://quay.io/…`.
+    /// Import source, such as `registry docker://quay.io/…`.
     pub source: Text,
-    /// Class; `None` means the default one.
+    /// StorageClass; `None` means the default one.
     pub class: Option<Text>,
-    /// Wanted size.
+    /// Requested size.
     pub size: Quantity,
-    /// Claim that it fills; its own name where the status does not say.
+    /// The PVC that it populates; its own name if the status names none.
     pub claim: Text,
     /// Restarts of the importer.
     pub restarts: i64,
@@ -386,8 +388,8 @@ mod tests {
             vmi.immobile(),
             [
                 "cannot migrate VMI: PVC root is not shared",
-                "claim data is RWO, not RWX",
-                "it holds the device gpu of its node"
+                "PVC data is RWO, not RWX",
+                "it uses the host device gpu"
             ]
         );
         vmi.conditions = Vec::new().into();

@@ -1,4 +1,4 @@
-//! Controllers of pods.
+//! Workload controllers, Jobs and PodDisruptionBudgets.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use crate::domain::{
     Condition, Conditions, HasMeta, Labels, List, Meta, ObjectRef, PodSpec, Selector, Text, Time,
 };
 
-/// Which kind of controller.
+/// The kind of a workload controller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum WorkloadKind {
     /// Deployment.
@@ -23,15 +23,15 @@ pub enum WorkloadKind {
 /// A Deployment, ReplicaSet, StatefulSet or DaemonSet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Workload {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Which of the four.
+    /// The controller kind.
     pub kind: WorkloadKind,
-    /// Wanted pods (for a DaemonSet: nodes that should run one).
+    /// Desired number of pods. For a DaemonSet, the number of nodes that should run one.
     pub desired: i32,
-    /// Pods there are.
+    /// Current number of pods.
     pub current: i32,
-    /// Pods of the newest template.
+    /// Number of pods that use the latest template.
     pub updated: i32,
     /// Ready pods.
     pub ready: i32,
@@ -39,7 +39,7 @@ pub struct Workload {
     pub available: i32,
     /// Generation the controller has seen.
     pub observed_generation: i64,
-    /// Which pods are its own.
+    /// Pod selector.
     pub selector: Selector,
     /// Template.
     pub template: Arc<PodSpec>,
@@ -55,29 +55,29 @@ pub struct Workload {
     pub conditions: List<Condition>,
     /// Revision, as the annotation or the status gives it; may be empty.
     pub revision: Text,
-    /// Claim templates of a StatefulSet: name and class.
+    /// Volume claim templates of a StatefulSet: name and StorageClass.
     pub claim_templates: List<(Text, Option<Text>)>,
-    /// The claims of a StatefulSet's pods are deleted when it is scaled down.
+    /// Whether a StatefulSet deletes the PVCs of the pods removed by a scale-down.
     pub drops_claims: bool,
     /// Headless service of a StatefulSet; may be empty.
     pub service: Text,
 }
 
 impl Workload {
-    /// Whether it says that the server refuses it a pod.
+    /// Whether it has the `ReplicaFailure` condition: the API server rejects its pods.
     #[must_use]
     pub fn is_refused(&self) -> bool {
         self.conditions.as_slice().holds("ReplicaFailure")
     }
 
-    /// A reference to it.
+    /// Returns a reference to the workload.
     #[must_use]
     pub fn reference(&self) -> ObjectRef {
         self.kind.kind().at(&self.meta.key)
     }
 
-    /// The number in the name of a claim that a StatefulSet made, which is that of its pod; `None` for
-    /// every other claim.
+    /// Returns the pod ordinal in the name of a PVC created by this StatefulSet; `None` for any
+    /// other PVC.
     #[must_use]
     pub fn number_of_claim(&self, name: &str) -> Option<i32> {
         self.claim_templates.iter().find_map(|(template, _)| {
@@ -87,7 +87,7 @@ impl Workload {
         })
     }
 
-    /// As `1 of 3 ready`.
+    /// Formats the readiness, such as `1 of 3 ready`.
     #[must_use]
     pub fn ready_words(&self) -> String {
         format!("{} of {} ready", self.ready, self.desired)
@@ -103,19 +103,19 @@ impl HasMeta for Workload {
 /// A Job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Job {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
     /// Template.
     pub template: Arc<PodSpec>,
-    /// Which pods are its own.
+    /// Pod selector.
     pub selector: Selector,
-    /// Wanted successes.
+    /// Required number of successful pods.
     pub completions: i32,
-    /// Wanted at once.
+    /// Desired number of pods running at once.
     pub parallelism: i32,
     /// Failures allowed.
     pub backoff_limit: i32,
-    /// Held back.
+    /// Whether it is suspended.
     pub suspended: bool,
     /// Running pods.
     pub active: i32,
@@ -123,9 +123,9 @@ pub struct Job {
     pub succeeded: i32,
     /// Failures.
     pub failed: i32,
-    /// Start.
+    /// Start time.
     pub started: Option<Time>,
-    /// End.
+    /// End time.
     pub finished: Option<Time>,
     /// Conditions (`Complete`, `Failed`, `Suspended`).
     pub conditions: List<Condition>,
@@ -140,15 +140,15 @@ impl HasMeta for Job {
 /// A CronJob.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CronJob {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Schedule in cron's form.
+    /// Schedule in cron format.
     pub schedule: Text,
-    /// Held back.
+    /// Whether it is suspended.
     pub suspended: bool,
     /// Template of the pods of its jobs.
     pub template: Arc<PodSpec>,
-    /// Jobs that run.
+    /// Number of running Jobs.
     pub active: i32,
     /// Last start.
     pub last_scheduled: Option<Time>,
@@ -165,17 +165,17 @@ impl HasMeta for CronJob {
 /// A PodDisruptionBudget.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DisruptionBudget {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Which pods.
+    /// Pod selector.
     pub selector: Selector,
-    /// Pods that may go now.
+    /// Number of disruptions currently allowed.
     pub allowed: i32,
     /// Healthy pods.
     pub healthy: i32,
     /// Pods that must stay healthy.
     pub desired: i32,
-    /// Pods counted.
+    /// Total number of pods that the PDB counts.
     pub expected: i32,
 }
 
@@ -188,9 +188,9 @@ impl HasMeta for DisruptionBudget {
 /// A ControllerRevision: an old template of a StatefulSet or DaemonSet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Revision {
-    /// Identity.
+    /// Object metadata.
     pub meta: Meta,
-    /// Number.
+    /// Revision number.
     pub revision: i64,
     /// Template at that time, where it could be read.
     pub template: Option<Arc<PodSpec>>,

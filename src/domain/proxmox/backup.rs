@@ -71,7 +71,8 @@ impl Backup {
 }
 
 impl Guest {
-    /// Whether it has a backup. The gate, the tables, the details, diagnosis and `policy` all ask this.
+    /// Returns the guest's backup status. The gate, tables, detail views, diagnosis and `policy`
+    /// all use this.
     pub(crate) fn backup_status(&self) -> GuestBackup {
         if let Some(at) = self.newest_usable_backup() {
             return GuestBackup::Usable(at);
@@ -83,14 +84,14 @@ impl Guest {
         }
     }
 
-    /// When the newest of its listed backups that counts was started.
+    /// Returns the start time of the newest usable backup.
     pub(crate) fn newest_usable_backup(&self) -> Option<Time> {
         let backups = self.backups.iter();
         let usable = backups.filter(|backup| self.backup_defect(backup).is_none());
         usable.filter_map(|backup| backup.at).max()
     }
 
-    /// Why a backup that is listed under its ID does not count.
+    /// Returns the reason why a backup listed under the guest's ID does not count.
     pub(crate) fn backup_defect(&self, backup: &Backup) -> Option<BackupDefect> {
         let times = backup.at.zip(self.created());
         if let Some(kind) = backup.guest_kind().filter(|kind| *kind != self.kind) {
@@ -164,7 +165,7 @@ fn failed_guest(line: &str) -> Option<&str> {
 }
 
 impl PveState {
-    /// The newest failed backup task of a node that no later backup has made up for.
+    /// Returns the newest failed backup task of a node that no later backup has superseded.
     pub(crate) fn failed_backup(&self, node: &str) -> Option<&PveTask> {
         self.ended_backups(node)
             .find(|task| task.failed() && !self.is_superseded(task))
