@@ -1,4 +1,4 @@
-//! The screen: a pure view over the state, an update function, and effects.
+//! The terminal UI: a pure view of the state, an update function, and effects.
 
 mod app;
 mod chrome;

@@ -1,4 +1,4 @@
-//! Details of virtual machines: what they are of, where they run, what they stand on, how they move.
+//! Detail view of a VM: size, node, disks and migrations.
 
 use super::{DetailLine, Lines};
 use crate::{
@@ -10,16 +10,16 @@ use crate::{
     tui::text::{age, bytes},
 };
 
-/// Past migrations that are listed.
+/// Maximum number of past migrations to list.
 const MOVES: usize = 5;
 
 impl Lines<'_> {
-    /// A running machine.
+    /// Adds the details of a `VirtualMachineInstance`.
     pub(crate) fn vmi(&mut self, vmi: &Vmi) {
         let namespace = vmi.meta.namespace().clone();
         self.head("Status");
         self.field("phase", &*vmi.phase);
-        self.link("machine", "VirtualMachine", &namespace, vmi.meta.name());
+        self.link("vm", "VirtualMachine", &namespace, vmi.meta.name());
         self.size(vmi.size(), &vmi.spec, Some(vmi));
         self.running(vmi);
         self.disks(&namespace, &vmi.spec);
@@ -27,7 +27,7 @@ impl Lines<'_> {
         self.conditions(&vmi.conditions);
     }
 
-    /// A machine, whether it runs or not.
+    /// Adds the details of a `VirtualMachine`, running or not.
     pub(crate) fn vm(&mut self, vm: &Vm) {
         let namespace = vm.meta.namespace().clone();
         let vmi = self.inventory.vmis.get(&vm.meta.key).cloned();
@@ -35,7 +35,7 @@ impl Lines<'_> {
         let level = crate::tui::table::kinds::status_level(vm);
         self.field_at("status", &*vm.status, level);
         self.field("strategy", strategy(&vm.run_strategy));
-        self.field_at("asked for", vm.pending.join(", "), Level::Warning);
+        self.field_at("requested", vm.pending.join(", "), Level::Warning);
         let (kind, preference) = &vm.instance_type;
         self.field("type", format!("{kind} {preference}").trim());
         self.size(self.inventory.vm_size(vm), &vm.spec, vmi.as_deref());
@@ -52,7 +52,7 @@ impl Lines<'_> {
         }
     }
 
-    /// Cores and memory as the guest sees them, and what its pod takes beside that.
+    /// Adds the CPUs and memory that the guest sees, and the memory request of the launcher pod.
     fn size(&mut self, size: Option<VmSize>, spec: &VmSpec, vmi: Option<&Vmi>) {
         let Some(VmSize { vcpus, memory }) = size else {
             return self.field("size", "unknown");
@@ -71,22 +71,22 @@ impl Lines<'_> {
             .map(|pod| pod.request("memory"))
             .filter(|asks| !asks.is_zero());
         let beside = asks.map_or_else(String::new, |asks| {
-            format!(", its pod asks for {}", size(asks))
+            format!(", its pod requests {}", size(asks))
         });
         self.field("memory", format!("{} in the guest{beside}", size(memory)));
     }
 
     fn running(&mut self, vmi: &Vmi) {
-        self.link("blade", "Node", "", &vmi.node);
+        self.link("node", "Node", "", &vmi.node);
         if let Some(since) = vmi.running_since {
-            self.field("runs for", age(Some(since), self.now));
+            self.field("uptime", age(Some(since), self.now));
         }
         let agent = vmi.conditions.as_slice().condition("AgentConnected");
         match agent.map(|one| one.status) {
             Some(Truth::True) => self.field("agent", "connected"),
             _ => self.field_at(
                 "agent",
-                "not connected: system and addresses inside are not known",
+                "not connected: guest OS and addresses are unknown",
                 Level::Warning,
             ),
         }
@@ -106,7 +106,8 @@ impl Lines<'_> {
         }
     }
 
-    /// Its disks: the claim of each with its class and access, and what fills it.
+    /// Adds the disks: the PVC of each with its StorageClass and access modes, and the `DataVolume`
+    /// that populates it.
     fn disks(&mut self, namespace: &str, spec: &VmSpec) {
         self.head(format!("Disks · {}", spec.disks.len()));
         for disk in &spec.disks {
@@ -117,7 +118,7 @@ impl Lines<'_> {
             self.link(&disk.name, "PersistentVolumeClaim", namespace, name);
             let key = Key::new(namespace, name);
             if let Some(claim) = self.inventory.claims.get(&key) {
-                let class = claim.class_name().map_or("(default class)", |name| name);
+                let class = claim.class_name().map_or("(default StorageClass)", |name| name);
                 let words = format!(
                     "{} {class} {}",
                     bytes(claim.capacity.max(claim.requested).value().unsigned_abs()),
@@ -140,22 +141,22 @@ impl Lines<'_> {
         }
     }
 
-    /// Whether it can move, and how it does or did.
+    /// Adds whether the VM is migratable, and its current and past migrations.
     fn moves(&mut self, vmi: &Vmi) {
         self.head("Migration");
         let reasons = vmi.immobile();
         let can = vmi.conditions.as_slice().holds("LiveMigratable");
         match (can, reasons.is_empty()) {
-            (true, _) => self.field("can move", "yes"),
-            (false, true) => self.field("can move", "not known"),
-            (false, false) => self.field_at("can move", "no", Level::Warning),
+            (true, _) => self.field("migratable", "yes"),
+            (false, true) => self.field("migratable", "unknown"),
+            (false, false) => self.field_at("migratable", "no", Level::Warning),
         }
         for reason in reasons {
             self.note(reason, Level::Warning);
         }
         if let Some(state) = &vmi.migration {
             let (words, level) = self.move_words(state);
-            self.field_at("last move", words, level);
+            self.field_at("latest", words, level);
         }
         let namespace = vmi.meta.namespace();
         let mut own: Vec<&std::sync::Arc<Migration>> = self
@@ -201,28 +202,28 @@ impl Lines<'_> {
     }
 }
 
-/// What a run strategy means.
+/// Returns the name of a run strategy followed by its meaning.
 fn strategy(word: &str) -> String {
     let means = match word {
-        "Always" => "it is started again whenever it ends",
-        "RerunOnFailure" => "it is started again when it fails",
-        "Manual" => "it is started and stopped by hand",
-        "Halted" => "it is kept stopped",
-        "Once" => "it runs once",
+        "Always" => "restarted whenever it stops",
+        "RerunOnFailure" => "restarted when it fails",
+        "Manual" => "started and stopped manually",
+        "Halted" => "kept stopped",
+        "Once" => "runs once",
         _ => return word.to_owned(),
     };
     format!("{word}: {means}")
 }
 
-/// What a disk is that is no claim.
+/// Describes the source of a disk that is not backed by a PVC.
 fn disk_words(source: &DiskSource) -> String {
     match source {
-        DiskSource::Claim(name) | DiskSource::DataVolume(name) => format!("claim {name}"),
-        DiskSource::Container(image) => format!("image {image}; nothing is kept"),
-        DiskSource::Host(path) => format!("file {path} of its node"),
+        DiskSource::Claim(name) | DiskSource::DataVolume(name) => format!("PVC {name}"),
+        DiskSource::Container(image) => format!("image {image}; not persistent"),
+        DiskSource::Host(path) => format!("file {path} on the node"),
         DiskSource::CloudInit(Some(secret)) => format!("cloud-init from secret {secret}"),
         DiskSource::CloudInit(None) => "cloud-init".into(),
         DiskSource::Kind(kind) => kind.to_string(),
-        DiskSource::Unknown => "not said".into(),
+        DiskSource::Unknown => "not specified".into(),
     }
 }

@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// Lines for it.
+/// Maximum number of lines in the list.
 const HELD: usize = 8;
 
 /// The objects that the guided view's incident blocks.
@@ -30,7 +30,7 @@ fn held_by<'a>(survey: &'a Survey, subject: &ObjectRef) -> Vec<&'a ObjectRef> {
     incident.map_or_else(Vec::new, |one| one.held_up().collect())
 }
 
-/// The same by name; of many the first.
+/// Renders the blocked objects by name. A long list is truncated.
 pub(crate) fn held(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let survey = app.surveys.found.as_ref();

@@ -15,10 +15,10 @@ use crate::{
     },
 };
 
-/// Lines that the detail of a check may take.
+/// Maximum number of lines for the detail of a check.
 const DETAIL_LINES: usize = 3;
 
-/// The checks with what came out: those that failed first, those that could not be run last.
+/// Renders the checks with their results: failed checks first, those that could not be run last.
 pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     let mut checks: Vec<_> = answer.checks.iter().collect();
@@ -60,7 +60,7 @@ pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Lin
     lines
 }
 
-/// The provisioning steps of a PVC, and the one it has reached.
+/// Renders the provisioning steps of a PVC and marks the one it has reached.
 pub(crate) fn way(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let claim = app

@@ -21,12 +21,12 @@ use crate::{
     },
 };
 
-/// Lines that a quote may take.
+/// Maximum number of lines for a quote.
 const QUOTE_LINES: usize = 4;
-/// Cells that the path of a field keeps beside a long name.
+/// Minimum width of a field path next to a long object name.
 const PATH: usize = 16;
 
-/// A text in lines of so many cells; none where it is empty.
+/// Wraps a text to `width` cells. Returns no lines for an empty text.
 pub(crate) fn told(text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
     wrap(&clean(text), width.saturating_sub(3))
         .into_iter()
@@ -35,7 +35,7 @@ pub(crate) fn told(text: &str, style: Style, width: usize) -> Vec<Line<'static>>
         .collect()
 }
 
-/// So many pieces of evidence.
+/// Renders the first `count` pieces of evidence.
 pub(crate) fn proof(
     theme: &Theme,
     cause: &Cause,
@@ -49,7 +49,7 @@ pub(crate) fn proof(
     lines
 }
 
-/// What of the evidence had no room before the fix.
+/// Renders the evidence that did not fit above the fix.
 pub(super) fn more_proof(
     theme: &Theme,
     cause: &Cause,
@@ -66,7 +66,8 @@ pub(super) fn more_proof(
     lines
 }
 
-/// A quote with its telling phrase highlighted; of a long one the lines around that phrase.
+/// Renders a quote with its key phrase highlighted. A long quote is cut to the lines around that
+/// phrase.
 fn quoted(theme: &Theme, evidence: &Evidence, room: usize) -> Vec<Line<'static>> {
     let mut lines = vec![Line::styled(
         format!(" {}", place(evidence, room)),
@@ -114,8 +115,8 @@ fn quoted(theme: &Theme, evidence: &Evidence, room: usize) -> Vec<Line<'static>>
     lines
 }
 
-/// Where a piece of evidence was found, in so many cells. Whose it is stays whole as long as the path of a
-/// field can be cut, the end of which says the most.
+/// Describes the source of a piece of evidence in at most `room` cells. The field path is shortened
+/// before the object name, and keeps its end, which is the most informative part.
 fn place(evidence: &Evidence, room: usize) -> String {
     let object = &evidence.object;
     let reference = &evidence.reference;
@@ -151,7 +152,7 @@ fn place(evidence: &Evidence, room: usize) -> String {
     format!("{against}{way} · {}", fit_middle(&whose, left))
 }
 
-/// Where the telling phrase stands in the cleaned quote.
+/// Returns the position of the key phrase in the sanitized quote.
 fn telling(evidence: &Evidence) -> Range<usize> {
     let Some((from, to)) = evidence.telling else {
         return 0..0;
@@ -166,7 +167,7 @@ fn telling(evidence: &Evidence) -> Range<usize> {
     start..start + part(from..to)
 }
 
-/// What to do: by Git first, by hand second, and how to see that it is over.
+/// Renders the fix: the Git steps first, then the manual steps, then how to verify the result.
 pub(crate) fn fix(
     theme: &Theme,
     cause: &Cause,
@@ -180,7 +181,7 @@ pub(crate) fn fix(
     let way = match cause.fix.via {
         Via::Git => "Fix in Git",
         Via::Ansible => "Fix with a playbook",
-        Via::BreakGlass => "Fix by hand",
+        Via::BreakGlass => "Fix manually",
     };
     let place = fit(&called(&cause.object), width.saturating_sub(way.len() + 8));
     lines.push(rule(theme, &format!("{way} · at {place}"), width));
@@ -200,7 +201,7 @@ pub(crate) fn fix(
         lines.extend(hanging(theme, head, text, room, copied == command));
     };
     if !by_hand.is_empty() {
-        lines.push(rule(theme, "By hand · breaks the glass", width));
+        lines.push(rule(theme, "Manual · breaks the glass", width));
         for step in by_hand {
             let step = step.trim_start_matches("Break-glass: ");
             mark(&mut lines, step, Span::styled(" !  ", theme.warning()));
@@ -228,7 +229,7 @@ pub(crate) fn fix(
     lines
 }
 
-/// What changed just before the trouble.
+/// Renders the change that came just before the first symptom.
 fn changed(theme: &Theme, suspect: &Suspect, room: usize) -> Vec<Line<'static>> {
     let words = format!(
         "▲ changed {} before the first symptom ({}): {}",
@@ -246,7 +247,8 @@ fn changed(theme: &Theme, suspect: &Suspect, room: usize) -> Vec<Line<'static>> 
         .collect()
 }
 
-/// A text with something before its first line; what was copied last says so.
+/// Wraps a text with a hanging indent and `head` before the first line. Marks the text if it was
+/// the last one copied.
 fn hanging(
     theme: &Theme,
     head: Span<'static>,

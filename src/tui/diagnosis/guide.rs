@@ -1,4 +1,4 @@
-//! The guided view: which cause and which side of it are looked at, and what its keys do.
+//! State of the guided view: the selected cause, the focused pane and the command to copy next.
 
 use crate::{
     domain::{ObjectRef, Time},
@@ -10,30 +10,30 @@ use crate::{
 
 /// The state of a guided view.
 pub(crate) struct Guide {
-    /// What was asked about.
+    /// The object being diagnosed.
     pub subject: ObjectRef,
-    /// The answer, once it is there.
+    /// The diagnosis, once it is available.
     pub answer: Option<Diagnosis>,
-    /// Nothing of that name is known (any more).
+    /// Whether the object is unknown or no longer exists.
     pub unknown: bool,
-    /// Which cause is shown.
+    /// Index of the selected cause.
     pub cause: usize,
-    /// What was looked at is read, not the evidence.
+    /// Whether the checks pane has the focus instead of the evidence pane.
     pub aside: bool,
-    /// Lines that are scrolled away on the side that is read.
+    /// Scroll offset of the focused pane, in lines.
     pub offset: usize,
-    /// Not all of that side is on the screen.
+    /// Whether the focused pane has more lines than fit on the screen.
     pub scrolls: bool,
-    /// What changed just before the trouble.
+    /// The change that came just before the first symptom.
     pub suspect: Option<Suspect>,
-    /// Since when answers have no fault, after one with a fault.
+    /// When the fault cleared, if an earlier diagnosis had one.
     pub well_since: Option<Time>,
-    /// Commands that were copied already: the next one follows them.
+    /// Number of commands already copied, which is the index of the next one.
     pub copied: usize,
 }
 
 impl Guide {
-    /// A view that waits for its answer.
+    /// Creates a view that is waiting for its diagnosis.
     pub fn new(subject: ObjectRef) -> Self {
         Self {
             subject,
@@ -49,13 +49,13 @@ impl Guide {
         }
     }
 
-    /// Takes in an answer; the chosen cause stays as long as it is there.
+    /// Stores a new diagnosis. The selected cause stays selected if it is still present.
     pub fn take(&mut self, answer: Diagnosis, now: Time) {
-        // of several causes that are called the same each is about another object
+        // several causes can share an id, each for a different object
         let name = |cause: &Cause| (cause.id.clone(), cause.object.clone());
         let before = self.current().map(name);
         let was_fault = self.answer.as_ref().is_some_and(|one| one.fault);
-        // the time in which a fault has to stay away begins once the pods are ready
+        // the period that must pass without a fault starts once the pods are ready
         let was_waiting = self.answer.as_ref().is_some_and(|one| one.on_its_way);
         let well_since = match self.well_since {
             Some(_) if was_waiting => Some(now),
@@ -73,18 +73,18 @@ impl Guide {
         }
     }
 
-    /// Reads what is shown from its top, with no command copied yet.
+    /// Scrolls to the top and resets the count of copied commands.
     const fn begin(&mut self) {
         self.offset = 0;
         self.copied = 0;
     }
 
-    /// The cause that is shown.
+    /// Returns the selected cause.
     pub fn current(&self) -> Option<&Cause> {
         self.answer.as_ref()?.causes.get(self.cause)
     }
 
-    /// Goes to another cause.
+    /// Moves the selection by `by` causes.
     pub fn go(&mut self, by: isize) {
         let last = self
             .answer
@@ -97,18 +97,18 @@ impl Guide {
         }
     }
 
-    /// Reads the other side: what was looked at, or evidence and fix.
+    /// Switches the focus between the checks pane and the evidence pane.
     pub fn turn(&mut self) {
         self.aside = !self.aside;
         self.offset = 0;
     }
 
-    /// Whether the cause names a command.
+    /// Whether the selected cause has a command to copy.
     pub fn has_command(&self) -> bool {
         self.current().is_some_and(|one| !commands(one).is_empty())
     }
 
-    /// The next command to copy: each press gives the one after, from the top again at the end.
+    /// Returns the next command to copy, wrapping around after the last one.
     pub fn next_command(&mut self) -> Option<String> {
         let commands = commands(self.current()?);
         let at = self.copied % commands.len().max(1);
@@ -116,14 +116,14 @@ impl Guide {
         commands.get(at).cloned()
     }
 
-    /// The strongest evidence that stands in a log.
+    /// Returns the strongest evidence that comes from a log.
     pub fn logged(&self) -> Option<&Evidence> {
         let evidence = &self.current()?.evidence;
         evidence.iter().find(|one| one.log.is_some())
     }
 }
 
-/// The commands of a cause as they are typed, in the order in which they are shown.
+/// Returns the commands of a cause in display order, ready to paste.
 fn commands(cause: &Cause) -> Vec<String> {
     let by_hand = cause
         .fix
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
     use crate::insight::diagnosis::Fix;
 
-    /// An answer with a cause of this name at each of these pods.
+    /// Returns a diagnosis with one cause of this id for each pod.
     fn answer(id: &str, pods: &[&str]) -> Diagnosis {
         let fix = Fix {
             steps: vec![

@@ -30,14 +30,14 @@ use crate::{
     },
 };
 
-/// From this width on, causes and checks stand beside the evidence.
+/// Minimum width at which causes and checks are shown beside the evidence.
 const TWO: u16 = 110;
-/// Pieces of evidence that are shown before the fix, where there is room.
+/// Maximum number of pieces of evidence shown before the fix.
 const PROOFS: usize = 4;
-/// Lines that causes take above the evidence.
+/// Maximum number of lines for the causes when they are above the evidence.
 const MOST_ABOVE: usize = 4;
 
-/// Draws it.
+/// Draws the guided view.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Guide) {
     let theme = &app.theme;
     let Some(answer) = guide.answer.as_ref().filter(|_| !guide.unknown) else {
@@ -50,7 +50,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Gui
     (guide.offset, guide.scrolls) = (offset, hidden > 0);
 }
 
-/// An object in which something is broken. Gives back how many lines of the side that is read have no room.
+/// Draws the view for an object with a fault. Returns the number of lines of the focused pane that
+/// do not fit.
 fn ill(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -64,13 +65,13 @@ fn ill(
     draw(frame, area, app, (guide, answer), offset)
 }
 
-/// The title of the causes.
+/// Returns the title of the causes pane.
 fn heading(answer: &Diagnosis) -> String {
     format!("Causes · {}", answer.causes.len())
 }
 
-/// Causes and what was looked at stand beside evidence and fix. Gives back how many lines of the side that is
-/// read have no room.
+/// Draws the causes and checks beside the evidence and fix. Returns the number of lines of the
+/// focused pane that do not fit.
 fn wide(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -95,8 +96,8 @@ fn wide(
     if guide.aside { of_known } else { of_told }
 }
 
-/// The causes stand above what is read: evidence and fix, or what was looked at. Gives back how many lines of
-/// that have no room.
+/// Draws the causes above the focused pane, which shows either the evidence and fix or the checks.
+/// Returns the number of lines of that pane that do not fit.
 fn narrow(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -123,7 +124,7 @@ fn narrow(
         let width = inside(below).0;
         let mut told = held(app, &guide.subject, width);
         told.extend(beside(app, answer, width));
-        // the blank line parts them from the causes above, which have a border here
+        // drop the leading blank line: here a border already separates these lines from the causes
         told.drain(..told.len().min(1));
         ("What was checked", told)
     } else {
@@ -132,14 +133,14 @@ fn narrow(
     side(frame, below, app, title, told, Some(offset))
 }
 
-/// Cells and lines within a border.
+/// Returns the width and height inside a border.
 fn inside(area: Rect) -> (usize, usize) {
     let less = |cells: u16| usize::from(cells.saturating_sub(2));
     (less(area.width), less(area.height))
 }
 
-/// One side of the view; the one that is read is scrolled by so many lines. Its border says what does not
-/// fit and which key goes on there. Gives back how many lines have no room.
+/// Draws one pane. Only the focused pane has a scroll `offset`. The border shows how many lines are
+/// hidden and the key that reveals them. Returns the number of lines that do not fit.
 pub(crate) fn side(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -166,7 +167,7 @@ pub(crate) fn side(
     most
 }
 
-/// How bad it is, as the list says from which one comes.
+/// Returns the severity of the subject, matching the list that the view was opened from.
 fn level(app: &App, subject: &ObjectRef) -> Level {
     let survey = app.surveys.found.as_ref();
     let incident = survey.and_then(|survey| survey.incident_of(subject));
@@ -180,7 +181,7 @@ fn level(app: &App, subject: &ObjectRef) -> Level {
     }
 }
 
-/// What is looked into, how it is, and when its cause was seen before, where there is room for that.
+/// Renders the subject, its state and, if it fits, the date on which the cause was seen before.
 fn headline(app: &App, guide: &Guide, answer: &Diagnosis, width: usize) -> Line<'static> {
     let theme = &app.theme;
     let level = level(app, &guide.subject);
@@ -212,7 +213,8 @@ fn headline(app: &App, guide: &Guide, answer: &Diagnosis, width: usize) -> Line<
     spread(left, right.into_iter().collect(), width)
 }
 
-/// An object by its short name; a task by what it did, for its own name tells nothing.
+/// Returns the short name of an object. A task is named after what it did, because its own name is
+/// not informative.
 pub(crate) fn called(object: &ObjectRef) -> String {
     if is_task(object) {
         format!("task {}", task_title(object))
@@ -221,7 +223,7 @@ pub(crate) fn called(object: &ObjectRef) -> String {
     }
 }
 
-/// What the subject is, in a few words.
+/// Returns a short description of the subject.
 fn about(app: &App, subject: &ObjectRef) -> String {
     match app.inventory.object(subject) {
         Some(Object::Claim(claim)) => format!(
@@ -238,7 +240,7 @@ fn about(app: &App, subject: &ObjectRef) -> String {
     }
 }
 
-/// The day of a record that begins with one.
+/// Returns the date that a record starts with, if any.
 fn day(seen: &str) -> Option<&str> {
     let day = seen.split(' ').next()?;
     let is_day = day.len() == 10
@@ -248,8 +250,9 @@ fn day(seen: &str) -> Option<&str> {
     is_day.then_some(day)
 }
 
-/// Evidence and fix of the chosen cause: as much evidence before the fix as leaves room for it. The title of
-/// the cause stands in the list of causes already, where that is right above.
+/// Renders the evidence and fix of the selected cause, with as much evidence before the fix as
+/// leaves room for the fix. `title` is false when the list of causes is directly above and already
+/// shows the title.
 fn story(
     app: &App,
     guide: &Guide,
@@ -274,7 +277,7 @@ fn story(
         let mut counts = (1..=all).rev();
         counts.find(|count| why + proof(theme, cause, *count, width).len() <= room)
     };
-    // why it leads to what is seen can wait; the evidence and the fix cannot
+    // the evidence and the fix take priority over the explanation
     let first = fits(why.len());
     let count = first.or_else(|| fits(0)).unwrap_or(1);
     let (before, after) = if first.is_some() {
@@ -293,7 +296,7 @@ fn story(
     lines
 }
 
-/// The checks and, for a PVC, its provisioning steps.
+/// Renders the checks and, for a PVC, its provisioning steps.
 pub(crate) fn beside(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     let parts = [
@@ -307,11 +310,11 @@ pub(crate) fn beside(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'s
     lines
 }
 
-/// Cells before the title of a cause: mark and certainty.
+/// Width of the marker and certainty before the title of a cause.
 const CAUSE_HEAD: usize = 13;
 
-/// The causes, and on which lines the chosen one stands; where room is short only that one is told in
-/// full.
+/// Renders the causes and returns the line range of the selected one. With `brief`, the other
+/// causes get one line each.
 fn causes(
     theme: &Theme,
     guide: &Guide,

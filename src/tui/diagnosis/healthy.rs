@@ -21,7 +21,7 @@ use crate::{
     },
 };
 
-/// An object that is not known, or of which nothing is told yet.
+/// Draws the view for an object that is unknown or not yet diagnosed.
 pub(crate) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &Guide) {
     let inner = panel(frame, area, theme, &called(&guide.subject), "", true);
     let words = match (guide.unknown, &guide.answer) {
@@ -36,13 +36,13 @@ pub(crate) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &
     frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()), inner);
 }
 
-/// The incident whose subject or root is this object.
+/// Returns the incident whose subject or root is this object.
 fn own_incident<'a>(app: &'a App, guide: &Guide) -> Option<&'a Incident> {
     let incident = app.surveys.found.as_ref()?.incident_of(&guide.subject)?;
     (incident.subject == guide.subject || incident.root == guide.subject).then_some(incident)
 }
 
-/// An object in which nothing is broken. Gives back how many lines have no room.
+/// Draws the view for an object without a fault. Returns the number of lines that do not fit.
 pub(crate) fn well(
     frame: &mut Frame<'_>,
     area: Rect,

@@ -1,4 +1,4 @@
-//! Asking for surveys, and what comes of them.
+//! Schedules diagnosis scans and applies their results.
 
 use std::time::Duration;
 
@@ -19,43 +19,44 @@ use crate::{
     },
 };
 
-/// Seconds after which other amounts in use are reason enough for a survey: of a large cluster it takes
-/// a good part of a tenth of a second of a core.
+/// Seconds after which a change in resource usage alone triggers a scan. On a large cluster, a scan
+/// takes much of 100 ms of CPU time.
 const AMOUNTS_AFTER: i64 = 60;
-/// Seconds after which time alone is: what is on its way too long becomes a trouble.
+/// Seconds after which a scan runs even if nothing changed: an object that stays in progress for
+/// too long becomes a problem.
 const TIME_AFTER: i64 = 30;
-/// After a survey there is a rest of so many times what it took: where something changes all the time,
-/// surveys take half a hundredth of a core.
+/// Pause after a scan, as a multiple of its duration. On a cluster that changes constantly, scans
+/// then use 0.5% of a core.
 const REST: u32 = 200;
-/// No rest is longer.
+/// Maximum pause between scans.
 const LONGEST_REST: Duration = Duration::from_secs(3);
-/// Seconds that the first survey waits at the most, after the first pods were seen.
+/// Maximum delay of the first scan after the first pods arrive, in seconds.
 const FIRST_WITHIN: i64 = 30;
-/// Seconds for which an incident that is over is still said.
+/// Seconds for which a resolved incident is still shown.
 const SAID_FOR: i64 = 600;
-/// Seconds that a trouble has to stay away before it is over: what is changed just then often looks well
-/// for a moment.
+/// Seconds for which a problem must be absent before it counts as resolved. An object that is being
+/// changed often looks healthy for a moment.
 const AWAY_FOR: i64 = 15;
 
-/// What surveys found, and when the next one is due.
+/// Results of the scans, and the state that decides when the next one is due.
 #[derive(Default)]
 pub(crate) struct Surveys {
-    /// What the last one found; `None` before the first one.
+    /// Result of the last scan; `None` before the first one.
     pub found: Option<Survey>,
-    /// Incidents that are over, the latest first: said for a while.
+    /// Recently resolved incidents, newest first.
     pub closed: Vec<Closed>,
-    /// Those that the last surveys did not find any more.
+    /// Incidents that recent scans no longer found, but that are not yet resolved.
     away: Vec<Away>,
-    /// What was surveyed last, or is being surveyed.
+    /// Input of the last or the running scan.
     last: Option<Surveyed>,
     under_way: bool,
-    /// Since when there are pods, and the first one waits for what else is being read.
+    /// When the first pods arrived and the first scan started to wait for the other kinds.
     loading: Option<Time>,
-    /// How long the last one took.
+    /// Duration of the last scan.
     took: Duration,
 }
 
-/// The inventory that a survey was made of.
+/// Version of the inventory that a scan used.
 #[derive(Clone, Copy)]
 struct Surveyed {
     version: u64,
@@ -63,25 +64,25 @@ struct Surveyed {
     at: Time,
 }
 
-/// An incident that is over.
+/// A resolved incident.
 pub(crate) struct Closed {
     pub id: Text,
     pub title: String,
     pub at: Time,
 }
 
-/// An incident that is not found any more, and since when.
+/// An incident that scans no longer find, and the time it disappeared.
 struct Away {
     incident: Incident,
     since: Time,
 }
 
-/// Whether a trouble that was not seen since a time is over.
+/// Whether a problem that has been absent since `since` counts as resolved.
 pub(super) fn stays_away(since: Time, now: Time) -> bool {
     now.duration_since(since).as_secs() >= AWAY_FOR
 }
 
-/// Whether the last survey no longer holds.
+/// Whether the last scan is out of date.
 fn is_due(app: &App) -> bool {
     let Some(last) = app.surveys.last else {
         return true;
@@ -93,9 +94,9 @@ fn is_due(app: &App) -> bool {
         || (age >= TIME_AFTER && app.opening == Opening::Live)
 }
 
-/// Whether the first survey has to wait: what was not heard of yet would look as if it were missing.
+/// Whether the first scan must wait. Objects that are not loaded yet would appear to be missing.
 fn is_loading(app: &mut App) -> bool {
-    // all of a dump is there
+    // a dump is always fully loaded
     if app.opening == Opening::Dump {
         return false;
     }
@@ -104,7 +105,7 @@ fn is_loading(app: &mut App) -> bool {
         let freshness = inventory.freshness(*kind);
         matches!(freshness, Freshness::Waiting | Freshness::Loading(..))
     };
-    // where pods may not be read none will come
+    // without permission to read pods, none will ever arrive
     if inventory.pods.is_empty() && is_unheard(&Kind::Pod) {
         app.surveys.loading = None;
         return true;
@@ -113,7 +114,7 @@ fn is_loading(app: &mut App) -> bool {
     app.now.duration_since(since).as_secs() < FIRST_WITHIN && Kind::ALL.iter().any(is_unheard)
 }
 
-/// Asks for a survey where the last one no longer holds.
+/// Requests a scan if the last one is out of date.
 pub(crate) fn survey(app: &mut App) -> Vec<Effect> {
     close(app);
     let unanswered = app.stack.iter().any(
@@ -143,7 +144,7 @@ pub(crate) fn survey(app: &mut App) -> Vec<Effect> {
     }]
 }
 
-/// Takes in a survey, which took so long; incidents that are gone are said to be over.
+/// Applies the result of a scan that took `took`, and tracks the incidents that have disappeared.
 pub(crate) fn surveyed(app: &mut App, found: Survey, took: Duration) {
     app.surveys.under_way = false;
     app.surveys.took = took;
@@ -152,7 +153,7 @@ pub(crate) fn surveyed(app: &mut App, found: Survey, took: Duration) {
         if let Screen::Guide(guide) = screen {
             match found.diagnoses.get(&guide.subject) {
                 Some(answer) => take(guide, answer, &app.inventory, &app.deeds, app.now),
-                // gone, or nothing that can be looked into: asking again would bring nothing else
+                // deleted, or not diagnosable: another scan would give the same result
                 None if found.unknown.contains(&guide.subject) => guide.unknown = true,
                 None if guide.answer.is_none() => app.surveys.last = None,
                 None => {}
@@ -162,7 +163,7 @@ pub(crate) fn surveyed(app: &mut App, found: Survey, took: Duration) {
     app.take_survey(found);
 }
 
-/// Takes in an answer for a guided view, and what changed just before the trouble.
+/// Updates a guided view with a diagnosis and the change that came just before the first symptom.
 fn take(
     guide: &mut Guide,
     answer: &Diagnosis,
@@ -174,7 +175,7 @@ fn take(
     guide.suspect = suspect(&timeline(inventory, Some(&guide.subject), deeds));
 }
 
-/// What a timeline has to tell of: what is under the cursor, and where that is in trouble its cause too.
+/// Returns the objects for a timeline: the selected object and, for an incident, its cause.
 fn story(app: &App) -> Vec<ObjectRef> {
     let (subject, is_incident) = match app.stack.last() {
         Some(Screen::Guide(guide)) => (Some(guide.subject.clone()), true),
@@ -191,7 +192,7 @@ fn story(app: &App) -> Vec<ObjectRef> {
     subject.into_iter().chain(cause).collect()
 }
 
-/// Opens the timeline of what is under the cursor, or of everything.
+/// Opens the timeline of the selected object, or of all objects.
 pub(crate) fn timeline_of(app: &mut App) -> Vec<Effect> {
     let scope = story(app);
     let table = TableScreen::timeline(scope);
@@ -199,7 +200,8 @@ pub(crate) fn timeline_of(app: &mut App) -> Vec<Effect> {
     vec![Effect::ReadDeeds]
 }
 
-/// Notes which incidents are not found any more; one that comes back was never over.
+/// Records the incidents that the scan no longer found. An incident that returns counts as never
+/// resolved.
 fn miss(app: &mut App, found: &Survey) {
     let is_open = |id: &str| found.incidents.iter().any(|one| &*one.id == id);
     let is_gone = |old: &Incident| !is_open(&old.id) && !is_told_otherwise(found, old);
@@ -214,7 +216,7 @@ fn miss(app: &mut App, found: &Survey) {
     surveys.away.extend(gone);
 }
 
-/// Says which incidents are over: those that stayed away.
+/// Resolves and announces the incidents that have been absent long enough.
 fn close(app: &mut App) {
     let now = app.now;
     let is_busy =
@@ -240,12 +242,13 @@ fn close(app: &mut App) {
         0 => String::new(),
         more => format!(" (and {more} more)"),
     };
-    let words = format!("● over: {}{more}", first.title);
+    let words = format!("● resolved: {}{more}", first.title);
     surveys.closed.splice(0..0, over);
     app.say(words);
 }
 
-/// Whether Argo CD is at work on an application that an incident is about, or was until a moment ago.
+/// Whether Argo CD is running an operation on an application of the incident, or has only just
+/// finished one.
 fn is_being_changed(app: &App, incident: &Incident) -> bool {
     let objects = [&incident.subject, &incident.root].into_iter();
     let mut apps = objects.filter_map(|object| match app.inventory.object(object)? {
@@ -255,8 +258,8 @@ fn is_being_changed(app: &App, incident: &Incident) -> bool {
     apps.any(|one| one.finished.is_none_or(|at| !stays_away(at, app.now)))
 }
 
-/// Whether a workload that an incident was about has new pods that are not ready yet: they may fail as
-/// those before them did.
+/// Whether a workload of the incident has new pods that are not ready yet. They may fail like their
+/// predecessors.
 fn waits_for_pods(app: &App, incident: &Incident) -> bool {
     let Some(found) = &app.surveys.found else {
         return false;
@@ -267,8 +270,8 @@ fn waits_for_pods(app: &App, incident: &Incident) -> bool {
         .any(|one| one.on_its_way)
 }
 
-/// Whether what an incident was about is still in trouble, told as another incident by now: a log that
-/// was read moves a trouble to its root, and a pod that fails is followed by another one.
+/// Whether the problem persists but is now reported as another incident. Reading a log can move a
+/// problem to its root cause, and a failed pod is replaced by a new one.
 fn is_told_otherwise(found: &Survey, old: &Incident) -> bool {
     let is_ill = |object: &ObjectRef| found.diagnoses.get(object).is_some_and(|one| one.fault);
     let words = |one: &Incident| one.title.replace(|c: char| c.is_ascii_digit(), "");

@@ -1,15 +1,15 @@
-//! The keys of each action as they are before the user changes them, in the order of the help.
+//! Default key bindings, in the order of the help screen.
 
 use super::{Act, Place};
 
-/// What an action is called and which keys it has.
+/// The name and default keys of an action.
 pub(crate) struct Binding {
     pub act: Act,
     pub place: Place,
-    /// Its name in the configuration.
+    /// Name of the action in the configuration.
     pub name: &'static str,
     pub keys: &'static [&'static str],
-    /// What the help says of it.
+    /// Description on the help screen.
     pub what: &'static str,
 }
 
@@ -50,7 +50,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Everywhere,
         "open",
         &["enter"],
-        "open, go in",
+        "open",
     ),
     entry(
         Act::NextPane,
@@ -66,7 +66,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         &["shift-tab"],
         "previous pane",
     ),
-    entry(Act::Pane(1), Place::Everywhere, "pane-1", &["1"], "blades"),
+    entry(Act::Pane(1), Place::Everywhere, "pane-1", &["1"], "nodes"),
     entry(
         Act::Pane(2),
         Place::Everywhere,
@@ -91,28 +91,28 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Everywhere,
         "page-up",
         &["pageup", "ctrl-b"],
-        "a page up",
+        "page up",
     ),
     entry(
         Act::PageDown,
         Place::Everywhere,
         "page-down",
         &["pagedown", "ctrl-f", "space"],
-        "a page down",
+        "page down",
     ),
     entry(
         Act::Top,
         Place::Everywhere,
         "top",
         &["home", "g"],
-        "to the top",
+        "go to top",
     ),
     entry(
         Act::Bottom,
         Place::Everywhere,
         "bottom",
         &["end", "G"],
-        "to the end",
+        "go to end",
     ),
     entry(
         Act::Left,
@@ -133,7 +133,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Everywhere,
         "filter",
         &["/"],
-        "filter; search in a text",
+        "filter; search in text",
     ),
     entry(
         Act::Command,
@@ -154,14 +154,14 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Lists,
         "diagnose",
         &["d"],
-        "why? causes, proof, fix",
+        "diagnose: causes, fix",
     ),
     entry(
         Act::Timeline,
         Place::Lists,
         "timeline",
         &["t"],
-        "what changed, and when",
+        "timeline of changes",
     ),
     entry(
         Act::WhatIf,
@@ -175,14 +175,14 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Lists,
         "policy",
         &["P"],
-        "rules that are broken",
+        "policy violations",
     ),
     entry(
         Act::Change,
         Place::Lists,
         "change",
         &["x"],
-        "what can be done to this",
+        "actions for this object",
     ),
     entry(
         Act::Glass,
@@ -196,7 +196,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Everywhere,
         "note",
         &["W"],
-        "note it in PROGRESS.md",
+        "add to PROGRESS.md",
     ),
     entry(
         Act::Halt,
@@ -217,7 +217,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Lists,
         "order",
         &["o"],
-        "sort by: choose a column",
+        "choose the sort column",
     ),
     entry(
         Act::Reverse,
@@ -240,7 +240,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Texts,
         "previous-log",
         &["p"],
-        "log before the restart",
+        "previous container log",
     ),
     entry(
         Act::Follow,
@@ -262,7 +262,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Texts,
         "container",
         &["c"],
-        "another container",
+        "switch container",
     ),
     entry(
         Act::SearchNext,
@@ -276,7 +276,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         Place::Texts,
         "search-previous",
         &["N"],
-        "match before",
+        "previous match",
     ),
     entry(
         Act::Save,

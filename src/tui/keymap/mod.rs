@@ -1,4 +1,4 @@
-//! Keys by action, remappable; the help is made from this table.
+//! Remappable key bindings. The help screen is generated from them.
 
 pub(super) mod defaults;
 mod parse;
@@ -10,7 +10,7 @@ use crossterm::event::KeyEvent;
 use defaults::{BINDINGS, Binding};
 use parse::{Code, of_event, parse};
 
-/// What a key does.
+/// An action that a key can be bound to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) enum Act {
     Quit,
@@ -57,7 +57,7 @@ pub(super) enum Act {
     Side,
 }
 
-/// Where a key has its meaning.
+/// The screens on which a binding applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) enum Place {
     Everywhere,
@@ -65,34 +65,34 @@ pub(super) enum Place {
     Lists,
     /// Logs and YAML.
     Texts,
-    /// The guided view: keys of lists, and of texts what lists have no use for.
+    /// The guided view: the list bindings, plus the text bindings for keys that lists do not use.
     Guide,
 }
 
 impl Place {
-    /// Whether a key cannot mean one thing here and another thing there.
+    /// Whether the scopes overlap, so that a key cannot have a different action in each.
     fn meets(self, other: Self) -> bool {
         self == other || self == Self::Everywhere || other == Self::Everywhere
     }
 }
 
-/// Why a key cannot be set.
+/// An error in the configured key bindings.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// Unknown action.
-    #[error("no action `{0}`; there are: {1}")]
+    #[error("unknown action `{0}`; expected one of: {1}")]
     Action(String, String),
     /// Unknown key.
     #[error(
-        "`{0}` is no key: expected a character, or a name such as enter, esc, tab, up, f5, with ctrl-, alt- or shift- before it"
+        "invalid key `{0}`: expected a character or a name such as enter, esc, tab, up or f5, optionally prefixed with ctrl-, alt- or shift-"
     )]
     Key(String),
-    /// Key taken.
-    #[error("key `{0}` is given to both {1} and {2}")]
+    /// The key is bound to two actions.
+    #[error("key `{0}` is bound to both {1} and {2}")]
     Taken(String, String, String),
 }
 
-/// Actions by key.
+/// Maps keys to actions.
 #[derive(Clone, Debug)]
 pub struct Keymap {
     by_key: BTreeMap<Code, Vec<(Place, Act)>>,
@@ -100,10 +100,11 @@ pub struct Keymap {
 }
 
 impl Keymap {
-    /// The default keys with the user's changes.
+    /// Creates the default keymap with the user's overrides applied.
     ///
     /// # Errors
-    /// When an action or key is unknown, or a key has two meanings in one place.
+    /// Fails if an action or key is unknown, or if a key is bound to two actions on the same
+    /// screen.
     pub fn new(changes: &BTreeMap<String, String>) -> Result<Self, KeyError> {
         let named = |name: &str| BINDINGS.iter().any(|binding| binding.name == name);
         if let Some(name) = changes.keys().find(|name| !named(name)) {
@@ -114,7 +115,7 @@ impl Keymap {
             by_key: BTreeMap::new(),
             shown: BTreeMap::new(),
         };
-        // the user's keys first: a default key that he gave away yields
+        // bind the user's keys first, so that they win over conflicting defaults
         let (own, other): (Vec<_>, Vec<_>) = BINDINGS
             .iter()
             .partition(|binding| changes.contains_key(binding.name));
@@ -133,7 +134,7 @@ impl Keymap {
         Ok(map)
     }
 
-    /// Gives a key to an action, or says whose it is already.
+    /// Binds a key to an action. If the key is taken, returns the name of the action that has it.
     fn bind(&mut self, binding: &Binding, key: &str) -> Result<Option<&'static str>, KeyError> {
         let code = parse(key).ok_or_else(|| KeyError::Key(key.into()))?;
         let held = self.by_key.entry(code).or_default();
@@ -149,7 +150,7 @@ impl Keymap {
         Ok(None)
     }
 
-    /// Actions whose keys were all given to others.
+    /// Returns the actions whose keys were all rebound to other actions.
     pub fn keyless(&self) -> impl Iterator<Item = &'static str> {
         BINDINGS
             .iter()
@@ -157,7 +158,7 @@ impl Keymap {
             .map(|binding| binding.name)
     }
 
-    /// What a key does in a place.
+    /// Returns the action of a key in a scope.
     pub(super) fn act(&self, key: KeyEvent, place: Place) -> Option<Act> {
         let held = self.by_key.get(&of_event(key)?)?;
         let at = |place: Place| held.iter().find(move |(at, _)| at.meets(place));
@@ -168,12 +169,12 @@ impl Keymap {
         here.map(|(_, act)| *act)
     }
 
-    /// The key to show for an action.
+    /// Returns the key to display for an action.
     pub(super) fn key(&self, act: Act) -> &str {
         self.shown.get(&act).map_or("", String::as_str)
     }
 
-    /// All actions that have a key, in the order of the table.
+    /// Returns the bindings of all actions that have a key, in table order.
     pub(super) fn help(&self) -> impl Iterator<Item = &'static Binding> {
         BINDINGS
             .iter()

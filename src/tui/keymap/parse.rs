@@ -1,11 +1,11 @@
-//! Keys as the configuration writes them.
+//! Parses key names in the configuration syntax.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 /// A key's name and the bits of its modifiers.
 pub(crate) type Code = (String, u8);
 
-/// Name and modifiers of a key as the configuration writes it.
+/// Parses a key from the configuration into its name and modifiers.
 pub(crate) fn parse(text: &str) -> Option<Code> {
     let mut rest = text;
     let mut modifiers = KeyModifiers::NONE;
@@ -44,14 +44,14 @@ pub(crate) fn parse(text: &str) -> Option<Code> {
     known.then(|| (rest.to_owned(), modifiers.bits()))
 }
 
-/// The same of a key that was pressed.
+/// Returns the name and modifiers of a key event.
 pub(crate) fn of_event(key: KeyEvent) -> Option<Code> {
     let mut modifiers =
         key.modifiers & (KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SHIFT);
     let name = match key.code {
         KeyCode::Char(' ') => "space".into(),
         KeyCode::Char(c) => {
-            // the capital letter says it already
+            // the capital letter already implies shift
             modifiers -= KeyModifiers::SHIFT;
             c.to_string()
         }

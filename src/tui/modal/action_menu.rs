@@ -1,4 +1,4 @@
-//! The menu of what can be done to an object, or to all that are marked.
+//! The action menu for one object or for all marked objects.
 
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
@@ -14,24 +14,25 @@ use crate::{
     },
 };
 
-/// What can be done, and to what.
+/// The available actions and their target objects.
 pub(crate) struct Menu {
     objects: Vec<ObjectRef>,
-    /// The mildest first.
+    /// Sorted by risk, lowest first.
     entries: Vec<Entry>,
-    /// Nothing is chosen as long as only what destroys could be.
+    /// Starts as `None` if the menu offers only destructive actions.
     cursor: Option<usize>,
-    /// What to roll back to is chosen already.
+    /// Whether the rollback target is already selected.
     exact: bool,
-    /// Digits that were typed for the number of the entry under the cursor.
+    /// Digits typed so far for the number in the selected entry.
     digits: String,
 }
 
-/// One thing that can be done.
+/// One action in the menu.
 struct Entry {
     verb: Verb,
     words: String,
-    /// Risk, as the question will say it; nothing where it is not done from here.
+    /// Risk tier, as the confirmation dialog will show it. `None` if the action must be done
+    /// elsewhere.
     tier: Option<Tier>,
 }
 
@@ -64,10 +65,10 @@ impl Entry {
     }
 }
 
-/// Most digits of a number that is typed.
+/// Maximum number of digits in a typed number.
 const DIGITS: usize = 6;
 
-/// The number in an entry: replicas, or GiB.
+/// Returns the number in an action: replicas or GiB.
 fn number(verb: Verb) -> Option<u32> {
     match verb {
         Verb::Scale(replicas) => u32::try_from(replicas).ok(),
@@ -76,7 +77,7 @@ fn number(verb: Verb) -> Option<u32> {
     }
 }
 
-/// The same entry with another number.
+/// Returns the action with its number replaced.
 fn renumbered(verb: Verb, number: u32) -> Verb {
     match verb {
         Verb::Scale(_) => Verb::Scale(i32::try_from(number).unwrap_or(i32::MAX)),
@@ -90,9 +91,9 @@ impl Menu {
         self.entries.get(self.cursor?)
     }
 
-    /// Changes the number in the entry under the cursor, where it has one.
+    /// Changes the number in the selected entry, if it has one.
     fn renumber(&mut self, app: &App, change: impl FnOnce(u32) -> u32) {
-        // a batch is offered only what means the same for each
+        // a batch only offers actions that mean the same for every object
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
         if let Some(entry) = chosen.filter(|_| alone)
@@ -115,19 +116,19 @@ impl Menu {
         self.cursor = Some(to.min(self.entries.len().saturating_sub(1)));
     }
 
-    /// The keys that do something for the entry under the cursor.
+    /// Returns the key hints for the selected entry.
     pub(crate) fn keys(&self) -> Vec<(&'static str, &'static str)> {
         let chosen = self.chosen();
         let enter = chosen.map(|entry| match entry.tier {
             Some(_) => ("enter", "plan it"),
-            None => ("enter", "say how it is done"),
+            None => ("enter", "show instructions"),
         });
         let number = chosen.and_then(|entry| number(entry.verb));
         let number = number.filter(|_| self.objects.len() == 1);
         let mut keys: Vec<_> = enter.into_iter().collect();
         keys.push(("↑↓", "choose"));
         keys.extend(number.map(|_| ("← →", "or digits  change the number")));
-        keys.push(("esc", "nothing"));
+        keys.push(("esc", "cancel"));
         keys
     }
 }
@@ -149,11 +150,12 @@ pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>) {
     }
     match verbs {
         Some(verbs) if !verbs.is_empty() => show(app, objects, &verbs, false),
-        _ => app.say("nothing can be done to this from here"),
+        _ => app.say("no actions are available for this selection"),
     }
 }
 
-/// A batch does the same thing to all of them: what means another thing for each is left out.
+/// Returns the actions in both lists. A batch applies one action to all objects, so actions whose
+/// meaning depends on the object are left out.
 fn both(mut held: Vec<Verb>, own: &[Verb]) -> Vec<Verb> {
     held.retain(|verb| {
         let differs = match verb {
@@ -166,7 +168,7 @@ fn both(mut held: Vec<Verb>, own: &[Verb]) -> Vec<Verb> {
     held
 }
 
-/// Puts the menu in front of the screen.
+/// Shows the menu as a modal.
 fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Verb], exact: bool) {
     let entries = verbs.iter();
     let entries = entries.map(|verb| Entry::new(app, &objects, *verb, exact));
@@ -182,7 +184,7 @@ fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Verb], exact: bool) {
     })));
 }
 
-/// Opens the menu for an application, with the rollback to a past deployment among the rest.
+/// Opens the menu for an application, including a rollback to the past deployment `id`.
 pub(crate) fn open_past(app: &mut App, object: ObjectRef, id: i64) {
     let known = app.inventory.object(&object);
     let mut verbs = known.map_or_else(Vec::new, |one| Verb::for_object(&one));
@@ -191,7 +193,7 @@ pub(crate) fn open_past(app: &mut App, object: ObjectRef, id: i64) {
     show(app, vec![object], &verbs, true);
 }
 
-/// A key while the menu stands there.
+/// Handles a key while the menu is open.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effect> {
     if let KeyCode::Char(digit @ '0'..='9') = key.code {
         menu.type_in(app, digit);
@@ -209,7 +211,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
         KeyCode::Enter => match menu.chosen().map(|entry| entry.verb) {
             Some(verb) => return chosen(app, verb, menu.objects, menu.exact),
-            None => app.say("nothing is chosen: ↓ goes to the first entry"),
+            None => app.say("nothing is selected: press ↓ to select the first entry"),
         },
         _ => {}
     }
@@ -217,7 +219,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
     Vec::new()
 }
 
-/// An entry of the menu; some have to be said more exactly first.
+/// Starts the selected action. Some actions open a form for their options first.
 fn chosen(app: &mut App, verb: Verb, mut objects: Vec<ObjectRef>, exact: bool) -> Vec<Effect> {
     match verb {
         Verb::Sync(_) => argocd_forms::sync(app, objects),
@@ -231,7 +233,7 @@ fn chosen(app: &mut App, verb: Verb, mut objects: Vec<ObjectRef>, exact: bool) -
     Vec::new()
 }
 
-/// How it looks, in so many lines.
+/// Returns the title and at most `height` lines of the menu.
 pub(crate) fn lines(app: &App, menu: &Menu, height: usize) -> (String, Vec<Line<'static>>) {
     let title = match menu.objects.as_slice() {
         [one] => match app.inventory.guest(one) {
@@ -242,7 +244,7 @@ pub(crate) fn lines(app: &App, menu: &Menu, height: usize) -> (String, Vec<Line<
     };
     let widths = menu.entries.iter().map(|entry| width(&entry.words));
     let column = widths.max().unwrap_or_default();
-    // that none of it can be done is said before it is chosen
+    // if all actions are locked, say so before the user selects one
     let seal = app.glass.seal();
     let seal = seal.map(|why| Line::styled(format!(" ⊘ {why}"), app.theme.warning()));
     let height = height.saturating_sub(usize::from(seal.is_some()));
