@@ -1,4 +1,4 @@
-//! `redbutton lab serve`: the simulated lab by itself, for kubectl and for tests.
+//! `redbutton lab serve`: runs the simulated lab on its own, for kubectl and for tests.
 
 use std::path::PathBuf;
 
@@ -9,10 +9,10 @@ use crate::{
     lab::{self, Options, PveRelease, PveSetup, Scale},
 };
 
-/// What to do with the lab.
+/// Subcommands of `lab`.
 #[derive(Debug, Subcommand)]
 pub enum LabCommand {
-    /// Serve it on loopback until it is told to stop
+    /// Serve the lab on the loopback interface until stopped
     Serve(ServeArgs),
     /// List the faults that can be injected
     Faults,
@@ -21,28 +21,29 @@ pub enum LabCommand {
 /// Options of `lab serve`.
 #[derive(Debug, Args)]
 pub struct ServeArgs {
-    /// Write kubeconfig and config.toml into this folder
+    /// Write kubeconfig and config.toml to this directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Port; 0 takes a free one
+    /// Port to listen on; 0 picks a free port
     #[arg(long, default_value_t = 0)]
     port: u16,
-    /// A big cluster, as nodes=500,pods=10000,apps=3000,churn=60 (changes a second)
+    /// Simulate a large cluster, for example nodes=500,pods=10000,apps=3000,churn=60 (changes per
+    /// second)
     #[arg(long, value_name = "SIZES")]
     scale: Option<Scale>,
-    /// Faults that are on at the start (default: all; none for a healthy lab)
+    /// Faults to inject at startup (default: all; use none for a healthy lab)
     #[arg(long = "fault", value_name = "NAME", value_delimiter = ',')]
     faults: Vec<String>,
-    /// Makes runs repeatable
+    /// Random seed, for repeatable runs
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Seconds until Argo CD's self-heal puts a change back (default: 180)
+    /// Seconds until Argo CD's self-heal reverts a change (default: 180)
     #[arg(long, value_name = "SECONDS")]
     heal_after: Option<u32>,
-    /// Version of the Proxmox VE beside the cluster: 8 or 9
+    /// Version of the simulated Proxmox VE: 8 or 9
     #[arg(long, value_name = "VERSION", default_value = "9")]
     pve: PveRelease,
-    /// A cluster of two Proxmox VE hosts, one of which is off
+    /// Simulate a Proxmox VE cluster of two hosts, one of them offline
     #[arg(long)]
     pve_cluster: bool,
 }

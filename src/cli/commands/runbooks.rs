@@ -1,4 +1,4 @@
-//! `redbutton runbooks`: list them, show one, try one's own.
+//! `redbutton runbooks`: lists, shows and tests runbooks.
 
 use std::{
     path::{Path, PathBuf},
@@ -19,38 +19,38 @@ use crate::{
     },
 };
 
-/// What to do with runbooks.
+/// Subcommands of `runbooks`.
 #[derive(Debug, Subcommand)]
 pub enum RunbooksCommand {
-    /// List all runbooks, those of the user's folder among them
+    /// List all runbooks, including your own
     List,
     /// Show one runbook
     Show {
-        /// Its id
+        /// ID of the runbook
         id: String,
     },
-    /// Check a file of runbooks, and hold it against texts read from standard input
+    /// Validate a runbook file and match it against lines from standard input
     Test {
-        /// File
+        /// Runbook file
         file: PathBuf,
-        /// What kind of sign the texts are, as event:FailedMount or log:app
+        /// Type of signal that the lines represent, for example event:FailedMount or log:app
         #[arg(long, default_value = "log:app")]
         on: String,
     },
 }
 
-/// Why the user's runbooks cannot be used.
+/// An error in loading the user's runbooks.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// A file cannot be read.
     #[error("{0}: {1}")]
     Read(PathBuf, std::io::Error),
-    /// A file is wrong.
+    /// A file is invalid.
     #[error("{0}")]
     Wrong(#[from] RunbookError),
 }
 
-/// All runbooks: the program's own, then those of the folder, which replace ones of the same id.
+/// Loads the bundled runbooks, then those in `folder`, which replace bundled ones with the same ID.
 ///
 /// # Errors
 /// [`LoadError`] with file, line and what was expected.
@@ -60,7 +60,7 @@ pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
     Ok(Runbooks::new(all))
 }
 
-/// The user's runbooks.
+/// Loads the user's runbooks.
 fn own(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
@@ -71,12 +71,12 @@ fn own(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
     Ok(all)
 }
 
-/// Runbooks that are made ready when they are first waited for.
+/// Runbooks that are compiled when they are first awaited.
 pub type Soon = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 
-/// The runbooks of the console. The user's are read at once, so that a mistake in them is told before
-/// the screen is taken. Their expressions and the program's own are compiled when something is first to
-/// be diagnosed: that takes longer than the first tables, which want all cores.
+/// Loads the runbooks for the console. The user's files are parsed at once, so that errors are
+/// printed before the TUI starts. Regular expressions, bundled ones included, are compiled at the
+/// first diagnosis: that is slower than loading the first tables, which need all cores.
 ///
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
@@ -97,7 +97,7 @@ pub fn soon(ctx: &Ctx) -> Result<Soon, Exit> {
     Ok(reading.boxed().shared())
 }
 
-/// The user's files, by name.
+/// Returns the user's runbook files, sorted by name.
 pub fn files(folder: &Path) -> Vec<PathBuf> {
     let mut files: Vec<PathBuf> = std::fs::read_dir(folder)
         .into_iter()
@@ -112,7 +112,7 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// The runbooks of a command's context.
+/// Loads the runbooks for a command.
 ///
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
@@ -132,7 +132,7 @@ pub fn run(command: &RunbooksCommand, ctx: &Ctx) -> Exit {
                 Some(one) => show(one),
                 None => {
                     complain!(
-                        "redbutton: there is no runbook `{id}`; `redbutton runbooks list` names them all"
+                        "redbutton: unknown runbook `{id}`; see `redbutton runbooks list`"
                     );
                     Exit::Usage
                 }
@@ -193,7 +193,7 @@ fn test(file: &Path, on: &str) -> Exit {
         Err(why) => return complain(why.to_string()),
     };
     let many = counted(runbooks.len(), "runbook");
-    say!("{}: {many} read, nothing wrong", file.display());
+    say!("{}: {many} read, no errors", file.display());
     let all = Runbooks::new(runbooks);
     use std::io::IsTerminal;
     if std::io::stdin().is_terminal() {
@@ -215,7 +215,7 @@ fn test(file: &Path, on: &str) -> Exit {
             );
         }
         if hits.is_empty() {
-            say!("nothing: {line}");
+            say!("no match: {line}");
         }
     }
     Exit::Healthy

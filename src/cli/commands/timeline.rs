@@ -1,4 +1,4 @@
-//! `redbutton timeline`: what changed, for one object or for everything.
+//! `redbutton timeline`: lists the changes to one object or to everything.
 
 use clap::{Args, ValueEnum};
 use serde_json::json;
@@ -13,18 +13,19 @@ use crate::{
 /// Options of `timeline`.
 #[derive(Debug, Args)]
 pub struct TimelineArgs {
-    /// Whose changes: pod/NAME, deploy/NAME, app/NAME, … or kind/namespace/name; none: everything
+    /// Object to show changes for: pod/NAME, deploy/NAME, app/NAME, … or kind/namespace/name; if
+    /// omitted, show all changes
     subject: Option<String>,
-    /// Form of the answer
+    /// Output format
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Form {
-    /// For people
+    /// Human-readable text
     Text,
-    /// For programs
+    /// Machine-readable JSON
     Json,
 }
 
@@ -41,7 +42,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
         Ok(scene) => scene,
         Err(exit) => return exit,
     };
-    // rollouts, syncs, tasks and what was done from here are told all the same
+    // rollouts, syncs, tasks and journal entries are shown even without events
     let unread = scene.unread(&[Kind::Event]);
     if let Some(why) = &unread {
         complain!("redbutton: {why}");
@@ -53,7 +54,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
         },
         None => None,
     };
-    // a dump does not tell which context it was taken from
+    // a dump does not record which context it was taken from
     let context = match ctx.globals.dump {
         Some(_) => "",
         None => &scene.inventory.identity.context,

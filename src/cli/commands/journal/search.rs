@@ -1,4 +1,4 @@
-//! `redbutton journal search`: the same words in the journal, in PROGRESS.md and in the runbooks.
+//! `redbutton journal search`: searches the journal, PROGRESS.md and the runbooks.
 
 use std::{collections::BTreeMap, io::ErrorKind, sync::LazyLock};
 
@@ -12,10 +12,10 @@ use crate::{
     journal::search,
 };
 
-/// A name that is not known, as [`fill`] leaves it.
+/// Matches a placeholder that [`fill`] could not resolve.
 static UNKNOWN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("<[a-z_]+>").ok());
 
-/// Looks for lines that have all of the words, and prints them.
+/// Prints the lines that contain all of the words.
 pub(super) fn look(ctx: &Ctx, text: &str) -> Exit {
     let journal = of(ctx);
     let entries = match journal.entries() {
@@ -61,12 +61,12 @@ pub(super) fn look(ctx: &Ctx, text: &str) -> Exit {
         }
     }
     if found == 0 {
-        say!("Nothing of the kind was recorded.");
+        say!("No matches.");
     }
     Exit::Healthy
 }
 
-/// The text of PROGRESS.md; one that is not there yet is empty.
+/// Reads PROGRESS.md. A missing file counts as empty.
 fn progress(ctx: &Ctx) -> Result<String, String> {
     let Some(path) = &ctx.config.journal.progress else {
         return Ok(String::new());
@@ -78,14 +78,14 @@ fn progress(ctx: &Ctx) -> Result<String, String> {
     }
 }
 
-/// A runbook in a line.
+/// Formats a runbook as one line.
 fn line(book: &Runbook) -> String {
     let words = [&plain(&book.title), &plain(&book.why), &book.seen.join(" ")];
     format!("{}: {}", book.id, words.map(String::as_str).join(" · ")).replace('\n', " ")
 }
 
-/// A text of a runbook without an object to speak of: of a part in brackets the wording that needs the
-/// least, and `…` for names.
+/// Renders a runbook template without an object. For each bracketed part it picks the alternative
+/// that needs the fewest values, and it replaces placeholders with `…`.
 fn plain(template: &str) -> String {
     let mut out = String::with_capacity(template.len());
     let mut rest = template;

@@ -1,4 +1,5 @@
-//! What the rules need beside the inventory, read for one judgement: from the dump, or from the cluster.
+//! Reads the data that policy rules need in addition to the inventory, from the dump or from the
+//! cluster.
 
 use std::path::Path;
 
@@ -15,15 +16,15 @@ use crate::{
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 const TYPES: &str = "/apis/instancetype.kubevirt.io/v1beta1";
 
-/// What is judged.
+/// The input of a policy check.
 pub(super) struct Facts {
-    /// The inventory, and the kinds that the console does not follow.
+    /// The inventory, extended with kinds that the console does not watch.
     pub inventory: Inventory,
-    /// What manifests told.
+    /// Data extracted from full manifests.
     pub extras: Extras,
 }
 
-/// Reads what the rules need. What cannot be read is noted, and said where the rules are told.
+/// Reads the data that the rules need. Read errors are recorded and reported with the results.
 pub(super) async fn read(
     inventory: Inventory,
     reader: Option<KubeReader>,
@@ -53,12 +54,13 @@ pub(super) async fn read(
 fn from_dump(path: &Path, facts: &mut Facts) {
     let Facts { inventory, extras } = facts;
     let take = &mut |kind: &str, text: &str| extras.take(kind, text, inventory);
-    // the path was opened a moment ago, and a file that cannot be read was named then
+    // the dump was opened just before, and unreadable files were reported then
     dump::manifests(path, &Extras::KINDS, take).ok();
 }
 
 impl Facts {
-    /// Takes in a page of objects that the console does not follow, and what only their manifests tell.
+    /// Adds a page of objects that the console does not watch, and the data extracted from their
+    /// manifests.
     fn take_page(&mut self, kind: &str, page: &str, manifests: &mut ManifestReader) {
         self.take_manifests(kind, page);
         match manifests.read(page) {
@@ -67,7 +69,7 @@ impl Facts {
                     self.inventory.put(object);
                 }
                 if !read.broken.is_empty() {
-                    let why = format!("a {kind} has not the form of its kind");
+                    let why = format!("a {kind} is malformed");
                     self.extras.could_not_read_one(kind, why);
                 }
             }
@@ -77,7 +79,7 @@ impl Facts {
         }
     }
 
-    /// Takes what only the manifests of a page tell.
+    /// Extracts the data that is only available from the full manifests of a page.
     fn take_manifests(&mut self, kind: &str, page: &str) {
         let Self { inventory, extras } = self;
         let take = &mut |kind: &str, text: &str| extras.take(kind, text, inventory);
@@ -87,11 +89,12 @@ impl Facts {
     }
 }
 
-/// Reads from a cluster.
+/// Reads the inputs from a live cluster.
 struct Live {
     facts: Facts,
     reader: KubeReader,
-    /// The one namespace that is asked for: whoever may read no other can still ask for it.
+    /// The selected namespace. Lists are limited to it, so that a user with access to only this
+    /// namespace can run the check.
     namespace: Option<String>,
 }
 
@@ -103,7 +106,7 @@ impl Live {
         self.objects(RBAC, "Role", true).await;
         self.objects(RBAC, "ClusterRoleBinding", false).await;
         self.objects(RBAC, "ClusterRole", false).await;
-        // what they hold is compared with the names of all that
+        // read last: ConfigMap data is compared with the names of the objects above
         self.objects("/api/v1", "ConfigMap", true).await;
         self.pull_secret().await;
         self.definitions().await;
@@ -117,7 +120,7 @@ impl Live {
         }
     }
 
-    /// The path of a list. The plurals of all kinds that are read here are made in the same way.
+    /// Returns the API path of a list. Every kind read here forms its plural by appending `s`.
     fn path(&self, prefix: &str, kind: &str, namespaced: bool) -> String {
         let plural = format!("{}s", kind.to_lowercase());
         match self.namespace.as_deref().filter(|_| namespaced) {
@@ -137,7 +140,8 @@ impl Live {
         }
     }
 
-    /// Learns the names of Secrets, and which of them are of no special type. What they hold is not asked for.
+    /// Reads the names of Secrets, and which of them are of type Opaque. Their data is not
+    /// requested.
     async fn secrets(&mut self) {
         match self.names("").await {
             Ok(secrets) => {
@@ -147,14 +151,14 @@ impl Live {
             }
             Err(why) => self.facts.extras.could_not_read("Secret", why),
         }
-        // where that is not told, all count as plain ones
+        // if this request fails, all Secrets count as Opaque
         if let Ok(opaque) = self.names("fieldSelector=type%3DOpaque").await {
             let keys = opaque.iter().map(|secret| secret.meta().key.clone());
             self.facts.extras.opaque_secrets(keys.collect());
         }
     }
 
-    /// Secrets without what they hold; `query` may choose among them.
+    /// Lists Secrets without their data, filtered by `query`.
     async fn names(&self, query: &str) -> Result<Vec<Object>, String> {
         let path = self.path("/api/v1", "Secret", true);
         let mut pages = Vec::new();
@@ -167,15 +171,15 @@ impl Live {
         Ok(pages?.into_iter().flatten().collect())
     }
 
-    /// Learns for which registries the whole cluster has a login.
+    /// Reads which registries the global pull secret has credentials for.
     async fn pull_secret(&mut self) {
         let (namespace, name) = Extras::PULL_SECRET;
         let path = format!("/api/v1/namespaces/{namespace}/secrets");
-        // the rule itself says so where it could not be read
+        // the rule reports it if the secret could not be read
         self.one("Secret", &path, name).await.ok();
     }
 
-    /// Measures the definitions of custom kinds that applications bring by a client-side apply.
+    /// Measures the CRDs that applications deploy with client-side apply.
     async fn definitions(&mut self) {
         let apps = self.facts.inventory.apps.iter();
         let plain = apps.filter(|app| {
@@ -199,7 +203,7 @@ impl Live {
         }
     }
 
-    /// Takes what the rules need from the one object of a name.
+    /// Reads one object by name and extracts the data that the rules need.
     async fn one(&mut self, kind: &str, path: &str, name: &str) -> Result<(), String> {
         let facts = &mut self.facts;
         let take = |page: &str| facts.take_manifests(kind, page);

@@ -1,4 +1,4 @@
-//! `redbutton policy`: the rules of the house, and what breaks them.
+//! `redbutton policy`: checks the cluster against the policy rules.
 
 mod inputs;
 mod print;
@@ -19,7 +19,7 @@ use crate::{
 /// Options of `policy`.
 #[derive(Debug, Args)]
 pub struct PolicyArgs {
-    /// Form
+    /// Output format
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
 }
@@ -43,7 +43,7 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     exit(&judgement)
 }
 
-/// Reads what the rules need beside the inventory, and holds them against it.
+/// Reads the additional data that the rules need, and evaluates the rules.
 pub(crate) async fn judgement(
     ctx: &Ctx,
     inventory: Inventory,
@@ -68,7 +68,7 @@ pub(crate) async fn judgement(
     })
 }
 
-/// Accepted findings, as the configuration names them.
+/// Returns the accepted findings listed in the configuration.
 fn suppressions(config: &Config) -> Vec<Suppression> {
     config
         .policy
@@ -83,7 +83,8 @@ fn suppressions(config: &Config) -> Vec<Suppression> {
         .collect()
 }
 
-/// Advice alone is healthy; a rule that could not be judged weighs more than one that is broken a little.
+/// Returns the exit code. Low-severity findings count as healthy; a rule that could not be checked
+/// outranks any finding below critical.
 fn exit(judgement: &Judgement) -> Exit {
     match judgement.worst() {
         Some(Severity::Critical) => Exit::Critical,
@@ -93,7 +94,7 @@ fn exit(judgement: &Judgement) -> Exit {
     }
 }
 
-/// Ids of rules that are not there, of those that a profile or a suppression names.
+/// Returns the IDs in `named`, from a profile or a suppression, that match no rule.
 pub(super) fn unknown_rules<'a>(named: impl Iterator<Item = &'a String>) -> BTreeSet<&'a String> {
     let catalogue = crate::insight::policy::Catalogue::new();
     named

@@ -15,7 +15,7 @@ const fn symbol(severity: Severity) -> char {
     }
 }
 
-/// How many findings there are of each severity, as `2 critical, 5 high`.
+/// Formats the number of findings per severity, such as `2 critical, 5 high`.
 fn counts(judgement: &Judgement) -> String {
     let mut parts: Vec<String> = Severity::ALL
         .into_iter()
@@ -39,12 +39,12 @@ fn counts(judgement: &Judgement) -> String {
         parts.push("no findings".into());
     }
     if !judgement.not_judged.is_empty() {
-        parts.push("not everything could be judged".into());
+        parts.push("not everything could be checked".into());
     }
     parts.join(", ")
 }
 
-/// Open findings in groups of one rule, severity and fix, worst first.
+/// Groups the open findings by rule, severity and fix, worst first.
 fn groups(judgement: &Judgement) -> Vec<Vec<&Finding>> {
     fn key(finding: &Finding) -> (&str, Severity, &str) {
         (&finding.id, finding.severity, &finding.fix.summary)
@@ -59,13 +59,13 @@ fn groups(judgement: &Judgement) -> Vec<Vec<&Finding>> {
     groups
 }
 
-/// The first fact that shows a finding, in one line.
+/// Returns the first piece of evidence for a finding, on one line.
 fn quote(finding: &Finding) -> String {
     let first = finding.evidence.first().map_or("", |one| &*one.quote);
     clean(first).replace('\n', " ")
 }
 
-/// Scores, worst first.
+/// Returns the scores, worst first.
 fn scores(judgement: &Judgement) -> Vec<(&str, u8)> {
     let mut all: Vec<(&str, u8)> = judgement
         .score
@@ -101,7 +101,7 @@ pub(super) fn text(judgement: &Judgement) -> String {
     }
     let scores = scores(judgement);
     if !scores.is_empty() {
-        out.push_str("\nScores (100 keeps all rules)\n");
+        out.push_str("\nScores (100 = no violations)\n");
     }
     for (name, score) in scores {
         let _ = writeln!(out, "    {score:3}  {}", clean(name));
@@ -112,7 +112,7 @@ pub(super) fn text(judgement: &Judgement) -> String {
     out
 }
 
-/// Text in a cell of a table.
+/// Escapes text for a Markdown table cell.
 fn cell(text: &str) -> String {
     clean(text).replace('\n', " ").replace('|', "\\|")
 }
@@ -123,7 +123,7 @@ pub(super) fn markdown(judgement: &Judgement) -> String {
         let first = group[0];
         let _ = write!(
             out,
-            "\n## {}: {} (`{}`)\n\n{} {}\n\n| object | shown by | application |\n|---|---|---|\n",
+            "\n## {}: {} (`{}`)\n\n{} {}\n\n| object | evidence | application |\n|---|---|---|\n",
             first.severity.as_str(),
             first.title,
             first.id,

@@ -24,15 +24,15 @@ pub(super) struct Report {
     pub kubernetes: String,
     pub openshift: String,
     pub user: String,
-    /// The only one that is reported on; `None` for all.
+    /// The namespace that the report is limited to, or `None` for all.
     pub namespace: Option<String>,
     pub sources: Vec<Source>,
     pub blades: Vec<BladeLine>,
     pub counts: Counts,
     pub troubles: Vec<Trouble>,
-    /// What could not be read, and so is not in here.
+    /// Data that could not be read and is missing from the report.
     pub unread: Vec<String>,
-    /// Pods are among that, which most of it is about.
+    /// Whether pods could not be read. Most of the report depends on them.
     #[serde(skip)]
     pub is_blind: bool,
     /// `checked`, `not_checked` and `notes`.
@@ -94,7 +94,8 @@ pub(super) struct Trouble {
 }
 
 impl Report {
-    /// What was checked, then what was not and is not already in `unread`.
+    /// Returns lines that say what was checked, then what was not checked and is not already in
+    /// `unread`.
     pub(super) fn coverage_lines(&self) -> Vec<String> {
         let incidents = self.troubles.len();
         let summary = match &self.namespace {
@@ -114,12 +115,12 @@ impl Report {
         lines
     }
 
-    /// How the command ends.
+    /// Returns the exit code of the command.
     pub(super) fn exit(&self) -> Exit {
         let mut sources = self.sources.iter();
         let unread = self.is_blind
             || sources.any(|source| matches!(source.state, "unreachable" | "refused" | "stale"));
-        // what other sources tell says nothing of a cluster that cannot be read
+        // incidents from other sources say nothing about a cluster that cannot be read
         let is_gone = self.sources.iter().any(|source| {
             source.name == "k8s" && matches!(source.state, "unreachable" | "refused")
         });
@@ -137,14 +138,14 @@ impl Report {
     }
 }
 
-/// The overview of the cluster, or of one namespace and the nodes.
+/// Builds the overview of the cluster, or of one namespace and the nodes.
 pub(super) fn report(scene: &Scene, ctx: &Ctx, survey: &Survey) -> Report {
     let (inventory, only) = (&scene.inventory, ctx.globals.namespace.as_deref());
     let identity = &inventory.identity;
     let blades = capacity::blades(inventory, &ctx.profile);
     let no_pods = scene.unread(&[Kind::Pod]);
     let mut unread = unread(inventory);
-    // a dump that has none of a kind gives no reason
+    // a dump that lacks a kind records no reason for it
     if why_unread(inventory, Kind::Pod).is_none() {
         unread.extend(no_pods.clone());
     }
@@ -197,7 +198,7 @@ fn sources(inventory: &Inventory) -> Vec<Source> {
         .collect()
 }
 
-/// Endpoints that did not answer the last time.
+/// Returns the state of the probes, naming the endpoints whose last probe failed.
 fn endpoints(inventory: &Inventory) -> (&'static str, String) {
     let silent: Vec<String> = inventory
         .probes
@@ -229,7 +230,7 @@ fn blade_line(blade: &capacity::Blade) -> BladeLine {
     }
 }
 
-/// How many are good, and how many there are.
+/// Returns the number of items that pass `good`, and the total.
 fn share<T>(all: impl Iterator<Item = T>, good: impl Fn(&T) -> bool) -> (usize, usize) {
     all.fold((0, 0), |(fine, all), one| {
         (fine + usize::from(good(&one)), all + 1)
@@ -262,7 +263,8 @@ fn counts(inventory: &Inventory, blades: &[capacity::Blade], only: Option<&str>)
     }
 }
 
-/// Whether an object is of a namespace: an application is of the one that it deploys to.
+/// Whether an object belongs to a namespace. An application belongs to the namespace that it
+/// deploys to.
 fn is_of(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
     let app = (&*object.kind == "Application").then(|| inventory.apps.get(&object.key));
     match app.flatten() {
@@ -271,7 +273,8 @@ fn is_of(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
     }
 }
 
-/// The incidents as the console shows them, in its order; of one namespace those that are about it.
+/// Returns the incidents in the console's order, limited to those that involve the selected
+/// namespace, if any.
 fn troubles(inventory: &Inventory, survey: &Survey, only: Option<&str>) -> Vec<Trouble> {
     let is_here = |one: &&Incident| {
         let mut about = one.held_up().chain([&one.root, &one.subject]);
@@ -291,11 +294,11 @@ fn troubles(inventory: &Inventory, survey: &Survey, only: Option<&str>) -> Vec<T
         .collect()
 }
 
-/// What could not be read, one line for each reason.
+/// Describes what could not be read, one line per reason.
 fn unread(inventory: &Inventory) -> Vec<String> {
-    // why is said once, by the source
+    // the source already reports the reason
     if kube_gone(inventory) {
-        return vec!["nothing of the cluster could be read".into()];
+        return vec!["the cluster could not be read".into()];
     }
     let mut reasons: Vec<(String, Vec<String>)> = Vec::new();
     for kind in Kind::ALL.iter().copied() {
@@ -317,7 +320,7 @@ fn unread(inventory: &Inventory) -> Vec<String> {
 }
 
 fn why_unread(inventory: &Inventory, kind: Kind) -> Option<(String, String)> {
-    let denied = |denial: &Denial| format!("may not {}", denial.verb);
+    let denied = |denial: &Denial| format!("no permission to {}", denial.verb);
     Some(match inventory.freshness(kind) {
         Freshness::Forbidden(denial) => (denied(denial), denial.resource.to_string()),
         Freshness::Partial(namespaces, denial) => (
@@ -329,7 +332,7 @@ fn why_unread(inventory: &Inventory, kind: Kind) -> Option<(String, String)> {
         Freshness::Waiting | Freshness::Loading(..)
             if inventory.sources.contains_key(&SourceId::Kube) =>
         {
-            ("no answer in time".into(), kind.plural_group())
+            ("timed out".into(), kind.plural_group())
         }
         _ => return None,
     })

@@ -1,4 +1,5 @@
-//! `redbutton report`: the overview as text, JSON, Markdown or a page, with exit codes for scripts.
+//! `redbutton report`: prints the overview as text, JSON, Markdown or HTML, with exit codes for
+//! scripts.
 
 mod collect;
 mod html;
@@ -9,24 +10,24 @@ use clap::{Args, ValueEnum};
 use super::{capacity::Stand, diagnose, runbooks};
 use crate::cli::{Ctx, Exit, gather};
 
-/// Print the overview and end
+/// Print the overview and exit
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// Form
+    /// Output format
     #[arg(short, long, value_enum, default_value_t = ReportForm::Text)]
     output: ReportForm,
 }
 
-/// Form of a report.
+/// Output format of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ReportForm {
-    /// For the terminal
+    /// Human-readable text
     Text,
-    /// For programs
+    /// Machine-readable JSON
     Json,
-    /// For tickets
+    /// Markdown, for tickets
     Markdown,
-    /// One page to send: incidents with evidence and fix, capacity, storage, apps, guests
+    /// A single page to share: incidents with evidence and fixes, capacity, storage, apps, guests
     Html,
 }
 

@@ -6,7 +6,7 @@ use super::collect::{BladeLine, Report, Trouble};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
-#[allow(clippy::cast_precision_loss)] // for people
+#[allow(clippy::cast_precision_loss)] // only for display
 fn gib(bytes: i64) -> f64 {
     bytes as f64 / GIB
 }
@@ -46,7 +46,7 @@ fn summary(report: &Report) -> String {
     parts.join("   ")
 }
 
-/// Text from a cluster without anything that a terminal would obey.
+/// Replaces control characters in text from a cluster, so that a terminal does not interpret them.
 fn clean(text: &str) -> String {
     text.chars()
         .map(|c| if c.is_control() { ' ' } else { c })
@@ -135,7 +135,7 @@ fn blade_text(blade: &BladeLine, width: usize) -> String {
     )
 }
 
-/// What an incident blocks, to follow its object.
+/// Formats the objects that an incident blocks, as a suffix to its object.
 fn blocked(trouble: &Trouble) -> String {
     if trouble.holds_up.is_empty() {
         return String::new();
@@ -143,7 +143,7 @@ fn blocked(trouble: &Trouble) -> String {
     clean(&format!(", blocks {}", trouble.holds_up.join(", ")))
 }
 
-/// Text that Markdown would not read as markup.
+/// Escapes text so that Markdown does not treat it as markup.
 fn escaped(text: &str) -> String {
     clean(text)
         .replace('|', "\\|")
@@ -182,7 +182,7 @@ pub(super) fn markdown(report: &Report) -> String {
     }
     for trouble in &report.troubles {
         let word = if trouble.critical {
-            "**broken**"
+            "**critical**"
         } else {
             "warning"
         };

@@ -23,11 +23,11 @@ use crate::{
 pub(super) struct Damage {
     /// The command's plan.
     plan: Option<Plan>,
-    /// Why it has no plan.
+    /// The reason why there is no plan.
     aside: String,
 }
 
-/// What the journal keeps of the confirmation.
+/// The parts of the confirmation that the journal records.
 #[derive(Default)]
 pub(super) struct Answer {
     /// The command of the plan, which may pin a revision that was not typed.
@@ -40,10 +40,10 @@ pub(super) struct Answer {
     pub overridden: String,
 }
 
-/// Works out the impact. The cluster is read only for a command that has a plan.
+/// Computes the impact. The cluster is read only for a command that has a plan.
 ///
 /// # Errors
-/// Why the command is not run.
+/// The reason why the command must not run.
 pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Result<Damage, String> {
     let unknown = |aside: &str| Damage {
         plan: None,
@@ -57,7 +57,7 @@ pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Resul
             ""
         }));
     };
-    complain!("redbutton: reading the cluster to work out the damage …");
+    complain!("redbutton: reading the cluster to assess the impact …");
     let Ok(scene) = gather(ctx).await else {
         let plan = unread
             .ok()
@@ -75,11 +75,11 @@ pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Resul
         },
         Some(Err(why @ Refusal::Elsewhere(..))) => return Err(why.to_string()),
         Some(Err(why)) => unknown(&why.to_string()),
-        None => unknown("its damage is not worked out"),
+        None => unknown("the impact of this command is not assessed"),
     })
 }
 
-/// The plan of an Argo CD command for the newest commit, pinned to it where that is possible.
+/// Returns the plan of an Argo CD command for the newest commit, pinned to that commit if possible.
 async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<Plan, String> {
     if !plan.verb.deploys() {
         return Ok(plan);
@@ -98,7 +98,7 @@ async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<P
 }
 
 impl Damage {
-    /// The command that will run.
+    /// Returns the command that will run.
     fn command(&self) -> Option<&String> {
         self.plan.as_ref()?.commands.first()
     }
@@ -106,7 +106,7 @@ impl Damage {
     /// Checks after the confirmation that the command still does what was shown.
     ///
     /// # Errors
-    /// Why it is not run.
+    /// The reason why the command must not run.
     pub(super) async fn recheck(&self, ctx: &Ctx) -> Result<(), String> {
         match &self.plan {
             Some(plan) => Writer::recheck(ctx, plan).await,
@@ -114,7 +114,7 @@ impl Damage {
         }
     }
 
-    /// What has to be typed.
+    /// Returns the text that the user must type to confirm.
     fn wanted(&self, judgement: &Judgement) -> String {
         let of_plan = self.plan.as_ref().map(Plan::typed).unwrap_or_default();
         let words = [of_plan, typed_for(judgement)];
@@ -122,7 +122,7 @@ impl Damage {
         words.next().unwrap_or_else(|| "yes".into())
     }
 
-    /// What is kept of the answer.
+    /// Returns the record of the confirmation for the journal.
     pub(super) fn answered(self, judgement: &Judgement, typed: &str) -> Answer {
         let Some(plan) = &self.plan else {
             return Answer {
@@ -139,10 +139,11 @@ impl Damage {
     }
 }
 
-/// Asks at the terminal and returns the typed text. Enter alone cancels.
+/// Prompts on the terminal and returns the typed text. Enter alone cancels.
 ///
 /// # Errors
-/// Why the command is not run, worded to follow "not run". Empty if it was cancelled.
+/// The reason why the command must not run, worded to follow "not run". Empty if the user
+/// cancelled.
 pub(super) fn confirm(judgement: &Judgement, damage: &Damage) -> Result<String, String> {
     if judgement.verdict == Verdict::Destructive {
         complain!("▲ DESTRUCTIVE OPERATION DETECTED\n");
@@ -161,7 +162,7 @@ pub(super) fn confirm(judgement: &Judgement, damage: &Damage) -> Result<String, 
     let least = damage.plan.as_ref().map_or(0, Plan::cool_down);
     if shown.elapsed().as_secs() < least.unsigned_abs() {
         return Err(format!(
-            ": answered in less than {least} s; read it again, and take your time"
+            ": confirmed in less than {least} s; review the impact before you confirm"
         ));
     }
     Ok(wanted)
@@ -192,7 +193,7 @@ fn tell(judgement: &Judgement, damage: &Damage) {
     complain!("Tier:    {}", plan.tier.as_str());
 }
 
-/// The start of an impact line.
+/// Returns the prefix of an impact line.
 pub(super) const fn marker(weight: Weight) -> &'static str {
     match weight {
         Weight::Loss => "Impact:  ✖",

@@ -24,7 +24,7 @@ use crate::{
 pub(super) struct Impact {
     #[serde(rename = "impact", serialize_with = "as_recorded")]
     lines: Vec<Fact>,
-    /// Confirming takes the words that accept a loss of data.
+    /// Whether confirming requires the typed phrase that accepts data loss.
     override_required: bool,
     volumes: Vec<Volume>,
 }
@@ -50,7 +50,8 @@ fn as_recorded<S: serde::Serializer>(lines: &[Fact], serializer: S) -> Result<S:
 }
 
 impl Impact {
-    /// Reads the cluster or dump, if the command has a plan. The exit code tells whether that worked.
+    /// Reads the cluster or dump, if the command has a plan. The exit code says whether that
+    /// succeeded.
     pub(super) async fn read(ctx: &Ctx, judgement: &Judgement) -> (Self, Exit) {
         let empty = Inventory::new();
         if as_plan(judgement, &empty, &ctx.profile, ctx.now()).is_none() {
@@ -110,7 +111,7 @@ impl Impact {
         } else {
             Self::line(
                 Weight::Unknown,
-                "the impact of this command is not worked out",
+                "the impact of this command is not assessed",
             )
         }
     }

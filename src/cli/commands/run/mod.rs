@@ -1,4 +1,4 @@
-//! `redbutton run`: a command typed by hand goes through the same gate as everything else.
+//! `redbutton run`: runs a typed command through the same gate as every other change.
 
 mod confirmation;
 mod explain;
@@ -36,10 +36,10 @@ pub struct RunArgs {
     /// Output format of --explain
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
-    /// After it was allowed, approve this pattern from now on
+    /// Once the command is confirmed, approve this pattern for future runs
     #[arg(long, value_name = "PATTERN")]
     learn: Option<String>,
-    /// The command; a single argument with spaces is read as a shell line
+    /// Command to run; a single argument with spaces is parsed as a shell line
     #[arg(
         trailing_var_arg = true,
         allow_hyphen_values = true,
@@ -49,16 +49,16 @@ pub struct RunArgs {
     words: Vec<String>,
 }
 
-/// Form of the judgement.
+/// Output format of the verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Form {
-    /// For people
+    /// Human-readable text
     Text,
-    /// For programs
+    /// Machine-readable JSON
     Json,
 }
 
-/// The list of approved commands: the profile's and the user's own.
+/// Returns the approved commands of the profile and of the user, and warns about malformed lines.
 ///
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
@@ -78,10 +78,10 @@ pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
     Ok(registry)
 }
 
-/// The same without a word on the terminal.
+/// Like [`registry`], but prints nothing.
 ///
 /// # Errors
-/// Why the user's own list cannot be read.
+/// A message if the user's list cannot be read.
 pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, String> {
     let path = registry_file(ctx);
     let own = Registry::read(&path).map_err(|why| format!("{}: {why}", path.display()))?;
@@ -96,7 +96,7 @@ fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
         .map_or_else(|| ctx.paths.config.join("approved.txt"), config::expand)
 }
 
-/// Judges what was typed.
+/// Classifies the typed command.
 pub fn judge(words: &[String], registry: &Registry) -> Judgement {
     match words {
         [line] if line.contains(char::is_whitespace) => judge_line(line, registry),
@@ -121,7 +121,8 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
             return Exit::Unreadable;
         }
     };
-    // what is asked about is what the command will see, whatever becomes current meanwhile
+    // pin the context, so that the command runs against the confirmed one even if the current
+    // context changes
     let mut ctx = ctx.clone();
     ctx.globals.context = sees.as_ref().map(|pointer| pointer.context.clone());
     match let_through(args, &ctx, &judgement).await {
@@ -130,10 +131,10 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     }
 }
 
-/// Asks where that is needed.
+/// Asks for confirmation if the command needs it.
 ///
 /// # Errors
-/// How to end where it may not run, after the reason was printed.
+/// The exit code if the command must not run, after the reason was printed.
 async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Answer, Exit> {
     let (line, why) = (&judgement.line, &judgement.why);
     let context = ctx.globals.context.as_deref().unwrap_or_default();
@@ -147,7 +148,7 @@ async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result
     }
     if !at_terminal() {
         complain!(
-            "redbutton: {line} needs a confirmation and there is no terminal to ask at ({why})"
+            "redbutton: {line} needs confirmation, but there is no terminal to prompt on ({why})"
         );
         return Err(Exit::Critical);
     }
@@ -191,14 +192,14 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
     exit
 }
 
-/// Writes a pattern into the user's list of approved commands.
+/// Appends a pattern to the user's list of approved commands.
 pub(crate) fn learn(ctx: &Ctx, pattern: &str, why: &str) -> Result<(), String> {
     let file = registry_file(ctx);
     let date = ctx.now().strftime("%Y-%m-%d").to_string();
     Registry::append(&file, pattern, &date, why).map_err(|why| format!("{}: {why}", file.display()))
 }
 
-/// Runs it with the terminal handed over, recorded before and after.
+/// Runs the command attached to the terminal, with a journal record before and after.
 async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answer: Answer) -> Exit {
     let line = answer.command.as_ref().unwrap_or(&judgement.line);
     let mut command = match subprocess::command(line, judgement.shell, ctx, sees) {

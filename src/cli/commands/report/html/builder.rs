@@ -1,13 +1,13 @@
-//! A page of HTML in the making. Whatever comes from a cluster goes in as text; markup is written in
-//! the program alone.
+//! HTML page builder. Data from a cluster is always escaped as text; markup comes only from the
+//! program.
 
 use crate::{cli::output::table::Grid, tui::clean};
 
-/// The page so far.
+/// An HTML page under construction.
 pub(super) struct Page(String);
 
 impl Page {
-    /// Begins a page: no script, nothing from elsewhere.
+    /// Starts a page that allows no scripts and no external resources.
     pub(in crate::cli::commands::report) fn new(title: &str) -> Self {
         let mut page = Self(String::from(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
@@ -23,7 +23,7 @@ impl Page {
         page
     }
 
-    /// The whole page.
+    /// Finishes the page and returns its HTML.
     pub(super) fn end(mut self) -> String {
         self.0.push_str("</body>\n</html>");
         self.0
@@ -48,13 +48,13 @@ impl Page {
         self.0.push_str(">\n");
     }
 
-    /// Closes an element in the middle of a text.
+    /// Closes an inline element, without a line break after it.
     pub(super) fn close_within(&mut self, tag: &'static str) {
         self.close(tag);
         self.0.truncate(self.0.trim_end().len());
     }
 
-    /// Text, from anywhere.
+    /// Appends escaped text. Safe for untrusted input.
     pub(in crate::cli::commands::report) fn text(&mut self, text: &str) {
         for letter in clean(text).chars() {
             match letter {
@@ -68,14 +68,14 @@ impl Page {
         }
     }
 
-    /// An element that holds nothing but text.
+    /// Appends an element that contains only text.
     pub(super) fn put(&mut self, tag: &'static str, class: &'static str, text: &str) {
         self.open(tag, class);
         self.text(text);
         self.close(tag);
     }
 
-    /// A list of texts.
+    /// Appends a list of text items.
     pub(super) fn list(&mut self, tag: &'static str, items: &[String]) {
         if items.is_empty() {
             return;
@@ -87,7 +87,8 @@ impl Page {
         self.close(tag);
     }
 
-    /// A bar: shares from 0 to 1, the longest first, each drawn over the one before.
+    /// Appends a bar. The shares range from 0 to 1, longest first; each is drawn over the previous
+    /// one.
     pub(super) fn bar(&mut self, class: &'static str, shares: &[f64]) {
         self.open("div", class);
         for share in shares {
@@ -98,7 +99,7 @@ impl Page {
         self.close("div");
     }
 
-    /// A table that scrolls by itself where the screen is narrow. Its last column may be long.
+    /// Appends a table that scrolls horizontally on narrow screens. Its last column may be long.
     pub(super) fn grid(&mut self, grid: &Grid) {
         if grid.is_empty() {
             return;
@@ -108,7 +109,7 @@ impl Page {
         self.open("tr", "");
         for (name, right) in grid.columns() {
             let class = if right { "number" } else { "" };
-            // heads that shout in a terminal need not do so here
+            // headings that are uppercase in the terminal are lowercase in HTML
             let shouts = !name.contains(char::is_lowercase);
             let small = name.to_lowercase().replace("cpu", "CPU");
             self.put("th", class, if shouts { &small } else { name });

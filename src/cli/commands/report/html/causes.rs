@@ -10,10 +10,10 @@ use crate::{
     tui::seconds,
 };
 
-/// Quotes that are shown of a cause.
+/// Maximum number of quotes shown for a cause.
 const QUOTES: usize = 3;
 
-/// The incidents, worst first.
+/// Appends the incidents, worst first.
 pub(super) fn incidents(page: &mut Page, of: &Overview<'_>) {
     page.put("h2", "", "Incidents");
     for one in &of.survey.incidents {
@@ -46,7 +46,7 @@ fn incident(page: &mut Page, one: &Incident, diagnosis: Option<&Diagnosis>, now:
         words.push(format!("blocks {}", one.holds_up_words()));
     }
     page.put("p", "dim", &words.join(" · "));
-    // the subject's likeliest cause is the incident's, where it was diagnosed at all
+    // the incident's cause is the most likely cause of its subject, if the subject was diagnosed
     let causes = diagnosis.map_or(&[] as &[_], |found| &found.causes);
     let cause = causes.iter().find(|cause| cause.id == one.cause);
     match cause {
@@ -84,7 +84,7 @@ fn explained(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
     page.close("details");
 }
 
-/// A quote with its telling phrase marked.
+/// Appends a quote with its key phrase highlighted.
 fn quote(page: &mut Page, one: &Evidence) {
     let text = one.quote.as_str();
     page.open("pre", "");

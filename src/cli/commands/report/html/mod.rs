@@ -19,7 +19,7 @@ use crate::{
 };
 use builder::Page;
 
-/// What the page is made of.
+/// The data shown on the page.
 pub(super) struct Overview<'a> {
     pub report: &'a Report,
     pub stand: &'a Stand,
@@ -29,7 +29,7 @@ pub(super) struct Overview<'a> {
     pub now: Time,
 }
 
-/// The whole page.
+/// Renders the whole page.
 pub(super) fn html(of: &Overview<'_>) -> String {
     let title = title(of.report);
     let mut page = Page::new(&title);
@@ -59,7 +59,7 @@ fn tiles(page: &mut Page, of: &Overview<'_>) {
         page.close("div");
     };
     for (severity, class, what) in [
-        (Severity::Critical, "critical", "broken"),
+        (Severity::Critical, "critical", "critical"),
         (Severity::Warning, "warning", "warnings"),
     ] {
         let found = of.survey.incidents.iter();
@@ -97,12 +97,12 @@ fn capacity(page: &mut Page, of: &Overview<'_>) {
         page.put("p", level.as_str(), &format!("{} {text}", mark(level)));
     }
     page.open("details", "");
-    page.put("summary", "", "In figures");
+    page.put("summary", "", "Details");
     page.grid(&blade_grid(of.stand));
     page.close("details");
 }
 
-/// A node's card: requests and usage.
+/// Appends a node's card with its requests and usage.
 fn card(page: &mut Page, blade: &Blade) {
     let level = if blade.ready {
         blade.level.min(Level::Warning)

@@ -1,4 +1,4 @@
-//! Applications, machines and guests: those in trouble first.
+//! The applications, VMs and guests sections of the HTML report, with unhealthy objects first.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::{
     tui::bytes,
 };
 
-/// All of them.
+/// Appends the three sections.
 pub(super) fn systems(page: &mut Page, of: &Overview<'_>) {
     let levels = levels(of);
     apps(page, of, &levels);
@@ -18,7 +18,7 @@ pub(super) fn systems(page: &mut Page, of: &Overview<'_>) {
     guests(page, of, &levels);
 }
 
-/// How bad it stands with each object that is in trouble, and the word for it.
+/// The level and reason for each unhealthy object.
 type Levels = BTreeMap<ObjectRef, (Level, String)>;
 
 fn levels(of: &Overview<'_>) -> Levels {
@@ -36,7 +36,7 @@ fn level_of(levels: &Levels, object: &ObjectRef) -> (Level, String) {
     levels.get(object).cloned().unwrap_or_default()
 }
 
-/// Rows with the worst first, and then as they came.
+/// Adds rows sorted by level, worst first, and otherwise in their original order.
 fn worst_first(grid: &mut Grid, mut rows: Vec<(Level, Vec<String>)>) {
     rows.sort_by_key(|(level, _)| std::cmp::Reverse(*level));
     for (level, cells) in rows {
@@ -52,7 +52,7 @@ fn apps(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
         return;
     }
     page.put("h2", "", "Argo CD");
-    let mut grid = Grid::new(&["", "Application", "Sync", "Health", "Why"]);
+    let mut grid = Grid::new(&["", "Application", "Sync", "Health", "Reason"]);
     let rows = ill.iter().map(|app| {
         let (level, why) = level_of(levels, &app.reference());
         let cells = [
@@ -75,9 +75,9 @@ fn apps(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
 fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
     let mut grid = Grid::new(&[
         "",
-        "Machine",
+        "VM",
         "Status",
-        "Blade",
+        "Node",
         ">vCPU",
         ">Memory",
         "Live-migratable",
