@@ -1,5 +1,5 @@
-//! The seed's lab: three blades, the media stack, machines on both kinds of storage. It has run for
-//! weeks; then comes a bad hour.
+//! The seed lab scenario: three nodes, the media stack, and VMs on both kinds of storage. The
+//! cluster runs for weeks without problems, and then the faults begin.
 
 mod everyday;
 pub(super) mod faults;
@@ -19,10 +19,10 @@ use super::{
     world::World,
 };
 
-/// Minutes since the bad hour began.
+/// Minutes since the faults began.
 const ONSET: i64 = 42;
 
-/// Builds the scenario as it is some time into the bad hour, with the chosen faults on.
+/// Builds the scenario as it is some time after the faults began, with the chosen faults on.
 pub fn build(world: &World, wanted: &[String]) {
     let now = Timestamp::now();
     let ago = |span: Span| now.checked_sub(span).unwrap_or(now);
@@ -47,7 +47,7 @@ pub fn build(world: &World, wanted: &[String]) {
     }
 }
 
-/// The lab as it was for weeks: all is well.
+/// Builds the healthy state that the lab was in for weeks.
 fn calm(world: &World, long: Timestamp) {
     platform::build(world, long);
     let names: std::collections::BTreeSet<&str> = workloads::workloads()
@@ -74,7 +74,7 @@ fn calm(world: &World, long: Timestamp) {
     }
 }
 
-/// Nothing in a lab is equally old; events of weeks ago are forgotten.
+/// Gives pods and VMIs varied ages and removes the events from weeks ago.
 fn age(world: &World, now: Timestamp) {
     if let Some(events) = super::kube::kinds::of_kind("Event") {
         for event in world.list(events) {
@@ -85,7 +85,7 @@ fn age(world: &World, now: Timestamp) {
     for kind in ["Pod", "VirtualMachineInstance"] {
         for object in world.all(kind) {
             let word = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
-            // a namespace is deployed as a whole, and its pods come minutes apart
+            // A namespace is deployed as a whole, so its pods start minutes apart.
             let hours = 30 + super::world::digest(word("namespace")) % 900;
             let minutes = super::world::digest(word("name")) % 55;
             let span = Span::new()
@@ -100,7 +100,7 @@ fn age(world: &World, now: Timestamp) {
     }
 }
 
-/// Everything in a status that tells when it began, began then.
+/// Sets all start and transition times in a status to `since`.
 fn begun(status: &mut Value, since: &str) {
     match status {
         Value::Object(fields) => {
@@ -120,7 +120,7 @@ fn begun(status: &mut Value, since: &str) {
     }
 }
 
-/// What was added just before things went wrong.
+/// Creates the objects that were added just before the faults began.
 fn latecomers(world: &World, onset: Timestamp) {
     for store in workloads::claims().iter().filter(|store| store.is_late()) {
         put(world, claim(store), onset);
@@ -130,7 +130,7 @@ fn latecomers(world: &World, onset: Timestamp) {
     }
 }
 
-/// The containers that make volumes carry the names that real ones have.
+/// Gives the CSI driver containers the names and arguments of real ones.
 fn makers(world: &World) {
     for (name, driver) in [
         ("truenas-nfs", "org.democratic-csi.truenas-nfs"),

@@ -10,14 +10,14 @@ use crate::lab::{
     world::World,
 };
 
-/// Name, address and links.
+/// Name, address and network speed of each node.
 const BLADES: [(&str, &str, &str); 3] = [
     ("wow-ocp-node2", "172.16.100.102", "10g"),
     ("wow-ocp-node3", "172.16.100.103", "10g"),
     ("wow-ocp-node4", "172.16.100.104", "1g"),
 ];
 
-/// Puts all of it in.
+/// Creates all platform objects.
 pub(super) fn build(world: &World, at: Timestamp) {
     blades(world, at);
     openshift(world, at);
@@ -43,7 +43,7 @@ fn blades(world: &World, at: Timestamp) {
     }
 }
 
-/// Operators that a cluster of this size has.
+/// The ClusterOperators of a cluster of this size.
 const OPERATORS: [&str; 20] = [
     "authentication",
     "baremetal",
@@ -67,7 +67,7 @@ const OPERATORS: [&str; 20] = [
     "storage",
 ];
 
-/// Conditions as the platform's own kinds want them: none without the time of its last change.
+/// Builds conditions. OpenShift's kinds require `lastTransitionTime` on each.
 fn conditions(at: Timestamp, held: &[(&str, bool)]) -> Value {
     held.iter()
         .map(|(kind, holds)| json!({"type": kind, "status": if *holds { "True" } else { "False" }, "lastTransitionTime": stamp(at)}))
@@ -162,7 +162,7 @@ fn local_storage(world: &World, at: Timestamp) {
     }
 }
 
-/// The films: a share that is older than the cluster.
+/// Creates the media library, an NFS share that predates the cluster.
 fn library(world: &World, at: Timestamp) {
     put(
         world,
@@ -171,7 +171,7 @@ fn library(world: &World, at: Timestamp) {
     );
     let mut library = claim(&Store::of_share("media", "media-library", "11Ti"));
     library["spec"]["volumeName"] = json!("media-library");
-    // nobody backs eleven terabytes of films up every night
+    // Eleven terabytes of films are too much for a nightly backup.
     library["metadata"]["labels"] = json!({"velero.io/exclude-from-backup": "true"});
     library["status"] = json!({"phase": "Bound", "accessModes": ["ReadWriteMany"], "capacity": {"storage": "11Ti"}});
     put(world, library, at);

@@ -1,4 +1,4 @@
-//! Big clusters, for budgets.
+//! Large clusters for measuring against the performance budgets.
 
 mod objects;
 
@@ -14,25 +14,25 @@ use crate::lab::{
 };
 use objects::{App, REPLICAS};
 
-/// How often the changes of a second are made; each time a share of them.
+/// Interval between batches of changes. Each batch makes its share of the changes per second.
 const BEAT: Duration = Duration::from_millis(50);
-/// How often deleted pods are looked for.
+/// Interval between checks for deleted pods.
 const REAP: Duration = Duration::from_secs(2);
-/// With more pods than these, objects are kept as text: otherwise a pod takes a tenth of a megabyte.
+/// Above this number of pods, objects are stored as text. A parsed pod takes about 100 kB.
 const OPEN: usize = 30_000;
-/// From one pod that changes to the next.
+/// Distance in the pod list from one changed pod to the next.
 const STRIDE: usize = 97;
 
-/// How big, and how busy.
+/// The size and change rate of a large simulated cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scale {
-    /// Nodes.
+    /// Number of nodes.
     pub nodes: usize,
-    /// Pods.
+    /// Number of pods.
     pub pods: usize,
-    /// Changes of pods in a second.
+    /// Pod changes per second.
     pub churn: usize,
-    /// Applications of Argo CD.
+    /// Number of Argo CD applications.
     pub apps: usize,
 }
 
@@ -52,7 +52,7 @@ impl std::str::FromStr for Scale {
                 .ok_or_else(|| format!("`{part}`: expected nodes=N, pods=N, apps=N or churn=N"))?;
             let number: usize = number
                 .parse()
-                .map_err(|_| format!("`{number}` is no number"))?;
+                .map_err(|_| format!("`{number}` is not a number"))?;
             match name {
                 "nodes" => scale.nodes = number.max(1),
                 "pods" => scale.pods = number,
@@ -67,7 +67,8 @@ impl std::str::FromStr for Scale {
     }
 }
 
-/// Builds it. The simulation is left out: with so many objects its controllers would be the load.
+/// Builds the cluster. The controllers are not simulated, because with so many objects they would
+/// dominate the load.
 pub fn build(world: &World, scale: &Scale, seed: u64) {
     if scale.pods > OPEN {
         world.pack();
@@ -120,8 +121,8 @@ pub fn build(world: &World, scale: &Scale, seed: u64) {
     }
 }
 
-/// Keeps it going for as long as the lab runs: containers restart, one after the other, and pods that
-/// are deleted go.
+/// Generates churn until the lab stops: restarts containers one after another and removes deleted
+/// pods.
 pub async fn keep_busy(lab: &Lab, scale: &Scale) {
     let mut beat = tokio::time::interval(BEAT);
     let Some(kind) = of_kind("Pod") else { return };
@@ -137,7 +138,7 @@ pub async fn keep_busy(lab: &Lab, scale: &Scale) {
         let due = began.elapsed().as_millis() * scale.churn as u128 / 1000;
         while made < due && !pods.is_empty() {
             made += 1;
-            // far from the last one, so that the changes are spread over the table
+            // Jump far from the last pod, so that the changes are spread over the table.
             next = (next + STRIDE) % pods.len();
             let (namespace, name) = &pods[next];
             lab.world.edit("Pod", namespace, name, restart);
@@ -149,12 +150,12 @@ pub async fn keep_busy(lab: &Lab, scale: &Scale) {
     }
 }
 
-/// Removes the pods that were told to go since a version; gives back the version now.
+/// Removes the pods that were marked for deletion since a version. Returns the current version.
 fn reap(lab: &Lab, kind: &Served, since: u64) -> u64 {
     let now = lab.world.version();
     let pods: Vec<Value> = match lab.world.since(kind, since) {
         Some(changes) => changes.into_iter().map(|change| change.object).collect(),
-        // so much happened that some of it is forgotten
+        // The history no longer reaches back that far.
         None => lab.world.list(kind),
     };
     let told = |pod: &&Value| pod["metadata"]["deletionTimestamp"].is_string();
@@ -175,12 +176,13 @@ fn restart(pod: &mut Value) {
     }
 }
 
-/// Resources of each application; a few of them are simulated, the rest is known by name.
+/// Number of resources in each application. A few are simulated, and the rest are only listed by
+/// name.
 const RESOURCES: usize = 40;
-/// Entries of each history.
+/// Number of entries in each application's history.
 const PAST: i64 = 10;
 
-/// Applications as large as real ones: forty resources, ten entries of history.
+/// Creates applications of realistic size: forty resources and ten history entries each.
 fn applications(world: &World, count: usize, now: jiff::Timestamp) {
     for nth in 0..count {
         let (name, place) = (format!("app-{nth:05}"), format!("scale-{nth:05}"));
@@ -195,7 +197,7 @@ fn applications(world: &World, count: usize, now: jiff::Timestamp) {
         let mut resources = vec![("", "ConfigMap", config.as_str())];
         resources.extend(
             rest.iter()
-                // a kind that the lab knows by name only, so that they cost it nothing
+                // The lab does not simulate this kind, so these resources cost nothing.
                 .map(|one| ("monitoring.coreos.com", "PrometheusRule", one.as_str())),
         );
         let path = format!("apps/{name}");
@@ -213,7 +215,7 @@ fn applications(world: &World, count: usize, now: jiff::Timestamp) {
         put(world, app, now);
     }
     crate::lab::argocd::git::begin(world);
-    // compared once, so that they are still, and without the long tail of what made them
+    // Compare once so that the applications are stable, then drop the change history of the setup.
     crate::lab::argocd::controller::tick(world, now);
     world.compact();
 }

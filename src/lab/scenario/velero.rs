@@ -17,7 +17,7 @@ const BACKUPS: [(&str, [&str; 2], i64); 2] = [
     ("nightly-apps", ["nautobot", "keycloak"], 10),
 ];
 
-/// Backs up the pods that run now.
+/// Creates the storage location and backups of the pods that are currently running.
 pub(super) fn build(world: &World, installed: Timestamp, now: Timestamp) {
     let location = json!({
         "kind": "BackupStorageLocation",
@@ -48,7 +48,7 @@ pub(super) fn build(world: &World, installed: Timestamp, now: Timestamp) {
     }
 }
 
-/// One record for each PVC that a running pod uses, unless the PVC is labelled to be left out.
+/// Returns one record for each PVC that a running pod uses, unless a label excludes the PVC.
 fn pod_volume_backups(world: &World, backup: &str, namespace: &str) -> Vec<Value> {
     let pods = world.some("Pod", |pod| {
         pod["metadata"]["namespace"] == namespace && pod["status"]["phase"] == "Running"

@@ -1,5 +1,4 @@
-//! What the seed's lab is made of: workloads, claims and applications, as the tables in `assets/lab`
-//! have them.
+//! The workloads, PVCs and applications of the seed lab, read from the tables in `assets/lab`.
 
 /// A workload.
 #[derive(Clone, Copy, Debug)]
@@ -20,19 +19,19 @@ pub struct Load {
     pub memory: u32,
     /// Memory limit, MiB.
     pub limit: u32,
-    /// Claim that it mounts, and where.
+    /// The PVC that the workload mounts, and the mount path.
     pub claim: Option<(&'static str, &'static str)>,
     words: &'static str,
 }
 
-/// A claim.
+/// A PVC.
 #[derive(Clone, Copy, Debug)]
 pub struct Store {
     /// Namespace.
     pub namespace: &'static str,
     /// Name.
     pub name: &'static str,
-    /// Storage class.
+    /// StorageClass.
     pub class: &'static str,
     /// Access mode.
     pub mode: &'static str,
@@ -43,16 +42,16 @@ pub struct Store {
     words: &'static str,
 }
 
-/// An application of Argo CD.
+/// An Argo CD application.
 #[derive(Clone, Debug)]
 pub struct Managed {
     /// Name.
     pub name: &'static str,
-    /// Namespace of what it manages.
+    /// The namespace of its resources.
     pub namespace: &'static str,
     /// Path in Git.
     pub path: &'static str,
-    /// Group, kind and name of what it manages.
+    /// Group, kind and name of each resource.
     pub resources: Vec<(&'static str, &'static str, &'static str)>,
     words: &'static str,
 }
@@ -62,31 +61,31 @@ fn says(words: &str, wanted: &str) -> bool {
 }
 
 impl Load {
-    /// Came only just before the bad hour.
+    /// Returns whether the workload was created just before the faults began.
     pub fn is_late(&self) -> bool {
         says(self.words, "late")
     }
 
-    /// Mounts cloud storage by containers beside its own.
+    /// Returns whether sidecar containers mount cloud storage for the workload.
     pub fn has_mounts(&self) -> bool {
         says(self.words, "rclone")
     }
 
-    /// The links that its blade has to have.
+    /// Returns the network speed that the workload's node must have.
     pub fn links(&self) -> Option<&'static str> {
         ["10g", "1g"]
             .into_iter()
             .find(|links| says(self.words, links))
     }
 
-    /// Is a kubelet's own pod: named after its blade.
+    /// Returns whether the workload consists of static pods, which are named after their node.
     pub fn is_static(&self) -> bool {
         says(self.words, "static")
     }
 }
 
 impl Store {
-    /// A share that no class made.
+    /// Returns a PVC for a share that no StorageClass provisioned.
     pub const fn of_share(namespace: &'static str, name: &'static str, size: &'static str) -> Self {
         Self {
             namespace,
@@ -99,14 +98,14 @@ impl Store {
         }
     }
 
-    /// Made only just before the bad hour.
+    /// Returns whether the PVC was created just before the faults began.
     pub fn is_late(&self) -> bool {
         says(self.words, "late")
     }
 }
 
 impl Managed {
-    /// Syncs by hand only.
+    /// Returns whether the application is synced only manually.
     pub fn is_manual(&self) -> bool {
         says(self.words, "manual")
     }
@@ -189,17 +188,17 @@ fn managed(row: &[&'static str]) -> Option<Managed> {
     })
 }
 
-/// All workloads.
+/// Returns all workloads.
 pub fn workloads() -> Vec<Load> {
     rows(WORKLOADS).filter_map(|row| load(&row)).collect()
 }
 
-/// All claims.
+/// Returns all PVCs.
 pub fn claims() -> Vec<Store> {
     rows(CLAIMS).filter_map(|row| store(&row)).collect()
 }
 
-/// All applications.
+/// Returns all applications.
 pub fn apps() -> Vec<Managed> {
     rows(APPS).filter_map(|row| managed(&row)).collect()
 }

@@ -1,4 +1,4 @@
-//! Argo CD in the simulation: applications follow the health of what they manage.
+//! Simulated Argo CD applications. Their health follows that of their resources.
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -9,15 +9,15 @@ use crate::lab::{
     world::World,
 };
 
-/// So many minutes before the lab began.
+/// Returns the timestamp that is `minutes` before the lab started.
 fn before(began: Timestamp, minutes: i64) -> String {
     stamp(began - SignedDuration::from_mins(minutes))
 }
 
-/// Minutes from the last sync that was as it should be to the lab's beginning: twelve days.
+/// Minutes between the last successful sync and the start of the lab: twelve days.
 const SYNCED: i64 = 12 * 24 * 60;
 
-/// An application for a list of workloads.
+/// Builds an Application for a list of resources.
 pub fn application(
     began: Timestamp,
     name: &str,
@@ -32,7 +32,7 @@ pub fn application(
     json!({"kind": "Application", "metadata": {"namespace": "openshift-gitops", "name": name, "annotations": {}}, "spec": {"project": "default", "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path, "targetRevision": "main"}, "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace}, "syncPolicy": {"automated": {"prune": true, "selfHeal": true}, "syncOptions": ["CreateNamespace=true"]}}, "status": {"resources": managed, "sync": {"status": "Synced", "revision": REVISION}, "health": {"status": "Healthy"}, "summary": {}, "controllerNamespace": "openshift-gitops", "history": [{"id": 6, "revision": OLDER, "deployedAt": before(began, SYNCED + 9000), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}, {"id": 7, "revision": REVISION, "deployedAt": before(began, SYNCED), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}]}})
 }
 
-/// The health of an application, from its resources.
+/// Computes the health of an application from its resources.
 pub fn health(world: &World, resources: &[Value]) -> &'static str {
     let mut worst = "Healthy";
     for resource in resources {
@@ -55,17 +55,17 @@ pub fn health(world: &World, resources: &[Value]) -> &'static str {
     worst
 }
 
-/// The operation that an application has behind it at the start.
+/// Returns the last operation that an application has at startup.
 pub fn past_operation(began: Timestamp) -> Value {
     json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, SYNCED + 1), "finishedAt": before(began, SYNCED), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION}}, "syncResult": {"revision": REVISION, "resources": []}})
 }
 
-/// Kind of definitions, of which the lab has none as objects.
+/// The kind name of CRDs. The lab stores no CRD objects.
 pub const CRD: &str = "CustomResourceDefinition";
-/// The one that is too long for an annotation.
+/// The CRD that is too long for an annotation.
 const TOO_LONG: &str = "clustersecretstores.external-secrets.io";
 
-/// What Git has of it: a schema with a branch for each provider of secrets.
+/// Returns that CRD's manifest in Git: a schema with a branch for each secret provider.
 pub fn too_long_manifest() -> Value {
     let provider = json!({"type": "object", "description": "Configures this store to sync secrets using this provider. Credentials are taken from the referenced Secret, whose namespace is ignored where the store is not one of the cluster.", "properties": {"url": {"type": "string", "description": "Address of the server"}, "auth": {"type": "object", "properties": {"secretRef": {"type": "object", "properties": {"name": {"type": "string"}, "key": {"type": "string"}, "namespace": {"type": "string"}}}}}}});
     let providers: serde_json::Map<String, Value> = (1..=600)
@@ -74,7 +74,7 @@ pub fn too_long_manifest() -> Value {
     json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": CRD, "metadata": {"name": TOO_LONG}, "spec": {"group": "external-secrets.io", "names": {"kind": "ClusterSecretStore", "plural": "clustersecretstores"}, "scope": "Cluster", "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": {"type": "object", "properties": {"provider": {"type": "object", "properties": providers}}}}}}}]}})
 }
 
-/// Status of an application whose CRD is too long for an annotation.
+/// Returns the status of an application whose CRD is too long for an annotation.
 pub fn too_long(began: Timestamp, app: &Value) -> Value {
     let why = format!(
         "{CRD}.apiextensions.k8s.io \"{TOO_LONG}\" is invalid: metadata.annotations: Too long: may not be more than 262144 bytes"
@@ -92,7 +92,7 @@ pub fn too_long(began: Timestamp, app: &Value) -> Value {
     json!({"resources": resources, "health": {"status": "Healthy"}, "sync": {"status": "OutOfSync", "revision": REVISION}, "conditions": [{"type": "SyncError", "message": format!("Failed last sync attempt to [{REVISION}]: {message}"), "lastTransitionTime": app["status"]["health"]["lastTransitionTime"]}], "operationState": {"phase": "Failed", "message": message, "startedAt": before(began, 188), "finishedAt": before(began, 180), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION}, "retry": {"limit": 5}}, "retryCount": 5, "syncResult": {"revision": REVISION, "resources": [failed]}}})
 }
 
-/// Status of an application that an autoscaler fights with.
+/// Returns the status of an application whose self-heal conflicts with an autoscaler.
 pub fn fight(began: Timestamp, app: &Value) -> Value {
     let resources: Vec<Value> = app["status"]["resources"]
         .as_array()

@@ -1,4 +1,4 @@
-//! The controllers of the simulation: pods come, are replaced and go.
+//! The simulated workload controllers, which create, replace and delete pods.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -11,10 +11,10 @@ use crate::lab::{
     world::{World, template_hash},
 };
 
-/// Seconds after which a rollout that does not get on has failed.
+/// Seconds after which a rollout that makes no progress has failed.
 const DEADLINE: i64 = 600;
 
-/// One step of the world.
+/// Runs one step of the simulation.
 pub fn tick(world: &World, at: Timestamp) {
     schedule::pods(world, at);
     kubelet::tick(world, at);
@@ -26,13 +26,13 @@ pub fn tick(world: &World, at: Timestamp) {
             reconcile(world, kind, &one, at);
         }
     }
-    // after what the workloads' state is: a provisioner that crashes makes no volume any more
+    // Run after the workloads are updated, because a crashing provisioner creates no volumes.
     provision::claims(world, at);
     provision::volumes(world);
     argocd::controller::tick(world, at);
 }
 
-/// Makes and removes pods, so that there are as many as wanted; writes the status.
+/// Creates and deletes pods to reach the desired count, then writes the status.
 fn reconcile(world: &World, kind: &str, workload: &Value, at: Timestamp) {
     let namespace = text(workload, "/metadata/namespace");
     let wanted = if kind == "DaemonSet" {
@@ -74,7 +74,7 @@ fn reconcile(world: &World, kind: &str, workload: &Value, at: Timestamp) {
     write_status(world, kind, workload, &owner, &count, at);
 }
 
-/// Writes how many pods there are into a workload's status, and into its replica set's.
+/// Writes the pod counts to the status of a workload and of its ReplicaSet.
 fn write_status(
     world: &World,
     kind: &str,
@@ -121,14 +121,14 @@ fn write_status(
     }
 }
 
-/// Pods of a workload.
+/// The pod counts of a workload.
 struct Count {
     wanted: usize,
     there: usize,
     ready: usize,
 }
 
-/// The conditions of a deployment: whether it is available, and how its rollout gets on.
+/// Returns the `Available` and `Progressing` conditions of a Deployment.
 fn rollout(before: &Value, set: &Value, count: &Count, at: Timestamp) -> Value {
     let name = text(set, "/metadata/name");
     let before = |kind: &str| {
@@ -185,7 +185,7 @@ fn rollout(before: &Value, set: &Value, count: &Count, at: Timestamp) -> Value {
     ])
 }
 
-/// The replica set of a deployment's present template; older ones go down to nothing.
+/// Returns the ReplicaSet for a Deployment's current template and scales older ones to zero.
 fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) -> Value {
     let (namespace, name) = (
         text(deployment, "/metadata/namespace"),
@@ -204,7 +204,7 @@ fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) 
     retire(world, &others, at);
     let revision = others.iter().map(revision_of).max().unwrap_or(0) + 1;
     if let Some(found) = mine.into_iter().next() {
-        // gone back to: it is the newest from now on
+        // After a rollback, this ReplicaSet becomes the newest revision.
         if revision_of(&found) < revision {
             number(world, "ReplicaSet", namespace, &own, revision);
             number(world, "Deployment", namespace, name, revision);
@@ -232,7 +232,7 @@ fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) 
         .unwrap_or_default()
 }
 
-/// Where a deployment and its replica sets keep the number of the revision.
+/// The annotation that holds the revision of a Deployment and its ReplicaSets.
 const REVISION: &str = "deployment.kubernetes.io/revision";
 
 fn revision_of(set: &Value) -> i64 {
@@ -240,14 +240,14 @@ fn revision_of(set: &Value) -> i64 {
     held.and_then(|held| held.parse().ok()).unwrap_or(0)
 }
 
-/// Writes the number of a revision at an object.
+/// Sets an object's revision annotation.
 fn number(world: &World, kind: &str, namespace: &str, name: &str, revision: i64) {
     world.edit(kind, namespace, name, |held| {
         held["metadata"]["annotations"][REVISION] = json!(revision.to_string());
     });
 }
 
-/// Older replica sets of a deployment go down to nothing.
+/// Scales a Deployment's older ReplicaSets to zero.
 fn retire(world: &World, others: &[Value], at: Timestamp) {
     for old in others.iter().filter(|old| old["spec"]["replicas"] != 0) {
         let (namespace, old_name) = (
@@ -270,7 +270,7 @@ fn retire(world: &World, others: &[Value], at: Timestamp) {
     }
 }
 
-/// Whether the pods of a set are named after their nodes, as a kubelet's own are.
+/// Returns whether the pods of a DaemonSet are named after their nodes, like static pods.
 fn is_static(set: &Value) -> bool {
     workloads::workloads().iter().any(|load| {
         load.is_static()
@@ -280,7 +280,7 @@ fn is_static(set: &Value) -> bool {
 }
 
 fn new_pod(world: &World, kind: &str, workload: &Value, owner: &Value, nth: usize, at: Timestamp) {
-    // a replica set's template has its hash among the labels
+    // A ReplicaSet's template includes its hash as a label.
     let template = &owner["spec"]["template"];
     let owner_name = text(owner, "/metadata/name");
     let api = if kind == "Deployment" {
@@ -317,7 +317,7 @@ fn new_pod(world: &World, kind: &str, workload: &Value, owner: &Value, nth: usiz
     );
 }
 
-/// The security context constraint under which OpenShift lets a pod in.
+/// Returns the SCC under which OpenShift admits a pod.
 fn constraint(spec: &Value) -> &'static str {
     let containers = spec["containers"].as_array().into_iter().flatten();
     let mut contexts = containers.map(|one| &one["securityContext"]);

@@ -1,15 +1,15 @@
-//! The garbage collector of the simulation: what an object made goes with it.
+//! The simulated garbage collector, which deletes dependents along with their owner.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use crate::lab::{kube::kinds::of_kind, objects::stamp, world::World};
 
-/// Kinds whose objects are made by others.
+/// Kinds that can have an owner.
 const MADE: [&str; 4] = ["ReplicaSet", "Job", "VirtualMachineInstance", "Pod"];
 
-/// Takes an object away with what it made. A pod is given time to end, and what has finalizers waits for
-/// them; the rest of the simulation does that.
+/// Deletes an object and its dependents. A pod or an object with finalizers is only marked for
+/// deletion, and the rest of the simulation completes it.
 pub fn remove(world: &World, kind: &str, namespace: &str, name: &str, now: Timestamp) {
     let (Some(served), Some(object)) = (of_kind(kind), world.find(kind, namespace, name)) else {
         return;

@@ -1,4 +1,4 @@
-//! The job controller of the simulation: a job has one pod, which runs for a moment and ends well.
+//! The simulated Job controller. A Job has one pod, which runs briefly and succeeds.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use crate::lab::{
 /// Seconds that a job's pod runs.
 const RUNS: i64 = 3;
 
-/// One step of all jobs that are not over.
+/// Runs one step for each unfinished Job.
 pub fn tick(world: &World, at: Timestamp) {
     let is_open = |job: &Value| {
         let conditions = job["status"]["conditions"].as_array();
@@ -57,7 +57,7 @@ fn new_pod(job: &Value) -> Value {
     json!({"kind": "Pod", "metadata": {"namespace": meta["namespace"], "generateName": format!("{}-", text(job, "/metadata/name")), "labels": labels, "ownerReferences": [owner]}, "spec": template["spec"], "status": {"phase": "Pending", "qosClass": "BestEffort"}})
 }
 
-/// Status of a job that has ended well.
+/// Returns the status of a Job that has succeeded.
 pub fn done(began: &str, ended: &str) -> Value {
     let conditions = ["SuccessCriteriaMet", "Complete"].map(|kind| json!({"type": kind, "status": "True", "lastTransitionTime": ended, "lastProbeTime": ended, "reason": "CompletionsReached", "message": "Reached expected number of succeeded pods"}));
     json!({"startTime": began, "completionTime": ended, "succeeded": 1, "ready": 0, "conditions": conditions})

@@ -1,4 +1,4 @@
-//! The kubelets of the simulation: they start containers, let them crash and end them.
+//! The simulated kubelets, which start, crash and stop containers.
 
 use jiff::{Span, Timestamp};
 use serde_json::{Value, json};
@@ -9,16 +9,16 @@ use crate::lab::{
     world::World,
 };
 
-/// Seconds between two crashes of a container: twice as long each time, up to the second.
+/// The initial and maximum restart back-off in seconds. It doubles after each crash.
 const BACK_OFF: [i64; 2] = [10, 300];
-/// Seconds a pod takes to go.
+/// Seconds that a pod takes to terminate.
 const GOING: i64 = 2;
-/// Seconds that a container which fails lasts.
+/// Seconds that a failing container runs before it exits.
 const LASTS: i64 = 4;
 /// Seconds after which a kubelet renews its lease.
 const RENEW: i64 = 10;
 
-/// One step of all kubelets.
+/// Runs one step of all kubelets.
 pub fn tick(world: &World, at: Timestamp) {
     for pod in world.some("Pod", has_work) {
         kubelet(world, &pod, at);
@@ -47,7 +47,7 @@ pub fn is_ready(pod: &Value) -> bool {
         .any(|one| one["type"] == "Ready" && one["status"] == "True")
 }
 
-/// The fault that a pod's controller suffers from.
+/// Returns the fault that affects a pod's controller.
 fn fault_of(world: &World, pod: &Value) -> Option<String> {
     let namespace = text(pod, "/metadata/namespace");
     let owner = |object: &Value| {
@@ -55,19 +55,20 @@ fn fault_of(world: &World, pod: &Value) -> Option<String> {
         world.find(text(owner, "/kind"), namespace, text(owner, "/name"))
     };
     let controller = owner(pod)?;
-    // a replica set's faults are its deployment's
+    // A ReplicaSet has the fault of its Deployment.
     world.fault(&owner(&controller).unwrap_or(controller))
 }
 
-/// Whether the kubelet may have to do something for a pod: one without a controller that is ready has
-/// no fault to suffer from.
+/// Returns whether the kubelet may have work to do for a pod. A ready pod without a controller
+/// cannot be affected by a fault.
 fn has_work(pod: &Value) -> bool {
     !pod["metadata"]["deletionTimestamp"].is_null()
         || !pod["metadata"]["ownerReferences"].is_null()
         || !is_ready(pod)
 }
 
-/// The kubelet: takes up pods, starts containers, lets them crash, ends those that are deleted.
+/// Runs one kubelet step for a pod: starts or crashes its containers, or removes it if it was
+/// deleted.
 fn kubelet(world: &World, pod: &Value, at: Timestamp) {
     let (namespace, name) = (
         text(pod, "/metadata/namespace"),
@@ -109,7 +110,7 @@ fn conditions(ready: bool, at: &str) -> Value {
     json!([{"type": "PodScheduled", "status": "True", "lastTransitionTime": at}, {"type": "Initialized", "status": "True", "lastTransitionTime": at}, {"type": "ContainersReady", "status": word, "lastTransitionTime": at}, ready_condition])
 }
 
-/// An address of the pod network that depends on the name alone.
+/// Returns a pod IP that depends only on the name.
 fn address(name: &str) -> String {
     let own = crate::lab::world::digest(name);
     format!("10.128.{}.{}", own % 4, 10 + own / 4 % 240)
@@ -161,7 +162,7 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
     }
 }
 
-/// The statuses of a pod's containers while the first one fails: the others run.
+/// Returns a pod's container statuses when the first container fails and the others run.
 fn beside(pod: &Value, failing: Value, since: &str) -> Value {
     let others = pod["spec"]["containers"]
         .as_array()
@@ -184,7 +185,7 @@ fn fail(world: &World, pod: &Value, crash: &Crash, at: Timestamp) {
     }
 }
 
-/// The container has started and ends, if its back-off is over.
+/// Restarts the container and lets it exit again once its back-off has elapsed.
 fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: Timestamp) {
     let (namespace, name) = (
         text(pod, "/metadata/namespace"),
@@ -214,7 +215,7 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
         "back-off 5m0s restarting failed container={container} pod={name}_{namespace}({uid})"
     );
     let failing = json!({"name": container, "image": image, "imageID": image, "ready": false, "started": false, "restartCount": restarts + 1, "state": {"waiting": {"reason": "CrashLoopBackOff", "message": message}}, "lastState": {"terminated": {"exitCode": code, "reason": reason, "startedAt": began, "finishedAt": ended}}});
-    // not ready since the first time, whatever came after
+    // Keep the time at which the pod first became unready.
     let unready = if is_ready(pod) || pod["status"]["conditions"].is_null() {
         conditions(false, &ended)
     } else {
@@ -237,7 +238,7 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
     );
 }
 
-/// The container does not start at all.
+/// Keeps the container in the waiting state.
 fn wait(world: &World, pod: &Value, (reason, message, said): (&str, &str, &str), at: Timestamp) {
     let (container, image) = first_container(pod);
     if text(pod, "/status/containerStatuses/0/state/waiting/reason") == reason {

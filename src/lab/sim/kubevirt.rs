@@ -1,4 +1,4 @@
-//! KubeVirt: its subresource API, and what its controllers make of it in the simulation.
+//! Simulated KubeVirt: its subresource API and its controllers.
 
 use axum::{
     body::{Body, Bytes},
@@ -23,10 +23,10 @@ use crate::lab::{
 const VM: &str = "VirtualMachine";
 const VMI: &str = "VirtualMachineInstance";
 
-/// Group of the subresources.
+/// The API group of the subresources.
 pub const GROUP: &str = "subresources.kubevirt.io";
 
-/// What the group lists: resource, kind's word.
+/// The group's resources, each with its kind.
 pub const SUBRESOURCES: [(&str, &str); 5] = [
     ("virtualmachines/start", VM),
     ("virtualmachines/stop", VM),
@@ -35,7 +35,7 @@ pub const SUBRESOURCES: [(&str, &str); 5] = [
     ("virtualmachineinstances/unpause", VMI),
 ];
 
-/// A failure about a machine: KubeVirt names the singular where the API server has the plural.
+/// Returns an error about a VM. KubeVirt uses the singular where the API server uses the plural.
 fn failure(code: u16, reason: &str, name: &str, message: &str) -> Response {
     response::failure(code, reason, message, json!({"name": name}))
 }
@@ -46,7 +46,7 @@ fn refuse(kind: &Served, name: &str, why: &str) -> Response {
     failure(409, "Conflict", name, &message)
 }
 
-/// Answers a request to the group: `namespaces/NS/PLURAL/NAME/VERB`.
+/// Handles a request to the group: `namespaces/NS/PLURAL/NAME/VERB`.
 pub fn handle(lab: &Lab, role: Role, method: &Method, path: &[&str], body: &Bytes) -> Response {
     let ["namespaces", namespace, plural, name, verb] = path else {
         return response::no_path();
@@ -98,7 +98,7 @@ fn is_paused(instance: &Value) -> bool {
         .any(|one| one["type"] == "Paused" && one["status"] == "True")
 }
 
-/// Why something cannot be done to a machine as it is.
+/// Returns the reason why the verb is not allowed in the VM's current state, if any.
 fn objection(verb: &str, object: &Value, instance: Option<&Value>) -> Option<&'static str> {
     let halted = object["spec"]["runStrategy"] == "Halted";
     let running = instance.is_some_and(|one| one["status"]["phase"] == "Running");
@@ -139,7 +139,7 @@ fn act(world: &World, verb: &str, namespace: &str, name: &str) {
     }
 }
 
-/// One step of KubeVirt's controllers.
+/// Runs one step of KubeVirt's controllers.
 pub fn tick(world: &World, at: Timestamp) {
     for vm in world.all(VM) {
         machine(world, &vm, at);
@@ -166,7 +166,7 @@ fn machine(world: &World, vm: &Value, at: Timestamp) {
             }
             "Starting"
         }
-        // somebody took its pod away: the machine ends with it, and another one is made
+        // The launcher pod was deleted, so the VMI ends and a new one is created.
         (true, Some(_)) if !pods.iter().any(launcher::lives) => {
             end(world, namespace, name, at);
             "Stopped"
@@ -190,7 +190,7 @@ fn machine(world: &World, vm: &Value, at: Timestamp) {
     });
 }
 
-/// An instance ends, its pods with it.
+/// Deletes a VMI and stops its pods.
 fn end(world: &World, namespace: &str, name: &str, at: Timestamp) {
     if let Some(kind) = of_kind(VMI) {
         world.remove(kind, namespace, name);
@@ -204,7 +204,7 @@ fn new_instance(vm: &Value) -> Value {
     json!({"kind": VMI, "metadata": {"namespace": meta["namespace"], "name": meta["name"], "ownerReferences": [owner]}, "spec": vm["spec"]["template"]["spec"], "status": {"phase": "Scheduling", "conditions": [{"type": "Ready", "status": "False", "reason": "GuestNotRunning", "message": "Guest VM is not reported as running"}]}})
 }
 
-/// The guest runs once its launcher does.
+/// Marks the VMI as running once its launcher pod runs.
 fn boot(world: &World, vm: &Value, pods: &[Value], at: Timestamp) {
     let (namespace, name) = (text(vm, "/metadata/namespace"), text(vm, "/metadata/name"));
     let runs = |pod: &&Value| launcher::lives(pod) && pod["status"]["phase"] == "Running";
@@ -221,7 +221,7 @@ fn boot(world: &World, vm: &Value, pods: &[Value], at: Timestamp) {
     world.edit(VMI, namespace, name, |vmi| vmi["status"] = status);
 }
 
-/// The first claim of a machine that only one node can write to.
+/// Returns the VM's first PVC that is not `ReadWriteMany`.
 fn unshared(world: &World, vm: &Value) -> Option<String> {
     let namespace = text(vm, "/metadata/namespace");
     let volumes = vm["spec"]["template"]["spec"]["volumes"].as_array()?;

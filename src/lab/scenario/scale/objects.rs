@@ -1,20 +1,21 @@
-//! The objects of one application of a big cluster, as large as they are in life: with probes,
-//! environment, token volumes, the network's annotations and the conditions of today's kubelets.
+//! The objects of one application in a large cluster. They have realistic sizes, with probes,
+//! environment variables, token volumes, network annotations and the conditions of current
+//! kubelets.
 
 use serde_json::{Value, json};
 
 use crate::lab::world::{letters, uid};
 
-/// Pods of one application.
+/// Number of pods in each application.
 pub const REPLICAS: usize = 6;
-/// Every so many applications one keeps its data on a claim.
+/// One in this many applications stores its data on a PVC.
 const CLAIM_EVERY: usize = 12;
-/// Numbers of identities that the world does not give out itself.
+/// The start of a range of UID numbers that the world does not assign itself.
 const OWN_UIDS: u64 = 1 << 40;
 
 /// One application.
 pub struct App {
-    /// Its number.
+    /// The application's index.
     pub nth: usize,
     /// Namespace.
     pub namespace: String,
@@ -24,7 +25,7 @@ pub struct App {
 }
 
 impl App {
-    /// The application of this number.
+    /// Creates the application with the given index.
     pub fn new(nth: usize, namespaces: usize, time: &str) -> Self {
         Self {
             nth,
@@ -60,7 +61,7 @@ impl App {
         self.nth.is_multiple_of(CLAIM_EVERY)
     }
 
-    /// Everything but its pods: workload, service, claim and volume.
+    /// Returns the objects other than pods: Deployment, ReplicaSet, Service, and any PVC and PV.
     pub fn surroundings(&self, pods: usize) -> Vec<Value> {
         let meta = |what: u64, name: &str| json!({"namespace": self.namespace, "name": name, "uid": self.identity(what), "labels": self.labels(), "generation": 1});
         let template = json!({"metadata": {"labels": self.pod_labels(), "annotations": {"checksum/config": format!("{:064x}", self.nth * 7919)}}, "spec": self.template()});
@@ -126,7 +127,7 @@ impl App {
         })
     }
 
-    /// What the owner wrote.
+    /// Returns the pod spec as the user wrote it.
     fn template(&self) -> Value {
         let data = if self.has_claim() {
             json!({"name": "data", "persistentVolumeClaim": {"claimName": format!("{}-data", self.name)}})
@@ -142,7 +143,7 @@ impl App {
         })
     }
 
-    /// Its pod of this number among all pods, on a node.
+    /// Builds a pod on a node. `number` is its index among all pods of the cluster.
     pub fn pod(&self, number: usize, node: &str, ready: bool) -> Value {
         let name = format!("{}-{}-{}", self.name, self.hash(), letters(number as u64));
         let address = format!(
@@ -210,7 +211,7 @@ impl App {
         })
     }
 
-    /// Its endpoints.
+    /// Builds the application's EndpointSlice.
     pub fn endpoints(&self, pods: &[Value]) -> Value {
         let endpoints: Vec<Value> = pods
             .iter()
