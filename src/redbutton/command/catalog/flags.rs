@@ -3,11 +3,11 @@
 /// A flag and the word after it.
 #[derive(Clone, Copy, Debug)]
 pub struct Flag<'w> {
-    /// As it is typed: `--force`, `-fdx`, `--dry-run=client`.
+    /// The flag as typed: `--force`, `-fdx`, `--dry-run=client`.
     pub text: &'w str,
     /// The next word.
     pub next: Option<&'w str>,
-    /// The next word is its value.
+    /// Whether the next word is the flag's value.
     pub takes: bool,
 }
 
@@ -18,7 +18,7 @@ impl<'w> Flag<'w> {
         self.text.split('=').next().unwrap_or(self.text)
     }
 
-    /// Its value, joined by `=` or in the next word.
+    /// Returns the flag's value, from after `=` or from the next word.
     #[must_use]
     pub fn value(&self) -> Option<&'w str> {
         match self.text.split_once('=') {
@@ -27,7 +27,7 @@ impl<'w> Flag<'w> {
         }
     }
 
-    /// The letters of short flags, joined or not.
+    /// Returns the letters of a short flag or of a bundle such as `-fdx`.
     #[must_use]
     pub fn letters(&self) -> Option<&'w str> {
         self.text
@@ -35,13 +35,13 @@ impl<'w> Flag<'w> {
             .filter(|rest| !rest.starts_with('-'))
     }
 
-    /// Whether it may be the wanted flag (`--force`, `-o delete`). Used for dangerous flags, so a
+    /// Whether this may be the wanted flag (`--force`, `-o delete`). Used for dangerous flags, so a
     /// letter counts anywhere in a bundle.
     #[must_use]
     pub fn may_be(&self, wanted: &str, bundles: bool) -> bool {
         let (name, value) = split_entry(wanted);
         match value {
-            // `-odelete` as well
+            // also matches `-odelete`
             Some(value) => {
                 let joined = self.letters().zip(letter(name));
                 (self.name() == name && self.value() == Some(value))
@@ -58,7 +58,7 @@ impl<'w> Flag<'w> {
         }
     }
 
-    /// Whether it is certainly the wanted flag. Used for read-only flags, so a letter does not
+    /// Whether this is certainly the wanted flag. Used for read-only flags, so a letter does not
     /// count if it may be the value of an earlier one.
     #[must_use]
     pub fn is_certainly(&self, wanted: &str, bundles: bool, takes: impl Fn(&str) -> bool) -> bool {

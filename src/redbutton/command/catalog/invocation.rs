@@ -3,21 +3,21 @@
 use super::{catalog, flags::Flag, tool::Tool};
 use crate::redbutton::{Tier, command::Word};
 
-/// One call of a known tool.
+/// A parsed invocation of a known tool.
 pub(in crate::redbutton::command) struct Call<'w> {
     /// The tool's name.
     pub name: &'w str,
-    /// Its catalog entry.
+    /// The tool's catalog entry.
     pub tool: &'static Tool,
-    /// The verb: the longest one that is known, else the first word.
+    /// The longest known verb, or else the first positional argument.
     pub verb: String,
-    /// The tier of the verb, where it is known.
+    /// The tier of the verb, if the catalog lists it.
     known: Option<Tier>,
     /// Positional arguments.
     pub words: Vec<&'w str>,
     /// Flags.
     pub flags: Vec<Flag<'w>>,
-    /// The verb is only known at run time.
+    /// Whether the verb is only known at run time.
     pub hidden: bool,
 }
 
@@ -56,7 +56,8 @@ impl<'w> Call<'w> {
         self.hidden || nothing
     }
 
-    /// Whether only flags that take a value, and at most `most` words, follow the verb.
+    /// Whether the verb is followed only by flags that take a value and by at most `max_args`
+    /// positional arguments.
     pub(super) fn stands_alone(&self, most: usize) -> bool {
         self.words.len() <= self.verb.split(' ').count() + most
             && self
@@ -65,7 +66,7 @@ impl<'w> Call<'w> {
                 .all(|flag| self.tool.takes_value(self.name, &self.verb, flag.name()))
     }
 
-    /// Whether the verb is read-only with these few arguments.
+    /// Whether the call has a form that the catalog lists as read-only under `alone`.
     fn is_read_only_form(&self) -> bool {
         let mut alone = self.tool.alone.iter();
         alone.any(|entry| match entry.strip_suffix(":1") {
@@ -74,7 +75,7 @@ impl<'w> Call<'w> {
         })
     }
 
-    /// The dry-run flag, if any. The last one counts: `--dry-run --dry-run=false`.
+    /// Returns the dry-run flag, if any. The last one wins, as in `--dry-run --dry-run=false`.
     pub(in crate::redbutton::command) fn dry(&self) -> Option<&'w str> {
         // an unknown verb may give the flag another meaning
         let known = self.known.is_some()
@@ -93,7 +94,7 @@ impl<'w> Call<'w> {
         })
     }
 
-    /// The tier of verb and flags together, and what decided it.
+    /// Returns the tier of the verb and flags together, and the text that determined it.
     pub(in crate::redbutton::command) fn tier(&self) -> (Tier, String) {
         if let Some(flag) = self.dry() {
             return (Tier::Observe, flag.to_owned());
@@ -140,7 +141,7 @@ impl<'w> Call<'w> {
         self.flags.iter().any(|flag| wanted.contains(&flag.text))
     }
 
-    /// Whether it asks for help: `help VERB`, `--help`, or `-h` if the tool accepts that.
+    /// Whether the call asks for help: `help VERB`, `--help`, or `-h` if the tool accepts that.
     pub(in crate::redbutton::command) fn shows_help(&self) -> bool {
         let verbs = self.tool.default.is_none();
         let help = |flag: &Flag| {
@@ -153,7 +154,7 @@ impl<'w> Call<'w> {
         version || has_help_verb || (last && (verbs || only))
     }
 
-    /// The flag with which a read-only call writes its output to a file.
+    /// Returns the flag that makes a read-only call write its output to a file.
     pub(in crate::redbutton::command) fn written(&self) -> Option<&'w str> {
         let writes = &catalog().words.writes;
         let nowhere = |value: &str| matches!(value, "-" | "/dev/null" | "/dev/stdout");
