@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use crate::lab::{argocd::git::with_git, world::World};
 
-/// The way in which a container fails.
+/// The failure mode of a container.
 #[derive(Debug)]
 pub enum Crash {
     /// The container starts and exits.
@@ -40,7 +40,7 @@ pub struct Fault {
     pub namespace: &'static str,
     /// The name of the affected object.
     pub object: &'static str,
-    /// The way its containers fail, if the object is a workload.
+    /// The failure mode of its containers, if the object is a workload.
     pub crash: Option<Crash>,
 }
 
@@ -175,7 +175,7 @@ pub const FAULTS: &[Fault] = &[
     ),
 ];
 
-/// Returns the way in which a fault makes containers fail.
+/// Returns the container failure mode that a fault causes.
 #[must_use]
 pub fn crash_of(name: &str) -> Option<&'static Crash> {
     FAULTS
