@@ -32,7 +32,7 @@ fn compound_verb(text: &str) -> Option<&str> {
     }
 }
 
-/// The first destructive verb among words.
+/// Returns the first destructive verb among `words`.
 pub(in crate::redbutton::command) fn word(words: &[Word]) -> Option<String> {
     words
         .iter()
@@ -40,7 +40,7 @@ pub(in crate::redbutton::command) fn word(words: &[Word]) -> Option<String> {
         .find(|text| destroys(text))
 }
 
-/// `rm$IFS-rf`, `{rm,-rf}`: the destructive verb among the pieces of a word.
+/// Returns a destructive verb that is part of a word, as in `rm$IFS-rf` or `{rm,-rf}`.
 pub(in crate::redbutton::command) fn piece(text: &str) -> Option<String> {
     text.to_lowercase()
         .split(|c: char| !c.is_alphanumeric())
@@ -48,7 +48,7 @@ pub(in crate::redbutton::command) fn piece(text: &str) -> Option<String> {
         .map(str::to_owned)
 }
 
-/// A long flag that is a destructive verb, or force.
+/// Returns the first flag that is `--force` or is named after a destructive verb.
 pub(in crate::redbutton::command) fn flag(arguments: &[Word]) -> Option<String> {
     arguments
         .iter()
@@ -62,7 +62,7 @@ pub(in crate::redbutton::command) fn flag(arguments: &[Word]) -> Option<String> 
         .map(str::to_owned)
 }
 
-/// A program named after what it destroys: `remove-old-images.sh`.
+/// Returns the program name if it contains a destructive verb, as `remove-old-images.sh` does.
 pub(in crate::redbutton::command) fn name(name: &str) -> Option<String> {
     let destroys = name
         .split(['-', '_', '.'])

@@ -16,7 +16,7 @@ use tool::Tool;
 /// The catalog's files, concatenated and compressed by `build.rs`.
 const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/commands.toml.gz"));
 
-/// The text of the files.
+/// Returns the decompressed text of the catalog's files.
 fn text() -> std::io::Result<String> {
     let mut text = String::new();
     GzDecoder::new(PACKED).read_to_string(&mut text)?;
@@ -37,7 +37,7 @@ pub(super) fn catalog() -> &'static Catalog {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Catalog {
-    /// Verbs of any tool.
+    /// Verbs common to all tools.
     pub words: Words,
     /// Environment variables that affect what is run.
     pub env_vars: EnvVars,
@@ -55,7 +55,7 @@ pub(super) struct Catalog {
     pub interpreters: Interpreters,
     /// Commands that run another command.
     pub wrapper: Vec<Wrapper>,
-    /// Tools that mostly read.
+    /// Tools that are read-only unless given certain arguments.
     pub reading: Vec<Reading>,
     /// Tools with their verbs and flags.
     pub tool: Vec<Tool>,
@@ -95,11 +95,11 @@ pub(super) struct EnvVars {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct RemoteExec {
-    /// For running it in a pod, a container or a guest.
+    /// Flags of tools that run a command in a pod, a container or a guest.
     pub exec: Vec<String>,
-    /// For running it in a new container.
+    /// Flags of tools that run a command in a new container.
     pub run: Vec<String>,
-    /// For running it on another host.
+    /// Flags of tools that run a command on another host.
     pub ssh: Vec<String>,
     /// ssh options that run a local program.
     pub ssh_programs: Vec<String>,
@@ -169,7 +169,7 @@ pub(super) struct Python {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Interpreters {
-    /// Their names.
+    /// Names of the interpreters.
     pub names: Vec<String>,
     /// Database clients.
     pub clients: Vec<String>,
@@ -181,27 +181,28 @@ pub(super) struct Interpreters {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Wrapper {
-    /// Names.
+    /// Program names.
     pub names: Vec<String>,
     /// Flags that take the next word.
     pub values: Vec<String>,
-    /// Its positional arguments before the command: a duration, a host, a directory.
+    /// The number of positional arguments before the command, such as a duration, a host or a
+    /// directory.
     pub own: usize,
-    /// It also accepts a whole shell line as one argument.
+    /// Whether the wrapper also accepts a whole shell line as one argument.
     pub line: bool,
-    /// An unknown option's value may be mistaken for the command.
+    /// Whether an unknown option's value may be mistaken for the command.
     pub unsure: bool,
-    /// Harmless without a command.
+    /// Whether the wrapper is harmless without a command.
     pub idle: bool,
-    /// Flags with which it runs nothing.
+    /// Flags with which the wrapper runs nothing.
     pub read_only: Vec<String>,
 }
 
-/// A tool that mostly reads.
+/// A tool that is read-only unless given certain arguments.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Reading {
-    /// Names.
+    /// Program names.
     pub names: Vec<String>,
     /// Letters of short flags that write or run something.
     pub letters: String,
@@ -209,7 +210,8 @@ pub(super) struct Reading {
     pub long: Vec<String>,
     /// Flags that take the next word as their value.
     pub values: Vec<String>,
-    /// The most positional arguments with which it is still read-only; unlimited if absent.
+    /// The maximum number of positional arguments with which the tool is still read-only; unlimited
+    /// if absent.
     pub most: Option<usize>,
 }
 

@@ -7,29 +7,29 @@ use serde::Deserialize;
 use super::{catalog, flags::Flag};
 use crate::redbutton::Tier;
 
-/// One tool, or several that are used alike.
+/// One tool, or several with the same command-line syntax.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub struct Tool {
-    /// Names.
+    /// Program names.
     pub names: Vec<String>,
     /// The tier of a verb that is not listed; `None` if such a verb is unknown.
     pub default: Option<Tier>,
-    /// Short flags may be joined, as `-fd`.
+    /// Whether short flags may be combined, as in `-fd`.
     pub bundles: bool,
     /// Flags that take the next word as their value; `verb:-f` applies only to that verb.
     pub values: Vec<String>,
-    /// Tier where there is no verb at all.
+    /// The tier of a call without a verb.
     pub bare: Option<Tier>,
     /// Verbs that are read-only without arguments; with the suffix `:1`, also with one.
     pub alone: Vec<String>,
     /// Verbs that have no dry run.
     pub never_dry: Vec<String>,
-    /// Long flags may be abbreviated, as in `--delet`.
+    /// Whether long flags may be abbreviated, as in `--delet`.
     pub abbreviates: bool,
-    /// `-h` is help, as `--help` is.
+    /// Whether `-h` means `--help`.
     pub short_help: bool,
-    /// A description of its nudges, to follow their name; may be empty.
+    /// The reason shown after the verb for a call of tier `Nudge`; may be empty.
     pub nudges: String,
     observe: Vec<String>,
     nudge: Vec<String>,
@@ -47,14 +47,14 @@ static BY_NAME: LazyLock<BTreeMap<&str, &Tool>> = LazyLock::new(|| {
     catalog().tool.iter().flat_map(named).collect()
 });
 
-/// The tool of this name.
+/// Looks up a tool by name.
 #[must_use]
 pub fn tool(name: &str) -> Option<&'static Tool> {
     BY_NAME.get(name).copied()
 }
 
 impl Tool {
-    /// The verb that the first words make, and its tier: the longest known one.
+    /// Returns the longest known verb at the start of `words`, and its tier.
     #[must_use]
     pub fn verb(&self, words: &[&str]) -> Option<(String, Tier)> {
         let lists = [
@@ -178,7 +178,7 @@ mod tests {
             }
             for verb in &tool.alone {
                 let verb = &verb.trim_end_matches(":1").to_owned();
-                assert!(seen.contains(verb), "{}: {verb} is no verb", tool.names[0]);
+                assert!(seen.contains(verb), "{}: {verb} is not a listed verb", tool.names[0]);
             }
         }
     }

@@ -7,7 +7,7 @@ use crate::redbutton::command::{
     words::joined,
 };
 
-/// `find … -delete`, `-exec CMD ;`, `-fprint FILE`.
+/// Classifies `find` by its actions: `-delete`, `-exec CMD ;`, `-fprint FILE`.
 pub(in crate::redbutton::command) fn find(classifier: &mut Classifier, words: &[Word]) {
     let command = joined(words);
     let mark = classifier.mark();

@@ -30,7 +30,7 @@ pub(in crate::redbutton::command) fn programs(classifier: &mut Classifier, words
     }
 }
 
-/// `git -c KEY=VALUE`: a key may name a program that is run.
+/// Checks `git -c KEY=VALUE`, where the key may name a program that is run.
 fn configured(arguments: &[Word], command: &str) -> Option<Part> {
     const PLAIN: [&str; 12] = [
         "user.",
@@ -128,7 +128,8 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
     }
 }
 
-/// `git branch NAME`, but not `git branch --contains NAME`.
+/// Whether the call names a new ref or remote: `git branch NAME`, but not `git branch --contains
+/// NAME`.
 fn names_something(call: &Call) -> bool {
     const LISTS: [&str; 14] = [
         "-l",

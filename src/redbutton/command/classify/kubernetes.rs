@@ -56,7 +56,7 @@ impl Hazard {
                 "NoExecute",
             ),
             Self::ReclaimPolicy => (
-                "sets a reclaim policy that deletes the data, at once if the volume is Released",
+                "sets a reclaim policy that deletes the data, immediately if the PV is Released",
                 "Delete",
             ),
         };
@@ -69,7 +69,7 @@ pub(super) fn is_client(name: &str) -> bool {
     tool::tool(name).is_some_and(|tool| tool.names.iter().any(|name| name == "kubectl"))
 }
 
-/// Corrects the catalog's verdict on a call that is no dry run.
+/// Corrects the catalog's verdict on a call that is not a dry run.
 pub(super) fn adjust(call: &Call, found: Part) -> Part {
     let command = &found.command;
     if let Some(hazard) = hazard(call).filter(|_| !is_set(call, "--local")) {
@@ -247,7 +247,7 @@ fn removes_key(call: &Call) -> bool {
     words.any(|word| word.ends_with('-') && word.len() > 1)
 }
 
-/// Whether a patch removes finalizers, so that what they protect is deleted at once.
+/// Whether a patch removes finalizers, so that what they protect is deleted immediately.
 fn removes_finalizers(command: &str) -> bool {
     let text: String = command
         .chars()

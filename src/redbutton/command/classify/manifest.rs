@@ -37,7 +37,7 @@ fn documents(text: &str) -> Vec<Value> {
     if let Ok(json) = serde_json::from_str(text) {
         return vec![json];
     }
-    // JSON whose quotes a shell has removed, as on its way through `ssh`
+    // JSON whose quotes a shell has removed, for example when passed through `ssh`
     let is_unquoted = text.starts_with(['{', '[']) && !text.contains(['"', '\'']);
     let text = text.replace(':', if is_unquoted { ": " } else { ":" });
     let stream = serde_yaml::Deserializer::from_str(&text);

@@ -93,7 +93,7 @@ impl<'r> Classifier<'r> {
         self.parts.push(part);
     }
 
-    /// How many parts were found so far.
+    /// Returns the number of verdicts so far, for use with [`Self::worst_since`].
     pub(super) const fn mark(&self) -> usize {
         self.parts.len()
     }
@@ -107,7 +107,7 @@ impl<'r> Classifier<'r> {
             .max()
     }
 
-    /// The last part that was found.
+    /// Returns the most recently added part.
     pub(super) fn last(&self) -> Option<&Part> {
         self.parts.last()
     }

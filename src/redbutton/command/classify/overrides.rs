@@ -39,7 +39,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
     }
 }
 
-/// `-c 'show …'` of a router's shell.
+/// Whether a flag is `-c 'show …'` for a router shell.
 fn shows(flag: &Flag) -> bool {
     flag.name() == "-c" && flag.value().is_some_and(|text| text.starts_with("show "))
 }

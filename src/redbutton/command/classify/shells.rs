@@ -75,7 +75,7 @@ pub(super) fn at(classifier: &mut Classifier, name: &str, arguments: &[Word], si
     classifier.report(asked(name, "runs something later", name));
 }
 
-/// `runuser -u NAME -- CMD`, or as `su`.
+/// Classifies `runuser -u NAME -- CMD`. Without `-u`, `runuser` behaves like `su`.
 pub(super) fn runuser(classifier: &mut Classifier, arguments: &[Word], simple: &Simple) {
     let named = texts(arguments).any(|text| text == "-u" || text.starts_with("--user"));
     if named {

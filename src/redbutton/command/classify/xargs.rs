@@ -10,7 +10,8 @@ use crate::redbutton::command::{
 /// A placeholder for unknown input. If it changes the verdict, the input can choose the verb.
 const PLACEHOLDER: &str = "delete";
 
-/// Classifies `command` with the arguments that xargs adds. `own` are the flags of xargs.
+/// Classifies `command` with the arguments that xargs adds. `xargs_flags` are the flags of xargs
+/// itself.
 pub(super) fn completed(
     classifier: &mut Classifier,
     own: &[Word],
