@@ -7,7 +7,8 @@ use crate::{
     redbutton::{Confirmed, Glass, Plan, Shut, Tier, exec::audit},
 };
 
-/// A command that may run. Only [`clear`] and a confirmed plan make one, and running it consumes it.
+/// A command that is cleared to run. Only [`clear`] and a confirmed plan create one, and running it
+/// consumes it.
 #[derive(Debug)]
 pub struct Cleared(AllowedBy);
 
@@ -25,7 +26,7 @@ enum AllowedBy {
 }
 
 impl From<Confirmed> for Cleared {
-    /// The command of a confirmed plan, which it consumes.
+    /// Consumes a confirmed plan and clears its command.
     fn from(confirmed: Confirmed) -> Self {
         Self(AllowedBy::Plan(Box::new(confirmed)))
     }
@@ -43,7 +44,7 @@ impl Cleared {
         }
     }
 
-    /// The context that it was allowed for.
+    /// The context for which the command was cleared.
     #[must_use]
     pub fn context(&self) -> &str {
         match &self.0 {
@@ -52,7 +53,7 @@ impl Cleared {
         }
     }
 
-    /// The plan that was confirmed for it, if it had one.
+    /// The plan that was confirmed for the command, if any.
     pub(crate) fn plan(&self) -> Option<&Plan> {
         match &self.0 {
             AllowedBy::Glass { .. } => None,
@@ -60,13 +61,13 @@ impl Cleared {
         }
     }
 
-    /// Whether it needs a shell.
+    /// Whether the command needs a shell.
     #[must_use]
     pub fn needs_shell(&self) -> bool {
         matches!(&self.0, AllowedBy::Glass { judgement, .. } if judgement.shell)
     }
 
-    /// Whether it may change something, and so is written to the journal.
+    /// Whether the command may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         match &self.0 {
@@ -75,7 +76,7 @@ impl Cleared {
         }
     }
 
-    /// Its risk.
+    /// The command's risk tier.
     pub(crate) fn tier(&self) -> Tier {
         match &self.0 {
             AllowedBy::Glass { judgement, .. } => judgement.tier,
@@ -91,7 +92,7 @@ impl Cleared {
         }
     }
 
-    /// The journal record that is written before it runs.
+    /// The journal record that is written before the command runs.
     #[must_use]
     pub fn intent(&self, who: &str, id: &str, at: Time) -> Record {
         match &self.0 {
@@ -112,7 +113,7 @@ impl Cleared {
     }
 }
 
-/// The word to type to confirm a command; empty if none is needed.
+/// Returns the text to type to confirm a command; empty if none is needed.
 #[must_use]
 pub fn typed_for(judgement: &Judgement) -> String {
     if unplanned::may_delete_unlisted_pvcs(judgement) {
@@ -130,7 +131,7 @@ pub fn typed_for(judgement: &Judgement) -> String {
 }
 
 /// Whether a command needs a confirmation. It does not if every part is approved and no shell
-/// interprets it. In the console, a change still needs the open glass.
+/// interprets it. In the console, a change still needs the glass to be broken.
 #[must_use]
 pub fn is_asked(judgement: &Judgement) -> bool {
     judgement.verdict != Verdict::Allowed || judgement.is_interpreted()
@@ -143,7 +144,7 @@ pub fn runs_freely(judgement: &Judgement) -> bool {
     judgement.verdict == Verdict::Allowed && !judgement.is_recorded()
 }
 
-/// Why the gate would refuse a command now.
+/// Returns the reason why the gate would refuse a command now, if any.
 #[must_use]
 pub fn objection(
     judgement: &Judgement,
@@ -162,11 +163,11 @@ pub fn objection(
     (typed != wanted).then_some(Shut::Typed(wanted))
 }
 
-/// Allows a command: at once if it is read-only, otherwise if the glass is open for the context and
-/// the confirmation word was typed.
+/// Clears a command to run: immediately if it is read-only, otherwise if the glass is open for the
+/// context and the confirmation text was typed.
 ///
 /// # Errors
-/// Why it is refused.
+/// Returns the reason if the gate refuses the command.
 pub fn clear(
     judgement: &Judgement,
     glass: &Glass,

@@ -1,4 +1,4 @@
-//! The pattern that would approve a command from now on.
+//! Suggests the pattern that would approve a command in the future.
 
 use super::{Verdict, catalog::tool, judge_line};
 use crate::journal::Registry;

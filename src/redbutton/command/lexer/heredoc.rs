@@ -4,13 +4,13 @@ use super::{Lexer, Line, Simple, lex};
 
 /// A here-document whose body follows at the next line.
 pub(super) struct HereDocument {
-    /// Which command reads it.
+    /// The index of the command that reads the here-document.
     pub(super) command: usize,
-    /// The word that ends it.
+    /// The delimiter that ends the body.
     end: String,
-    /// Its body is not expanded.
+    /// Whether the delimiter is quoted, so that the body is not expanded.
     literal: bool,
-    /// Leading tabs are stripped (`<<-`).
+    /// Whether leading tabs are stripped (`<<-`).
     tabs: bool,
 }
 
@@ -45,7 +45,7 @@ fn lex_quoted(body: &str) -> Line {
 }
 
 impl Lexer {
-    /// `<<WORD`: the word that ends the body; the body itself begins on the next line.
+    /// Parses `<<WORD`, where `WORD` is the delimiter. The body begins on the next line.
     pub(super) fn here_document(&mut self) {
         self.at += 2;
         let tabs = self.peek(0) == Some('-');
@@ -95,7 +95,7 @@ impl Lexer {
             }
             self.line.whole &= closed;
             if !document.literal {
-                // substitutions in it are run
+                // substitutions in the body are run
                 let inner = lex_quoted(&body);
                 self.line.whole &= inner.whole;
                 self.line.nested.extend(inner.nested);

@@ -11,11 +11,12 @@ use heredoc::HereDocument;
 /// A word of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Word {
-    /// Its text without quotes. Expansions stay as written.
+    /// The text without quotes. Expansions stay as written.
     pub text: String,
-    /// It contains a variable, a substitution or a glob, so its value is unknown.
+    /// Whether the word contains a variable, a substitution or a glob, so that its value is
+    /// unknown.
     pub dynamic: bool,
-    /// Some part of it was quoted.
+    /// Whether any part of the word was quoted.
     pub quoted: bool,
 }
 
@@ -33,22 +34,23 @@ impl Word {
 /// A redirection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Redirect {
-    /// Writes (else reads).
+    /// Whether the redirection writes rather than reads.
     pub writes: bool,
-    /// File, or `&1`.
+    /// The file, or a descriptor such as `&1`.
     pub target: Word,
 }
 
 /// A simple command with its redirections and input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Simple {
-    /// Words.
+    /// The program name and its arguments.
     pub words: Vec<Word>,
     /// Redirections.
     pub redirects: Vec<Redirect>,
-    /// It reads the output of the command before it.
+    /// Whether the command reads the output of the previous command.
     pub piped: bool,
-    /// Its standard input, if the line contains that: a here-document, or an `echo` before it.
+    /// The standard input, if the line contains it: a here-document, or the output of a preceding
+    /// `echo`.
     pub input: Option<String>,
 }
 
@@ -59,11 +61,12 @@ pub struct Line {
     pub commands: Vec<Simple>,
     /// Texts of `$(…)`, backquotes and `<(…)`.
     pub nested: Vec<String>,
-    /// It was parsed completely: all quotes and brackets are closed.
+    /// Whether the line was parsed completely: all quotes and brackets are closed.
     pub whole: bool,
-    /// It has more of the shell's syntax than plain pipes: other operators, redirections, expansions.
+    /// Whether the line uses shell syntax other than plain pipes: other operators, redirections,
+    /// expansions.
     pub shell: bool,
-    /// How many plain pipes it has.
+    /// The number of plain pipes.
     pub pipes: usize,
 }
 
@@ -98,9 +101,9 @@ struct Lexer {
     line: Line,
     simple: Simple,
     word: Word,
-    /// A word has begun.
+    /// Whether a word has begun.
     open: bool,
-    /// The next word is the target of a redirection; whether it writes.
+    /// Set if the next word is the target of a redirection; `true` if the redirection writes.
     redirect: Option<bool>,
     /// The next word is a here-string.
     here_string: bool,

@@ -1,4 +1,4 @@
-//! Typed commands of `argocd` that do what the console does too.
+//! Plans typed `argocd` commands that have an equivalent action in the console.
 
 use super::selector::selector;
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-/// Stands for the deployment before the last one, which is meant where none is named.
+/// A placeholder ID for the deployment before the last one, the default target of a rollback.
 const BEFORE: i64 = -1;
 
 /// Flags that change neither the server nor what is deleted.
@@ -31,7 +31,7 @@ const NEUTRAL: [&str; 14] = [
     "--yes",
     "-y",
 ];
-/// The same, with a value.
+/// Like [`NEUTRAL`], for flags that take a value.
 const NEUTRAL_WITH_VALUE: [&str; 13] = [
     "--grpc-web-root-path",
     "--info",
@@ -47,7 +47,7 @@ const NEUTRAL_WITH_VALUE: [&str; 13] = [
     "-o",
     "-p",
 ];
-/// Flags of `sync` that choose other manifests than the spec does, each with a value.
+/// Flags of `sync` that select manifests other than those in the spec. Each takes a value.
 const OTHER_MANIFESTS: [&str; 6] = [
     "--local",
     "--local-repo-root",
@@ -57,7 +57,7 @@ const OTHER_MANIFESTS: [&str; 6] = [
     "--source-positions",
 ];
 
-/// What a line means.
+/// A parsed `argocd app` command.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Meaning<'l> {
     verb: Option<Verb>,
@@ -98,7 +98,8 @@ impl Meaning<'_> {
     }
 }
 
-/// The plan of a line; nothing where the console has no such change, or a flag may make another of it.
+/// Plans a command. Returns `None` if the console has no equivalent action, or if a flag may change
+/// what the command does.
 pub(super) fn plan_of(
     line: &[String],
     inventory: &Inventory,
@@ -115,7 +116,7 @@ pub(super) fn plan_of(
         match (called.next(), called.next()) {
             (Some(app), None) if meaning.selects(app) => {}
             (Some(app), None) => apps.push(app),
-            // which of the instances the tool is logged in to is not known
+            // it is not known which Argo CD instance the CLI is logged in to
             (Some(_), Some(_)) => return None,
             (None, _) => {
                 let object = ObjectRef::new(Kind::App.as_str(), "", name);
@@ -160,7 +161,7 @@ pub(super) fn plan_of(
     }))
 }
 
-/// The plan of a command that deletes, where no application can be read.
+/// Plans a command that deletes something when no application could be read.
 fn unseen_plan(meaning: &Meaning<'_>, verb: Verb, inventory: &Inventory) -> Plan {
     let name = meaning.apps.first().unwrap_or(&"applications");
     let object = ObjectRef::new(Kind::App.as_str(), "", name);
@@ -218,7 +219,7 @@ fn read(line: &[String]) -> Option<Meaning<'_>> {
             ("rollback", "--prune") | ("set", "--auto-prune") => meaning.flags.prune = is_on,
             ("delete", "--cascade") => alone = !is_on,
             ("set", "--sync-policy") => policy = Some(value()?),
-            // a parameter of the source there
+            // for `set`, `-p` changes a parameter of the source
             ("set", "-p") => return None,
             (_, "-N" | "--app-namespace") => meaning.namespace = Some(value()?),
             _ if NEUTRAL.contains(&flag) => {}
@@ -241,7 +242,7 @@ fn read(line: &[String]) -> Option<Meaning<'_>> {
     (!meaning.apps.is_empty() || meaning.has_filter()).then_some(meaning)
 }
 
-/// The resources of an application that were typed.
+/// Resolves `--resource` arguments to the application's resources.
 fn chosen(app: &App, typed: &[&str]) -> Option<Vec<AppResource>> {
     let find = |typed: &&str| {
         let mut parts = typed.splitn(3, ':');

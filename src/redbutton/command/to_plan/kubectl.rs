@@ -28,7 +28,7 @@ pub(super) fn plan_of(
     if verb == Verb::Drain
         && let Some(why) = refused(&typed, inventory, first)
     {
-        let text = format!("it only cordons the node, and then fails: {why}");
+        let text = format!("the command only cordons the node and then fails: {why}");
         facts = vec![(Weight::Caution, text)];
         verb = Verb::Cordon;
     }
@@ -46,8 +46,8 @@ pub(super) fn plan_of(
     }))
 }
 
-/// Plans for the objects that still exist. One that is gone or terminating must not hide the impact on the
-/// others.
+/// Plans for the objects that still exist. A deleted or terminating object must not hide the impact
+/// on the others.
 fn plan_rest(
     inventory: &Inventory,
     profile: &Profile,
@@ -84,13 +84,13 @@ const fn of_force(verb: Verb) -> &'static str {
             "--force: pods without a controller are deleted too, and will not be recreated"
         }
         Verb::Stop | Verb::RestartMachine => {
-            "--force: the guest is cut off as by a power failure: what is not on its disk is lost"
+            "--force: the guest is powered off as in a power failure: data not yet written to disk is lost"
         }
         _ => "--force: termination is not awaited, so its processes may keep running",
     }
 }
 
-/// Why a drain would fail as typed: the flags that its pods need and that are missing.
+/// Returns why a drain would fail as typed: the missing flags that the node's pods require.
 fn refused(typed: &Typed, inventory: &Inventory, node: &ObjectRef) -> Option<String> {
     let drops_scratch = typed.has(DROPS_SCRATCH) || typed.has("--delete-local-data");
     let (mut of_sets, mut with_scratch, mut alone) = (0, 0, 0);

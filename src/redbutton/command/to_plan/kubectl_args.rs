@@ -45,14 +45,14 @@ pub(in crate::redbutton::command) struct Typed {
     namespace: Option<String>,
     replicas: Option<i32>,
     selector: Option<Selector>,
-    /// Dependents are orphaned.
+    /// Whether dependents are orphaned.
     is_alone: bool,
     /// Switches that are on.
     switches: Vec<String>,
 }
 
 impl Typed {
-    /// `None` if an unknown flag may change which objects it affects.
+    /// Parses a command. Returns `None` if an unknown flag may change which objects it affects.
     pub(in crate::redbutton::command) fn read(line: &[String]) -> Option<Self> {
         let (tool, rest) = line.split_first()?;
         let mut typed = Self {
@@ -108,7 +108,7 @@ impl Typed {
         self.switches.iter().any(|one| one == switch)
     }
 
-    /// Whether it selects its objects with `--all` or a selector.
+    /// Whether the command selects its objects with `--all` or a selector.
     pub(super) fn sweeps(&self) -> bool {
         self.has("--all") || self.selector.is_some()
     }

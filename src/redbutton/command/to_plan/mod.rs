@@ -15,11 +15,11 @@ use crate::{
     redbutton::{Plan, Refusal, Weight},
 };
 
-/// The plan of a line that is a single known command on objects selected by name, by label or with `--all`.
-/// `None` for any other line.
+/// Plans a line that is a single known command on objects selected by name, by label or with
+/// `--all`. Returns `None` for any other line.
 ///
 /// # Errors
-/// The change cannot be planned, for example because the object is gone or locked.
+/// The change cannot be planned, for example because the object does not exist or is locked.
 pub fn as_plan(
     judgement: &Judgement,
     inventory: &Inventory,
@@ -46,7 +46,7 @@ pub fn as_plan(
         plan.runs_as_typed = true;
         plan.at_least(judgement.tier);
         if !plan.verb.deploys() {
-            let runs = "it runs as typed: its objects are not checked again just before";
+            let runs = "the command runs as typed: its objects are not checked again right before it runs";
             plan.fact(Weight::Caution, runs);
         }
         plan.sort();

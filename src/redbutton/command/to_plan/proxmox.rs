@@ -12,7 +12,7 @@ struct GuestCommand<'l> {
     kind: GuestKind,
     id: u32,
     word: &'l str,
-    /// The snapshot that it names; may be empty.
+    /// The snapshot that the command names; may be empty.
     snapshot: &'l str,
 }
 

@@ -11,7 +11,8 @@ use crate::{
     redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
 };
 
-/// The kinds of the category `all` that can lead to a PVC or to downtime. Their dependents follow them.
+/// The kinds in the category `all` whose deletion can delete a PVC or cause downtime. Their
+/// dependents are deleted with them.
 const ALL: [Kind; 9] = [
     Kind::Deployment,
     Kind::StatefulSet,
@@ -29,7 +30,7 @@ pub(super) struct Scope<'a> {
     pub namespace: Option<&'a str>,
     pub all_namespaces: bool,
     pub selector: Option<&'a Selector>,
-    /// `--all` or a selector stands in place of names.
+    /// Whether `--all` or a selector is given instead of names.
     pub sweeps: bool,
 }
 

@@ -10,14 +10,14 @@ use crate::{
     },
 };
 
-/// The words that confirm such a command.
+/// The text that confirms such a command.
 pub(in crate::redbutton::command) const OVERRIDE: &str = "delete without a backup";
-/// What its dialog says.
+/// The warning in its confirmation dialog.
 pub(crate) const UNCHECKED_DATA: &str =
     "it may delete PVCs, and neither they nor their backups can be checked for this command";
 
-/// Whether a command may delete PVCs that no plan can list, as `kubectl delete -f`, `helm uninstall` or a
-/// deletion inside a shell line. It then needs the typed override.
+/// Whether a command may delete PVCs that no plan can list, such as `kubectl delete -f`, `helm
+/// uninstall` or a deletion inside a shell line. Such a command needs the typed override.
 pub(crate) fn may_delete_unlisted_pvcs(judgement: &Judgement) -> bool {
     let mut parts = judgement
         .parts

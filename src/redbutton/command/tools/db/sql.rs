@@ -36,7 +36,7 @@ pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
         .unwrap_or_else(|| asked(command, "opens a database", ""))
 }
 
-/// The SQL that a client is given.
+/// The SQL statements passed to a client.
 #[derive(Default)]
 struct SqlInput<'w> {
     texts: Vec<&'w str>,
@@ -110,7 +110,7 @@ fn sqlite(arguments: &[Word]) -> SqlInput<'_> {
     given
 }
 
-/// The worst of the statements in a text.
+/// Classifies each statement in a text and returns the most severe verdict.
 fn statement(name: &str, text: &str, command: &str) -> Part {
     let undollared = matches!(name, "psql" | "cockroach").then(|| without_dollars(text));
     let read = undollared.flatten();
