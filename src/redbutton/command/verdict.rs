@@ -8,7 +8,7 @@ use crate::redbutton::Tier;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// Runs without a question.
+    /// Runs without a confirmation.
     Allowed,
     /// Needs a confirmation.
     Ask,
@@ -17,7 +17,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Its name, as it is written in JSON.
+    /// The verdict's name in JSON.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -31,66 +31,66 @@ impl Verdict {
 /// The verdict on one simple command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Part {
-    /// Its words.
+    /// The command's words, joined by spaces.
     pub command: String,
     /// The verdict.
     pub verdict: Verdict,
-    /// Risk.
+    /// The risk tier.
     pub tier: Tier,
-    /// The reason for it.
+    /// The reason for the verdict.
     pub why: String,
-    /// The approved pattern, verb or flag that decided; may be empty.
+    /// The approved pattern, verb or flag that determined the verdict; may be empty.
     pub matched: String,
-    /// It needs a confirmation even if the whole tool is approved.
+    /// Whether the command needs a confirmation even if the whole tool is approved.
     #[serde(skip)]
     pub firm: bool,
 }
 
 impl Part {
-    /// Makes it need a confirmation even if the whole tool is approved.
+    /// Makes the command need a confirmation even if the whole tool is approved.
     pub(super) fn firm(self) -> Self {
         Self { firm: true, ..self }
     }
 }
 
-/// The verdict on a command line: that of its worst part.
+/// The verdict on a command line, which is that of its most severe part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Judgement {
-    /// The line, as one would type it.
+    /// The command line as typed.
     #[serde(skip)]
     pub line: String,
     /// The verdict.
     pub verdict: Verdict,
-    /// Risk.
+    /// The risk tier.
     pub tier: Tier,
-    /// The reason for it.
+    /// The reason for the verdict.
     pub why: String,
-    /// What decided; may be empty.
+    /// The approved pattern, verb or flag that determined the verdict; may be empty.
     pub matched: String,
-    /// Its simple commands.
+    /// The line's simple commands.
     pub parts: Vec<Part>,
-    /// It needs a shell to run.
+    /// Whether the line needs a shell to run.
     #[serde(skip)]
     pub shell: bool,
-    /// It needs a shell only to connect literal commands with pipes.
+    /// Whether the line needs a shell only to connect literal commands with pipes.
     #[serde(skip)]
     pub only_pipes: bool,
 }
 
 impl Judgement {
-    /// Whether it may change something, and so is written to the journal.
+    /// Whether the line may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         self.tier > Tier::Observe || self.is_interpreted()
     }
 
-    /// Whether a shell expands it, so that what runs may differ from what was classified.
+    /// Whether a shell expands the line, so that what runs may differ from what was classified.
     #[must_use]
     pub const fn is_interpreted(&self) -> bool {
         self.shell && !self.only_pipes
     }
 
-    /// The worst of the parts decides.
+    /// Combines the verdicts of a line's parts. The most severe one wins.
     pub(super) fn of(line: String, parts: Vec<Part>, shell: bool) -> Self {
         let worst = parts
             .iter()

@@ -77,7 +77,7 @@ impl Progress {
             *one = words;
         }
         let ended = all.iter().filter(|one| one.is_none()).count();
-        let mut said = format!("{ended} of {} over", all.len());
+        let mut said = format!("{ended} of {} finished", all.len());
         if let Some(words) = all.iter().flatten().find(|words| !words.is_empty()) {
             said.push_str(&format!(", {words}"));
         }
@@ -93,9 +93,9 @@ mod tests {
     fn the_progress_of_several_names_one_that_is_under_way() {
         let progress = Progress::of(2);
         let going = |words: &str| Some(words.to_owned());
-        assert_eq!(progress.with(1, going("b is new")), "0 of 2 over, b is new");
-        assert_eq!(progress.with(0, going("a is old")), "0 of 2 over, a is old");
-        assert_eq!(progress.with(0, None), "1 of 2 over, b is new");
-        assert_eq!(progress.with(1, None), "2 of 2 over");
+        assert_eq!(progress.with(1, going("b is new")), "0 of 2 finished, b is new");
+        assert_eq!(progress.with(0, going("a is old")), "0 of 2 finished, a is old");
+        assert_eq!(progress.with(0, None), "1 of 2 finished, b is new");
+        assert_eq!(progress.with(1, None), "2 of 2 finished");
     }
 }

@@ -10,11 +10,11 @@ use crate::redbutton::command::{
 #[derive(Default)]
 struct Request {
     method: String,
-    /// Any request on the line is a DELETE.
+    /// Whether any request on the line is a DELETE.
     deletes: bool,
-    /// It sends a form or a file.
+    /// Whether the request sends a form or a file.
     sends: bool,
-    /// It has data, which `-G` moves into the URL.
+    /// Whether the request has data, which `-G` moves into the URL.
     data: bool,
     is_get: bool,
     writes: bool,

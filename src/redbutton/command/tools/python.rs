@@ -74,7 +74,7 @@ fn is_reserved(name: &str) -> bool {
 /// A name in a program.
 struct Name<'c> {
     text: &'c str,
-    /// It is called, or is an attribute.
+    /// Whether the name is called or is an attribute.
     reaches: bool,
 }
 

@@ -10,7 +10,7 @@ use crate::redbutton::{
     },
 };
 
-/// The middleware client of TrueNAS: the last piece of the method is its verb.
+/// Classifies the TrueNAS middleware client. The last segment of the method name is the verb.
 pub(in crate::redbutton::command) fn midclt(arguments: &[Word], command: &str) -> Part {
     const DESTROYS: [&str; 10] = [
         "delete", "destroy", "remove", "wipe", "purge", "rollback", "export", "detach", "format",

@@ -6,7 +6,7 @@ use crate::redbutton::command::{
     words::texts,
 };
 
-/// What tar does with an archive.
+/// A parsed `tar` command.
 #[derive(Default)]
 struct Archive<'w> {
     /// `t`, `c`, `x`, `d`, `r`, `u`, `A`.
@@ -15,7 +15,7 @@ struct Archive<'w> {
     to_stdout: bool,
     destroys: Option<&'w str>,
     runs: Option<&'w str>,
-    /// It has an unknown flag, or writes a second file.
+    /// Whether the command has an unknown flag or writes a second file.
     unclear: bool,
 }
 

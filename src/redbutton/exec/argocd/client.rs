@@ -60,7 +60,7 @@ impl AppClient for ApiApp<'_> {
 
     async fn permits(&self, plan: &Plan, nth: usize) -> Result<Vec<Fact>, DryRun> {
         let shown = &plan.apps.shown[nth];
-        // a typed command has a login of its own
+        // a typed command uses its own login
         let mut facts = if plan.runs_as_typed {
             Vec::new()
         } else {
@@ -97,8 +97,8 @@ impl ApiApp<'_> {
                 "permission denied: {name} may not {action} {subject}"
             )));
         }
-        let text = format!("Argo CD knows you as {name}, who may {action} {subject}");
-        let several = format!("allow you to {action}: Argo CD knows you as {name}");
+        let text = format!("you are logged in to Argo CD as {name}, who may {action} {subject}");
+        let several = format!("allow you to {action}: you are logged in to Argo CD as {name}");
         let mut facts = vec![Fact::new(Weight::Plain, text).of_several(several)];
         if matches!(verb, Verb::Sync(_)) && self.is_denied("override", &subject).await? {
             let text = "whether this server needs the override permission, which you lack, to pin a revision: if so, Git is checked again and the sync is sent unpinned";

@@ -35,20 +35,21 @@ use operation::{Looks, done, dropped, state, watch_operation};
 use request::{Place, Sender, call};
 use verify::Stage;
 
-/// An answer that takes longer is lost. A refresh blocks until the controller has done it.
+/// The time after which a response counts as lost. A refresh blocks until the controller has
+/// finished it.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A client that writes.
+/// The client that writes through Argo CD's API.
 pub struct ArgoWriter {
     sender: Sender,
     stop: Stop,
 }
 
 impl ArgoWriter {
-    /// Gets ready with the settings of the reading side.
+    /// Connects with the same settings as the reader.
     ///
     /// # Errors
-    /// What is wrong with them, or that the login was refused.
+    /// The settings are invalid, or the login was refused.
     pub async fn connect(settings: &ArgoSettings) -> Result<Self, String> {
         Ok(Self {
             sender: Sender::connect(settings, TIMEOUT).await?,
@@ -56,14 +57,14 @@ impl ArgoWriter {
         })
     }
 
-    /// Goes no further once that is asked for.
+    /// Stops early when `stop` is requested.
     #[must_use]
     pub fn until(mut self, stop: Stop) -> Self {
         self.stop = stop;
         self
     }
 
-    /// Another time after which an answer counts as lost.
+    /// Sets the time after which a response counts as lost.
     #[must_use]
     pub const fn with_patience(mut self, timeout: Duration) -> Self {
         self.sender.timeout = timeout;
@@ -88,11 +89,11 @@ impl ArgoWriter {
         verify::before_running(&self.clients(plan), plan).await
     }
 
-    /// Does what was confirmed, and tells how far it is. The intent is on the disk before the first
-    /// call.
+    /// Executes a confirmed plan and reports its progress. The intent is written to the journal
+    /// before the first request.
     ///
     /// # Errors
-    /// When the intent cannot be written: then nothing was done.
+    /// The intent could not be written. Nothing was changed.
     pub async fn execute(
         &self,
         confirmed: Confirmed,
@@ -104,7 +105,7 @@ impl ArgoWriter {
         recorded(&confirmed, journal, who, change).await
     }
 
-    /// What became of a call that was taken.
+    /// Waits for the result of an accepted request.
     async fn came_of(
         &self,
         verb: Verb,
@@ -122,7 +123,7 @@ impl ArgoWriter {
         if verb.spec().completion != Completion::AppOperation {
             return WaitResult::Reached(done(verb, target, look(at, target).await));
         }
-        on_progress("filed".into());
+        on_progress("requested".into());
         watch_operation(at, AppVia::Api, verb, target, on_progress).await
     }
 
@@ -158,8 +159,8 @@ impl Executor for ArgoWriter {
     ) -> WaitResult {
         let (target, at) = (&plan.targets[nth], self.client(plan, nth));
         let mut sent = self.send(plan, nth, Stage::Sending).await;
-        // A server can be set to take a revision only with the override permission. It has started
-        // nothing then, and the dialog has announced this second request.
+        // A server can be configured to accept a revision only with the override permission. In
+        // that case nothing has started, and the dialog has announced this second request.
         if matches!(&sent, Ok(Response::Rejected(403, err)) if err.contains("applications, override"))
         {
             sent = self.send(plan, nth, Stage::SendingUnpinned).await;
@@ -176,7 +177,7 @@ impl Executor for ArgoWriter {
             Response::Rejected(code, why) => WaitResult::Failed(format!("{why} ({code})")),
             Response::Unknown(why) => {
                 let now = look(&at, target).await;
-                WaitResult::Open(format!("the answer was lost ({why}); now {now}"))
+                WaitResult::Open(format!("the response was lost ({why}); now {now}"))
             }
         }
     }
@@ -186,15 +187,15 @@ impl Executor for ArgoWriter {
     }
 }
 
-/// How an application is now, in words.
+/// Describes an application's current state.
 async fn look(at: &ApiApp<'_>, target: &Target) -> String {
     let name = target.object.short();
     match at.look_again().await {
         Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-            format!("{name} is gone; a new object has its name")
+            format!("{name} was deleted; a new object has the same name")
         }
         Response::Ok(found) => format!("{name} {}", state(&application(&found, AppVia::Api))),
-        Response::Rejected(404, _) => format!("{name} is gone"),
+        Response::Rejected(404, _) => format!("{name} no longer exists"),
         Response::Rejected(_, why) | Response::Unknown(why) => {
             format!("{name} could not be read: {why}")
         }

@@ -1,4 +1,4 @@
-//! One request to Argo CD's API that changes something, and what is made of its answer.
+//! Builds and sends requests to Argo CD's API, and classifies the responses.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-/// A request.
+/// A request to Argo CD's API.
 #[derive(Debug)]
 pub(super) struct ArgoCall {
     pub method: Method,
@@ -45,7 +45,7 @@ impl ArgoCall {
     }
 }
 
-/// An application as the API names it.
+/// Identifies an application in the API.
 #[derive(Clone, Debug)]
 pub(super) struct Place {
     pub name: String,
@@ -67,8 +67,8 @@ impl Place {
         format!("/applications/{}", self.name)
     }
 
-    /// Without both, a missing application is told as a missing right, and one of another namespace
-    /// is not found.
+    /// The namespace and project as query parameters. Without both, the server reports a missing
+    /// application as a permission error, and does not find one in another namespace.
     fn query(&self) -> Vec<(&'static str, String)> {
         vec![
             ("appNamespace", self.namespace.clone()),
@@ -80,14 +80,14 @@ impl Place {
         self.part("")
     }
 
-    /// Reads the application once Argo CD has refreshed it, `normal` or `hard`.
+    /// Reads the application after Argo CD has refreshed it. `kind` is `normal` or `hard`.
     pub fn refresh(&self, kind: &str) -> ArgoCall {
         let mut read = self.read();
         read.query.push(("refresh", kind.into()));
         read
     }
 
-    /// The application itself, or a part of it.
+    /// Reads a subresource of the application, or the application itself if `part` is empty.
     pub(super) fn part(&self, part: &str) -> ArgoCall {
         ArgoCall {
             query: self.query(),
@@ -100,7 +100,7 @@ impl Place {
     }
 }
 
-/// A sync of an application as it was just read.
+/// Builds the sync request for an application that was just verified.
 fn sync(
     place: &Place,
     options: SyncOptions,
@@ -144,19 +144,20 @@ pub(in crate::redbutton::exec) fn prunes(
         })
 }
 
-/// An application's own sync options, and Replace if that is asked for.
+/// Returns an application's own sync options, plus `Replace=true` if `replace` is set.
 pub(in crate::redbutton::exec) fn sync_options(app: &Value, replace: bool) -> Vec<Value> {
     let own = app["spec"]["syncPolicy"]["syncOptions"].as_array();
     let own = own.into_iter().flatten().cloned();
     own.chain(replace.then(|| json!(REPLACE))).collect()
 }
 
-/// Hooks run, as with the tool; objects are recreated where that is asked for.
+/// The sync strategy. Hooks run, as with the `argocd` CLI, and `force` allows objects to be
+/// recreated.
 pub(in crate::redbutton) fn strategy(options: SyncOptions) -> Value {
     json!({"hook": if options.force { json!({"force": true}) } else { json!({}) }})
 }
 
-/// A resource as a sync names it.
+/// A resource in the form that a sync request takes.
 pub(in crate::redbutton) fn named(one: &AppResource) -> Value {
     let mut out = json!({"group": &*one.group, "kind": &*one.kind, "name": &*one.name});
     if !one.namespace.is_empty() {
@@ -185,7 +186,7 @@ fn post(place: &Place, verb: &str, body: Value) -> ArgoCall {
 fn patch(place: &Place, patch: &Value) -> ArgoCall {
     let mut body = place.body();
     body["patchType"] = json!("merge");
-    // a patch is a text in this API
+    // this API takes the patch as a string
     body["patch"] = json!(patch.to_string());
     ArgoCall {
         method: Method::PATCH,
@@ -195,7 +196,7 @@ fn patch(place: &Place, patch: &Value) -> ArgoCall {
     }
 }
 
-/// The request of an action.
+/// Builds the request for an action.
 pub(super) fn call(
     verb: Verb,
     place: &Place,
@@ -220,10 +221,10 @@ pub(super) fn call(
     })
 }
 
-/// The annotation that lets a deletion go on; its value is when that was said.
+/// The annotation that approves a pending deletion. Its value is the time of the approval.
 pub(in crate::redbutton::exec) const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
 
-/// The controller wants whole seconds.
+/// The current time in whole seconds, as the controller requires.
 pub(in crate::redbutton) fn now() -> String {
     Time::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
@@ -237,7 +238,7 @@ pub(super) const fn permission(verb: Verb) -> &'static str {
     }
 }
 
-/// What sends requests; nothing is sent twice.
+/// Sends requests to the API. No request is sent twice.
 pub(super) struct Sender {
     http: reqwest::Client,
     base: String,
@@ -247,7 +248,7 @@ pub(super) struct Sender {
 }
 
 impl Sender {
-    /// Gets ready with the settings of the reading side, logging in where there is no token.
+    /// Connects with the same settings as the reader, and logs in if there is no token.
     pub async fn connect(settings: &ArgoSettings, timeout: Duration) -> Result<Self, String> {
         let ca = settings.ca_file.as_deref();
         let (http, untrusted) = http::client(ca, settings.fingerprint.as_deref())?;
@@ -271,7 +272,7 @@ impl Sender {
                 format!("Bearer {}", self.token.expose_secret()),
             );
         if call.method != Method::GET {
-            // exactly this, and for requests without a body too
+            // the server requires exactly this content type, even for requests without a body
             request = request.header(CONTENT_TYPE, "application/json");
         }
         if !call.body.is_null() {
@@ -283,7 +284,7 @@ impl Sender {
         };
         let status = response.status();
         let Ok(body) = response.bytes().await else {
-            return Response::Unknown("the answer broke off".into());
+            return Response::Unknown("the response was incomplete".into());
         };
         judged(status, &body)
     }
@@ -293,23 +294,23 @@ impl Sender {
             return Response::Rejected(0, why);
         }
         if why.is_connect() {
-            return Response::Rejected(0, "not reached".into());
+            return Response::Rejected(0, "cannot connect".into());
         }
         if why.is_timeout() {
-            return Response::Unknown(format!("no answer within {} s", self.timeout.as_secs()));
+            return Response::Unknown(format!("no response within {} s", self.timeout.as_secs()));
         }
-        Response::Unknown("the connection broke".into())
+        Response::Unknown("the connection was lost".into())
     }
 }
 
-/// What an answer means. A gateway's word, or the server's that its other half did not answer, says
-/// nothing of what was done.
+/// Classifies a response. A gateway error, or the server's report that one of its backends did not
+/// respond, does not show whether the request was applied.
 fn judged(status: StatusCode, body: &[u8]) -> Response {
     let said: Result<Value, _> = serde_json::from_slice(body);
     let code = status.as_u16();
     if status.is_success() {
         return said.map_or_else(
-            |_| Response::Unknown("the answer broke off".into()),
+            |_| Response::Unknown("the response was incomplete".into()),
             Response::Ok,
         );
     }
@@ -322,7 +323,7 @@ fn judged(status: StatusCode, body: &[u8]) -> Response {
         },
         str::to_owned,
     );
-    // deadline exceeded and unavailable, in the numbers of gRPC
+    // the gRPC codes DEADLINE_EXCEEDED and UNAVAILABLE
     let silent = matches!(said["code"].as_i64(), Some(4 | 14));
     if (502..=504).contains(&code) || silent {
         Response::Unknown(format!("{code} {words}"))
@@ -363,7 +364,7 @@ mod tests {
             call.body,
             json!({"name": "drift", "appNamespace": "openshift-gitops", "project": "lab", "dryRun": false, "prune": false, "strategy": {"hook": {"force": true}}, "resources": [{"group": "", "kind": "ConfigMap", "name": "drift-config", "namespace": "lab-drift"}], "syncOptions": {"items": ["CreateNamespace=true", "Replace=true"]}})
         );
-        // zero is a number of the history like any other
+        // zero is a valid history ID
         assert_eq!(rollback(&place(), 0).body["id"], 0);
         let off = call_of(Verb::AutoSync(false));
         assert_eq!(

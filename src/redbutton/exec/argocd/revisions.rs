@@ -6,9 +6,9 @@ use crate::domain::short_revision;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::redbutton::exec) enum Revisions {
-    /// Of `spec.source`.
+    /// The revision of `spec.source`.
     Single(String),
-    /// Of `spec.sources`, in their order.
+    /// The revisions of `spec.sources`, in order.
     Several(Vec<String>),
 }
 
@@ -21,7 +21,7 @@ pub(super) fn sources(holder: &Value) -> &[Value] {
 }
 
 impl Revisions {
-    /// Those of `status.sync` or of a history entry.
+    /// Reads the revisions of `status.sync` or of a history entry.
     pub fn of(holder: &Value) -> Option<Self> {
         let text = |value: &Value| Some(value.as_str()?.to_owned());
         match holder["revisions"].as_array() {
@@ -36,7 +36,7 @@ impl Revisions {
         }
     }
 
-    /// Those that an Application was last compared with.
+    /// Reads the revisions that an Application was last compared with.
     pub fn compared(app: &Value) -> Option<Self> {
         Self::of(&app["status"]["sync"])
     }
@@ -48,7 +48,7 @@ impl Revisions {
         }
     }
 
-    /// Whether the spec names these very revisions, and no branch, tag or version range.
+    /// Whether the spec names exactly these revisions, rather than a branch, tag or version range.
     pub fn are_targets_of(&self, app: &Value) -> bool {
         let targets = sources(&app["spec"]).iter();
         let targets = targets.map(|source| source["targetRevision"].as_str());

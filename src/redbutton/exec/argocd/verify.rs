@@ -28,22 +28,24 @@ use crate::{
     sources::argocd::application,
 };
 
-/// Applications that are checked at the same time.
+/// The maximum number of applications that are checked concurrently.
 const AT_ONCE: usize = 8;
-/// Removed manifests that a refusal names.
+/// The maximum number of removed manifests that a refusal lists.
 const NAMED: usize = 8;
 
 /// Access to one application, through the API or through Kubernetes.
 pub(in crate::redbutton::exec) trait AppClient: Looks {
     const VIA: AppVia;
 
-    /// Makes Argo CD compare it with the newest commit, and returns it afterwards.
+    /// Makes Argo CD compare the application with the newest commit, and returns the refreshed
+    /// application.
     fn refresh(&self, app: &Value) -> impl Future<Output = Response> + Send;
 
-    /// Its manifests at these revisions, or at the newest ones. `None` without the API.
+    /// Returns the manifests at these revisions, or at the newest ones. `None` without the API.
     fn manifests(&self, at: Option<&Revisions>) -> impl Future<Output = Option<Response>> + Send;
 
-    /// Checks that only this client can make before the dialog opens. Returns lines for the dialog.
+    /// Runs the checks that only this client can make before the dialog opens. Returns lines for
+    /// the dialog.
     fn permits(
         &self,
         plan: &Plan,
@@ -51,7 +53,7 @@ pub(in crate::redbutton::exec) trait AppClient: Looks {
     ) -> impl Future<Output = Result<Vec<Fact>, DryRun>> + Send;
 }
 
-/// When the check is made.
+/// The point at which a check is made.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::redbutton::exec) enum Stage {
     Opening,
@@ -60,7 +62,7 @@ pub(in crate::redbutton::exec) enum Stage {
     SendingUnpinned,
 }
 
-/// An application that is as its plan shows it.
+/// An application that still matches its plan.
 pub(in crate::redbutton::exec) struct Verified {
     pub object: Value,
     /// The revisions that a sync is pinned to.
@@ -73,7 +75,7 @@ pub(in crate::redbutton::exec) struct Verified {
 /// Why an action cannot go ahead.
 struct Objection {
     result: DryRun,
-    /// The state to make the plan again from.
+    /// The latest state, from which the plan can be rebuilt.
     latest: Option<Box<(App, Manifests)>>,
 }
 
@@ -112,7 +114,7 @@ pub(in crate::redbutton::exec) async fn preflight(
             }
             Err(objection) => {
                 plan.apps.shown[nth].standing.preview.latest = objection.latest;
-                // a refusal keeps the gate shut, so it outranks a missing answer
+                // a refusal blocks the confirmation, so it outranks a missing response
                 if !matches!(result, Err(DryRun::Refused(_))) {
                     result = Err(objection.result);
                 }
@@ -178,7 +180,7 @@ async fn check<C: AppClient>(
     let mut was_refreshed = false;
     if plan.verb.deploys() && may_refresh(&object) && (stage == Stage::Opening || !is_pinned) {
         match client.refresh(&object).await {
-            // a typed command has a login of its own, and the pin makes it safe without a refresh
+            // a typed command uses its own login, and the pin makes it safe without a refresh
             Response::Rejected(403, _) if plan.runs_as_typed && is_pinned => {}
             response => (object, was_refreshed) = (response.into_result()?, true),
         }
@@ -209,7 +211,7 @@ async fn check<C: AppClient>(
         if stage != Stage::Opening && preview.spec.is_some_and(|spec| spec != spec_hash(&object)) {
             Err(changed_since_shown("its settings"))
         } else if !manifests.is_like(&preview.manifests) {
-            Err(changed_since_shown("what its manifests delete"))
+            Err(changed_since_shown("the resources that its manifests delete"))
         } else {
             Ok(())
         }
@@ -270,8 +272,8 @@ fn not_compared(app: &App) -> DryRun {
     DryRun::Refused(format!("Argo CD cannot compare it with Git: {cause}"))
 }
 
-/// Refuses if the newest commit has other manifests than the compared one. Unlike a refresh, this does
-/// not wake auto-sync. Returns whether the check could be made.
+/// Refuses if the newest commit's manifests differ from those of the compared commit. Unlike a
+/// refresh, this does not trigger auto-sync. Returns whether the check could be made.
 async fn check_head(client: &impl AppClient, compared: &Revisions) -> Result<bool, DryRun> {
     // In this order: rendering the head fills the cache, so that a chart with random values is equal
     // to itself if the commit is the same.
@@ -296,7 +298,7 @@ async fn check_head(client: &impl AppClient, compared: &Revisions) -> Result<boo
     )))
 }
 
-/// What the manifests that the action deploys can delete.
+/// Reads the manifests that the action deploys, and returns their hazards.
 async fn read_manifests(
     client: &impl AppClient,
     plan: &Plan,
@@ -325,7 +327,7 @@ async fn read_manifests(
     let is_rollback = matches!(plan.verb, Verb::Rollback(_));
     match client.manifests(Some(&revisions)).await {
         None => Manifests::Plain,
-        // the API renders a revision with today's source settings
+        // the API renders a revision with the current source settings
         Some(_) if is_rollback && !have_same_sources(holder, &object["spec"]) => {
             Manifests::Unknown("that revision was deployed with other source settings".into())
         }
@@ -361,7 +363,7 @@ fn spec_hash(object: &Value) -> u64 {
     hasher.finish()
 }
 
-/// Keeps what the check before sending compares with, and shows the pin in the command.
+/// Stores the spec hash for the check before sending, and appends the pin to the command.
 fn record(plan: &mut Plan, nth: usize, verified: &Verified) {
     let preview = &mut plan.apps.shown[nth].standing.preview;
     preview.spec = Some(spec_hash(&verified.object));
