@@ -1,5 +1,4 @@
-//! What comes of an approved deletion: an application that goes with all that it manages, or a sync that
-//! prunes.
+//! Follows an approved deletion: a cascading deletion of an application, or a sync that prunes.
 
 use std::time::Duration;
 
@@ -20,14 +19,14 @@ use crate::{
     sources::argocd::application,
 };
 
-/// Time between two looks.
+/// The polling interval.
 const LOOK: Duration = Duration::from_secs(1);
-/// What is still there after this is held by something.
+/// The time after which a deletion is reported as blocked.
 const LONGEST: Duration = Duration::from_secs(120);
-/// Resources that are named while they are left.
+/// The maximum number of remaining resources that a message lists.
 const NAMED: usize = 4;
 
-/// Follows what waited for the approval.
+/// Follows the deletion or the sync that was waiting for the approval.
 pub(in crate::redbutton) async fn approved(
     reader: &impl Looks,
     via: AppVia,
@@ -42,9 +41,9 @@ pub(in crate::redbutton) async fn approved(
         Response::Ok(found) if found["operation"].is_object() => {
             watch_operation(reader, via, Verb::ApproveDeletion, target, on_progress).await
         }
-        Response::Rejected(404, _) => WaitResult::Reached(format!("{name} is gone")),
+        Response::Rejected(404, _) => WaitResult::Reached(format!("{name} no longer exists")),
         Response::Ok(_) => WaitResult::Reached(format!(
-            "the deletion of {name} is approved; nothing waits for that now"
+            "the deletion of {name} is approved; nothing is waiting for the approval now"
         )),
         Response::Rejected(_, why) | Response::Unknown(why) => WaitResult::Open(format!(
             "the deletion of {name} is approved; the result could not be read: {why}"
@@ -52,17 +51,18 @@ pub(in crate::redbutton) async fn approved(
     }
 }
 
-/// Waits until an application is gone. Argo CD lets it go only after what it manages.
+/// Waits until an application is deleted. Argo CD deletes it only after the resources that it
+/// manages.
 async fn gone(reader: &impl Looks, target: &Target, on_progress: ProgressFn<'_>) -> WaitResult {
     let name = &target.title;
     let begun = Instant::now();
     loop {
         let left = match reader.look_again().await {
             Response::Rejected(404, _) => {
-                return WaitResult::Reached(format!("{name} is gone, and all that it managed"));
+                return WaitResult::Reached(format!("{name} was deleted, with all the resources that it managed"));
             }
             Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                return WaitResult::Reached(format!("{name} is gone; a new object has its name"));
+                return WaitResult::Reached(format!("{name} was deleted; a new object has the same name"));
             }
             Response::Ok(found) => still_there(&reader.left(&found).await),
             Response::Rejected(_, why) | Response::Unknown(why) => {
@@ -83,12 +83,12 @@ async fn gone(reader: &impl Looks, target: &Target, on_progress: ProgressFn<'_>)
 
 fn still_there(left: &[String]) -> String {
     match left {
-        [] => "its resources are gone, and it is deleted next".into(),
-        left => format!("still there: {}", told(left, NAMED)),
+        [] => "its resources are deleted, and the application is deleted next".into(),
+        left => format!("remaining: {}", told(left, NAMED)),
     }
 }
 
-/// The resources of an application that the cluster still has.
+/// Returns the resources of an application that still exist in the cluster.
 pub(super) async fn left_of(writer: &KubeWriter, app: &Value) -> Vec<String> {
     let app = application(app, AppVia::Kubernetes);
     let looks = app.resources.iter().map(|one| is_left(writer, one));

@@ -1,4 +1,4 @@
-//! Applications by their Kubernetes objects, where no API of Argo CD is configured.
+//! Changes applications by patching their Kubernetes objects, when no Argo CD API is configured.
 
 use serde_json::{Value, json};
 
@@ -17,12 +17,13 @@ use crate::{
     sources::argocd::application,
 };
 
-/// Who files an operation.
+/// The user name recorded as the initiator of an operation.
 const WHO: &str = "redbutton";
 /// The annotation that requests a refresh.
 pub(super) const REFRESH: &str = "argocd.argoproj.io/refresh";
 
-/// The call for an application; refused where it is not as it was shown.
+/// Builds the request for an application. Refuses if the application has changed since it was
+/// shown.
 pub(super) fn call(
     plan: &Plan,
     nth: usize,
@@ -35,7 +36,7 @@ pub(super) fn call(
     }
     let own = path(&target.object, "").unwrap_or_default();
     let merged = |mut patch: Value| {
-        // refused where anybody wrote between this look and the patch
+        // the patch is rejected if the object was written since it was read
         patch["metadata"]["uid"] = found["metadata"]["uid"].clone();
         patch["metadata"]["resourceVersion"] = found["metadata"]["resourceVersion"].clone();
         KubeCall::patch(own.clone(), "application/merge-patch+json", patch)
@@ -47,7 +48,7 @@ pub(super) fn call(
         Verb::HardRefresh => marked(REFRESH, json!("hard")),
         Verb::ApproveDeletion => marked(APPROVED, json!(now())),
         Verb::AutoSync(on) => merged(argocd::switch(on)),
-        // on an idle application the phase would stay so for ever
+        // on an idle application the phase would stay `Terminating` forever
         Verb::Terminate if !found["operation"].is_object() => {
             return Err(DryRun::Refused("no operation is in progress".into()));
         }
@@ -61,7 +62,8 @@ pub(super) fn call(
     })
 }
 
-/// A patch that puts an operation in only where none is: a plain one would write over a running one.
+/// Builds a patch that adds an operation only if there is none. A plain patch would overwrite a
+/// running operation.
 fn filed(own: &str, found: &Value, sync: Value) -> KubeCall {
     let meta = &found["metadata"];
     let operation = json!({"initiatedBy": {"username": WHO}, "sync": sync, "retry": {}});

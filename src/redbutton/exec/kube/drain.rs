@@ -1,4 +1,5 @@
-//! Evicts the pods that a plan showed, retries those that a PDB blocks, and waits until they are gone.
+//! Evicts the pods that a plan showed, retries those that a PDB blocks, and waits until they are
+//! deleted.
 
 use std::time::{Duration, Instant};
 
@@ -30,17 +31,18 @@ const LONGEST: Duration = Duration::from_secs(15 * 60);
 
 /// The label that names the VM of a launcher pod.
 const MACHINE: &str = "vm.kubevirt.io/name";
-/// The most pods that a progress message names.
+/// The maximum number of pods that a progress message lists.
 const NAMED: usize = 2;
 
 /// The state of one eviction.
 enum Stage {
     /// Not yet sent, or blocked for this reason.
     Held(String),
-    /// Accepted, or KubeVirt migrates the VM. The text says what it waits for, if anything.
+    /// Accepted, or KubeVirt is migrating the VM. The text says what the pod is waiting for, if
+    /// anything.
     Going(String),
     Gone,
-    /// Refused for good, with the reason.
+    /// Refused permanently, with the reason.
     Stays(String),
 }
 
@@ -62,7 +64,7 @@ pub(super) async fn try_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRu
         return DryRun::Passed;
     }
     DryRun::Partly(format!(
-        "cordon: yes; {} of {} evictions refused now: {}",
+        "cordon accepted; {} of {} evictions refused now: {}",
         refused.len(),
         pods.len(),
         named(&refused, Stage::held)
@@ -75,7 +77,7 @@ async fn is_opened(writer: &KubeWriter, node: &Target) -> bool {
     matches!(answer, Response::Ok(found) if found["spec"]["unschedulable"] != true)
 }
 
-/// Evicts pods and waits until they are gone. A drain ends when its node is uncordoned.
+/// Evicts pods and waits until they are deleted. A drain stops if its node is uncordoned.
 pub(super) async fn empty(
     writer: &KubeWriter,
     node: Option<&Target>,
@@ -151,7 +153,8 @@ async fn ask(writer: &KubeWriter, pod: &Target) -> Stage {
     }
 }
 
-/// The pod, unless it is gone, recreated or finished. A migrated VM leaves a finished pod behind.
+/// Returns the pod, unless it was deleted, recreated or has finished. A migrated VM leaves a
+/// finished pod behind.
 async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
     match writer.read(&pod.object).await {
         Response::Ok(found) if found["metadata"]["uid"] != pod.uid || has_ended(&found) => None,
@@ -161,7 +164,7 @@ async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
     }
 }
 
-/// What an evicted pod is waiting for. A launcher pod stays until its VM runs elsewhere.
+/// Describes what an evicted pod is waiting for. A launcher pod stays until its VM runs elsewhere.
 async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
     if found["metadata"]["deletionTimestamp"].is_string() {
         return match status::finalizers(found).as_slice() {
@@ -186,7 +189,7 @@ async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
     }
 }
 
-/// Why a pod is unschedulable.
+/// Returns the reason why a pod is unschedulable, if it is.
 fn refusal(pod: &Value) -> Option<String> {
     let conditions = pod["status"]["conditions"].as_array()?;
     let refused = |one: &&Value| one["type"] == "PodScheduled" && one["status"] == "False";
@@ -210,13 +213,13 @@ fn stopped(why: &str, pods: &[(&Target, Stage)]) -> WaitResult {
 
 fn progress(pods: &[(&Target, Stage)]) -> String {
     let gone = count(pods, |stage| matches!(stage, Stage::Gone));
-    let mut words = format!("{gone} of {} pods gone", pods.len());
+    let mut words = format!("{gone} of {} pods evicted", pods.len());
     let held = named(pods, Stage::held);
     let late = named(pods, |stage| match stage {
         Stage::Going(why) if !why.is_empty() => Some(why),
         _ => None,
     });
-    for (what, names) in [("held back", held), ("left", late)] {
+    for (what, names) in [("blocked", held), ("remaining", late)] {
         if !names.is_empty() {
             words.push_str(&format!(", {what}: {names}"));
         }
@@ -254,12 +257,12 @@ fn ended(is_drain: bool, pods: &[(&Target, Stage)], took: Duration) -> WaitResul
     if stay.is_empty() {
         return WaitResult::Reached(match pods.len() {
             0 => "no pod had to be evicted".into(),
-            1 => "its 1 pod is gone".into(),
-            all => format!("all {all} pods are gone"),
+            1 => "1 pod was evicted".into(),
+            all => format!("all {all} pods were evicted"),
         });
     }
     let words = format!(
-        "{}after {} s {} of {} pods stay: {}",
+        "{}after {} s, {} of {} pods remain: {}",
         if is_drain { "cordoned, but " } else { "" },
         took.as_secs(),
         stay.len(),
@@ -293,9 +296,9 @@ mod tests {
         ];
         assert_eq!(
             progress(&stages),
-            "1 of 3 pods gone, left: b (1 node(s) were unschedulable, 2 Insufficient cpu)"
+            "1 of 3 pods evicted, remaining: b (1 node(s) were unschedulable, 2 Insufficient cpu)"
         );
         let stages = [(&a, Stage::Held("budget".into())), (&b, Stage::Gone)];
-        assert_eq!(progress(&stages), "1 of 2 pods gone, held back: a (budget)");
+        assert_eq!(progress(&stages), "1 of 2 pods evicted, blocked: a (budget)");
     }
 }

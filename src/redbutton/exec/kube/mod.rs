@@ -51,7 +51,7 @@ use wait::Watched;
 
 /// The time after which a response counts as lost.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// The most concurrent requests.
+/// The maximum number of concurrent requests.
 const AT_ONCE: usize = 16;
 const NOT_KUBERNETES: &str = "this action exists only for Proxmox guests";
 
@@ -68,7 +68,7 @@ impl KubeWriter {
     /// Connects with the same settings as the reader.
     ///
     /// # Errors
-    /// [`ConnectError`].
+    /// Returns a [`ConnectError`] if no client can be built from the settings.
     pub async fn connect(settings: &KubeSettings) -> Result<Self, ConnectError> {
         Ok(Self {
             client: connect(settings).await?,
@@ -204,7 +204,8 @@ impl KubeWriter {
         execute_plan(self, plan, on_progress).await
     }
 
-    /// The result for one target: what was created, and the target's state.
+    /// Describes the result for one target: the object that was created, if any, and the target's
+    /// state.
     async fn summed_up(
         &self,
         plan: &Plan,
@@ -214,7 +215,7 @@ impl KubeWriter {
     ) -> String {
         match made {
             Some(made) if plan.verb == Verb::Migrate => {
-                format!("made {}: {}", made.object.short(), self.look(target).await)
+                format!("created {}: {}", made.object.short(), self.look(target).await)
             }
             Some(_) => words,
             None if plan.verb == Verb::Drain => format!("{}, {words}", self.look(target).await),
@@ -256,7 +257,7 @@ impl KubeWriter {
         })
     }
 
-    /// The target as it is now.
+    /// Reads the target's current state.
     async fn current(&self, target: &Target) -> Result<Value, DryRun> {
         self.read(&target.object).await.into_result()
     }
@@ -282,7 +283,7 @@ impl KubeWriter {
         target: &Target,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        on_progress("filed".into());
+        on_progress("requested".into());
         watch_operation(
             &self.at(target),
             AppVia::Kubernetes,
@@ -330,7 +331,7 @@ impl Executor for KubeWriter {
             Response::Rejected(code, why) => return WaitResult::Failed(format!("{why} ({code})")),
             Response::Unknown(why) => {
                 let now = self.look(target).await;
-                return WaitResult::Open(format!("the answer was lost ({why}); now {now}"));
+                return WaitResult::Open(format!("the response was lost ({why}); now {now}"));
             }
         };
         let made = call.made(&answer);

@@ -12,7 +12,7 @@ pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
     )
 }
 
-/// The controller has observed the current generation.
+/// Whether the controller has observed the current generation.
 fn is_observed(object: &Value) -> bool {
     number(object, "/status/observedGeneration") >= number(object, "/metadata/generation")
 }
@@ -23,7 +23,7 @@ pub(super) fn has_replicas(object: &Value, wanted: i64) -> bool {
         && number(object, "/status/readyReplicas") == wanted
 }
 
-/// All pods are of the newest template and ready, as `rollout status` sees it.
+/// Whether all pods use the newest template and are ready, as `rollout status` determines it.
 pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
     let late = object["status"]["conditions"]
         .as_array()
@@ -32,7 +32,7 @@ pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
         .find(|one| one["reason"] == "ProgressDeadlineExceeded");
     if let Some(late) = late.filter(|_| is_observed(object)) {
         let words = late["message"].as_str().unwrap_or_default();
-        return Err(format!("the rollout ran into its deadline: {words}"));
+        return Err(format!("the rollout exceeded its progress deadline: {words}"));
     }
     // its pods are replaced only when they are deleted
     if object["spec"]["updateStrategy"]["type"] == "OnDelete" {
@@ -76,7 +76,7 @@ pub(in crate::redbutton) fn job(object: &Value) -> Result<bool, String> {
     match end {
         None => Ok(false),
         Some(end) if end["type"] == "Complete" => Ok(true),
-        Some(end) => Err(end["message"].as_str().unwrap_or("it failed").to_owned()),
+        Some(end) => Err(end["message"].as_str().unwrap_or("the Job failed").to_owned()),
     }
 }
 

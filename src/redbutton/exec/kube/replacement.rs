@@ -45,10 +45,10 @@ pub(super) async fn replacement(writer: &KubeWriter, maker: &ObjectRef) -> Strin
             return String::new();
         }
         if ready >= wanted {
-            return ", and a new pod runs".into();
+            return ", and a new pod is running".into();
         }
         if begun.elapsed() >= longest || writer.stop.is_asked() {
-            return format!(", but its replacement is not ready: {ready} of {wanted} are");
+            return format!(", but its replacement is not ready: {ready} of {wanted} pods are ready");
         }
         tokio::time::sleep(LOOK).await;
     }

@@ -7,7 +7,7 @@ use crate::{
     redbutton::Target,
 };
 
-/// Where KubeVirt has its subresources.
+/// The base path of KubeVirt's subresources.
 pub(super) const MACHINES: &str = "/apis/subresources.kubevirt.io/v1";
 
 const JSON: &str = "application/json";
@@ -84,8 +84,8 @@ pub(super) fn instance_of(machine: &ObjectRef) -> ObjectRef {
     Kind::Vmi.at(&machine.key)
 }
 
-/// Whether a request can name this very object. A typed command may name one that was not read, or one
-/// of a kind whose API version differs between clusters.
+/// Whether a request can address exactly this object. A typed command may name an object that was
+/// not read, or one of a kind whose API version differs between clusters.
 pub(super) fn is_addressable(target: &Target) -> bool {
     let has_fixed_path = |kind: Kind| {
         kind.resource().builtin || matches!(kind, Kind::Vm | Kind::DataVolume | Kind::App)

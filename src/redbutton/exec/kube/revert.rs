@@ -98,7 +98,7 @@ impl Change {
         }
     }
 
-    /// Says that the change was reverted. `None` while it holds.
+    /// Returns a message if the change was reverted, or `None` while it is still in effect.
     pub(super) fn reverted(&self, object: &Value) -> Option<String> {
         let field = contradiction(self.verb, object)?;
         Some(match &self.healer {

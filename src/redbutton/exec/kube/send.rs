@@ -16,7 +16,7 @@ impl KubeWriter {
     pub(super) async fn read(&self, object: &ObjectRef) -> Response {
         match path(object, "") {
             Some(path) => self.send(&get(path), false).await,
-            None => Response::Rejected(0, format!("{} is no kind of the cluster", object.kind)),
+            None => Response::Rejected(0, format!("{} is not a known Kubernetes kind", object.kind)),
         }
     }
 
@@ -44,7 +44,7 @@ impl KubeWriter {
             Ok::<_, String>((code, bytes))
         });
         match answered.await {
-            Err(_) => Response::Unknown(format!("no answer within {} s", self.timeout.as_secs())),
+            Err(_) => Response::Unknown(format!("no response within {} s", self.timeout.as_secs())),
             Ok(Err(why)) => Response::Unknown(why),
             Ok(Ok((code, bytes))) => judged(code, &bytes),
         }

@@ -66,7 +66,7 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
         "Job" => match job(object) {
             Ok(true) => "has finished".into(),
             Ok(false) if number(object, "/status/active") > 0 => "is running".into(),
-            Ok(false) => "waits for its pod".into(),
+            Ok(false) => "is waiting for its pod".into(),
             Err(_) => "has failed".into(),
         },
         "CronJob" => format!(
@@ -74,7 +74,7 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
             if object["spec"]["suspend"] == true {
                 "suspended"
             } else {
-                "on its schedule"
+                "not suspended"
             }
         ),
         "Application" => format!(

@@ -28,7 +28,7 @@ use crate::{
 const LOOK: Duration = Duration::from_millis(500);
 /// Extra time after a pod's grace period.
 const GRACE: Duration = Duration::from_secs(30);
-/// The grace period of an object that is being deleted, and of a VM.
+/// JSON pointers to the grace period of an object that is being deleted, and to that of a VM.
 const GRACES: [&str; 2] = [
     "/metadata/deletionGracePeriodSeconds",
     "/spec/template/spec/terminationGracePeriodSeconds",
@@ -39,14 +39,14 @@ enum Progress {
     There,
     OnTheWay,
     Lost(String),
-    /// Blocked, perhaps only for a time.
+    /// Blocked, perhaps only temporarily.
     Held(String),
     /// Blocked until someone intervenes.
     Kept(String),
 }
 
 impl Condition {
-    /// The timeout.
+    /// The maximum time to wait for the condition.
     const fn longest(self) -> Duration {
         Duration::from_secs(match self {
             Self::Accepted => 0,
@@ -62,7 +62,7 @@ impl Condition {
 pub(super) struct Watched {
     wanted: Condition,
     target: Target,
-    /// The change that has to hold meanwhile.
+    /// The change that must stay in effect during the wait.
     change: Option<Change>,
     /// The UID of the VM's previous VMI. Empty if it had none.
     instance: String,
@@ -125,7 +125,7 @@ impl KubeWriter {
             let is_over = begun.elapsed() >= self.bound(longest);
             let is_on_the_way = matches!(stand, Progress::OnTheWay | Progress::Held(_));
             if is_on_the_way && self.stop.is_asked() {
-                let words = format!("it was taken, and its end is not waited for; now {words}");
+                let words = format!("the request was accepted, and waiting for its completion was stopped; now {words}");
                 return WaitResult::Stopped(words);
             }
             match stand {
@@ -144,7 +144,7 @@ impl KubeWriter {
                 }
                 Progress::OnTheWay if is_over => {
                     return WaitResult::Open(format!(
-                        "it was taken and is not over after {} s: {words}",
+                        "the request was accepted but has not completed after {} s: {words}",
                         begun.elapsed().as_secs()
                     ));
                 }
@@ -158,7 +158,7 @@ impl KubeWriter {
         }
     }
 
-    /// The object's state as text, its progress, and its own grace period.
+    /// Reads the object once, and returns its state as text, its progress and its grace period.
     async fn standing(&self, watched: &Watched) -> (String, Progress, Duration) {
         let target = &watched.target;
         let name = target.object.short();
@@ -166,13 +166,13 @@ impl KubeWriter {
             let stand = if matches!(watched.wanted, Condition::Gone | Condition::Evacuated) {
                 Progress::There
             } else {
-                Progress::Lost("it went away".into())
+                Progress::Lost("the object was deleted".into())
             };
             (words, stand, Duration::ZERO)
         };
         match self.read(&target.object).await {
             Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                gone(format!("{name} is gone; a new object has its name"))
+                gone(format!("{name} was deleted; a new object has the same name"))
             }
             Response::Ok(found) => {
                 let words = if watched.wanted == Condition::Evacuated && has_ended(&found) {
@@ -187,7 +187,7 @@ impl KubeWriter {
                 });
                 (words, stand, grace)
             }
-            Response::Rejected(404, _) => gone(format!("{name} is gone")),
+            Response::Rejected(404, _) => gone(format!("{name} no longer exists")),
             Response::Rejected(_, why) | Response::Unknown(why) => {
                 let stand = match watched.wanted {
                     Condition::Accepted => Progress::There,
@@ -217,7 +217,7 @@ impl KubeWriter {
                 };
             }
             Condition::Evacuated if found["status"]["phase"] == "Failed" => {
-                return Progress::Lost("it ended with an error".into());
+                return Progress::Lost("the pod ended with an error".into());
             }
             Condition::Evacuated => has_ended(found),
             Condition::RolledOut => match rolled_out(found) {
@@ -237,8 +237,8 @@ impl KubeWriter {
             },
             Condition::Capacity(_) if status::holds(found, "FileSystemResizePending") => {
                 let name = watched.target.object.short();
-                let later = "its file system grows when a pod uses it";
-                return Progress::Held(format!("the volume of {name} has grown; {later}"));
+                let later = "its file system is resized when a pod uses it";
+                return Progress::Held(format!("the volume of {name} was expanded; {later}"));
             }
             Condition::Capacity(size) => found["status"]["capacity"]["storage"]
                 .as_str()

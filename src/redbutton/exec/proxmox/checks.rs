@@ -38,7 +38,7 @@ impl PveWriter {
         let row = rows
             .iter()
             .find(|row| row["snaptime"].as_i64() == Some(second))
-            .ok_or("the snapshot is gone")?;
+            .ok_or("the snapshot no longer exists")?;
         if let (GuestAction::Rollback(_), Some(state)) = (action, row["snapstate"].as_str()) {
             return Err(format!("the snapshot is unfinished ({state})"));
         }
@@ -56,7 +56,8 @@ impl PveWriter {
         }
     }
 
-    /// Names a privilege that the account lacks. If they cannot be read, the request itself decides.
+    /// Returns a message about a privilege that the account lacks. If the privileges cannot be
+    /// read, the request itself decides.
     pub(super) async fn forbidden(&self, call: &PveCall, target: &Target) -> Option<String> {
         let acl_path = format!("/vms/{}", target.object.key.name);
         let path = format!("/access/permissions?path={acl_path}");
@@ -82,7 +83,7 @@ impl PveWriter {
         }
     }
 
-    /// Why the configuration is not the one that was shown.
+    /// Returns an error message if the configuration is not the one that was shown.
     pub(super) async fn reconfigured(&self, target: &Target, shown: &str) -> Option<String> {
         match self.digest(target).await {
             Ok(now) => {
@@ -92,13 +93,13 @@ impl PveWriter {
         }
     }
 
-    /// Why the state or the lock is not the one that was shown.
+    /// Returns an error message if the state or the lock is not the one that was shown.
     pub(super) async fn changed(&self, target: &Target) -> Option<String> {
         match self.current_status(target).await {
             Ok(state) => {
                 let now = words(&state);
                 (now != target.version)
-                    .then(|| format!("it changed: it was {}, now it is {now}", target.version))
+                    .then(|| format!("its state changed: it was {}, now it is {now}", target.version))
             }
             Err(err) => Some(format!("it could not be read: {err}")),
         }
