@@ -13,7 +13,7 @@
 //! }
 //! ```
 //!
-//! so it is good for one time,
+//! so it can be used only once,
 //!
 //! ```compile_fail,E0382
 //! # use redbutton::{journal::Journal, redbutton::{Confirmed, KubeWriter}};
@@ -23,7 +23,7 @@
 //! }
 //! ```
 //!
-//! a plan that was only tried dry is not enough,
+//! a plan that was only dry-run is not enough,
 //!
 //! ```compile_fail,E0308
 //! # use redbutton::{journal::Journal, redbutton::{Preflighted, KubeWriter}};
@@ -32,7 +32,7 @@
 //! }
 //! ```
 //!
-//! and nobody else can make one:
+//! and no other code can create one:
 //!
 //! ```compile_fail,E0451
 //! # use redbutton::{domain::Time, redbutton::{Confirmed, DryRun, Plan}};

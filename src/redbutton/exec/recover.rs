@@ -19,7 +19,7 @@ pub struct Settled {
     pub id: String,
     /// The state of its objects, or why they could not be read.
     pub words: String,
-    /// The outcome was written to the journal.
+    /// Whether the outcome was written to the journal.
     pub recorded: bool,
 }
 
@@ -47,9 +47,9 @@ pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settl
         }
     }
     if seen.is_empty() {
-        seen.push("it names no object to look at; see for yourself whether it was done".into());
+        seen.push("the record names no object to read; check manually whether the change was made".into());
     }
-    let words = format!("unknown: cut off before its end; now {}", seen.join("; "));
+    let words = format!("unknown: interrupted before it finished; now {}", seen.join("; "));
     let outcome = Record {
         context: intent.context.clone(),
         command: intent.command.clone(),
@@ -64,8 +64,8 @@ pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settl
     }
 }
 
-/// The state of an object that the journal has as `deploy/ns/name uid U`. A suffix ` of INSTANCE` names an
-/// Argo CD instance, which may run in another cluster.
+/// Describes the current state of an object that the journal records as `deploy/ns/name uid U`. A
+/// suffix ` of INSTANCE` names an Argo CD instance, which may run in another cluster.
 async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
     let (short, uid) = line.split_once(" uid ").unwrap_or((line, ""));
     if let ["lxc" | "qemu", host, _] = short.split('/').collect::<Vec<_>>()[..] {
@@ -81,7 +81,7 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
     }
     let reader = eyes
         .kube
-        .ok_or_else(|| format!("{short} could not be read: no cluster is reached"))?;
+        .ok_or_else(|| format!("{short} could not be read: no cluster is connected"))?;
     let (uid, instance) = uid
         .split_once(" of ")
         .map_or((uid, None), |(uid, instance)| (uid, Some(instance)));
@@ -102,9 +102,9 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
         .is_some_and(|now| now["metadata"]["uid"] == uid);
     match (now, instance) {
         (_, Some(instance)) if !is_same => Err(format!(
-            "{short} is not in this cluster: look at it in {instance}"
+            "{short} is not in this cluster: check it in {instance}"
         )),
-        (None, _) => Ok(format!("{short} is gone")),
+        (None, _) => Ok(format!("{short} no longer exists")),
         (Some(_), _) if !is_same => Ok(format!("{short} was recreated under the same name")),
         (Some(now), _) => {
             let left = left_on(reader, &object, &now).await.map_err(unseen)?;
@@ -116,7 +116,7 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
     }
 }
 
-/// For a cordoned node, how many pods a drain would still evict.
+/// For a cordoned node, describes how many pods a drain would still evict.
 async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<String, String> {
     if *node.kind != *Kind::Node.as_str() || now["spec"]["unschedulable"] != true {
         return Ok(String::new());

@@ -15,7 +15,7 @@ pub(super) enum Response {
 }
 
 impl Response {
-    /// The body, or what the failure means for the action that needed it.
+    /// Returns the body, or the failure as the result of a dry run.
     pub(super) fn into_result(self) -> Result<Value, DryRun> {
         match self {
             Self::Ok(body) => Ok(body),

@@ -23,7 +23,7 @@ pub struct Confirmed {
     at: Time,
 }
 
-/// Why a plan is not confirmed.
+/// The reason why a plan cannot be confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Shut {
     /// The glass is closed.
@@ -63,11 +63,11 @@ impl Preflighted {
         &self.dry_run
     }
 
-    /// Confirms the plan if the glass is open for its context, the dry run was not refused, the typed text
-    /// is right and the cool-down has ended.
+    /// Confirms the plan if the glass is open for its context, the dry run was not refused, the
+    /// typed text is right and the cool-down has ended.
     ///
     /// # Errors
-    /// The plan itself, with the reason.
+    /// Returns the unconfirmed plan together with the reason.
     pub fn confirm(
         self,
         glass: &Glass,
@@ -86,7 +86,7 @@ impl Preflighted {
         }
     }
 
-    /// Why the plan could not be confirmed now.
+    /// Returns the reason why the plan could not be confirmed now, if any.
     #[must_use]
     pub fn objection(&self, glass: &Glass, typed: &str, now: Time) -> Option<Shut> {
         let nudge = self.plan.tier <= Tier::Nudge && !glass.is_welded();
@@ -118,7 +118,7 @@ impl Confirmed {
         &self.dry_run
     }
 
-    /// Why the glass was broken.
+    /// The reason given for breaking the glass.
     #[must_use]
     pub fn reason(&self) -> &str {
         &self.reason
@@ -130,7 +130,7 @@ impl Confirmed {
         &self.overridden
     }
 
-    /// When it was confirmed.
+    /// The time of the confirmation.
     #[must_use]
     pub const fn at(&self) -> Time {
         self.at

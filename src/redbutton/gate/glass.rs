@@ -2,31 +2,31 @@
 
 use crate::domain::Time;
 
-/// The glass.
+/// The break-the-glass state, which must be open before a change can be confirmed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Glass {
     welded: Option<ReadOnly>,
     broken: Option<Broken>,
 }
 
-/// Why the program is read-only.
+/// The reason why the program is read-only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadOnly {
-    /// It shows a dump.
+    /// The program shows a dump.
     #[error("this is a dump")]
     Dump,
     /// `--read-only` was given.
     #[error("the program was started with --read-only")]
     Option,
-    /// The configuration says so.
+    /// The configuration sets `read-only`.
     #[error("the configuration has read-only = true")]
     Config,
-    /// The configuration says so for this context.
+    /// The configuration sets `read-only` for this context.
     #[error("the configuration has read-only = true for this context")]
     Context,
 }
 
-/// The window that breaking the glass opened.
+/// The period for which the glass is open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Broken {
     context: String,
@@ -34,22 +34,22 @@ struct Broken {
     until: Time,
 }
 
-/// Why the glass cannot be broken.
+/// The reason why the glass cannot be broken or extended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GlassError {
-    /// It can never be broken.
+    /// The program is read-only, so the glass can never be broken.
     #[error("read-only: {0}")]
     Welded(ReadOnly),
-    /// It is not open for this context.
+    /// The glass is not open for this context.
     #[error("the glass is closed: break it first")]
     Closed,
-    /// No reason given.
-    #[error("say why: the reason goes into the journal")]
+    /// No reason was given.
+    #[error("enter a reason: it is recorded in the journal")]
     NoReason,
 }
 
 impl Glass {
-    /// A glass that can never be broken.
+    /// Creates a glass that can never be broken.
     #[must_use]
     pub const fn welded(why: ReadOnly) -> Self {
         Self {
@@ -58,22 +58,23 @@ impl Glass {
         }
     }
 
-    /// Whether it can never be broken.
+    /// Whether the glass can never be broken.
     #[must_use]
     pub const fn is_welded(&self) -> bool {
         self.welded.is_some()
     }
 
-    /// Why it can never be broken; `None` where it can.
+    /// Returns the error for a glass that can never be broken, or `None` if it can be.
     #[must_use]
     pub fn seal(&self) -> Option<GlassError> {
         self.welded.map(GlassError::Welded)
     }
 
-    /// Breaks it for one context until a time.
+    /// Breaks the glass for one context until the given time.
     ///
     /// # Errors
-    /// [`GlassError`].
+    /// [`GlassError::Welded`] if the program is read-only, or [`GlassError::NoReason`] if `reason`
+    /// is blank.
     pub fn smash(&mut self, context: &str, reason: &str, until: Time) -> Result<(), GlassError> {
         if let Some(why) = self.seal() {
             return Err(why);
@@ -93,7 +94,7 @@ impl Glass {
     /// Extends the open window, keeping its reason.
     ///
     /// # Errors
-    /// [`GlassError::Closed`] if it is no longer open for this context.
+    /// [`GlassError::Closed`] if the glass is no longer open for this context.
     pub fn extend(&mut self, context: &str, until: Time, now: Time) -> Result<(), GlassError> {
         let open = self.open_for(context, now).is_some();
         match &mut self.broken {
@@ -105,12 +106,12 @@ impl Glass {
         }
     }
 
-    /// Closes it at once.
+    /// Closes the glass immediately.
     pub fn close(&mut self) {
         self.broken = None;
     }
 
-    /// The seconds for which it stays open for a context. `None` if it is closed.
+    /// Returns the seconds for which the glass stays open for a context, or `None` if it is closed.
     #[must_use]
     pub fn open_for(&self, context: &str, now: Time) -> Option<i64> {
         let broken = self
@@ -121,7 +122,7 @@ impl Glass {
         (left > 0).then_some(left)
     }
 
-    /// The reason that it is open for a context. Empty if it is closed.
+    /// Returns the reason for which the glass is open for a context. Empty if it is closed.
     #[must_use]
     pub fn reason_for(&self, context: &str, now: Time) -> &str {
         match self.open_for(context, now) {
@@ -130,7 +131,7 @@ impl Glass {
         }
     }
 
-    /// The reason given when it was last broken.
+    /// Returns the reason given when the glass was last broken.
     #[must_use]
     pub fn reason(&self) -> &str {
         self.broken.as_ref().map_or("", |broken| &broken.reason)

@@ -36,14 +36,14 @@ impl Rules {
                 .find(|verb| verb.name() == name)
                 .ok_or_else(|| {
                     let all: Vec<&str> = CONFIGURABLE.iter().map(|verb| verb.name()).collect();
-                    format!("`{name}` is no action; there are {}", all.join(", "))
+                    format!("`{name}` is not an action; expected one of: {}", all.join(", "))
                 })?;
             let tier = Tier::parse(word).ok_or_else(|| {
-                format!("`{word}` is no tier; there are observe, nudge, disrupt, destroy and catastrophe")
+                format!("`{word}` is not a tier; expected observe, nudge, disrupt, destroy or catastrophe")
             })?;
             if tier < verb.tier() {
                 return Err(format!(
-                    "`{name}` is {} by itself: a tier is only ever raised",
+                    "`{name}` has the built-in tier {}: a tier can only be raised",
                     verb.tier().as_str()
                 ));
             }
@@ -93,14 +93,14 @@ mod tests {
         assert!(
             of("claim.delete", "nudge")
                 .unwrap_err()
-                .contains("only ever raised")
+                .contains("can only be raised")
         );
         assert!(
             of("claim.eat", "destroy")
                 .unwrap_err()
-                .contains("no action")
+                .contains("not an action")
         );
-        assert!(of("claim.delete", "boom").unwrap_err().contains("no tier"));
+        assert!(of("claim.delete", "boom").unwrap_err().contains("not a tier"));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use crate::domain::{App, AppResource, Text};
 
-/// What a plan for one application rests on, besides its status.
+/// The data that a plan for one application depends on, besides its status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::redbutton) struct Preview {
     pub typed: TypedFlags,
@@ -11,13 +11,13 @@ pub(in crate::redbutton) struct Preview {
     pub spec: Option<u64>,
     /// The flags that the preflight appended to the command to pin its revision.
     pub pin: String,
-    /// What the preflight found, where that differs from what the plan was made with.
+    /// The state that the preflight found, if it differs from the one the plan was built from.
     pub latest: Option<Box<(App, Manifests)>>,
-    /// How often the plan was made again from a newer state.
+    /// The number of times the plan was rebuilt from a newer state.
     pub revised: u8,
 }
 
-/// Flags of a typed command that its `Verb` has no place for.
+/// Flags of a typed command that its `Verb` cannot express.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::redbutton) struct TypedFlags {
     /// `rollback --prune` or `set --auto-prune`.
@@ -28,14 +28,14 @@ pub(in crate::redbutton) struct TypedFlags {
     pub drops_settings: bool,
 }
 
-/// What is known of the manifests that an action deploys.
+/// The result of inspecting the manifests that an action deploys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::redbutton) enum Manifests {
     /// Not read yet, or read and free of hazards.
     #[default]
     Plain,
     Hazards(Vec<Hazard>),
-    /// They cannot be read, for this reason.
+    /// The manifests cannot be read, for this reason.
     Unknown(String),
 }
 

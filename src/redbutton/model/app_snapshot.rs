@@ -1,4 +1,4 @@
-//! How applications of Argo CD stood when a change was shown, and whether they still do.
+//! Snapshots of Argo CD applications as a plan showed them, to detect later changes.
 
 use serde_json::Value;
 
@@ -9,31 +9,32 @@ use crate::{
     sources::argocd::application,
 };
 
-/// What a plan for applications has beyond its targets.
+/// The Argo CD details of a plan, in addition to its targets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AppPart {
-    /// The Argo CD instance that does it, by its name; empty: it is done to their Kubernetes objects.
+    /// The name of the Argo CD instance that performs the action. Empty if the Kubernetes objects
+    /// are patched instead.
     pub instance: Text,
     /// The applications as they were shown, in the order of the targets.
     pub shown: Vec<Shown>,
-    /// Resources of the application that are meant; none means all of them.
+    /// The selected resources of the application. Empty means all of them.
     pub resources: Vec<AppResource>,
 }
 
 /// An application as it was shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Shown {
-    /// Name for the command line: with its namespace where that is not the controller's.
+    /// The name for the command line, qualified with its namespace if that is not the controller's.
     pub named: String,
-    /// AppProject.
+    /// The name of its AppProject.
     pub project: Text,
-    /// How it stood.
+    /// The application's state when it was shown.
     pub standing: Standing,
 }
 
 impl Shown {
-    /// Refuses an application as it was found where that is not how it was shown, as far as it matters for
-    /// an action.
+    /// Refuses if the application has changed since it was shown in a way that matters for the
+    /// action.
     pub(in crate::redbutton) fn check(
         &self,
         target: &Target,
@@ -52,8 +53,8 @@ pub(in crate::redbutton) fn changed_since_shown(what: &str) -> DryRun {
     DryRun::Refused(format!("it changed since it was shown: {what}"))
 }
 
-/// How an application stood, as far as it matters for a change. Its resourceVersion would not do: the
-/// controller writes after every comparison.
+/// The parts of an application's state that matter for a change. The resourceVersion cannot be used
+/// instead, because the controller writes the object after every comparison.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Standing {
     settings: String,
@@ -67,7 +68,7 @@ pub struct Standing {
 }
 
 impl Standing {
-    /// How an application stands.
+    /// Takes a snapshot of an application's state.
     #[must_use]
     pub fn of(app: &App) -> Self {
         let resources = app.resources.iter().map(|one| {
@@ -101,7 +102,7 @@ impl Standing {
         }
     }
 
-    /// What is not as it was then, as far as it matters for an action.
+    /// Describes the first difference from `now` that matters for the action, if any.
     #[must_use]
     pub fn changed(&self, now: &Self, verb: Verb) -> Option<&'static str> {
         let all = verb.deploys();
@@ -119,7 +120,7 @@ impl Standing {
             return Some("its settings");
         }
         if verb == Verb::ApproveDeletion && self.resources != now.resources {
-            return Some("what is to be deleted");
+            return Some("the resources to be deleted");
         }
         if !all {
             return None;
@@ -132,7 +133,7 @@ impl Standing {
                 self.revision != now.revision,
                 "the revision that it is compared with",
             ),
-            (self.resources != now.resources, "what is out of sync"),
+            (self.resources != now.resources, "which resources are out of sync"),
             (self.last_deployed != now.last_deployed, "its history"),
         ]
         .into_iter()

@@ -7,7 +7,7 @@ use crate::{
     redbutton::{Fact, Fate, Weight},
 };
 
-/// The most names in one line. A line about a loss has more.
+/// The maximum number of names in one line. A line about a loss may have more.
 const TOLD: usize = 3;
 const LOST: usize = 8;
 

@@ -13,24 +13,25 @@ pub enum DryRun {
     Refused(String),
     /// The action has no dry run.
     None,
-    /// The server did not answer.
+    /// The server did not respond.
     Unknown(String),
 }
 
 impl DryRun {
-    /// As text for the dialog and the journal.
+    /// Describes the result for the dialog and the journal.
     #[must_use]
     pub fn words(&self) -> String {
         match self {
-            Self::Passed => "the server would do it".into(),
+            Self::Passed => "the server would accept it".into(),
             Self::Partly(what) => what.clone(),
             Self::Refused(why) => format!("refused: {why}"),
-            Self::None => "no dry run here".into(),
-            Self::Unknown(why) => format!("no answer: {why}"),
+            Self::None => "no dry run available".into(),
+            Self::Unknown(why) => format!("no response: {why}"),
         }
     }
 
-    /// The same for an action. What Argo CD deploys is checked, but never sent as a dry run.
+    /// Describes the result for a given action. Manifests that Argo CD deploys are checked, but
+    /// never sent as a dry run.
     pub(crate) fn words_for(&self, verb: Verb) -> String {
         match self {
             Self::Passed if verb.deploys() => "none; the checks that need no dry run passed".into(),
@@ -52,7 +53,7 @@ mod tests {
         );
         assert_eq!(
             DryRun::Passed.words_for(Verb::Restart),
-            "the server would do it"
+            "the server would accept it"
         );
     }
 }

@@ -22,7 +22,7 @@ pub enum Weight {
 
 /// The journal's prefix for a line about something that was not checked.
 pub const UNKNOWN: &str = "unknown: ";
-/// The journal's prefix for the Git way.
+/// The journal's prefix for a line about how to make the change in Git.
 pub const GIT_WAY: &str = "Git way: ";
 
 /// One line of the impact.
@@ -34,7 +34,7 @@ pub struct Fact {
     pub text: String,
     /// The plural wording, which follows `both` or `3 of 22`. Empty if there is none.
     several: String,
-    /// It is about the whole change, not about each of its objects.
+    /// Whether the line is about the whole change rather than about each of its objects.
     pub(in crate::redbutton) is_whole: bool,
     /// The path of the manifests, for a line about Git.
     pub(in crate::redbutton) place: String,
@@ -111,7 +111,7 @@ impl Fact {
         }
     }
 
-    /// Its form in the journal, with a prefix in place of the symbol.
+    /// Formats the line for the journal, with a prefix in place of the symbol.
     #[must_use]
     pub fn recorded(&self) -> String {
         let head = match self.weight {

@@ -10,13 +10,13 @@ pub(in crate::redbutton) type ProgressFn<'a> = &'a (dyn Fn(String) + Send + Sync
 pub(in crate::redbutton) enum WaitResult {
     /// The wanted state was reached.
     Reached(String),
-    /// The request was accepted, but something known blocks it.
+    /// The request was accepted, but a known cause blocks it.
     Held(String),
-    /// The user stopped it.
+    /// The user stopped the wait.
     Stopped(String),
-    /// It has not finished, or can no longer be observed.
+    /// The change has not finished, or can no longer be observed.
     Open(String),
-    /// It failed.
+    /// The change failed.
     Failed(String),
 }
 
@@ -36,7 +36,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// As text for the screen and the journal.
+    /// Describes the outcome for the screen and the journal.
     #[must_use]
     pub fn words(&self) -> String {
         match self {
@@ -77,7 +77,7 @@ const fn outcome(end: &WaitResult) -> fn(String) -> Outcome {
 pub(in crate::redbutton) struct Tally<'p> {
     targets: &'p [Target],
     done: Vec<String>,
-    /// An earlier target was accepted but is blocked.
+    /// Whether an earlier target was accepted but is blocked.
     waits: bool,
 }
 
@@ -131,7 +131,7 @@ impl<'p> Tally<'p> {
             None => why.to_owned(),
         };
         if at > 0 {
-            words.push_str(&format!(" · done before: {}", self.done.join("; ")));
+            words.push_str(&format!(" · already done: {}", self.done.join("; ")));
         }
         let rest = self.targets.iter().skip(at + 1);
         let rest: Vec<&str> = rest.map(|target| &*target.title).collect();
@@ -191,7 +191,7 @@ mod tests {
             .unwrap();
         assert_eq!(
             words.words(),
-            "failed: deploy/media/b: forbidden (403) · done before: deploy/media/a has 1 of 1 ready · not tried: deploy/media/c"
+            "failed: deploy/media/b: forbidden (403) · already done: deploy/media/a has 1 of 1 ready · not tried: deploy/media/c"
         );
     }
 

@@ -11,7 +11,8 @@ use crate::{
     redbutton::{AppPart, Fact, Fate, Target, Tier, Verb, Weight},
 };
 
-/// What a change does to data that has no proven backup. Anything but `Nothing` needs the typed override.
+/// The effect of a change on data that has no proven backup. Anything but `Nothing` needs the typed
+/// override.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unsaved {
     /// No such data is affected.
@@ -52,7 +53,7 @@ pub struct Plan {
     pub apps: AppPart,
     /// Seconds before a batch or a loss of data can be confirmed.
     pub cool_down_seconds: i64,
-    /// The command was typed, and is run instead of an API call.
+    /// Whether the command was typed, and is run instead of an API call.
     pub runs_as_typed: bool,
 }
 
@@ -90,7 +91,7 @@ impl Plan {
     pub(in crate::redbutton) fn take_in(&mut self, all: Vec<ObjectImpact>) {
         self.impact.extend(batch::together(&all));
         if all.len() > 1 && !self.is_done_at_once() {
-            let words = "one after the other: the first that fails ends it";
+            let words = "done one at a time: the first failure stops the rest";
             self.fact(Weight::Plain, words);
         }
         if all.len() > 1 && self.fates.is_empty() {
@@ -174,7 +175,7 @@ impl Plan {
         self.evicted.iter().map(Vec::len).sum()
     }
 
-    /// The text that confirms it. Empty where nothing has to be typed.
+    /// Returns the text to type to confirm the plan. Empty if nothing has to be typed.
     #[must_use]
     pub fn typed(&self) -> String {
         let name = self.targets.first().map_or("", |target| &target.called);
@@ -215,11 +216,11 @@ impl Plan {
         }
         match (self.targets.len(), self.leaving()) {
             (1, _) if self.tier == Tier::Destroy => "its name",
-            (1, 0) => "its name and the count: a catastrophe asks for both",
+            (1, 0) => "its name and the count: a catastrophe needs both",
             (1, _) => "its name, and the number of evicted pods",
             _ if self.tier == Tier::Destroy && self.is_passing() => "the number of pods",
-            (_, 0) => "the first, and how many",
-            _ => "the first, and the number of evicted pods",
+            (_, 0) => "the first name and count",
+            _ => "the first name and the evicted pod count",
         }
     }
 

@@ -39,7 +39,7 @@ pub(in crate::redbutton) enum Request {
     ProxmoxOnly,
 }
 
-/// What an accepted request has to lead to before the action counts as done.
+/// The state that an accepted request must reach before the action counts as done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::redbutton) enum Completion {
     /// The target, or the object that the request created, meets a condition.
@@ -48,7 +48,7 @@ pub(in crate::redbutton) enum Completion {
     NodeDrained,
     /// The Application's operation has ended.
     AppOperation,
-    /// The objects that waited for approval are gone.
+    /// The objects that waited for approval have been deleted.
     AppDeletion,
     /// The Proxmox task has ended.
     ProxmoxTask,
@@ -60,7 +60,7 @@ pub(in crate::redbutton) enum Condition {
     /// The accepted write is the whole change.
     Accepted,
     Gone,
-    /// The VM in a launcher pod has migrated: the pod is gone or has ended.
+    /// The VM in a launcher pod has migrated: the pod was deleted or has ended.
     Evacuated,
     RolledOut,
     Replicas(i32),

@@ -51,7 +51,7 @@ impl Target {
         if found["metadata"]["uid"] == self.uid {
             Ok(())
         } else {
-            Err(DryRun::Refused("a new object has its name".into()))
+            Err(DryRun::Refused("it was replaced by a new object with the same name".into()))
         }
     }
 

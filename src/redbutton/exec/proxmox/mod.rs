@@ -119,7 +119,7 @@ impl PveWriter {
             GuestAction::TakeSnapshot(second) => (snapshot_name(second), true),
             GuestAction::DeleteSnapshot(_) => (snapshot.to_owned(), false),
             GuestAction::Rollback(_) => {
-                return Ok(format!("{guest} is back at {snapshot}; {state}"));
+                return Ok(format!("{guest} was rolled back to {snapshot}; {state}"));
             }
             GuestAction::Start
             | GuestAction::Resume
@@ -129,7 +129,7 @@ impl PveWriter {
         };
         let rows = self.snapshots(target).await?;
         let is_there = rows.iter().any(|row| row["name"] == *name);
-        let words = if is_there { "there" } else { "gone" };
+        let words = if is_there { "present" } else { "absent" };
         let words = format!("snapshot {name} of {guest} is {words}");
         if is_there == wanted {
             Ok(words)
@@ -244,7 +244,7 @@ impl Executor for PveWriter {
             }
             PveResponse::Unknown(err) => {
                 let now = self.describe(target).await;
-                return WaitResult::Open(format!("the answer was lost ({err}); now {now}"));
+                return WaitResult::Open(format!("the response was lost ({err}); now {now}"));
             }
         };
         match self.wait_for_task(&upid, on_progress).await {

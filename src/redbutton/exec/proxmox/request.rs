@@ -4,7 +4,7 @@ use reqwest::Method;
 
 use crate::redbutton::model::guest_action::{GuestAction, snapshot_name};
 
-/// Privileges of which any one is enough. The first is named if all are missing.
+/// A set of privileges, any one of which is enough. The first is reported if all are missing.
 type AnyOf = &'static [&'static str];
 
 const POWER: AnyOf = &["VM.PowerMgmt"];
@@ -15,17 +15,17 @@ const ROLLBACK: AnyOf = &["VM.Snapshot", "VM.Snapshot.Rollback"];
 #[derive(Default)]
 pub(super) struct LiveSnapshot {
     pub name: String,
-    /// It includes the VM's memory, so a rollback starts the VM by itself.
+    /// Whether the snapshot includes the VM's memory, so that a rollback starts the VM by itself.
     pub has_memory: bool,
 }
 
 /// A request to the API.
 pub(super) struct PveCall {
     pub method: Method,
-    /// Below the guest's own path.
+    /// The path below the guest's own path.
     pub path: String,
     pub form: Vec<(&'static str, String)>,
-    /// Needed on the guest's path, each of them.
+    /// The privileges needed on the guest's path. Every entry must be satisfied.
     pub privileges: Vec<AnyOf>,
     /// The guest's status once the action is done, if the action sets it.
     pub end_status: Option<&'static str>,
