@@ -18,7 +18,7 @@ pub(in crate::redbutton) const GIB: i64 = 1 << 30;
 pub enum Verb {
     /// Compare an Application with Git again.
     Refresh,
-    /// The same, without Argo CD's manifest cache.
+    /// Refresh an Application without using Argo CD's manifest cache.
     HardRefresh,
     /// Sync an Application.
     Sync(SyncOptions),
@@ -90,25 +90,25 @@ pub enum Verb {
 }
 
 impl Verb {
-    /// Whether it is the same action, ignoring numbers and options.
+    /// Whether `other` is the same action, ignoring numbers and options.
     #[must_use]
     pub fn is_like(self, other: Self) -> bool {
         std::mem::discriminant(&self) == std::mem::discriminant(&other)
     }
 
-    /// Whether the object is gone afterwards.
+    /// Whether the action deletes the object.
     #[must_use]
     pub const fn takes_away(self) -> bool {
         matches!(self.spec().completion, Completion::Object(Condition::Gone))
     }
 
-    /// Whether Argo CD performs it on one of its Applications.
+    /// Whether Argo CD performs the action on one of its Applications.
     #[must_use]
     pub const fn is_of_apps(self) -> bool {
         matches!(self.spec().request, Request::ArgoCd)
     }
 
-    /// Whether it makes Argo CD apply manifests.
+    /// Whether the action makes Argo CD apply manifests.
     pub(crate) const fn deploys(self) -> bool {
         matches!(
             self,
@@ -116,19 +116,19 @@ impl Verb {
         )
     }
 
-    /// Its lowest tier. The plan may raise it.
+    /// The action's lowest tier. The plan may raise it.
     #[must_use]
     pub const fn tier(self) -> Tier {
         self.spec().tier
     }
 
-    /// Its name in the configuration, where its tier may be raised.
+    /// The action's name in the configuration, where its tier may be raised.
     #[must_use]
     pub const fn name(self) -> &'static str {
         self.spec().name
     }
 
-    /// Its label in a menu.
+    /// The action's label in a menu.
     #[must_use]
     pub fn words(self) -> String {
         match self {

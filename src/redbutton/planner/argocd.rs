@@ -1,4 +1,4 @@
-//! Applications of Argo CD: what can be done to them.
+//! Plans actions on Argo CD applications.
 
 use serde_json::Value;
 
@@ -7,7 +7,7 @@ use crate::{
     redbutton::{Plan, Refusal, Shown, Standing, SyncOptions, Verb, model::app_preview::Preview},
 };
 
-/// What can be done to an application. Where something waits for a confirmation, that too.
+/// Returns the actions that an application offers, including the approval of a pending deletion.
 pub(in crate::redbutton) fn verbs(app: &App) -> Vec<Verb> {
     let mut verbs = vec![Verb::Refresh, Verb::HardRefresh];
     if app.operation_filed {
@@ -31,12 +31,12 @@ pub(in crate::redbutton) fn verbs(app: &App) -> Vec<Verb> {
     verbs
 }
 
-/// The patch that switches automatic sync on or off. What it was set to do stays set.
+/// The patch that turns auto-sync on or off. Its prune and self-heal settings are kept.
 pub(in crate::redbutton) fn switch(on: bool) -> Value {
     serde_json::json!({"spec": {"syncPolicy": {"automated": {"enabled": on}}}})
 }
 
-/// The command that a user would type; `None` for what is not done by Argo CD.
+/// Returns the equivalent `argocd` command, or `None` if Argo CD does not perform the action.
 pub(in crate::redbutton) fn command(
     verb: Verb,
     app: &App,
@@ -74,7 +74,8 @@ pub(in crate::redbutton) fn command(
     })
 }
 
-/// Its name for the command line: with its namespace where that is not the controller's.
+/// Returns an application's name for the command line, qualified with its namespace if that is not
+/// the controller's.
 pub(in crate::redbutton) fn named(app: &App) -> String {
     let (namespace, name) = (app.namespace_there(), &app.meta.key.name);
     if app.home.is_empty() || *app.home == *namespace {
@@ -84,7 +85,8 @@ pub(in crate::redbutton) fn named(app: &App) -> String {
     }
 }
 
-/// Why Argo CD would not do this to an application as it stands.
+/// Returns the reason why Argo CD would refuse the action in the application's current state, if
+/// any.
 pub(in crate::redbutton) fn objection(verb: Verb, object: &Object) -> Option<Refusal> {
     let Object::App(app) = object else {
         return None;
@@ -104,7 +106,7 @@ pub(in crate::redbutton) fn objection(verb: Verb, object: &Object) -> Option<Ref
     })
 }
 
-/// Takes an application into a plan.
+/// Adds a snapshot of an application to a plan.
 pub(super) fn take_in(plan: &mut Plan, object: &Object, preview: Preview) -> Result<(), Refusal> {
     let Object::App(app) = object else {
         return Ok(());
@@ -123,10 +125,10 @@ pub(super) fn take_in(plan: &mut Plan, object: &Object, preview: Preview) -> Res
     Ok(())
 }
 
-/// Resources that are named in a line.
+/// The maximum number of resources that one line lists.
 const NAMED: usize = 12;
 
-/// Names of resources in a line, the first of many.
+/// Lists resources by kind and name, truncated if there are many.
 pub(in crate::redbutton) fn names<'a>(resources: impl Iterator<Item = &'a AppResource>) -> String {
     let all = resources.map(|one| format!("{} {}", one.kind, one.name));
     told(&all.collect::<Vec<_>>(), NAMED)

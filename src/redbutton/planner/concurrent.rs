@@ -19,9 +19,9 @@ impl Plan {
             let (name, command) = (&target.title, &other.command);
             let since = other.at.split('.').next().unwrap_or_default();
             let text = if self.verb == Verb::Uncordon && command.contains(" drain ") {
-                format!("a drain of {name} has been under way since {since}: this ends it")
+                format!("a drain of {name} has been in progress since {since}: this stops it")
             } else {
-                format!("something else has been under way on {name} since {since}: {command}")
+                format!("another change has been in progress on {name} since {since}: {command}")
             };
             self.fact(Weight::Caution, text);
         }
@@ -51,7 +51,7 @@ mod tests {
         let told: Vec<String> = said("n3");
         assert_eq!(
             told,
-            ["a drain of node/n3 has been under way since 2026-01-02T03:04:05: this ends it"]
+            ["a drain of node/n3 has been in progress since 2026-01-02T03:04:05: this stops it"]
         );
         assert_eq!(said("n4"), Vec::<String>::new());
     }

@@ -82,14 +82,14 @@ fn number(one: &Custom, path: &str) -> Option<i64> {
     one.at(path).and_then(Value::as_i64)
 }
 
-/// The effect of an autoscaler on a new number of replicas.
+/// Adds the effect of an autoscaler on a new number of replicas.
 fn of_number(plan: &mut Plan, who: &str, (least, most): (i64, i64), at_none: &str) {
     let range = format!("{who} keeps it at {least} to {most} pods");
     match plan.verb {
         Verb::Scale(0) => plan.fact(Weight::Caution, format!("{range}, and {at_none}")),
         Verb::Scale(_) => plan.fact(
             Weight::Caution,
-            format!("{range} and sets the number again within a minute: change its bounds instead"),
+            format!("{range} and resets the replica count within a minute: change its bounds instead"),
         ),
         _ => plan.fact(Weight::Plain, range),
     }
@@ -102,7 +102,7 @@ fn of_size(plan: &mut Plan, one: &Custom) {
         plan.fact(
             Weight::Caution,
             format!(
-                "vertical autoscaler vpa/{} sets what new pods ask for: it may be more than now",
+                "vertical autoscaler vpa/{} sets the requests of new pods: they may be higher than now",
                 one.meta.key.name
             ),
         );

@@ -73,7 +73,7 @@ pub(super) fn of_deleted(plan: &mut Plan, cx: &ImpactContext<'_>, objects: &[Obj
     }
 }
 
-/// Adds what cannot be followed from a deleted object, and the data of a PV.
+/// Adds the data of a deleted PV, or the dependents of a deleted object that could not be checked.
 fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let inventory = cx.inventory;
     let found = inventory.object(root);

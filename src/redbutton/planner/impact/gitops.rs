@@ -1,4 +1,4 @@
-//! How Argo CD reacts to a manual change, and how to make the change in Git.
+//! Describes how Argo CD reacts to a manual change, and how to make the change in Git.
 
 use super::ImpactContext;
 use crate::{
@@ -29,9 +29,9 @@ const fn drift(verb: Verb) -> Drift {
         Verb::Scale(_) => Drift::Field("the number of replicas"),
         Verb::AutoSync(_) => Drift::Field("the sync policy"),
         Verb::Expand(_) => Drift::Size,
-        Verb::Suspend | Verb::Resume => Drift::Switch("the field suspend"),
+        Verb::Suspend | Verb::Resume => Drift::Switch("the suspend field"),
         Verb::Start | Verb::Stop => Drift::Switch("the run strategy"),
-        Verb::Cordon | Verb::Uncordon | Verb::Drain => Drift::Switch("the field unschedulable"),
+        Verb::Cordon | Verb::Uncordon | Verb::Drain => Drift::Switch("the unschedulable field"),
         _ => Drift::None,
     }
 }
@@ -65,17 +65,18 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
     }
 }
 
-/// How the Application reacts to the change. `differs` means that the object is already out of sync.
+/// Describes how the Application reacts to the change. `differs` means that the object is already
+/// out of sync.
 fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
-    let within = format!("within seconds of seeing it, in about {COMPARES} minutes at the latest");
+    let within = format!("within seconds of detecting it, in about {COMPARES} minutes at the latest");
     let heals = app.auto_sync.map(|auto| auto.self_heal);
     let does = match (drift(verb), heals) {
         (Drift::None, _) => {
-            return (Weight::Plain, "; for it this is no drift".into());
+            return (Weight::Plain, "; this change causes no drift".into());
         }
         (Drift::Switch(field), _) if differs => {
             let text =
-                format!(", and differs from Git now: if by {field}, this puts back what Git says");
+                format!(", and it differs from Git now: if the difference is {field}, this restores the value in Git");
             return (Weight::Plain, text);
         }
         (Drift::Size, _) => {
@@ -90,18 +91,18 @@ fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
             format!("self-heal recreates {what} {within}")
         }
         (Drift::Field(field) | Drift::Switch(field), Some(true)) => {
-            format!("self-heal reverts {field} {within}, if Git names it")
+            format!("self-heal reverts {field} {within}, if Git sets it")
         }
         (Drift::Gone, Some(false)) => "without self-heal: the next sync recreates it".into(),
         (Drift::Field(field) | Drift::Switch(field), Some(false)) => {
-            format!("without self-heal: the next sync reverts {field}, if Git names it")
+            format!("without self-heal: the next sync reverts {field}, if Git sets it")
         }
         (Drift::Gone, None) => {
             "the app is OutOfSync until the next sync, which recreates it".into()
         }
         (Drift::Field(field) | Drift::Switch(field), None) => {
             format!(
-                "the app may be OutOfSync afterwards; the next sync reverts {field}, if Git names it"
+                "the app may be OutOfSync afterwards; the next sync reverts {field}, if Git sets it"
             )
         }
     };
@@ -135,13 +136,13 @@ fn place(cx: &ImpactContext<'_>, app: &App) -> String {
 /// The same change in Git, with `{}` for the path. `None` if Git cannot express it.
 fn way(verb: Verb) -> Option<String> {
     Some(match drift(verb) {
-        Drift::Gone => "take it out of {}, push, sync with prune".into(),
+        Drift::Gone => "remove it from {}, push, sync with prune".into(),
         Drift::Field(field) | Drift::Switch(field) => {
             format!("change {field} in {{}}, push, let Argo CD sync")
         }
         Drift::Size => "change the size in {}, push, let Argo CD sync".into(),
         Drift::None if verb == Verb::Restart => {
-            "a new annotation of the pod template in {} rolls it out as well".into()
+            "a new annotation on the pod template in {} also restarts the rollout".into()
         }
         Drift::None => return None,
     })

@@ -30,7 +30,7 @@ use pvc::of_data;
 
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The inputs of the impact.
+/// The inputs from which the impact is computed.
 #[derive(Clone, Copy)]
 pub(super) struct ImpactContext<'a> {
     pub inventory: &'a Inventory,
@@ -38,7 +38,7 @@ pub(super) struct ImpactContext<'a> {
     /// All targets of the plan.
     pub taken: &'a BTreeSet<&'a Key>,
     pub backups: &'a Backups<'a>,
-    /// What is deleted, with all dependents.
+    /// The objects that are deleted, with all their dependents.
     pub deletion: &'a Deletion<'a>,
     /// The PVCs that are deleted with the plan's targets.
     pub dependent_pvcs: &'a [(&'a Claim, Cause)],
@@ -50,7 +50,7 @@ impl ImpactContext<'_> {
         let known = self.inventory.freshness(kind);
         if !known.is_complete() {
             let why = match known {
-                Freshness::Stale { .. } => "are as of before the connection broke",
+                Freshness::Stale { .. } => "were last read before the connection was lost",
                 Freshness::NotInstalled => return false,
                 _ => "could not be read",
             };
@@ -122,7 +122,7 @@ fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, which
         None => std::mem::take(&mut kept),
     };
     let goes = match kept.as_slice() {
-        [] => "it is deleted at once".into(),
+        [] => "it is deleted immediately".into(),
         kept => format!("it waits only for {}", kept.join(", ")),
     };
     let (guards, cleaners): (Vec<&str>, Vec<&str>) =

@@ -34,7 +34,8 @@ pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Node) {
     of_room(plan, cx);
 }
 
-/// Free CPU and memory for new pods before and after, with all nodes of the plan.
+/// Adds the CPU and memory that are free for new pods before and after the change, counting all
+/// nodes of the plan.
 fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>) {
     if !cx.needs(plan, Kind::Pod, "pods") {
         return;
@@ -86,7 +87,7 @@ fn running_on<'a>(cx: &ImpactContext<'a>, node: &'a str) -> impl Iterator<Item =
     pods.filter(|pod| !pod.is_finished())
 }
 
-/// Every evicted pod, with what becomes of it.
+/// Adds every evicted pod and what happens to it.
 fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     let (stay, go): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
         .cloned()
@@ -152,7 +153,7 @@ fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
     }
 }
 
-/// What becomes of one pod.
+/// Returns the impact lines of one evicted pod.
 fn fate(pod: &Pod, forecast: &Forecast) -> Vec<Fact> {
     let (weight, text, common) = match (maker(pod), forecast.placement(&pod.meta.key)) {
         (None, _) => (
@@ -182,8 +183,8 @@ fn fate(pod: &Pod, forecast: &Forecast) -> Vec<Fact> {
         ),
         (_, None) => (
             Weight::Plain,
-            "is terminating already".into(),
-            "are terminating already",
+            "is already terminating".into(),
+            "are already terminating",
         ),
     };
     let mut facts = vec![Fact::new(weight, text).of_several(common)];
@@ -234,8 +235,8 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
         plan.fact(
             Weight::Plain,
             match unready {
-                1 => "1 evicted pod is not ready even now".into(),
-                pods => format!("{pods} evicted pods are not ready even now"),
+                1 => "1 evicted pod is already not ready".into(),
+                pods => format!("{pods} evicted pods are already not ready"),
             },
         );
     }

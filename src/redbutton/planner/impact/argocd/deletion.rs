@@ -18,13 +18,13 @@ use crate::{
 
 pub(super) const MAY_BE_PRUNED: &str = "any resource may be pruned";
 
-/// Adds what the cascading deletion of an application deletes.
+/// Adds the resources that the cascading deletion of an application deletes.
 pub(super) fn of_app(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
     let deleted: Vec<&AppResource> = deleted_with(cx, app).collect();
     of_listed(plan, cx, app, &deleted);
 }
 
-/// Adds what a sync that waits for approval prunes.
+/// Adds the resources that a sync waiting for approval prunes.
 pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
     let preview = Preview::default();
     let deploy = Deploy {
@@ -34,7 +34,7 @@ pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &A
     // the status compares with the newest commit, which need not be the one that waits
     let operation = app.operation.as_ref();
     if operation.is_some_and(|operation| operation.revision != app.revision) {
-        let text = "which resources are pruned: the waiting sync is of another revision than Argo CD compared";
+        let text = "which resources are pruned: the waiting sync is for a different revision than the one Argo CD compared";
         plan.fact(Weight::Unknown, text);
         return of_possible(plan, MAY_BE_PRUNED, |plan| {
             of_resources(plan, cx, app, deploy.without_hooks());
@@ -182,7 +182,7 @@ pub(super) fn live(cx: &ImpactContext<'_>, app: &App, resource: &AppResource) ->
     object.filter(|_| app.deploys_beside_itself())
 }
 
-/// An annotation of a resource's object; empty where there is none.
+/// An annotation of a resource's object; empty if there is none.
 fn annotation(cx: &ImpactContext<'_>, app: &App, resource: &AppResource, key: &str) -> String {
     let object = live(cx, app, resource);
     let value = object

@@ -1,4 +1,5 @@
-//! What Argo CD deletes while it deploys a revision: by pruning, by recreating, and by scaling down.
+//! The resources that Argo CD deletes while it deploys a revision: by pruning, by recreating, and
+//! by scaling down.
 
 use std::{ops::Range, sync::Arc};
 
@@ -20,13 +21,14 @@ use crate::{
 pub(super) struct Deploy<'a> {
     pub app: &'a App,
     pub preview: &'a Preview,
-    /// The resources that it covers.
+    /// The resources that the deployment covers.
     pub resources: Vec<&'a AppResource>,
     pub prune: bool,
     pub force: bool,
     pub replace: bool,
     pub runs_hooks: bool,
-    /// The Application's status compares the cluster with the very manifests that are deployed.
+    /// Whether the Application's status compares the cluster with exactly the manifests that are
+    /// deployed.
     pub is_compared: bool,
 }
 
@@ -112,7 +114,7 @@ impl<'a> Deploy<'a> {
         )
     }
 
-    /// Why the manifests are not known.
+    /// Returns the reason why the manifests are not known, if they are not.
     fn unknown_manifests(&self) -> Option<&str> {
         match &self.preview.manifests {
             _ if self.preview.typed.other_manifests => {

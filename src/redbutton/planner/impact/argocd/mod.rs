@@ -13,7 +13,7 @@ use crate::{
 };
 use deploy::{Deploy, differs};
 
-/// Adds what a plan does to an application, which is the last of its targets so far.
+/// Adds the impact of a plan on an application, which is the last of its targets so far.
 pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
     let shown = plan.apps.shown.last();
     let preview = shown.map_or_else(Preview::default, |shown| shown.standing.preview.clone());
@@ -55,7 +55,7 @@ fn of_refresh(plan: &mut Plan, app: &App) {
     match app.auto_sync {
         Some(auto) if auto.prune => plan.fact(
             Weight::Caution,
-            "auto-sync then deploys any new commit and prunes what that removes",
+            "auto-sync then deploys any new commit and prunes the resources that it removes",
         ),
         Some(_) => plan.fact(Weight::Plain, "auto-sync then deploys any new commit"),
         None => {}
@@ -74,7 +74,7 @@ fn of_termination(plan: &mut Plan, app: &App) {
         },
     );
     plan.fact(Weight::Plain, state);
-    let text = "what it has applied so far stays; running hooks are deleted";
+    let text = "changes applied so far are kept; running hooks are deleted";
     plan.fact(Weight::Caution, text);
     if app.auto_sync.is_some() {
         plan.fact(Weight::Caution, "auto-sync is on and may start it again");
@@ -101,14 +101,14 @@ fn of_rollback(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Pre
     let paths = paths.filter(|path| !path.is_empty());
     let paths = paths.collect::<Vec<_>>().join(", ");
     if !entry.path.is_empty() && !paths.is_empty() && *entry.path != *paths {
-        let text = format!("it came from {} then, and from {paths} now", entry.path);
+        let text = format!("its source path was {} then, and is {paths} now", entry.path);
         plan.fact(Weight::Caution, text);
     }
     if !preview.typed.prune {
-        let text = "nothing is pruned: resources that were added since then stay";
+        let text = "nothing is pruned: resources that were added since then are kept";
         plan.fact(Weight::Plain, text);
     }
-    let text = "it is out of sync with Git afterwards: revert there too, or the next sync undoes the rollback";
+    let text = "the app is out of sync with Git afterwards: revert there too, or the next sync undoes the rollback";
     plan.fact(Weight::Caution, text);
     let text = "changes that newer versions made to their data are not undone";
     plan.fact(Weight::Unknown, text);
@@ -133,7 +133,7 @@ fn of_auto_sync_off(plan: &mut Plan, app: &App, preview: &Preview) {
         let text = format!("this command also turns off {settings}");
         plan.fact(Weight::Caution, text);
     } else {
-        let text = format!("{settings} {stay} set for when it is on again");
+        let text = format!("{settings} {stay} set for when auto-sync is turned on again");
         plan.fact(Weight::Plain, text);
     }
 }
@@ -149,7 +149,7 @@ fn of_auto_sync_on(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: 
     let differing: Vec<&AppResource> = deploy.applied().filter(|one| differs(one)).collect();
     if !differing.is_empty() {
         let names = names(differing.into_iter());
-        let text = format!("what differs from Git is applied at once: {names}");
+        let text = format!("resources that differ from Git are applied immediately: {names}");
         plan.fact(Weight::Caution, text);
     }
     if auto.self_heal {
@@ -159,7 +159,7 @@ fn of_auto_sync_on(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: 
     if deploy.prune && deploy.extra(cx).next().is_some() {
         plan.at_least(Tier::Destroy);
         let names = names(deploy.extra(cx));
-        let text = format!("prune is set: deleted at once, no longer in Git: {names}");
+        let text = format!("prune is set: resources no longer in Git are deleted immediately: {names}");
         plan.fact(Weight::Loss, text);
     } else if deploy.prune {
         let text = "prune is set: whatever is removed from Git is deleted";

@@ -60,7 +60,7 @@ fn of_dry_run(plan: &mut Plan, app: &App) {
 fn of_options(plan: &mut Plan, app: &App, options: SyncOptions) {
     if options.force {
         let text =
-            "force: what cannot be patched is deleted and recreated, and its pods stop meanwhile";
+            "force: resources that cannot be patched are deleted and recreated, and their pods stop meanwhile";
         plan.fact(Weight::Loss, text);
     }
     if options.replace {
