@@ -1,4 +1,4 @@
-//! Claims and volumes.
+//! Wire types of PVCs and PVs.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Events, namespaces, quotas, services.
+//! Wire types of events, namespaces, quotas and Services.
 
 use std::collections::BTreeMap;
 

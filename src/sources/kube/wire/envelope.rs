@@ -1,4 +1,4 @@
-//! What objects come wrapped in: lists, protobuf's `Unknown`, frames of a watch.
+//! Envelopes around objects: lists, protobuf's `Unknown` and watch frames.
 
 use prost::Message;
 use serde::Deserialize;
@@ -56,7 +56,7 @@ pub(crate) struct RawObject {
     pub raw: bytes::Bytes,
 }
 
-/// An object of which only metadata was asked for.
+/// An object for which only metadata was requested.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
 pub(crate) struct Partial {
@@ -64,24 +64,24 @@ pub(crate) struct Partial {
     pub metadata: Option<ObjectMeta>,
 }
 
-/// Why a body cannot be read.
+/// An error while decoding a response body.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum WireError {
-    /// Not the protobuf form.
-    #[error("the body does not begin as protobuf of the API server does")]
+    /// The body is not in the Kubernetes protobuf format.
+    #[error("the body lacks the Kubernetes protobuf prefix")]
     NoMagic,
-    /// Broken protobuf.
-    #[error("broken protobuf: {0}")]
+    /// Invalid protobuf.
+    #[error("invalid protobuf: {0}")]
     Protobuf(#[from] prost::DecodeError),
-    /// Bytes that are no text.
-    #[error("no UTF-8 text: {0}")]
+    /// Invalid UTF-8.
+    #[error("invalid UTF-8: {0}")]
     Text(#[from] std::str::Utf8Error),
-    /// Broken JSON.
-    #[error("broken JSON: {0}")]
+    /// Invalid JSON.
+    #[error("invalid JSON: {0}")]
     Json(#[from] serde_json::Error),
 }
 
-/// Takes the wrapping off a protobuf body.
+/// Decodes the envelope of a protobuf body.
 pub(crate) fn unwrap(body: bytes::Bytes) -> Result<Unknown, WireError> {
     if body.get(..4) != Some(MAGIC) {
         return Err(WireError::NoMagic);

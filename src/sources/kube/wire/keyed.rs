@@ -1,4 +1,4 @@
-//! ConfigMaps and Secrets as dumps hold them: names of keys, and Velero resource policies.
+//! ConfigMaps and Secrets from dumps, reduced to their key names and Velero resource policies.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use super::{ObjectMeta, null};
 
-/// A ConfigMap or Secret; other values are skipped while reading and are never held.
+/// A ConfigMap or Secret. Values other than resource policies are skipped during parsing and never
+/// stored.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Keyed {
@@ -22,7 +23,8 @@ pub(crate) struct Keyed {
     pub string_data: BTreeMap<String, IgnoredAny>,
 }
 
-/// A value of `data`: a Velero resource policy as JSON, or nothing. A Secret's base64 is never one.
+/// A value of `data`: a Velero resource policy as JSON, or `None`. The base64 data of a Secret
+/// never matches.
 pub(crate) struct DataValue(pub Option<String>);
 
 impl<'de> Deserialize<'de> for DataValue {

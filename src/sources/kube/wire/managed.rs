@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::*;
 
-/// The number of `managedFields` in `ObjectMeta`.
+/// The protobuf field number of `managedFields` in `ObjectMeta`.
 const MANAGED_FIELDS: u32 = 17;
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -21,7 +21,7 @@ pub(crate) struct ManagedMeta {
     pub managed_fields: Vec<ManagedFieldsEntry>,
 }
 
-/// By hand, because prost's derive cannot flatten.
+/// Implemented manually because prost's derive cannot flatten.
 impl Message for ManagedMeta {
     fn encode_raw(&self, buf: &mut impl BufMut) {
         self.meta.encode_raw(buf);

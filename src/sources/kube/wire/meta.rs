@@ -1,4 +1,4 @@
-//! Metadata, selectors, errors.
+//! Wire types of metadata, selectors and error statuses.
 
 use std::collections::BTreeMap;
 
@@ -103,7 +103,7 @@ pub(crate) struct LabelSelectorRequirement {
     pub values: Vec<String>,
 }
 
-/// A condition, as nodes, jobs, pods, namespaces and claims have it.
+/// A condition of a node, Job, pod, namespace or PVC.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
 pub(crate) struct Condition {
@@ -113,8 +113,8 @@ pub(crate) struct Condition {
     #[serde(deserialize_with = "null")]
     #[prost(string, tag = "2")]
     pub status: String,
-    /// Only a node has it. In protobuf the others have the time of their last probe there, or nothing:
-    /// a time as well, so one struct reads them all.
+    /// Set for nodes only. In protobuf, the other kinds use this field number for their last probe
+    /// time or not at all. That is also a timestamp, so one struct decodes them all.
     #[serde(rename = "lastHeartbeatTime")]
     #[prost(message, optional, tag = "3")]
     pub last_heartbeat_time: Option<Time>,

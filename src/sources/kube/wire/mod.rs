@@ -1,7 +1,7 @@
-//! Objects as the API server sends them: one struct for both forms, protobuf and JSON.
+//! Objects as the API server sends them. Each struct decodes both protobuf and JSON.
 //!
-//! Only the fields that the console reads are named; both decoders skip the rest by its length.
-//! Field numbers are those of the API's own `generated.proto` files.
+//! Only the fields that the console reads are declared, and both decoders skip the rest. Field
+//! numbers come from the API's `generated.proto` files.
 
 mod apps;
 mod claim;

@@ -1,4 +1,4 @@
-//! Ingresses, policies, endpoints, budgets, and events of the newer group.
+//! Wire types of Ingresses, NetworkPolicies, EndpointSlices, PDBs and `events.k8s.io` events.
 
 use prost::Message;
 use serde::Deserialize;

@@ -1,4 +1,4 @@
-//! Nodes.
+//! Wire types of nodes.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Pods and their containers.
+//! Wire types of pods and their containers.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! How a pod resolves names.
+//! Wire types of a pod's DNS settings.
 
 use prost::Message;
 use serde::Deserialize;

@@ -1,4 +1,4 @@
-//! States of pods.
+//! Wire types of pod statuses.
 
 use prost::Message;
 use serde::Deserialize;

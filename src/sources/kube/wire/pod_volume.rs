@@ -1,4 +1,4 @@
-//! Volumes of pods, affinity, tolerations.
+//! Wire types of pod volumes, affinity and tolerations.
 
 use prost::Message;
 use serde::Deserialize;

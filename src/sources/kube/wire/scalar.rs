@@ -1,4 +1,4 @@
-//! Values that look different in JSON and in protobuf.
+//! Scalar values whose JSON and protobuf encodings differ.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub(crate) struct Time {
 }
 
 impl Time {
-    /// The moment; Go's zero time, and what no calendar holds, is none.
+    /// Converts to a timestamp. Returns `None` for Go's zero time and for out-of-range values.
     pub fn moment(self) -> Option<jiff::Timestamp> {
         if self.seconds == 0 && self.nanos == 0 {
             return None;
@@ -42,7 +42,7 @@ impl<'de> Deserialize<'de> for Time {
     }
 }
 
-/// Reads a time as it is written in JSON, without a copy of its text: a pod has a dozen.
+/// Parses a JSON timestamp without copying its text, because a pod has about a dozen.
 struct Written;
 
 impl Visitor<'_> for Written {
@@ -53,13 +53,13 @@ impl Visitor<'_> for Written {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Time, E> {
-        // hand-written dumps carry empty strings; Go's zero time is before what can be held
+        // Hand-written dumps contain empty strings, and Go's zero time is out of range.
         if text.is_empty() || text.starts_with("0001-01-01") {
             return Ok(Time::default());
         }
         let time: jiff::Timestamp = text
             .parse()
-            .map_err(|why| E::custom(format!("`{text}` is no RFC 3339 time: {why}")))?;
+            .map_err(|why| E::custom(format!("`{text}` is not an RFC 3339 time: {why}")))?;
         Ok(Time {
             seconds: time.as_second(),
             nanos: time.subsec_nanosecond(),
@@ -75,7 +75,7 @@ pub(crate) struct Quantity {
 }
 
 impl Quantity {
-    /// The amount; what is no quantity counts as nothing.
+    /// Parses the quantity. An invalid quantity counts as zero.
     pub fn amount(&self) -> crate::domain::Quantity {
         self.text.parse().unwrap_or_default()
     }
@@ -87,7 +87,7 @@ impl<'de> Deserialize<'de> for Quantity {
     }
 }
 
-/// Reads an amount, which hand-written files also give as a number.
+/// Parses a quantity, which hand-written files may also give as a number.
 struct Amount;
 
 impl Amount {
@@ -137,7 +137,7 @@ pub(crate) struct IntOrString {
 }
 
 impl IntOrString {
-    /// Number or name as text.
+    /// Returns the number or name as a string.
     pub fn as_text(&self) -> String {
         if self.form == 1 {
             self.text.clone()
@@ -173,7 +173,7 @@ impl<'de> Deserialize<'de> for IntOrString {
     }
 }
 
-/// `runtime.RawExtension`: JSON inside, in either form.
+/// `runtime.RawExtension`. It contains JSON in both encodings.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub(crate) struct RawExtension {
     #[prost(bytes = "vec", tag = "1")]
