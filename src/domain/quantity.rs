@@ -1,4 +1,4 @@
-//! Kubernetes quantities, exact, in integers.
+//! Exact Kubernetes quantities, stored as integers.
 
 use std::{fmt, str::FromStr};
 
@@ -10,67 +10,68 @@ pub struct Quantity(i128);
 
 const NANOS: i128 = 1_000_000_000;
 
-/// Why a text is no quantity.
+/// The error returned when a string is not a valid quantity.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "`{0}` is no quantity: expected a number with an optional suffix such as m, k, Mi, Gi or e3"
+    "`{0}` is not a quantity: expected a number with an optional suffix such as m, k, Mi, Gi or e3"
 )]
 pub struct QuantityError(pub String);
 
 impl Quantity {
-    /// Nothing.
+    /// Zero.
     pub const ZERO: Self = Self(0);
 
-    /// So many whole units (cores, bytes, pods).
+    /// Creates a quantity from whole units (cores, bytes, pods).
     #[must_use]
     pub const fn whole(units: i64) -> Self {
         Self(units as i128 * NANOS)
     }
 
-    /// So many thousandths of a unit.
+    /// Creates a quantity from thousandths of a unit.
     #[must_use]
     pub const fn from_milli(milli: i64) -> Self {
         Self(milli as i128 * (NANOS / 1000))
     }
 
-    /// So many units of 10⁻⁹ (the usage of a container in nanocores).
+    /// Creates a quantity from units of 10⁻⁹, such as a container's CPU usage in nanocores.
     #[must_use]
     pub const fn from_nano(nano: i128) -> Self {
         Self(nano)
     }
 
-    /// In units of 10⁻⁹.
+    /// Returns the amount in units of 10⁻⁹.
     #[must_use]
     pub const fn nano(self) -> i128 {
         self.0
     }
 
-    /// In thousandths, rounded up as the scheduler does.
+    /// Returns the amount in thousandths, rounded up as the scheduler does.
     #[must_use]
     pub fn milli(self) -> i64 {
         clamp(ceil_div(self.0, NANOS / 1000))
     }
 
-    /// In whole units, rounded up as the API server does.
+    /// Returns the amount in whole units, rounded up as the API server does.
     #[must_use]
     pub fn value(self) -> i64 {
         clamp(ceil_div(self.0, NANOS))
     }
 
-    /// As a floating point number of units, for drawing only.
+    /// Returns the amount as a floating-point number of units, for display only.
     #[must_use]
     #[allow(clippy::cast_precision_loss)] // a bar has fewer than 2^52 cells
     pub fn as_f64(self) -> f64 {
         self.0 as f64 / NANOS as f64
     }
 
-    /// An amount of bytes for people: `1.5 Gi`.
+    /// Formats the amount as human-readable bytes: `1.5 Gi`.
     #[must_use]
     pub fn bytes(self) -> String {
         super::bytes(self.value().unsigned_abs())
     }
 
-    /// An amount of bytes as manifests have it: `300Mi`, `8Gi`. What no unit divides is cut to whole `Mi`.
+    /// Formats the amount as bytes for a manifest: `300Mi`, `8Gi`. An amount of 10 Mi or more that
+    /// no unit divides is rounded down to whole `Mi`.
     #[must_use]
     pub fn in_manifest(self) -> String {
         let value = self.value();
@@ -90,31 +91,32 @@ impl Quantity {
             )
     }
 
-    /// Whether it is nothing.
+    /// Whether the amount is zero.
     #[must_use]
     pub const fn is_zero(self) -> bool {
         self.0 == 0
     }
 
-    /// The sum, saturating at the ends of the range.
+    /// Returns the saturating sum.
     #[must_use]
     pub const fn plus(self, other: Self) -> Self {
         Self(self.0.saturating_add(other.0))
     }
 
-    /// The difference, saturating at the ends of the range; may be negative.
+    /// Returns the saturating difference, which may be negative.
     #[must_use]
     pub const fn minus(self, other: Self) -> Self {
         Self(self.0.saturating_sub(other.0))
     }
 
-    /// So many times as much.
+    /// Multiplies by `n`, saturating.
     #[must_use]
     pub const fn times(self, n: i64) -> Self {
         Self(self.0.saturating_mul(n as i128))
     }
 
-    /// The share of `whole` that this is (1.0 = all of it), or `None` where `whole` is nothing.
+    /// Returns this amount as a fraction of `whole` (1.0 is all of it), or `None` if `whole` is
+    /// zero.
     #[must_use]
     pub fn share_of(self, whole: Self) -> Option<f64> {
         (whole.0 != 0).then(|| self.as_f64() / whole.as_f64())
@@ -158,7 +160,8 @@ impl std::iter::Sum for Quantity {
 impl FromStr for Quantity {
     type Err = QuantityError;
 
-    /// Parses every form the API server accepts; digits below 10⁻⁹ round away from zero, as there.
+    /// Parses every form that the API server accepts. Digits below 10⁻⁹ round away from zero, as
+    /// they do in the API server.
     fn from_str(text: &str) -> Result<Self, QuantityError> {
         parse(text).ok_or_else(|| QuantityError(text.chars().take(40).collect()))
     }
@@ -268,7 +271,7 @@ impl fmt::Display for Quantity {
 pub struct ResourceList(Option<std::sync::Arc<[(Text, Quantity)]>>);
 
 impl ResourceList {
-    /// From pairs in any order.
+    /// Creates a list from pairs in any order.
     #[must_use]
     pub fn new(mut pairs: Vec<(Text, Quantity)>) -> Self {
         if pairs.is_empty() {
@@ -278,7 +281,7 @@ impl ResourceList {
         Self(Some(pairs.into()))
     }
 
-    /// The amount of `name`, or `None` where the list does not say.
+    /// Returns the amount of `name`, or `None` if it is not listed.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<Quantity> {
         let pairs = self.0.as_ref()?;
@@ -286,7 +289,7 @@ impl ResourceList {
         Some(pairs[at].1)
     }
 
-    /// The amount of `name`, nothing where the list does not say.
+    /// Returns the amount of `name`, or zero if it is not listed.
     #[must_use]
     pub fn of(&self, name: &str) -> Quantity {
         self.get(name).unwrap_or_default()
@@ -304,7 +307,7 @@ impl ResourceList {
         self.of("memory")
     }
 
-    /// All pairs by name.
+    /// Iterates over all pairs, sorted by name.
     pub fn iter(&self) -> impl Iterator<Item = (&Text, Quantity)> {
         self.0
             .iter()

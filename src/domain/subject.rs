@@ -1,21 +1,21 @@
-//! References to objects, and the words a user names them by.
+//! References to objects, and parsing of the object names that users type.
 
 use std::{fmt, str::FromStr};
 
 use super::{Key, Kind, Text};
 
-/// Names an object of any kind. Proxmox guests have the kinds `lxc` and `qemu`, their host as
-/// namespace and their number as name.
+/// A reference to an object of any kind. Proxmox guests have the kind `lxc` or `qemu`, their
+/// installation as namespace and their VMID as name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ObjectRef {
     /// Kind.
     pub kind: Text,
-    /// Place.
+    /// Namespace and name.
     pub key: Key,
 }
 
 impl ObjectRef {
-    /// A reference by its words.
+    /// Creates a reference from a kind, a namespace and a name.
     #[must_use]
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
         Self {
@@ -24,7 +24,7 @@ impl ObjectRef {
         }
     }
 
-    /// A reference to the object of a kind that [`Kind`] may not know.
+    /// Creates a reference from a key and a kind, which need not be a [`Kind`].
     #[must_use]
     pub fn at(kind: impl Into<Text>, key: &Key) -> Self {
         Self {
@@ -39,7 +39,7 @@ impl ObjectRef {
         matches!(&*self.kind, "lxc" | "qemu")
     }
 
-    /// `kind/namespace/name` with the short word of the kind.
+    /// Formats the reference as `kind/namespace/name`, using the kind's short name.
     #[must_use]
     pub fn short(&self) -> String {
         let kind = Kind::parse(&self.kind)
@@ -54,28 +54,28 @@ impl fmt::Display for ObjectRef {
     }
 }
 
-/// What a user asks about: `pvc/NAME`, `kind/namespace/name`, …
+/// An object named by the user: `pvc/NAME`, `kind/namespace/name`, …
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subject {
-    /// Kind's own word.
+    /// Kind name, such as `PersistentVolumeClaim`.
     pub kind: Text,
-    /// Namespace, where it was given.
+    /// Namespace, if given.
     pub namespace: Option<Text>,
     /// Name.
     pub name: Text,
 }
 
-/// Why a text names no object.
+/// The error returned when a string is not a valid object reference.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubjectError {
-    /// Not of the form.
+    /// The string has the wrong form.
     #[error(
-        "`{0}` names no object: expected kind/name or kind/namespace/name, as pvc/media/plex-config"
+        "`{0}` is not an object reference: expected kind/name or kind/namespace/name, such as pvc/media/plex-config"
     )]
     Form(String),
-    /// Kind not known.
+    /// The kind is not known.
     #[error(
-        "`{0}` is no kind that can be asked about: expected one of pvc, pv, pod, deploy, sts, ds, rs, job, cronjob, app, vm, vmi, dv, node, ns, cert, lxc, qemu, storage or pve-node of Proxmox VE, or the kind's own word"
+        "`{0}` is not a supported kind: expected one of pvc, pv, pod, deploy, sts, ds, rs, job, cronjob, app, vm, vmi, dv, node, ns, cert, lxc, qemu, storage or pve-node (Proxmox VE), or the full kind name"
     )]
     Kind(String),
 }
@@ -92,7 +92,7 @@ impl FromStr for Subject {
 }
 
 impl Subject {
-    /// A subject whose kind is the word as it was typed: only a cluster can tell what that means.
+    /// Parses a subject and keeps the kind as typed, to be resolved against a cluster later.
     pub(crate) fn as_typed(text: &str) -> Result<Self, SubjectError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (kind, namespace, name) = match parts[..] {
@@ -115,13 +115,13 @@ impl Subject {
     }
 }
 
-/// The kind's own word for whatever a user types: short name, plural, any case.
+/// Resolves a typed kind (short name, plural, any case) to the kind name.
 fn kind_word(word: &str) -> Option<Text> {
     let own = || word.starts_with(char::is_uppercase).then(|| word.into());
     known_kind(word).or_else(own)
 }
 
-/// The same, of the kinds that are known without asking a cluster.
+/// Like `resolve_kind`, but only for the kinds that are known without discovery.
 pub(crate) fn known_kind(word: &str) -> Option<Text> {
     let lower = word.to_lowercase();
     match &*lower {

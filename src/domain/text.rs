@@ -1,17 +1,17 @@
-//! Shared strings and lists, each one pointer wide, and the interner that makes strings shared.
+//! Pointer-sized shared strings and lists, and the string interner.
 
 use std::{ops::Deref, sync::Arc};
 
 use hashbrown::HashSet;
 use thin_vec::ThinVec;
 
-/// A string that many objects share. An empty one takes no room of its own.
+/// A string shared by many objects. The empty string does not allocate.
 pub type Text = arcstr::ArcStr;
 
-/// A list of an object's own. An empty one takes no room beside its pointer, as most of them are.
+/// A list owned by one object. Most are empty, and an empty list does not allocate.
 pub type List<T> = ThinVec<T>;
 
-/// A list that is never changed and that equal objects hold together.
+/// An immutable list shared by equal objects.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Shared<T>(Option<Arc<ThinVec<T>>>);
 
@@ -62,13 +62,13 @@ pub struct Interner {
 }
 
 impl Interner {
-    /// An interner that has seen nothing yet.
+    /// Creates an empty interner.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The shared form of `text`.
+    /// Returns the interned copy of `text`.
     pub fn text(&mut self, text: &str) -> Text {
         if text.is_empty() {
             return Text::new();
@@ -78,24 +78,25 @@ impl Interner {
             .clone()
     }
 
-    /// The shared form of `text`, or `None` where it is empty: Kubernetes leaves absent strings empty.
+    /// Returns the interned copy of `text`, or `None` if it is empty. Kubernetes represents absent
+    /// strings as empty.
     pub fn some(&mut self, text: &str) -> Option<Text> {
         (!text.is_empty()).then(|| self.text(text))
     }
 
-    /// Forgets strings that nothing but this interner holds any more.
+    /// Drops the strings that only this interner still references.
     pub fn sweep(&mut self) {
         self.seen
             .retain(|text| Text::strong_count(text).is_none_or(|held| held > 1));
     }
 
-    /// How many different strings are held.
+    /// Returns the number of distinct strings.
     #[must_use]
     pub fn len(&self) -> usize {
         self.seen.len()
     }
 
-    /// Whether nothing is held.
+    /// Whether the interner is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.seen.is_empty()

@@ -1,23 +1,25 @@
-//! Applications come from two sides: their objects in the cluster, and the APIs of Argo CD, which may
-//! be those of other clusters. One and the same is held once; two of the same name are both held.
+//! Merges Argo CD applications from two sources: Application objects in the cluster, and Argo CD
+//! APIs, which may belong to other clusters. The same application is stored once; different
+//! applications with the same name are both kept.
 
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inventory, SourceId, SourceState};
 use crate::domain::{App, AppVia, Key, Kind, Operation, key_of_instance, namespace_there};
 
-/// Stands for the cluster itself in the key of an object whose own key an application of an API has.
+/// Instance name used in the key of an Application object whose plain key is taken by an
+/// application from an Argo CD API.
 const CLUSTER: &str = "cluster";
 
 impl Inventory {
-    /// Whether Argo CD can be asked for more about an application. Of one in a dump it would tell how it
-    /// is today.
+    /// Whether details of the application can be fetched from Argo CD. For an application from a
+    /// dump they cannot, because Argo CD would return its current state.
     #[must_use]
     pub fn can_ask_about(&self, app: &App) -> bool {
         app.via == AppVia::Api && !self.sources.contains_key(&SourceId::Dump)
     }
 
-    /// Puts an application in, beside another one that only has the same name.
+    /// Stores an application without replacing a different one of the same name.
     pub(super) fn put_app(&mut self, app: Arc<App>) {
         if self.knows_better(&app) {
             return;
@@ -35,7 +37,8 @@ impl Inventory {
         }
     }
 
-    /// Takes away the object of an application that a second instance tells of under a key of its own.
+    /// Removes the Application object that duplicates `app`, if `app` comes from an additional Argo
+    /// CD instance and so has a different key.
     fn give_way_to(&mut self, app: &App) {
         let own = Key::new(app.namespace_there(), &app.meta.key.name);
         let is_its_object =
@@ -50,7 +53,7 @@ impl Inventory {
         let held = held.filter(|held| is_same(held, &app));
         let synced = app.operation.as_ref().is_some_and(|now| !now.dry_run);
         match held.and_then(|held| last_sync(held)) {
-            // most of them stand for themselves
+            // The common case: there is no self-heal count to carry over.
             Some(before) if synced && before.self_heals == 0 => {}
             Some(before) => follow(Arc::make_mut(&mut app), before.clone()),
             None if is_tried(&app) => Arc::make_mut(&mut app).operation = None,
@@ -62,7 +65,8 @@ impl Inventory {
         self.indexes.app(&app, true);
     }
 
-    /// The object of an application is gone. What an API tells of is for that API to take away.
+    /// Handles the deletion of an Application object. Applications read from an Argo CD API are
+    /// removed only by that source.
     pub(super) fn app_object_is_gone(&mut self, key: &Key) {
         let beside = key_of_instance(key, CLUSTER);
         for key in [key, &beside] {
@@ -72,7 +76,8 @@ impl Inventory {
         }
     }
 
-    /// Whether this is an object that a list of the cluster's objects does not have any more.
+    /// Whether `key` belongs to an Application object that is missing from the latest Kubernetes
+    /// list.
     pub(super) fn is_unlisted_object(&self, key: &Key, listed: &BTreeSet<Key>) -> bool {
         let own = Key::new(namespace_there(key), &key.name);
         !self.is_by_api(key) && !listed.contains(&own)
@@ -82,7 +87,8 @@ impl Inventory {
         self.apps.get(key).is_some_and(|app| app.via == AppVia::Api)
     }
 
-    /// Whether Argo CD itself tells of this application, which says more than its object.
+    /// Whether an Argo CD API already provides this application, with more detail than its
+    /// Kubernetes object.
     fn knows_better(&self, app: &App) -> bool {
         app.via == AppVia::Kubernetes
             && (self.is_told_apart(app)
@@ -94,8 +100,8 @@ impl Inventory {
                 }))
     }
 
-    /// Whether an instance beside the first one tells of this very application, under a key that
-    /// carries its name.
+    /// Whether an additional Argo CD instance provides this application, under a key with the
+    /// instance name.
     fn is_told_apart(&self, app: &App) -> bool {
         self.sources.keys().any(|id| {
             let SourceId::Argo(instance) = id else {
@@ -107,7 +113,7 @@ impl Inventory {
         })
     }
 
-    /// An instance of Argo CD has these, and no others.
+    /// Removes the applications of an Argo CD instance that are not in `keys`.
     pub(super) fn keep_apps(&mut self, instance: &str, keys: Vec<Key>) {
         let listed: BTreeSet<Key> = keys.into_iter().collect();
         self.apps_named = !listed.is_empty();
@@ -123,20 +129,20 @@ impl Inventory {
     }
 }
 
-/// The last operation that was no dry run.
+/// Returns the last operation that was not a dry run.
 fn last_sync(app: &App) -> Option<&Operation> {
     let operation = app.operation.as_ref().filter(|one| !one.dry_run);
     operation.or(app.before.as_deref())
 }
 
-/// Whether the last word of Argo CD is about a dry run that has ended, which changed nothing.
+/// Whether the latest operation is a finished dry run, which changed nothing.
 fn is_tried(app: &App) -> bool {
     let operation = app.operation.as_ref();
     operation.is_some_and(|one| one.dry_run && one.finished.is_some())
 }
 
-/// Puts an application behind the last sync that was seen of it. A dry run is told as long as it is under
-/// way, for it can hang; then the last word is that of the sync again.
+/// Carries the last observed sync over to a new version of an application. A dry run is shown while
+/// it runs, because it can hang; afterwards the last sync is shown again.
 fn follow(app: &mut App, before: Operation) {
     if is_tried(app) {
         app.operation = Some(before);
@@ -150,13 +156,14 @@ fn follow(app: &mut App, before: Operation) {
     }
 }
 
-/// Whether two applications of the same name are one: a list does not tell identities.
+/// Whether two applications with the same name are the same. An empty UID matches any, because a
+/// list may omit UIDs.
 fn is_same(one: &App, other: &App) -> bool {
     let (one, other) = (&one.meta.uid, &other.meta.uid);
     one == other || one.is_empty() || other.is_empty()
 }
 
-/// The same under a key that says that it is the cluster's.
+/// Returns a copy of an Application object with `CLUSTER_INSTANCE` in its key.
 fn beside(object: &App) -> Arc<App> {
     let mut out = object.clone();
     out.meta.key = key_of_instance(&object.meta.key, CLUSTER);
@@ -227,7 +234,7 @@ mod tests {
                 inventory.put_app(one.clone());
             }
             assert_eq!(keys(&inventory), both);
-            // the object goes, the other one stays
+            // Deleting the object keeps the other application.
             let gone = Change::Gone(Kind::App, Key::new("argocd", "web"));
             inventory.apply(Update::Changes(vec![gone]));
             assert_eq!(keys(&inventory), ["argocd Api"]);
@@ -254,12 +261,12 @@ mod tests {
             let operation = held.and_then(|held| held.operation.clone());
             operation.map(|one| one.message.to_string())
         };
-        // before anything else was seen
+        // No sync has been seen yet.
         assert_eq!(said(of("tried", true, true)), None);
         assert_eq!(said(of("synced", false, true)).as_deref(), Some("synced"));
-        // Argo CD forgets the last one when another is filed
+        // Argo CD drops the last operation when a new one is requested.
         assert_eq!(said(filed()), None);
-        // what is under way is told, for it can hang
+        // A running dry run is shown, because it can hang.
         assert_eq!(said(of("trying", true, false)).as_deref(), Some("trying"));
         assert_eq!(said(of("trying", true, false)).as_deref(), Some("trying"));
         assert_eq!(said(of("tried", true, true)).as_deref(), Some("synced"));

@@ -1,21 +1,21 @@
-//! Where the inventory changed, so that work on the rest of it need not be done again.
+//! Per-namespace change counters, so that work on unchanged namespaces can be reused.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::Inventory;
 use crate::domain::{Node, Object, Text};
 
-/// No rule asks whether an event came more often than this.
+/// No rule distinguishes event counts above this.
 const RECURRING: i32 = 6;
-/// An event that comes again after more seconds than this had stopped, so that is news.
+/// An event that recurs after this many seconds had stopped in between, so it counts as a change.
 const STILL_RECURRING: i64 = 600;
 
 /// Change counters.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
-    /// By namespace; objects without one count under the empty name.
+    /// Counters by namespace. Cluster-scoped objects count under the empty name.
     namespaces: Arc<BTreeMap<Text, u64>>,
-    /// Changes that matter in every namespace: of nodes, PVs, StorageClasses, and what may be read.
+    /// Counts changes that affect every namespace: nodes, PVs, StorageClasses and read permissions.
     shared: u64,
 }
 
@@ -43,7 +43,8 @@ impl Changes {
 }
 
 impl Inventory {
-    /// Grows when anything changes that the objects of a namespace may depend on, usage apart.
+    /// Returns a counter that grows on any change that objects in `namespace` may depend on, except
+    /// changes of usage.
     pub(crate) fn changes_in(&self, namespace: &str) -> u64 {
         self.changes.shared
             + self
@@ -54,17 +55,17 @@ impl Inventory {
                 .unwrap_or_default()
     }
 
-    /// The part of that which is the same for all namespaces.
+    /// Returns the part of `changes_in` that is common to all namespaces.
     pub(crate) const fn shared_changes(&self) -> u64 {
         self.changes.shared
     }
 
-    /// Every namespace that ever held an object.
+    /// Returns every namespace that has ever contained an object.
     pub(crate) fn changed_namespaces(&self) -> impl Iterator<Item = &Text> {
         self.changes.namespaces.keys()
     }
 
-    /// Whether an object only says again what is known.
+    /// Whether the update of an object only repeats what is already known.
     pub(super) fn is_repeat(&self, object: &Object) -> bool {
         match object {
             Object::Node(node) => self.is_heartbeat(node),
@@ -81,7 +82,7 @@ impl Inventory {
         }
     }
 
-    /// Whether a node differs from the known one by no more than its heartbeat.
+    /// Whether a node differs from the stored one only by its heartbeat.
     fn is_heartbeat(&self, node: &Node) -> bool {
         self.nodes.get(&node.meta.key).is_some_and(|known| {
             let mut before = Node {

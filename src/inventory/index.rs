@@ -1,4 +1,4 @@
-//! Ways back: from a node, an owner, a claim, a class to the objects that name it.
+//! Reverse indexes: from a node, owner, PVC or StorageClass to the objects that reference it.
 
 use std::{collections::BTreeSet, hash::Hash, sync::Arc};
 
@@ -7,10 +7,10 @@ use smallvec::SmallVec;
 
 use crate::domain::{App, Claim, Conditions, Event, HasMeta, Key, Pod, Quantity, Text, Vmi};
 
-/// Most values are carried by one object only: its key needs no room of its own.
+/// Most values belong to a single object, so one key is stored inline.
 type Keys = SmallVec<[Key; 1]>;
 
-/// From a value to the keys of the objects that carry it.
+/// Maps a value to the keys of the objects that have it.
 #[derive(Clone, Debug)]
 pub struct Index<K> {
     entries: Arc<HashMap<K, Keys>>,
@@ -25,7 +25,7 @@ impl<K> Default for Index<K> {
 }
 
 impl<K: Hash + Eq + Clone> Index<K> {
-    /// The keys of the objects that carry `value`, in no particular order.
+    /// Returns the keys of the objects that have `value`, in no particular order.
     #[must_use]
     pub fn get<Q>(&self, value: &Q) -> &[Key]
     where
@@ -59,34 +59,35 @@ pub struct Indexes {
     pub pods_by_node: Index<Text>,
     /// Pods by the UID of an owner.
     pub pods_by_owner: Index<Text>,
-    /// Pods by claim, generic ephemeral ones included.
+    /// Pods by PVC, including the PVCs of generic ephemeral volumes.
     pub pods_by_claim: Index<Key>,
-    /// Events by kind and place of the object they are about.
+    /// Events by kind and key of the involved object.
     pub events_by_object: Index<(Text, Key)>,
-    /// Claims by volume.
+    /// PVCs by PV.
     pub claims_by_volume: Index<Text>,
-    /// Claims by class (only those that name one).
+    /// PVCs by StorageClass, for those that name one.
     pub claims_by_class: Index<Text>,
-    /// Applications by kind and place of a managed object.
+    /// Applications by kind and key of a managed object.
     pub apps_by_object: Index<(Text, Key)>,
-    /// Running machines by claim.
+    /// VMIs by PVC.
     pub vmis_by_claim: Index<Key>,
-    /// What the pods of a node that have not finished ask for, by node.
+    /// Total requests and limits of non-terminated pods, by node.
     pub asked_by_node: Arc<HashMap<Text, Asked>>,
-    /// Pods that neither run and are ready nor have done their work.
+    /// Pods that are neither running and ready nor completed.
     pub unwell_pods: Arc<BTreeSet<Key>>,
 }
 
-/// What pods ask for, summed up. The sums are exact, so that a pod can be taken out again.
+/// Total requests and limits of a set of pods. The sums are exact, so a pod can be subtracted
+/// again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Asked {
-    /// How many pods.
+    /// Number of pods.
     pub pods: usize,
     /// Pods without a memory limit.
     pub unbounded: usize,
-    /// CPU asked for.
+    /// CPU requests.
     pub cpu: Quantity,
-    /// Memory asked for.
+    /// Memory requests.
     pub memory: Quantity,
     /// CPU limits; pods without one add nothing.
     pub cpu_limit: Quantity,
@@ -95,7 +96,7 @@ pub struct Asked {
 }
 
 impl Asked {
-    /// What one pod asks for.
+    /// Returns the totals for a single pod.
     #[must_use]
     pub fn of(pod: &Pod) -> Self {
         let memory_limit = pod.spec.limit("memory");
@@ -109,7 +110,7 @@ impl Asked {
         }
     }
 
-    /// Adds up.
+    /// Adds `other` to the totals.
     pub fn add(&mut self, other: &Self) {
         self.pods += other.pods;
         self.unbounded += other.unbounded;
@@ -130,8 +131,8 @@ impl Asked {
 }
 
 impl Indexes {
-    /// Puts a pod in the place of what it was. Most changes are of its state: they leave the indexes,
-    /// which a diagnosis may be holding a copy of, alone.
+    /// Updates the indexes for a new version of a pod. Most updates change only the status. Those
+    /// do not touch the indexes, which avoids copying them while a diagnosis holds a clone.
     pub(super) fn replace_pod(&mut self, old: Option<&Pod>, new: &Pod) {
         let stays = |old: &Pod| {
             old.node == new.node && old.meta.owners == new.meta.owners && old.spec == new.spec
@@ -151,7 +152,7 @@ impl Indexes {
         self.note_unwell(new, true);
     }
 
-    /// Takes out a pod that is gone.
+    /// Removes a deleted pod.
     pub(super) fn remove_pod(&mut self, pod: &Pod) {
         self.place(pod, false);
         self.sum_up(pod, false);

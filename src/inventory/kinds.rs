@@ -1,4 +1,4 @@
-//! Which kinds there are, which the inventory holds completely, and which it could not read.
+//! Queries about kinds: which exist, which are fully loaded, and which could not be read.
 
 use std::sync::Arc;
 
@@ -19,7 +19,8 @@ impl Inventory {
         }
     }
 
-    /// Whether a kind outside [`Kind::ALL`] is an operator's, as far as known, and not Kubernetes' own.
+    /// Whether a kind is outside [`Kind::ALL`] and, as far as known, belongs to an operator rather
+    /// than to Kubernetes.
     pub(crate) fn is_operator_kind(&self, kind: &str) -> bool {
         let record = self.custom(KIND_RECORD).and_then(|all| all.find("", kind));
         let object = self.custom(kind).and_then(|table| table.iter().next());
@@ -50,7 +51,7 @@ impl Inventory {
         tables.flat_map(|(_, table)| table.iter())
     }
 
-    /// Those of one namespace.
+    /// Like `custom_objects`, but for one namespace.
     pub(crate) fn custom_objects_in<'a>(
         &'a self,
         namespace: &'a str,
@@ -62,19 +63,19 @@ impl Inventory {
         tables.flat_map(|(_, table)| table.in_namespace(namespace))
     }
 
-    /// The kinds that discovery knows, and how far each is read.
+    /// Returns the discovered kinds and their read states.
     pub(crate) fn discovered_kinds(&self) -> impl Iterator<Item = (ApiKind, ReadState)> {
         self.records()
             .filter_map(|record| ApiKind::from_record(record).zip(ReadState::from_record(record)))
     }
 
-    /// Whether the first list of a kind outside [`Kind::ALL`], or discovery of them, is under way.
+    /// Whether discovery, or the initial list of a kind outside [`Kind::ALL`], is in progress.
     pub(crate) fn is_loading_other_kinds(&self) -> bool {
         self.records()
             .any(|record| ReadState::from_record(record) == Some(ReadState::Loading))
     }
 
-    /// The names of the kinds that a user may mean by a word, the likeliest first.
+    /// Returns the names of the kinds that `query` may refer to, most likely first.
     pub(crate) fn kinds_called(&self, word: &str) -> Vec<Text> {
         let core = Kind::ALL.iter().map(|kind| ApiKind::of(*kind));
         let discovered = self.discovered_kinds().map(|(kind, _)| kind);
@@ -101,7 +102,7 @@ impl Inventory {
                 names.push(name);
             }
         }
-        // `service/x` never means Knative's
+        // `service/x` never means a Knative Service.
         let first = names.first().and_then(|name| Kind::parse(name));
         if first.is_some_and(|kind| kind.resource().builtin) {
             names.truncate(1);
@@ -123,7 +124,7 @@ impl Inventory {
     fn why_unread(&self, kind: Kind) -> Option<String> {
         Some(match self.freshness(kind) {
             Freshness::Live(_) | Freshness::NotInstalled => return None,
-            // a dump does not say which kinds its server had
+            // A dump does not record which kinds its server had.
             Freshness::NotConfigured if self.is_dump() => return None,
             Freshness::NotConfigured => "not watched: it may hold secrets".into(),
             Freshness::Waiting | Freshness::Loading(..) => "still loading".into(),

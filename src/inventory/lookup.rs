@@ -1,4 +1,4 @@
-//! Questions that panes and rules ask again and again.
+//! Lookups shared by the UI and the rules.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use super::Inventory;
 use crate::domain::*;
 
 impl Inventory {
-    /// The guest of Proxmox VE that a reference names: its kind, the installation and its number.
+    /// Returns the Proxmox VE guest that a reference names by kind, installation and VMID.
     #[must_use]
     pub fn guest(&self, object: &ObjectRef) -> Option<&Guest> {
         self.proxmox
@@ -32,7 +32,7 @@ impl Inventory {
         }
     }
 
-    /// How many of the probed endpoints did not answer the last time.
+    /// Returns the number of endpoints whose last probe failed.
     #[must_use]
     pub fn silent_endpoints(&self) -> usize {
         let last = self.probes.iter().filter_map(|probe| probe.last());
@@ -40,7 +40,7 @@ impl Inventory {
             .count()
     }
 
-    /// Every namespace that anything known lives in.
+    /// Returns every known namespace, including those known only from the objects in them.
     #[must_use]
     pub fn namespaces_in_use(&self) -> std::collections::BTreeSet<Text> {
         let named = self.namespaces.keys().map(|key| key.name.clone());
@@ -51,13 +51,13 @@ impl Inventory {
         named.chain(used).collect()
     }
 
-    /// Pods of the given keys.
+    /// Returns the pods with the given keys.
     pub fn pods_at<'a>(&'a self, keys: &'a [Key]) -> impl Iterator<Item = &'a Arc<Pod>> {
         keys.iter().filter_map(|key| self.pods.get(key))
     }
 
-    /// The pods that run a machine: its status names them, and before it does, they are known by their
-    /// owner.
+    /// Returns the virt-launcher pods of a VMI. They are found through its status or, until that
+    /// lists them, by owner reference.
     pub fn launchers<'a>(&'a self, vmi: &'a Vmi) -> impl Iterator<Item = &'a Arc<Pod>> {
         self.pods
             .in_namespace(&vmi.meta.key.namespace)
@@ -68,7 +68,7 @@ impl Inventory {
             })
     }
 
-    /// The machine that a pod runs.
+    /// Returns the VMI that a pod runs.
     #[must_use]
     pub fn machine_of<'a>(&'a self, pod: &'a Pod) -> Option<&'a Arc<Vmi>> {
         let namespace = pod.meta.namespace();
@@ -81,14 +81,14 @@ impl Inventory {
         }
     }
 
-    /// What a pod uses, where that was measured.
+    /// Returns a pod's usage, if it was measured.
     #[must_use]
     pub fn usage_of(&self, pod: &Key) -> Option<&PodUsage> {
         let found = self.pod_usage.binary_search_by(|row| row.pod.cmp(pod));
         found.ok().map(|at| &self.pod_usage[at])
     }
 
-    /// Pods that use a claim.
+    /// Returns the pods that use a PVC.
     pub fn pods_of_claim(&self, claim: &Key) -> impl Iterator<Item = &Arc<Pod>> {
         self.pods_at(self.indexes.pods_by_claim.get(claim))
     }
@@ -103,8 +103,8 @@ impl Inventory {
         self.pods_at(self.indexes.pods_by_owner.get(uid))
     }
 
-    /// Events about an object, oldest first. Those of an earlier object of the same name are left
-    /// out where both carry a UID.
+    /// Returns the events about an object, oldest first. Events about an earlier object of the same
+    /// name are excluded if both have a UID.
     #[must_use]
     pub fn events_about(&self, kind: &str, meta: &Meta) -> Vec<&Arc<Event>> {
         let mut events: Vec<&Arc<Event>> = self
@@ -119,12 +119,12 @@ impl Inventory {
         events
     }
 
-    /// The top of the chain of controllers above an object: Deployment for a pod of its ReplicaSet.
+    /// Returns the top-level controller of an object, such as the Deployment of a ReplicaSet's pod.
     #[must_use]
     pub fn top_owner(&self, meta: &Meta) -> Option<ObjectRef> {
         let mut found: Option<ObjectRef> = None;
         let mut owner = meta.controller().cloned();
-        // four steps are more than any real chain has; a cycle must not hang the console
+        // No real chain needs four steps; the limit keeps a cycle from hanging the console.
         for _ in 0..4 {
             let Some(up) = owner else { break };
             let reference = ObjectRef::new(&up.kind, &meta.key.namespace, &up.name);
@@ -136,8 +136,9 @@ impl Inventory {
         found
     }
 
-    /// The workload whose template a pod is made of; anything else stands for itself. An operator's object above
-    /// it is none: that has workloads of many kinds.
+    /// Returns the workload whose template a pod was created from; any other object is returned
+    /// unchanged. An operator's resource above the workload does not count, because it owns
+    /// workloads of many kinds.
     #[must_use]
     pub fn workload_of(&self, object: &ObjectRef) -> ObjectRef {
         let above = |object: &ObjectRef, kinds: &[&str]| {
@@ -165,19 +166,20 @@ impl Inventory {
         }
     }
 
-    /// Applications that manage an object: by their resource lists, else by the object's tracking mark.
+    /// Returns the applications that manage an object, according to their resource lists or else
+    /// the object's tracking annotation or label.
     #[must_use]
     pub fn apps_managing(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {
-        // an application's own key may carry the instance that tells of it
+        // An application's own key may include the name of its Argo CD instance.
         let place = Key::new(namespace_there(&meta.key), &meta.key.name);
         let listed = self.indexes.apps_by_object.get(&(Text::from(kind), place));
         let mut apps: Vec<&Arc<App>> = listed.iter().filter_map(|key| self.apps.get(key)).collect();
-        // those of the first instance come first: the others may be those of another cluster
+        // Sort the first instance first, because the others may belong to another cluster.
         apps.sort_by_key(|app| app.namespace_there() != &**app.meta.namespace());
         if apps.is_empty()
             && let Some(tracked) = meta.tracking_app()
         {
-            // an application outside the install namespace is tracked as namespace_name
+            // An application outside the install namespace is tracked as `namespace_name`.
             apps.extend(self.apps.iter().filter(|app| {
                 let key = &app.meta.key;
                 *key.name == *tracked
@@ -187,8 +189,9 @@ impl Inventory {
         apps
     }
 
-    /// How often self-heal has synced the present revision of an application: as its operation
-    /// counts it, or as the events tell, which outlive an operation that another one has replaced.
+    /// Returns the number of self-heal syncs of an application's current revision: the larger of
+    /// the counts from its operation and from its events. Events remain after an operation has been
+    /// replaced.
     #[must_use]
     pub fn self_heals(&self, app: &App) -> i64 {
         let counted = app.operation.as_ref().map_or(0, |one| one.self_heals);
@@ -200,8 +203,9 @@ impl Inventory {
         counted.max(told)
     }
 
-    /// The ends of the syncs that self-heal made of the present revision, oldest first. Such a sync is
-    /// partial, and nobody asked for it: as many automatic ones were begun.
+    /// Returns the completion events of self-heal syncs of the current revision, oldest first. Such
+    /// a sync is partial and automatic, so at most as many are returned as automatic syncs were
+    /// started.
     #[must_use]
     pub fn self_heal_events(&self, app: &App) -> Vec<&Arc<Event>> {
         let mut key = app.meta.clone();
@@ -226,7 +230,7 @@ impl Inventory {
         ended.into_iter().skip(first).collect()
     }
 
-    /// The application above an object: its own, or that of the controllers above it.
+    /// Returns the application that manages an object or its top-level controller.
     #[must_use]
     pub fn app_above(&self, kind: &str, meta: &Meta) -> Option<&Arc<App>> {
         if let Some(app) = self.apps_managing(kind, meta).first() {
@@ -239,7 +243,7 @@ impl Inventory {
             .copied()
     }
 
-    /// The default storage class: the newest of those marked.
+    /// Returns the default StorageClass: the newest one marked as default.
     #[must_use]
     pub fn default_class(&self) -> Option<&Arc<StorageClass>> {
         self.classes
@@ -284,7 +288,7 @@ mod tests {
             let ended = "Partial sync operation to abc succeeded";
             events.push(event(10 * round + 1, "OperationCompleted", ended));
         }
-        // another revision, and a whole sync by hand, are no part of it
+        // Another revision and a full manual sync do not count.
         events.push(event(
             90,
             "OperationCompleted",
@@ -297,7 +301,7 @@ mod tests {
         ));
         inventory.apply(Update::Changes(events));
         assert_eq!(inventory.self_heals(&app), 4);
-        // as told by an instance beside the first one
+        // The same application, read from an additional instance.
         app.meta.key = Key::new("argocd@second", "web");
         assert_eq!(inventory.self_heals(&app), 4);
     }

@@ -1,7 +1,8 @@
-//! The one store of what is known: applies updates, keeps indexes, freshness and rights per source.
+//! The central store of objects. It applies updates and maintains indexes, freshness and
+//! permissions for each source.
 //!
-//! One task owns an [`Inventory`]; others get cheap clones (every table is behind an `Arc` and is
-//! copied only when it changes while a clone lives).
+//! One task owns an [`Inventory`]; others get cheap clones. Every table is behind an `Arc` and is
+//! copied only if it changes while a clone exists.
 
 mod apps;
 mod changes;

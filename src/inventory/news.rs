@@ -1,19 +1,19 @@
-//! Whether an update says anything that was not known: sources tell again and again that nothing
-//! happened, and that must cost neither a frame nor a diagnosis.
+//! Detects whether an update changes anything. Sources often report unchanged state, and that must
+//! not trigger a redraw or a diagnosis.
 
 use super::{Change, Inventory, SourceState, SourceStatus, Update};
 use crate::domain::{Freshness, Kind, NodeDisk, NodeUsage, PveState, VolumeUsage};
 
-/// What an update brings.
+/// The effect of an update on the inventory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum News {
-    /// Nothing but a time at which something was heard.
+    /// Only a last-contact time changed.
     None,
-    /// A recurring event came once more, or a node sent its heartbeat.
+    /// A recurring event occurred again, or a node sent a heartbeat.
     Repeats,
-    /// Other amounts in use.
+    /// Only usage figures changed.
     Amounts,
-    /// Something that a diagnosis may depend on.
+    /// Something changed that a diagnosis may depend on.
     Facts,
 }
 
@@ -27,7 +27,7 @@ impl News {
     }
 }
 
-/// What this update brings to this inventory, which has not taken it in yet.
+/// Returns the effect that `update` will have on `inventory`. Call it before applying the update.
 pub(super) fn news(known: &Inventory, update: &Update) -> News {
     match update {
         Update::Source(id, status) => News::facts_unless(
@@ -105,7 +105,7 @@ fn has_volume(known: &Inventory, row: &VolumeUsage) -> bool {
         .is_some_and(|old| amounts(old) == amounts(row))
 }
 
-/// Whether all hosts and guests run, and all storages are there, as before.
+/// Whether the states of nodes, guests, storages, quorum and tasks are unchanged.
 fn same_course(old: &PveState, new: &PveState) -> bool {
     let same_nodes = old.nodes.len() == new.nodes.len()
         && old
@@ -173,7 +173,7 @@ mod tests {
         let before = (known.version(), known.facts());
         known.apply(live(3));
         assert_eq!((known.version(), known.facts()), before);
-        // what is shown once it is lost is when it was last heard of
+        // The last-contact time is still updated; it is shown once the source is lost.
         assert_eq!(
             known.sources[&SourceId::Kube].state,
             SourceState::Live(at(3))

@@ -1,4 +1,4 @@
-//! Where knowledge comes from, and how each of these sources is doing.
+//! Data sources and their connection state.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,7 @@ pub enum SourceId {
 }
 
 impl SourceId {
-    /// The short word of the header.
+    /// Returns the short label shown in the header.
     #[must_use]
     pub fn word(&self) -> &str {
         match self {
@@ -39,48 +39,49 @@ impl SourceId {
     }
 }
 
-/// How a source as a whole is doing.
+/// The overall connection state of a source.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum SourceState {
     /// Connecting for the first time.
     #[default]
     Connecting,
-    /// Heard of at that time.
+    /// Connected. Holds the time of the last contact.
     Live(Time),
-    /// Not heard of since then; rows are kept.
+    /// Contact was lost; the cached rows are kept.
     Stale {
-        /// When it was last heard.
+        /// Time of the last contact.
         since: Time,
-        /// Why, in the back end's own words where it said any.
+        /// The reason: the backend's error message, if there was one.
         why: Text,
-        /// When it is tried again.
+        /// Time of the next retry.
         retry: Option<Time>,
     },
     /// Never reached.
     Unreachable {
-        /// Why.
+        /// The reason.
         why: Text,
-        /// When it is tried again.
+        /// Time of the next retry.
         retry: Option<Time>,
     },
-    /// Credentials are refused: what it said and what to do.
+    /// The credentials were rejected.
     Refused {
-        /// What it said.
+        /// The server's error message.
         why: Text,
-        /// What to do.
+        /// Suggested fix.
         advice: Text,
     },
-    /// Answers, but not to everything that was asked.
+    /// Reachable, but some requests fail.
     Limited {
-        /// Heard of at that time.
+        /// Time of the last contact.
         at: Time,
-        /// What is missing and how to get it.
+        /// The missing data and how to get access to it.
         why: Text,
     },
 }
 
 impl SourceState {
-    /// How bad it is; where one word stands for several sources, the greatest counts.
+    /// Returns the severity of the state. If one label covers several sources, the highest severity
+    /// is shown.
     #[must_use]
     pub const fn weight(&self) -> u8 {
         match self {
@@ -94,27 +95,27 @@ impl SourceState {
     }
 }
 
-/// A source with its state and what it is.
+/// The state, version and address of a source.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SourceStatus {
     /// State.
     pub state: SourceState,
-    /// Version of the back end; may be empty.
+    /// Version of the backend; may be empty.
     pub version: Text,
     /// Address without credentials; may be empty.
     pub address: Text,
-    /// When it last answered, where that is known: the rows are as old as that.
+    /// Time of the last response, if known. The cached rows date from then.
     pub heard: Option<Time>,
 }
 
-/// What the cluster is and who the user is in it.
+/// The identity of the cluster and of the current user.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// Context of the kubeconfig.
     pub context: Text,
     /// Cluster name.
     pub cluster: Text,
-    /// Kubernetes version, as `v1.33.2`.
+    /// Kubernetes version, such as `v1.33.2`.
     pub kubernetes: Text,
     /// OpenShift version; empty elsewhere.
     pub openshift: Text,
@@ -122,10 +123,10 @@ pub struct Identity {
     pub user: Text,
     /// Groups of the user.
     pub groups: Vec<Text>,
-    /// May do everything, as far as the server says.
+    /// Whether the server reports that the user has all permissions.
     pub admin: bool,
     /// Namespace of the context.
     pub namespace: Text,
-    /// Server address; empty until the server has said who one is.
+    /// Server address; empty until the server has identified the user.
     pub server: Text,
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::domain::{Text, Time};
 
-/// LXC container or QEMU machine.
+/// The type of a guest: LXC container or QEMU VM.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize,
 )]
@@ -17,7 +17,7 @@ pub enum GuestKind {
 }
 
 impl GuestKind {
-    /// The word of the API's paths.
+    /// Returns the name used in API paths.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -27,56 +27,57 @@ impl GuestKind {
     }
 }
 
-/// A guest. Absent numbers could not be read; they are not zero.
+/// A guest. A number that is `None` could not be read; it does not mean zero.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Guest {
-    /// The Proxmox VE installation (its name in the configuration).
+    /// Configured name of the Proxmox VE installation.
     pub host: Text,
-    /// Node it lives on.
+    /// The node that hosts it.
     pub node: Text,
-    /// Number.
+    /// VMID.
     pub id: u32,
-    /// Container or machine.
+    /// Container or VM.
     pub kind: GuestKind,
     /// Name; may be empty.
     pub name: Text,
-    /// `running`, `stopped`, `unknown`, for machines also `paused` and so on.
+    /// `running`, `stopped` or `unknown`; for VMs also `paused` and others.
     pub status: Text,
-    /// It is a template.
+    /// Whether it is a template.
     pub template: bool,
-    /// Cores it may use.
+    /// Number of cores allocated.
     pub cores: Option<f64>,
-    /// Share of them in use (1.0 = all).
+    /// Fraction of those cores in use (1.0 is all).
     pub cpu: Option<f64>,
     /// Memory in use, bytes.
     pub memory: Option<u64>,
-    /// Memory it may use, bytes.
+    /// Memory allocated, bytes.
     pub memory_max: Option<u64>,
     /// Disk in use, bytes (containers only).
     pub disk: Option<u64>,
-    /// Disk it may use, bytes.
+    /// Disk size, bytes.
     pub disk_max: Option<u64>,
-    /// Seconds since its start; 0 while stopped.
+    /// Uptime in seconds; 0 while stopped.
     pub uptime: Option<u64>,
     /// Lock (`backup`, `snapshot`, …); may be empty.
     pub lock: Text,
     /// Tags.
     pub tags: Vec<Text>,
-    /// Addresses, where they could be read.
+    /// Addresses, if they could be read.
     pub addresses: Option<Vec<Text>>,
-    /// Starts with its host; `None` where the configuration could not be read.
+    /// Whether it starts at boot; `None` if the configuration could not be read.
     pub onboot: Option<bool>,
-    /// May not be removed.
+    /// Whether it is protected from removal.
     pub protected: bool,
     /// Description.
     pub description: Text,
-    /// Snapshots, where they could be read.
+    /// Snapshots, if they could be read.
     pub snapshots: Option<Vec<Snapshot>>,
-    /// What its configuration says, by key; empty where it could not be read.
+    /// Configuration as key-value pairs; empty if it could not be read.
     pub config: Vec<(Text, Text)>,
     /// Backups listed under its ID, usable or not, newest first, as far as they could be read.
     pub backups: Vec<Backup>,
-    /// Newest usable backup, where backups could be read: `Some(None)` means there is none.
+    /// Time of the newest usable backup. `None` if backups could not be read; `Some(None)` if there
+    /// is none.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -89,7 +90,7 @@ pub struct Guest {
     pub ha: Text,
 }
 
-/// A field that is there says something, also where it is null.
+/// Deserializes a field that is present as `Some`, even if its value is null.
 fn if_told<'de, D: serde::Deserializer<'de>>(told: D) -> Result<Option<Option<Time>>, D::Error> {
     Option::deserialize(told).map(Some)
 }
@@ -100,7 +101,8 @@ impl Guest {
         format!("{} {}", self.id, self.name).trim_end().to_owned()
     }
 
-    /// Its state in words: what is compared just before it is touched.
+    /// Formats a guest's status and lock. This text is compared as a precondition just before the
+    /// guest is changed.
     #[must_use]
     pub fn standing(status: &str, lock: &str) -> String {
         if lock.is_empty() {
@@ -112,7 +114,7 @@ impl Guest {
 }
 
 impl GuestChange {
-    /// What was done, in words.
+    /// Describes the task.
     #[must_use]
     pub fn words(&self) -> &str {
         task_words(&self.task)
@@ -122,11 +124,11 @@ impl GuestChange {
 /// The task that last started or stopped a guest.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestChange {
-    /// Task type, as `vzstop`.
+    /// Task type, such as `vzstop`.
     pub task: Text,
-    /// When.
+    /// Time of the task.
     pub at: Option<Time>,
-    /// Who.
+    /// The user who ran it.
     pub user: Text,
 }
 
@@ -135,15 +137,15 @@ pub struct GuestChange {
 pub struct Backup {
     /// Storage that holds it.
     pub storage: Text,
-    /// Its name there, without the storage's.
+    /// Volume name, without the storage prefix.
     pub name: Text,
-    /// When it was begun.
+    /// Start time.
     pub at: Option<Time>,
-    /// Bytes, where said.
+    /// Size in bytes, if reported.
     pub size: Option<u64>,
-    /// It may not be removed.
+    /// Whether it is protected from removal.
     pub protected: bool,
-    /// What a verification found; empty where there was none.
+    /// Verification result; empty if it has not been verified.
     pub verified: Text,
 }
 
@@ -152,13 +154,13 @@ pub struct Backup {
 pub struct Snapshot {
     /// Name.
     pub name: Text,
-    /// When.
+    /// Creation time.
     pub at: Option<Time>,
     /// Description.
     pub description: Text,
-    /// Snapshot it was made from; may be empty.
+    /// Parent snapshot; may be empty.
     pub parent: Text,
-    /// With memory.
+    /// Whether it includes the memory state.
     pub with_memory: bool,
 }
 
@@ -171,19 +173,19 @@ pub struct PveNode {
     pub name: Text,
     /// `online`, `offline` or `unknown`.
     pub status: Text,
-    /// Version of Proxmox VE, where it could be read.
+    /// Proxmox VE version, if it could be read.
     pub version: Text,
-    /// Threads.
+    /// Number of CPU threads.
     pub cores: Option<u64>,
-    /// Share in use (1.0 = all).
+    /// Fraction of CPU in use (1.0 is all).
     pub cpu: Option<f64>,
-    /// Bytes in use.
+    /// Memory in use, bytes.
     pub memory: Option<u64>,
-    /// Bytes in all.
+    /// Total memory, bytes.
     pub memory_max: Option<u64>,
-    /// Root file system: bytes in use and in all.
+    /// Root file system: used and total bytes.
     pub root: Option<(u64, u64)>,
-    /// Seconds since its start.
+    /// Uptime in seconds.
     pub uptime: Option<u64>,
     /// Load averages as printed.
     pub load: Vec<Text>,
@@ -204,13 +206,13 @@ pub struct PveStorage {
     pub name: Text,
     /// `nfs`, `zfspool`, `dir`, …
     pub kind: Text,
-    /// Kinds of content.
+    /// Content types.
     pub content: Vec<Text>,
     /// Bytes in use.
     pub used: Option<u64>,
-    /// Bytes in all.
+    /// Total size in bytes.
     pub total: Option<u64>,
-    /// Reachable; `None` where not said.
+    /// Whether it is reachable; `None` if not reported.
     pub active: Option<bool>,
     /// Shared by all nodes.
     pub shared: bool,
@@ -221,28 +223,29 @@ pub struct PveStorage {
 pub struct PveTask {
     /// The installation.
     pub host: Text,
-    /// Identity.
+    /// Unique task ID.
     pub upid: Text,
     /// Node.
     pub node: Text,
-    /// Type, as `vzdump`.
+    /// Task type, such as `vzdump`.
     pub kind: Text,
-    /// What it is about, as a guest number; may be empty.
+    /// ID of the task's subject, such as a VMID; may be empty.
     pub about: Text,
-    /// Who.
+    /// The user who ran it.
     pub user: Text,
-    /// Start.
+    /// Start time.
     pub started: Option<Time>,
-    /// End; `None` while it runs.
+    /// End time; `None` while it runs.
     pub ended: Option<Time>,
     /// `OK`, `WARNINGS: n`, or the error; empty while it runs.
     pub status: Text,
-    /// A summary of the errors in its log, where that was read: a failed backup ends with `job errors` alone.
+    /// A summary of the errors in its log, if the log was read. The status of a failed backup says
+    /// only `job errors`.
     pub error: Text,
 }
 
 impl PveState {
-    /// The newest backup task of a node that has ended.
+    /// Returns the newest finished backup task of a node.
     #[must_use]
     pub fn last_backup(&self, node: &str) -> Option<&PveTask> {
         let mut tasks = self.tasks.iter();
@@ -250,8 +253,8 @@ impl PveState {
     }
 }
 
-/// What a task did, from its type: `vzstop` and `qmstop` are both a stop. An unknown type is given
-/// as it is, for the list is open.
+/// Describes a task type: `vzstop` and `qmstop` are both `stop`. An unknown type is returned
+/// unchanged, because the set of types is open-ended.
 #[must_use]
 pub fn task_words(kind: &str) -> &str {
     let bare = ["vz", "qm", "ha"]
@@ -261,7 +264,7 @@ pub fn task_words(kind: &str) -> &str {
     match bare {
         "shutdown" => "shut down",
         "delsnapshot" => "snapshot deleted",
-        "rollback" => "back to a snapshot",
+        "rollback" => "snapshot rollback",
         "dump" => "backup",
         "destroy" => "destroyed",
         "pause" | "suspend" => "suspend",
@@ -282,13 +285,13 @@ pub fn task_words(kind: &str) -> &str {
 }
 
 impl PveTask {
-    /// What it does, in words.
+    /// Describes the task.
     #[must_use]
     pub fn words(&self) -> &str {
         task_words(&self.kind)
     }
 
-    /// Whether a guest runs or rests because of it.
+    /// Whether the task can change a guest's run state.
     #[must_use]
     pub fn changes_state(&self) -> bool {
         let bare = ["vz", "qm", "ha"]
@@ -313,7 +316,8 @@ impl PveTask {
         )
     }
 
-    /// Whether it ended with an error. A vanished worker is unknown, not failed.
+    /// Whether the task ended with an error. If its worker vanished, the result is unknown rather
+    /// than failed.
     #[must_use]
     pub fn failed(&self) -> bool {
         self.ended.is_some()
@@ -323,19 +327,20 @@ impl PveTask {
     }
 }
 
-/// A right that the token lacks, and what cannot be seen for want of it.
+/// A privilege that the token lacks, and the data that is hidden as a result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MissingRight {
-    /// Path, as `/vms`.
+    /// ACL path, such as `/vms`.
     pub path: Text,
-    /// Privilege, as `VM.Audit`.
+    /// Privilege, such as `VM.Audit`.
     pub privilege: Text,
-    /// What it hides.
+    /// The data that cannot be read without it.
     pub hides: Text,
 }
 
 impl MissingRight {
-    /// How it is granted: by the narrowest of the roles that come with Proxmox VE.
+    /// Returns instructions for granting the privilege, using the narrowest built-in Proxmox VE
+    /// role.
     #[must_use]
     pub fn grant(&self) -> String {
         let path = &self.path;
@@ -347,20 +352,20 @@ impl MissingRight {
                 format!("grant the role PVEDatastoreAdmin on {path} to the user and to its token")
             }
             other => format!(
-                "make a role that holds {other} (pveum role add) and grant it on {path} to the user and to its token"
+                "create a role with {other} (pveum role add) and grant it on {path} to the user and to its token"
             ),
         }
     }
 }
 
-/// All that one Proxmox VE installation told.
+/// The state read from one Proxmox VE installation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PveState {
     /// Version; may be empty.
     pub version: Text,
     /// Name of the cluster; empty for a single host.
     pub cluster: Text,
-    /// Whether the cluster has a quorum; `None` for a single host or where not allowed.
+    /// Whether the cluster has a quorum; `None` for a single host or if reading it is forbidden.
     pub quorate: Option<bool>,
     /// Nodes.
     pub nodes: Vec<PveNode>,
@@ -370,9 +375,10 @@ pub struct PveState {
     pub storages: Vec<PveStorage>,
     /// Recent tasks, newest first.
     pub tasks: Vec<PveTask>,
-    /// Rights that the token lacks.
+    /// Privileges that the token lacks.
     pub missing: Vec<MissingRight>,
-    /// What else could not be read this time: what, the server's words, and where to look.
+    /// Other data that could not be read in this poll, each with the server's error message and a
+    /// hint on what to check.
     #[serde(default)]
     pub gaps: Vec<Text>,
 }

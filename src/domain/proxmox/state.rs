@@ -68,8 +68,8 @@ impl Guest {
         is_locked.then_some(&self.lock)
     }
 
-    /// Whether its run state is an incident: it has failed, or it starts at boot and is not running.
-    /// A task that holds a lock may pause a VM, so that is no incident.
+    /// Whether its run state is an incident: it has failed, or it starts at boot and is not
+    /// running. A task that holds a lock may pause a VM, which is not an incident.
     pub(crate) fn is_down(&self) -> bool {
         let should_run = self.onboot == Some(true) && !self.template;
         match self.state() {
