@@ -1,5 +1,4 @@
-//! What an action of Argo CD is chosen with: how to sync and which resources, and what to roll back
-//! to.
+//! Forms for Argo CD actions: the options and resources of a sync, and the target of a rollback.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +19,7 @@ use crate::{
     },
 };
 
-/// The options of a sync: key, name, and what it means.
+/// The sync options: key, name and description.
 const OPTIONS: [(char, &str, &str); 4] = [
     (
         'd',
@@ -31,30 +30,31 @@ const OPTIONS: [(char, &str, &str); 4] = [
     ('f', "force", "delete and recreate what cannot be patched"),
     ('r', "replace", "replace objects instead of patching them"),
 ];
-/// Lines of the form beside its resources.
+/// Number of lines in the form other than the resource list.
 const FRAME: usize = 9;
 
-/// How to sync.
+/// State of the sync form.
 pub(crate) struct SyncForm {
     objects: Vec<ObjectRef>,
     options: SyncOptions,
-    /// Resources of the application, what differs first; empty for several applications.
+    /// Resources of the application, out-of-sync ones first. Empty if several applications are
+    /// selected.
     resources: Vec<AppResource>,
     marked: BTreeSet<usize>,
     cursor: usize,
 }
 
-/// What to roll back to.
+/// The list of past deployments to roll back to.
 pub(crate) struct PastList {
     object: ObjectRef,
     /// Newest first.
     past: Vec<Deployed>,
     cursor: usize,
-    /// Automatic sync is on: it would be refused.
+    /// Whether automated sync is on, in which case a rollback would be refused.
     pub automated: bool,
 }
 
-/// Opens the form for a sync.
+/// Opens the sync form.
 pub(crate) fn sync(app: &mut App, objects: Vec<ObjectRef>) {
     let mut resources = match objects.as_slice() {
         [one] => held(app, one).map_or_else(Vec::new, |held| held.resources.clone()),
@@ -71,13 +71,13 @@ pub(crate) fn sync(app: &mut App, objects: Vec<ObjectRef>) {
     })));
 }
 
-/// Opens the list of what an application can go back to.
+/// Opens the list of deployments that an application can roll back to.
 pub(crate) fn past(app: &mut App, object: ObjectRef) {
     let known = held(app, &object);
     let automated = known.as_ref().is_some_and(|held| held.auto_sync.is_some());
     let mut past = known.map_or_else(Vec::new, |held| held.history.clone());
     past.reverse();
-    // the newest is what is there
+    // the newest entry is the current deployment
     let cursor = usize::from(past.len() > 1);
     app.modal = Some(Modal::Past(Box::new(PastList {
         object,
@@ -117,7 +117,7 @@ impl SyncForm {
         }
     }
 
-    /// Marks all that differ; when just these are marked, none.
+    /// Marks all out-of-sync resources, or clears the marks if exactly those are marked.
     fn mark_differing(&mut self) {
         let differing: BTreeSet<usize> = self
             .resources
@@ -148,7 +148,7 @@ impl SyncForm {
     }
 }
 
-/// A key while the form stands there.
+/// Handles a key in the sync form.
 pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) -> Vec<Effect> {
     let last = OPTIONS.len() + form.resources.len() - 1;
     match key.code {
@@ -171,14 +171,14 @@ pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) ->
     Vec::new()
 }
 
-/// A key while the list of the past stands there.
+/// Handles a key in the rollback list.
 pub(super) fn past_key(app: &mut App, key: KeyEvent, mut list: Box<PastList>) -> Vec<Effect> {
     let last = list.past.len().saturating_sub(1);
     match key.code {
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
         KeyCode::Up | KeyCode::Char('k') => list.cursor = list.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => list.cursor = (list.cursor + 1).min(last),
-        // said here: the glass need not be broken for it
+        // refuse now, so that the user does not break the glass for nothing
         KeyCode::Enter if list.automated => {
             app.say(Refusal::Automated(list.object.clone()).to_string());
         }
@@ -194,7 +194,7 @@ pub(super) fn past_key(app: &mut App, key: KeyEvent, mut list: Box<PastList>) ->
     Vec::new()
 }
 
-/// How the form looks, in so many cells and lines.
+/// Returns the title and lines of the sync form.
 pub(super) fn sync_lines(
     app: &App,
     form: &SyncForm,
@@ -253,13 +253,13 @@ fn resource_head(form: &SyncForm) -> String {
         .filter(|one| one.sync == SyncStatus::OutOfSync)
         .count();
     match (all, form.marked.len()) {
-        (0, _) => " all resources of each".to_owned(),
-        (_, 0) => format!(" all {all} resources, of which {differing} differ"),
+        (0, _) => " all resources of each application".to_owned(),
+        (_, 0) => format!(" all {all} resources, {differing} out of sync"),
         (_, some) => format!(" only the {some} marked of {all} resources, without hooks"),
     }
 }
 
-/// The resources around the cursor.
+/// Renders the resources around the cursor.
 fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let at = form.cursor.checked_sub(OPTIONS.len());
@@ -283,9 +283,9 @@ fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<
             let (word, word_style) = match (one.prune, one.sync) {
                 (true, _) if form.options.prune => ("deleted", theme.broken()),
                 (true, _) => ("not in Git", theme.warning()),
-                (_, SyncStatus::OutOfSync) => ("differs", theme.warning()),
+                (_, SyncStatus::OutOfSync) => ("OutOfSync", theme.warning()),
                 (_, SyncStatus::Unknown) => ("unknown", theme.warning()),
-                _ => ("as in Git", theme.dim()),
+                _ => ("Synced", theme.dim()),
             };
             let name = format!("{} {}/{}", one.kind, one.namespace, one.name);
             Line::from(vec![
@@ -300,7 +300,7 @@ fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<
         .collect()
 }
 
-/// How the list of the past looks.
+/// Returns the title and lines of the rollback list.
 pub(super) fn past_lines(
     app: &App,
     list: &PastList,
@@ -324,7 +324,7 @@ pub(super) fn past_lines(
             } else {
                 theme.text()
             };
-            let note = if nth == 0 { "there now, " } else { "" };
+            let note = if nth == 0 { "current, " } else { "" };
             let words = format!("{note}{}", past_words(past));
             Line::from(vec![
                 Span::styled(
@@ -341,14 +341,14 @@ pub(super) fn past_lines(
         })
         .collect();
     if list.automated {
-        let words = " auto-sync is on: switch it off first";
+        let words = " auto-sync is on: turn it off first";
         lines.push(Line::raw(""));
         lines.push(Line::styled(fit(words, width), theme.warning()));
     }
     (format!("roll back {}", list.object.short()), lines)
 }
 
-/// Revision, who, and where from.
+/// Describes a past deployment: its revision, who started it, and its source path.
 pub(crate) fn past_words(past: &Deployed) -> String {
     let by = if past.by.is_empty() {
         "automatic"

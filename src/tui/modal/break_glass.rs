@@ -1,4 +1,4 @@
-//! The glass: broken for a reason, closed at once, or kept open for longer.
+//! Break-the-glass dialogs: open the glass with a reason, close it, or keep it open longer.
 
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::Line;
@@ -16,13 +16,13 @@ use crate::{
     },
 };
 
-/// Why the glass is to be broken; and what was wanted when it was found closed.
+/// The dialog that asks why the glass is to be broken, and the action that resumes afterwards.
 pub(crate) struct Reason {
     pub draft: Draft,
     then: Option<Then>,
 }
 
-/// Asks why.
+/// Opens the dialog that asks for the reason.
 pub(crate) fn ask(app: &mut App, then: Option<Then>) {
     app.modal = Some(Modal::Reason(Box::new(Reason {
         draft: Draft::default(),
@@ -30,12 +30,13 @@ pub(crate) fn ask(app: &mut App, then: Option<Then>) {
     })));
 }
 
-/// Whether a key is that for the glass.
+/// Whether `key` is bound to the glass action.
 pub(super) fn is_glass_key(app: &App, key: KeyEvent) -> bool {
     app.keys.act(key, Place::Lists) == Some(Act::Glass)
 }
 
-/// The key for the glass: asks why it is to be broken, or what is to become of the open one.
+/// Handles the glass key: asks for a reason if the glass is closed, or offers to close or extend it
+/// if it is open.
 pub(crate) fn glass(app: &mut App) {
     let context = app.inventory.identity.context.to_string();
     if let Some(why) = app.glass.seal() {
@@ -47,7 +48,7 @@ pub(crate) fn glass(app: &mut App) {
     }
 }
 
-/// A key while it is asked what is to become of the open glass.
+/// Handles a key in the dialog for the open glass.
 pub(super) fn glass_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
     match key.code {
@@ -97,7 +98,7 @@ fn record(app: &App, context: &str, reason: &str) -> Effect {
     }))
 }
 
-/// A key while the reason is typed.
+/// Handles a key in the reason dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<Reason>) -> Vec<Effect> {
     if key.code == KeyCode::Esc {
         return Vec::new();
@@ -117,7 +118,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<Reason>) -> Vec<
     let mut effects = vec![record(app, &context, words.trim())];
     match reason.then {
         Some(Then::Change(wish)) => effects.extend(want(app, wish)),
-        // it may have become old behind the closed glass
+        // the plan may have gone stale while the glass was closed
         Some(Then::Plan(plan)) => effects.extend(try_dry(app, *plan)),
         Some(Then::Command(line)) => effects.extend(command::ask(app, &line)),
         None => {}
@@ -125,10 +126,10 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<Reason>) -> Vec<
     effects
 }
 
-/// How the question for the reason looks.
+/// Renders the reason dialog.
 pub(crate) fn lines(app: &App, reason: &Reason, room: usize) -> Vec<Line<'static>> {
     let words = format!(
-        "Breaking the glass opens {} for {} minutes. Why?",
+        "Breaking the glass unlocks {} for {} minutes. Reason?",
         app.inventory.identity.context, app.glass_minutes
     );
     let mut lines = wrapped(app, &words, room);
@@ -137,12 +138,12 @@ pub(crate) fn lines(app: &App, reason: &Reason, room: usize) -> Vec<Line<'static
     lines
 }
 
-/// How the open glass looks.
+/// Renders the dialog for the open glass.
 pub(super) fn glass_lines(app: &App, room: usize) -> Vec<Line<'static>> {
     let context = &app.inventory.identity.context;
     let left = app.glass.open_for(context, app.now).unwrap_or_default();
     let words = format!(
-        "{context} is open for {} min {:02} s more, for: {}",
+        "{context} is unlocked for another {} min {:02} s. Reason: {}",
         left / 60,
         left % 60,
         app.glass.reason()

@@ -1,5 +1,6 @@
-//! Changes that were begun and whose end nobody recorded: the program was killed, or the machine
-//! lost power, between the intent and the outcome. They are shown at the start, and looked at again.
+//! The dialog for interrupted changes: the program was killed, or the computer lost power, after
+//! the intent was recorded but before the outcome was. They are shown at startup and can be
+//! rechecked.
 
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
@@ -16,7 +17,7 @@ use crate::{
     },
 };
 
-/// The list, and what a second look at each showed.
+/// The interrupted changes and the result of rechecking each.
 pub(crate) struct Unsettled {
     intents: Vec<Record>,
     settled: Vec<Settled>,
@@ -24,13 +25,13 @@ pub(crate) struct Unsettled {
 }
 
 impl Unsettled {
-    /// Every one of them stands in the journal with its outcome.
+    /// Whether the outcome of every change is now in the journal.
     pub(super) fn is_settled(&self) -> bool {
         !self.settled.is_empty() && self.settled.iter().all(|one| one.recorded)
     }
 }
 
-/// Puts the list in front of the screen, where there is one.
+/// Opens the dialog if there are interrupted changes.
 pub(crate) fn open(app: &mut App, intents: Vec<Record>) {
     if !intents.is_empty() {
         app.modal = Some(Modal::Unsettled(Box::new(Unsettled {
@@ -41,7 +42,7 @@ pub(crate) fn open(app: &mut App, intents: Vec<Record>) {
     }
 }
 
-/// A key while the list stands there.
+/// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<Unsettled>) -> Vec<Effect> {
     match key.code {
         KeyCode::Esc => return Vec::new(),
@@ -56,7 +57,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<Unsettled>) -> Vec
     Vec::new()
 }
 
-/// The second look is through.
+/// Stores the results of the recheck.
 pub(crate) fn settled(app: &mut App, found: Vec<Settled>) {
     if let Some(Modal::Unsettled(list)) = &mut app.modal {
         list.looking = false;
@@ -64,7 +65,7 @@ pub(crate) fn settled(app: &mut App, found: Vec<Settled>) {
     }
 }
 
-/// How it looks, in so many cells and lines.
+/// Renders the dialog within `width` and `height`.
 pub(crate) fn lines(
     app: &App,
     list: &Unsettled,
@@ -75,7 +76,7 @@ pub(crate) fn lines(
     let mut out = vec![
         Line::styled(
             fit(
-                " These changes were begun, and their outcome was never recorded:",
+                " These changes were started, but their outcome was never recorded:",
                 width,
             ),
             theme.warning(),
@@ -92,17 +93,17 @@ pub(crate) fn lines(
     told.truncate(room);
     out.extend(told);
     if more > 0 {
-        out.push(Line::styled(format!("   {more} lines more"), theme.dim()));
+        out.push(Line::styled(format!("   {more} more lines"), theme.dim()));
     }
     if kept > 0 {
-        let words = format!(" {kept} could not be settled and will be asked about again");
+        let words = format!(" {kept} could not be resolved and will be shown again");
         out.push(Line::raw(""));
         out.push(Line::styled(fit(&words, width), theme.warning()));
     }
     out
 }
 
-/// A change with who began it, and what a second look at it showed.
+/// Renders a change, who started it, and the result of its recheck.
 fn one(theme: &Theme, list: &Unsettled, intent: &Record, width: usize) -> Vec<Line<'static>> {
     let room = width.saturating_sub(4);
     let settled = list.settled.iter().find(|one| one.id == intent.id);
@@ -122,7 +123,7 @@ fn one(theme: &Theme, list: &Unsettled, intent: &Record, width: usize) -> Vec<Li
     ];
     let words = match settled {
         Some(settled) => settled.words.as_str(),
-        None if list.looking => "◌ looking",
+        None if list.looking => "◌ checking",
         None => return lines,
     };
     let words = wrap(&clean(words), room).into_iter();

@@ -1,28 +1,28 @@
-//! The keys of what stands in front of the screen: under it the last line shows these alone.
+//! Key hints for dialogs. While a dialog is open, the last line of the screen shows only these.
 
 use super::Modal;
 use crate::tui::{app::App, chrome::footer::Key, keymap::Act};
 
-/// Those of a question for which nothing has to be typed.
+/// Hints for a confirmation dialog that needs no typed text.
 const ANSWERS: [(&str, &str); 4] = [
     ("tab", "Cancel or Proceed"),
-    ("y", "do it"),
+    ("y", "run"),
     ("↑↓", "scroll"),
     ("esc", "cancel"),
 ];
 
-/// Those of the help.
+/// Hints for the help screen.
 const HELP: [(&str, &str); 2] = [("↑↓", "scroll"), ("esc", "close")];
-/// Those of a list to choose from.
+/// Hints for a picker.
 const LIST: [(&str, &str); 4] = [
-    ("enter", "take it"),
+    ("enter", "select"),
     ("↑↓", "choose"),
-    ("or type", "to see fewer"),
+    ("or type", "to filter"),
     ("esc", "back"),
 ];
 
-/// The keys of what stands in front of the screen, where anything does. Most wanted first; the last one
-/// leads out.
+/// Returns the key hints of the open dialog, if any. The most important comes first, and the last
+/// one closes the dialog.
 pub(crate) fn in_front(app: &App) -> Option<Vec<Key<'_>>> {
     match &app.modal {
         _ if app.help.is_some() => Some(owned(&HELP)),
@@ -37,7 +37,7 @@ fn owned<'a>(told: &[(&'a str, &str)]) -> Vec<Key<'a>> {
     told.map(|(key, word)| (*key, (*word).to_owned())).collect()
 }
 
-/// Those of a question behind a glass that was closed meanwhile.
+/// Returns the hints for a confirmation dialog after the glass has closed.
 fn behind_glass(app: &App) -> Vec<Key<'_>> {
     let glass = app.keys.key(Act::Glass);
     owned(&[
@@ -60,40 +60,40 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             return vec![
                 (app.keys.key(Act::Glass), "close it now".into()),
                 ("e", keep),
-                ("esc", "leave it".into()),
+                ("esc", "back".into()),
             ];
         }
         Modal::Sync(_) => &[
             ("enter", "plan it"),
             ("space", "mark"),
-            ("a", "all that differ"),
+            ("a", "all out of sync"),
             ("↑↓", "choose"),
-            ("esc", "nothing"),
+            ("esc", "cancel"),
         ],
-        Modal::Past(list) if list.automated => &[("↑↓", "choose"), ("esc", "nothing")],
+        Modal::Past(list) if list.automated => &[("↑↓", "choose"), ("esc", "cancel")],
         Modal::Past(_) => &[
             ("enter", "plan the rollback"),
             ("↑↓", "choose"),
-            ("esc", "nothing"),
+            ("esc", "cancel"),
         ],
-        Modal::Waiting(_) => &[("esc", "give it up: nothing was done")],
+        Modal::Waiting(_) => &[("esc", "cancel: nothing was changed")],
         Modal::Ask(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),
         Modal::Command(ask) if ask.is_behind_glass(app) => return behind_glass(app),
         Modal::Ask(ask) if ask.is_refused() => &[("↑↓", "scroll"), ("esc", "back")],
-        Modal::Ask(ask) if ask.is_mild() => &[("y", "do it"), ("↑↓", "scroll"), ("esc", "cancel")],
+        Modal::Ask(ask) if ask.is_mild() => &[("y", "run"), ("↑↓", "scroll"), ("esc", "cancel")],
         Modal::Ask(ask) if !ask.wants_words() => &ANSWERS,
         Modal::Command(ask) if !ask.wants_words() => &ANSWERS,
         Modal::Ask(_) | Modal::Command(_) => &[
             ("tab", "Cancel or Proceed"),
-            ("y", "do it"),
+            ("y", "run"),
             ("↑↓", "scroll"),
-            ("ctrl-u", "clear what is typed"),
+            ("ctrl-u", "clear the input"),
             ("esc", "cancel"),
         ],
         Modal::Unsettled(list) if list.is_settled() => &[("esc", "close")],
         Modal::Unsettled(_) => &[
-            ("r", "look at each again"),
-            ("esc", "later: asked again at the next start"),
+            ("r", "recheck all"),
+            ("esc", "later: shown again at next start"),
         ],
         Modal::Note(note) if note.has_others() => &[
             ("enter", "append it"),

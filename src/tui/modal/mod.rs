@@ -1,4 +1,4 @@
-//! What stands in front of the screen: the steps on the way to a change, one after the other.
+//! Modal dialogs, most of which are consecutive steps towards a change.
 
 pub(super) mod action_menu;
 pub(super) mod argocd_forms;
@@ -31,53 +31,53 @@ use interrupted::Unsettled;
 use progress_note::Note;
 use what_if::WhatIf;
 
-/// After so long without a key the next one is pressed on purpose: a paste and a key that is held
-/// down leave no such gap.
+/// Idle time after which the next key press counts as deliberate. A paste or a held key leaves no
+/// such gap.
 const QUIET: Duration = Duration::from_millis(500);
-/// The same where a text is typed and Enter ends it: nobody types so fast, and a paste is faster.
+/// The same for text fields that Enter submits. Nobody types this fast, and a paste is faster.
 const TYPED: Duration = Duration::from_millis(40);
 
-/// What stands in front of the screen.
+/// The dialog that is open over the screen.
 pub(super) enum Modal {
-    /// What can be done.
+    /// The action menu.
     Menu(Box<Menu>),
-    /// Why the glass is to be broken.
+    /// The prompt for a reason to break the glass.
     Reason(Box<Reason>),
-    /// What is to become of the open glass.
+    /// The choice to close or extend the open glass.
     Glass,
-    /// How an application is to be synced.
+    /// The sync options of an application.
     Sync(Box<SyncForm>),
-    /// What an application is to go back to.
+    /// The rollback targets of an application.
     Past(Box<PastList>),
-    /// The dry run is under way.
+    /// The dry run is in progress.
     Waiting(Box<Plan>),
-    /// The question.
+    /// The confirmation of a plan.
     Ask(Box<Ask>),
-    /// The question before a typed command runs.
+    /// The confirmation of a typed command.
     Command(Box<CommandAsk>),
     /// Changes whose outcome was never recorded.
     Unsettled(Box<Unsettled>),
     /// An entry for PROGRESS.md.
     Note(Box<Note>),
-    /// What if more were deployed.
+    /// The capacity simulation for additional workloads.
     WhatIf(Box<WhatIf>),
 }
 
-/// What was wanted when the glass was found closed.
+/// The action to resume once the glass is broken.
 pub(super) enum Then {
     /// A change.
     Change(Wish),
-    /// A change that was asked about when the glass closed.
+    /// A plan that was awaiting confirmation when the glass closed.
     Plan(Box<Plan>),
     /// A typed command.
     Command(String),
 }
 
-/// What is wanted.
+/// An action that the user requested, and its targets.
 pub(super) struct Wish {
     pub verb: Verb,
     pub objects: Vec<ObjectRef>,
-    /// Resources of an application; none means all.
+    /// Selected resources of an application; empty means all.
     pub resources: Vec<AppResource>,
 }
 
@@ -91,12 +91,12 @@ impl Wish {
     }
 }
 
-/// A key while a modal is open.
+/// Handles a key while a modal is open.
 pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     let Some(modal) = app.modal.take() else {
         return Vec::new();
     };
-    // what was said was about the key before
+    // the notice was about the previous key
     app.notice = None;
     match modal {
         Modal::Menu(menu) => action_menu::key(app, key, menu),
@@ -106,7 +106,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         Modal::Past(list) => argocd_forms::past_key(app, key, list),
         Modal::Waiting(plan) => {
             if key.code == KeyCode::Esc {
-                app.say("cancelled: nothing was done");
+                app.say("cancelled: nothing was changed");
             } else {
                 app.modal = Some(Modal::Waiting(plan));
             }
@@ -120,8 +120,8 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     }
 }
 
-/// Something is wanted: first the plan, for what cannot be done needs no open glass, then the glass, then
-/// the dry run.
+/// Starts a requested action: plans it, asks to break the glass, then starts the dry run. Planning
+/// comes first, so that nobody breaks the glass for an impossible action.
 pub(super) fn want(app: &mut App, wish: Wish) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
     if let Some(why) = app.glass.seal() {
@@ -149,13 +149,13 @@ pub(super) fn want(app: &mut App, wish: Wish) -> Vec<Effect> {
     try_dry(app, plan)
 }
 
-/// Has a plan tried dry.
+/// Starts the dry run of a plan.
 pub(super) fn try_dry(app: &mut App, plan: Plan) -> Vec<Effect> {
     app.modal = Some(Modal::Waiting(Box::new(plan.clone())));
     vec![Effect::Preflight(Box::new(plan))]
 }
 
-/// The preflight has ended. An outdated plan is made again and checked once more.
+/// Handles the end of the dry run. An outdated plan is rebuilt and checked again.
 pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Effect> {
     match app.modal.take() {
         Some(Modal::Waiting(held)) if held.is_of_same(&plan) => {
@@ -165,15 +165,15 @@ pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Eff
             }
             plan_dialog::open(app, plan, dry_run);
         }
-        // a question nobody waits for any more is not asked
+        // the user is no longer waiting for this plan: do not open the dialog
         other => app.modal = other,
     }
     Vec::new()
 }
 
 impl Modal {
-    /// What is known of the keyboard where a key confirms something, and after how long without one it is
-    /// quiet.
+    /// For dialogs in which a key confirms something, returns the debounce state and the idle time
+    /// that it needs.
     const fn calm(&mut self) -> Option<(&mut Calm, Duration)> {
         match self {
             Self::Ask(ask) => Some((&mut ask.answer.calm, QUIET)),
@@ -184,7 +184,8 @@ impl Modal {
         }
     }
 
-    /// After how long without a key it is to be told so; `None` where that does not matter.
+    /// Returns the idle time after which [`quiet`] must be called, or `None` if the dialog does not
+    /// need it.
     pub(super) fn quiet_after(&mut self) -> Option<Duration> {
         if let Self::WhatIf(form) = self {
             return form.waits().then_some(QUIET);
@@ -194,17 +195,17 @@ impl Modal {
     }
 }
 
-/// Text was pasted: it lands where text is written, and nothing that is pasted ever confirms anything.
+/// Handles pasted text. It goes into the text field, if there is one, and never confirms anything.
 pub(super) fn paste(app: &mut App, text: &str) {
     match &mut app.modal {
         Some(Modal::Reason(reason)) => reason.draft.paste(text),
         Some(Modal::Note(note)) => note.draft.paste(text),
         Some(Modal::WhatIf(_)) => what_if::paste(app, text),
-        _ => app.say("paste is not taken here"),
+        _ => app.say("cannot paste here"),
     }
 }
 
-/// No key came for a moment.
+/// Handles a pause in keyboard input.
 pub(super) fn quiet(app: &mut App) {
     if let Some((calm, _)) = app.modal.as_mut().and_then(Modal::calm) {
         calm.quiet();

@@ -1,4 +1,4 @@
-//! How what stands in front of the screen looks.
+//! Draws the modal dialogs.
 
 use ratatui::{
     Frame,
@@ -21,10 +21,10 @@ use crate::{
     },
 };
 
-/// Widest box.
+/// Maximum width of a dialog.
 const WIDEST: u16 = 96;
 
-/// Draws it over the screen. Only how far it is scrolled is written back.
+/// Draws the modal over the screen. Only its scroll offset is modified.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Modal) {
     match modal {
         Modal::Ask(ask) => return plan_view::draw(frame, area, app, ask),
@@ -46,7 +46,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         ),
         Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
         Modal::Past(list) => argocd_forms::past_lines(app, list, room, height),
-        Modal::Waiting(plan) => ("asking the server".into(), waiting_lines(app, plan, room)),
+        Modal::Waiting(plan) => ("waiting for server".into(), waiting_lines(app, plan, room)),
         Modal::Ask(_) | Modal::Command(_) => return,
         Modal::Unsettled(list) => (
             "outcome unknown".into(),

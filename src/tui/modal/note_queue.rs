@@ -17,7 +17,7 @@ struct Change {
     reason: String,
     /// A batch that fails may have changed some of its objects.
     is_batch: bool,
-    /// How it ended; `None` while it runs.
+    /// The result; `None` while the change runs.
     result: Option<String>,
 }
 
@@ -104,13 +104,13 @@ impl NoteQueue {
         self.writing != Some(id) && changes.any(|change| change.id == id && change.result.is_some())
     }
 
-    /// The entry for a change was sent to be appended.
+    /// Records that the entry for a change is being appended.
     pub(crate) fn write(&mut self, id: u64) {
         self.writing = Some(id);
     }
 
-    /// Reads the worker's answer to [`Self::write`]. If the entry could not be appended, the change is
-    /// offered again.
+    /// Handles the worker's response to [`Self::write`]. If the entry could not be appended, the
+    /// change is offered again.
     pub(crate) fn on_notice(&mut self, notice: &str) {
         if let Some(id) = self.writing.take()
             && notice.starts_with(NOTED)

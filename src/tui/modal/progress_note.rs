@@ -12,7 +12,7 @@ use crate::tui::{
     widgets::text_area::Draft,
 };
 
-/// Other changes that are listed below the entry.
+/// Maximum number of other changes listed below the entry.
 const MAX_LISTED: usize = 5;
 
 /// The state of the dialog.
@@ -66,10 +66,10 @@ fn show(app: &mut App, note: Option<Note>) {
 /// Opens the dialog on the newest change.
 pub(crate) fn open(app: &mut App) {
     if !app.scribes {
-        return app.say("the configuration names no PROGRESS.md: [journal] progress");
+        return app.say("no PROGRESS.md is configured: set [journal] progress");
     }
     match Note::new(app.notes.proposals()) {
-        None => app.say("nothing was done that is worth a note"),
+        None => app.say("no changes need a note"),
         note => show(app, note),
     }
 }
@@ -89,7 +89,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) -> Vec<Effe
 fn append(app: &mut App, note: Box<Note>) -> Vec<Effect> {
     let line = note.draft.line();
     let Some((task, description)) = line.split_once(" - ") else {
-        app.say("an entry is: what was done - how and why");
+        app.say("expected format: what was done - how and why");
         app.modal = Some(Modal::Note(note));
         return Vec::new();
     };
@@ -100,7 +100,7 @@ fn append(app: &mut App, note: Box<Note>) -> Vec<Effect> {
     }]
 }
 
-/// The entry's date, its text, and the other changes.
+/// Renders the entry's date, its text, and the other changes.
 pub(crate) fn lines(app: &App, note: &Note, room: usize) -> Vec<Line<'static>> {
     let date = app.now.strftime(" - [%Y-%m-%d]:").to_string();
     let mut lines = vec![Line::styled(date, app.theme.text())];

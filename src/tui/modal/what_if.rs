@@ -1,5 +1,5 @@
-//! What if: a number and a size are typed or picked, and at once it is seen whether that fits, where
-//! it lands and what the blades look like then. Nothing is changed.
+//! The what-if dialog. The user types or picks a count and a size, and immediately sees whether the
+//! workload fits, where it would be placed and how full the nodes would be. Nothing is changed.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::text::{Line, Span};
@@ -19,31 +19,32 @@ use crate::{
     },
 };
 
-/// Cells of `100→100%` with a blank before it.
+/// Width of `100→100%` with a leading space.
 const FIGURES: usize = 9;
-/// Lines that are kept for reasons, so that the keys below stay where they are.
+/// Lines reserved for the reasons, so that the key hints below do not move.
 const REASONS: usize = 5;
 
-/// Characters of a paste that are taken.
+/// Maximum number of characters accepted from a paste.
 const LONGEST: usize = 200;
 
-/// What is asked, and the answer to it.
+/// The query and its result.
 pub(crate) struct WhatIf {
     text: String,
-    /// It was picked, not typed: the next letter begins anew, a blank adds to it.
+    /// Whether the text was picked rather than typed. The next letter then replaces it, and a space
+    /// appends to it.
     picked: bool,
     answer: Result<Answer, String>,
-    /// What was known when the answer was made.
+    /// Inventory version from which the result was computed.
     facts: u64,
-    /// The loss of each blade was tried too.
+    /// Whether the result includes the simulated loss of each node.
     whole: bool,
 }
 
-/// Opens it with the smallest size.
+/// Opens the dialog with the smallest size.
 pub(crate) fn open(app: &mut App) {
     let has_rows = |kind| app.inventory.freshness(kind).has_rows();
     if !has_rows(Kind::Node) || !has_rows(Kind::Pod) {
-        return app.say("blades and their pods are not known: nothing can be calculated");
+        return app.say("cannot simulate: the nodes and their pods are not known");
     }
     let size = sizes(&app.profile).into_iter().next();
     let mut form = WhatIf {
@@ -58,7 +59,7 @@ pub(crate) fn open(app: &mut App) {
 }
 
 impl WhatIf {
-    /// Whether a part of the answer waits until no key comes for a moment.
+    /// Whether part of the result is deferred until the keyboard is idle.
     pub(crate) const fn waits(&self) -> bool {
         !self.whole
     }
@@ -77,13 +78,13 @@ impl WhatIf {
         self.facts = app.inventory.facts();
     }
 
-    /// Takes a wish that was put together by keys.
+    /// Replaces the text with a request that was picked with the keys.
     fn pick(&mut self, wish: &Wish) {
         self.text = wish.to_string();
         self.picked = true;
     }
 
-    /// So many replicas more or fewer.
+    /// Changes the replica count by `change`.
     fn count(&mut self, app: &App, change: i64) {
         if let Ok(mut wish) = self.wish(app) {
             let count = i64::from(wish.count) + change;
@@ -92,7 +93,7 @@ impl WhatIf {
         }
     }
 
-    /// The next size of the profile, or the one before.
+    /// Selects the next or the previous size of the profile.
     fn size(&mut self, app: &App, back: bool) {
         let sizes = sizes(&app.profile);
         let mut wish = self.wish(app).unwrap_or(Wish {
@@ -121,7 +122,7 @@ impl WhatIf {
     }
 }
 
-/// Does something to the form, where it is open.
+/// Calls `edit` on the form if it is open.
 fn with_form(app: &mut App, how: impl FnOnce(&mut WhatIf, &App)) {
     let is_form = |one: &mut Modal| matches!(one, Modal::WhatIf(_));
     if let Some(Modal::WhatIf(mut form)) = app.modal.take_if(is_form) {
@@ -130,7 +131,7 @@ fn with_form(app: &mut App, how: impl FnOnce(&mut WhatIf, &App)) {
     }
 }
 
-/// The answer is made whole once no key comes, and anew where the cluster changed.
+/// Completes the result once the keyboard is idle, and recomputes it if the cluster has changed.
 pub(crate) fn look_again(app: &mut App) {
     with_form(app, |form, app| {
         if form.waits() || form.facts != app.inventory.facts() {
@@ -139,7 +140,7 @@ pub(crate) fn look_again(app: &mut App) {
     });
 }
 
-/// Text was pasted: it is taken as if it were typed.
+/// Inserts pasted text as if it were typed.
 pub(crate) fn paste(app: &mut App, text: &str) {
     with_form(app, |form, app| {
         let harmless = text.chars().filter(|letter| !letter.is_control());
@@ -150,7 +151,7 @@ pub(crate) fn paste(app: &mut App, text: &str) {
     });
 }
 
-/// A key while it is open.
+/// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Effect> {
     let plain = !(key.modifiers).intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match key.code {
@@ -174,12 +175,12 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Ef
     Vec::new()
 }
 
-/// How it looks.
+/// Renders the dialog.
 pub(crate) fn lines(app: &App, form: &WhatIf, room: usize, height: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let mut lines = typed(theme, form, room);
     lines.extend([choices(app, form, room), Line::raw("")]);
-    // what is above, the head, the sum and a line between
+    // the lines above, the header, the total and a blank line
     let fixed = lines.len() + 4;
     let most = height.saturating_sub(fixed + REASONS).max(1);
     match &form.answer {
@@ -211,7 +212,7 @@ fn typed(theme: &Theme, form: &WhatIf, room: usize) -> Vec<Line<'static>> {
     entry(theme, head, (&form.text, Some(usize::MAX)), style, room)
 }
 
-/// The sizes that can be picked, with the chosen one marked.
+/// Renders the available sizes and highlights the selected one.
 fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
     let theme = &app.theme;
     let chosen = form.wish(app).ok().map(|wish| wish.size);
@@ -219,7 +220,7 @@ fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
     let mut machines = false;
     for size in sizes(&app.profile) {
         if size.machine && !machines {
-            spans.push(Span::styled("    machines", theme.dim()));
+            spans.push(Span::styled("    VMs", theme.dim()));
             machines = true;
         }
         let style = if chosen.as_ref() == Some(&size) {
@@ -248,8 +249,8 @@ fn amounts(size: &Footprint) -> String {
 fn verdict(theme: &Theme, answer: &Answer, room: usize) -> Line<'static> {
     let (symbol, style) = theme.symbol(answer.level);
     let memory = bytes(answer.each[1].value().unsigned_abs());
-    let takes = format!("takes {}", answer.consumes());
-    let each = format!("   each asks for {} CPU, {memory}", answer.each[0]);
+    let takes = format!("uses {}", answer.consumes());
+    let each = format!("   each requests {} CPU, {memory}", answer.each[0]);
     let words = match width(&takes) + width(&each) + 14 <= room {
         true => takes + &each,
         false => takes,
@@ -261,7 +262,8 @@ fn verdict(theme: &Theme, answer: &Answer, room: usize) -> Line<'static> {
     ])
 }
 
-/// The blades before and after, those first to which anything comes; then the sum.
+/// Renders each node before and after, then the total. If not all nodes fit, those that receive the
+/// most replicas come first.
 fn blades(app: &App, answer: &Answer, room: usize, most: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let mut landings: Vec<&Landing> = answer.landings.iter().collect();
@@ -277,7 +279,7 @@ fn blades(app: &App, answer: &Answer, room: usize, most: usize) -> Vec<Line<'sta
     let head = format!(
         "{}{}{}",
         " ".repeat(names + 4),
-        pad("cpu  ▓ now ▒ more", cells + FIGURES + 2, false),
+        pad("cpu  ▓ now ▒ new", cells + FIGURES + 2, false),
         pad("memory", cells + FIGURES, false),
     );
     let mut lines = vec![Line::styled(head, theme.dim())];
@@ -299,7 +301,7 @@ fn blades(app: &App, answer: &Answer, room: usize, most: usize) -> Vec<Line<'sta
         change(theme, cells, [&before.memory, &after.memory], bounds),
     ];
     let name = if hidden > 0 {
-        "all, with others"
+        "all incl. hidden"
     } else {
         "all"
     };
@@ -308,7 +310,8 @@ fn blades(app: &App, answer: &Answer, room: usize, most: usize) -> Vec<Line<'sta
     lines
 }
 
-/// A blade, or all of them: how it is then, both bars, and how many come there.
+/// Renders a node or the total: its resulting status, both bars, and the number of replicas placed
+/// there.
 fn row(
     theme: &Theme,
     level: Level,
@@ -333,7 +336,7 @@ fn row(
     Line::from(spans)
 }
 
-/// A bar of what is asked for now and what comes on top, and both in figures.
+/// Renders a bar of the current and the additional requests, followed by both percentages.
 fn change(
     theme: &Theme,
     cells: usize,
@@ -357,7 +360,7 @@ fn change(
     spans
 }
 
-/// What speaks against it: always on as many lines, so that nothing below moves.
+/// Renders the reasons for the verdict on a fixed number of lines, so that nothing below moves.
 fn reasons(theme: &Theme, reasons: &[Reason], room: usize, most: usize) -> Vec<Line<'static>> {
     let mut lines = vec![Line::raw("")];
     for reason in reasons {

@@ -1,4 +1,5 @@
-//! Commands typed into the command bar: judged, asked for, and their output in a pane.
+//! Commands typed into the command bar: classifies them, asks for confirmation and shows their
+//! output in a pane.
 
 use crossterm::event::{KeyCode, KeyEvent};
 
@@ -22,27 +23,28 @@ use crate::{
     },
 };
 
-/// The question before a typed command whose damage is not worked out.
+/// The confirmation dialog for a typed command whose impact has not been computed.
 pub(crate) struct CommandAsk {
-    /// The line, and how it was judged.
+    /// The command line and its classification.
     pub judgement: Judgement,
-    /// What was answered so far.
+    /// The user's input so far.
     pub answer: Answer,
-    /// Why nothing is said of its damage; empty where it does none.
+    /// Why no impact is shown. Empty if the command is harmless.
     pub aside: String,
-    /// What would allow this and its like from now on; nothing where it has to be asked for always.
+    /// The pattern that would allow this and similar commands from now on. `None` if the command
+    /// always needs confirmation.
     pub pattern: Option<String>,
-    /// That is wanted.
+    /// Whether the user chose to allow the pattern.
     pub learn: bool,
 }
 
 impl CommandAsk {
-    /// A word has to be typed.
+    /// Whether the user must type a confirmation word.
     pub(in crate::tui::modal) fn wants_words(&self) -> bool {
         !typed_for(&self.judgement).is_empty()
     }
 
-    /// The glass was closed meanwhile.
+    /// Whether the glass has closed since the dialog opened.
     pub(in crate::tui::modal) fn is_behind_glass(&self, app: &App) -> bool {
         let context = &app.inventory.identity.context;
         let typed = &self.answer.typed;
@@ -50,21 +52,22 @@ impl CommandAsk {
     }
 }
 
-/// What a pane with the output of a command is about.
+/// Pseudo kind that identifies a pane with command output.
 const OUTPUT: &str = "Command";
 
-/// Whether a text is the output of a command.
+/// Whether a text pane shows the output of a command.
 pub(crate) fn is_output(about: &ObjectRef) -> bool {
     &*about.kind == OUTPUT
 }
 
-/// Whether a screen shows a command that has not ended yet.
+/// Whether a screen shows a command that is still running.
 pub(crate) fn is_running(screen: &Screen) -> bool {
     matches!(screen, Screen::Text(view)
         if is_output(&view.about) && view.log.as_ref().is_some_and(|log| !log.ended))
 }
 
-/// Judges a line; runs it, or asks once its tool is found.
+/// Classifies a command line and either runs it, or looks up its tool and then asks for
+/// confirmation.
 pub(crate) fn begin(app: &mut App, line: &str) -> Vec<Effect> {
     let judgement = judge_line(line, &app.registry);
     if runs_freely(&judgement) {
@@ -74,14 +77,14 @@ pub(crate) fn begin(app: &mut App, line: &str) -> Vec<Effect> {
         app.say(format!("read-only: not run ({})", judgement.why));
         return Vec::new();
     }
-    // a line for a shell may begin with a word of the shell's own
+    // a shell line may start with a builtin or keyword instead of a tool
     if judgement.shell {
         return ask(app, line);
     }
     vec![Effect::FindTool(line.to_owned())]
 }
 
-/// Runs a command that needs no answer.
+/// Runs a command that needs no confirmation.
 fn run_unasked(app: &mut App, judgement: &Judgement) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
     match clear(judgement, &app.glass, &context, "", app.now) {
@@ -93,7 +96,7 @@ fn run_unasked(app: &mut App, judgement: &Judgement) -> Vec<Effect> {
     }
 }
 
-/// Asks for the glass where it is closed, then about the command where it is not approved.
+/// Asks to break the glass if it is closed, then asks to confirm the command unless it is approved.
 pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     let judgement = judge_line(line, &app.registry);
     let context = app.inventory.identity.context.to_string();
@@ -102,7 +105,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         return Vec::new();
     }
     let known = as_plan(&judgement, &app.inventory, &app.profile, app.now);
-    // an approval does not cover the loss of data
+    // an approval does not cover data loss
     let deletes_data =
         scales_stateful_set(&judgement) && matches!(&known, Some(Ok(plan)) if plan.deletes_data());
     if !is_asked(&judgement) && !deletes_data {
@@ -120,7 +123,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         Some(Err(why)) => why.to_string(),
         None if judgement.verdict == Verdict::Allowed => String::new(),
         None if may_delete_unlisted_pvcs(&judgement) => UNCHECKED_DATA.into(),
-        None => "its impact is not known: it runs as typed".into(),
+        None => "impact unknown: the command runs as typed".into(),
     };
     let pattern = learnable(line, &app.registry);
     app.modal = Some(Modal::Command(Box::new(CommandAsk {
@@ -133,7 +136,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     Vec::new()
 }
 
-/// A key while the question stands there: the same rules as for every other change.
+/// Handles a key in the dialog. The rules are the same as for any other change.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut ask: Box<CommandAsk>) -> Vec<Effect> {
     if break_glass::is_glass_key(app, key) && ask.is_behind_glass(app) {
         break_glass::ask(app, Some(Then::Command(ask.judgement.line)));
@@ -175,7 +178,7 @@ fn confirm(app: &mut App, mut ask: Box<CommandAsk>) -> Vec<Effect> {
     effects
 }
 
-/// Allows a pattern in this console at once, and has it written down for the next.
+/// Allows a pattern in this session immediately, and saves it for later sessions.
 fn learn(app: &mut App, pattern: String) -> Effect {
     let known = std::mem::take(&mut app.registry);
     app.registry = known.and(Registry::parse(&pattern));
@@ -185,7 +188,7 @@ fn learn(app: &mut App, pattern: String) -> Effect {
     }
 }
 
-/// Opens a pane for the output and has the command run.
+/// Opens an output pane and runs the command.
 pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
     let id = app.next_id();
     app.notes.begin_command(id, &cleared);

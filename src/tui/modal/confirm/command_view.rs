@@ -1,4 +1,5 @@
-//! What the question before a typed command tells: what it was judged to do.
+//! Draws the confirmation dialog for a typed command, with the effects that it was classified as
+//! having.
 
 use ratatui::{
     Frame,
@@ -23,7 +24,7 @@ use crate::{
     },
 };
 
-/// Draws it over the screen.
+/// Draws the dialog over the screen.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut CommandAsk) {
     let theme = &app.theme;
     let told = |head: &'static str, told: Told| Part {
@@ -60,7 +61,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Comma
     );
 }
 
-/// Why each part of the line is asked for; which one it is, where there are several.
+/// Explains why each part of the line needs confirmation, and names the part if there are several.
 fn impact(ask: &CommandAsk, theme: &Theme) -> Vec<Told> {
     let parts = &ask.judgement.parts;
     let grave = parts.iter().filter(|part| part.verdict != Verdict::Allowed);
@@ -85,7 +86,7 @@ fn impact(ask: &CommandAsk, theme: &Theme) -> Vec<Told> {
     let approved: Vec<Told> = approved.map(|part| plain(part.why.clone())).collect();
     if approved.is_empty() {
         return vec![plain(
-            "it only looks, but a shell takes it apart and runs it".into(),
+            "read-only, but a shell parses and runs it".into(),
         )];
     }
     approved
@@ -105,7 +106,7 @@ fn foot(app: &App, ask: &CommandAsk, room: usize) -> Vec<Line<'static>> {
     let (judgement, answer) = (&ask.judgement, &ask.answer);
     let wanted = typed_for(judgement);
     if !wanted.is_empty() {
-        let typed = (&*answer.typed, "the word that decides");
+        let typed = (&*answer.typed, "the confirmation word");
         lines.extend(dialog::entry(theme, &wanted, typed, room));
     }
     lines.push(dialog::buttons(theme, answer.proceed));

@@ -1,5 +1,5 @@
-//! The box that is asked from: what would be done and what comes of it, group by group, and below it,
-//! always in sight, how it is answered. Its colour is that of the risk.
+//! The frame shared by the confirmation dialogs. It shows the change and its impact in sections,
+//! above a footer with the controls that is always visible. Its colour shows the risk tier.
 
 use ratatui::{
     Frame,
@@ -19,32 +19,34 @@ use crate::{
     },
 };
 
-/// Cells of the column that says what a line is about.
+/// Width of the column of section headings.
 pub(super) const HEADS: usize = 11;
-/// Widest box: longer lines are hard to read.
+/// Maximum width of the dialog. Longer lines are hard to read.
 const WIDEST: u16 = 108;
-/// Cells beside a box in which something of the screen below can be made out; fewer are only scraps.
+/// Minimum margin on each side of the dialog. A narrower one would show only fragments of the
+/// screen behind.
 const MARGIN: u16 = 5;
 
-/// Lines below a box that would only be such scraps.
+/// If at most this many rows would be left over, the dialog covers them too.
 const SCRAPS: usize = 2;
 
-/// Head of the part that says where a change would land; it stays in sight while the rest is scrolled.
+/// Heading of the section that says where a change applies. This section stays visible while the
+/// rest scrolls.
 pub(super) const SCOPE: &str = "Scope";
 
-/// Lines that it may have for that: more would take the room of the impact.
+/// Maximum number of lines for the scope to stay pinned. More would take space from the impact.
 const KEPT: usize = 2;
 
-/// A line with the mark before it, where it has one.
+/// A line of text with an optional marker before it.
 pub(crate) type Told = (Option<(&'static str, Style)>, String, Style);
 
-/// A block of lines with its word in front of the first.
+/// A group of lines with a heading before the first.
 pub(crate) struct Part {
     pub head: &'static str,
     pub lines: Vec<Told>,
 }
 
-/// Cells that a box takes on this area, when it would have so many.
+/// Returns the width of a dialog in `area`, given its preferred width.
 pub(in crate::tui::modal) fn breadth(area: Rect, wanted: u16) -> u16 {
     if wanted + 2 * MARGIN <= area.width {
         wanted
@@ -53,12 +55,12 @@ pub(in crate::tui::modal) fn breadth(area: Rect, wanted: u16) -> u16 {
     }
 }
 
-/// Cells for a line in a box on this area.
+/// Returns the width available for text in a dialog in `area`.
 pub(crate) fn room(area: Rect) -> usize {
     usize::from(breadth(area, WIDEST).saturating_sub(4))
 }
 
-/// Draws it over the screen; what does not fit is scrolled by `offset`.
+/// Draws the dialog over the screen. Content that does not fit is scrolled by `offset`.
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -69,7 +71,7 @@ pub(crate) fn draw(
 ) {
     let wide = breadth(area, WIDEST);
     let room = room(area);
-    // with the borders, and the rule between
+    // 3 rows for the borders and the separator
     let above = |foot: &[Line<'_>]| {
         usize::from(area.height)
             .saturating_sub(foot.len() + 3)
@@ -92,7 +94,7 @@ pub(crate) fn draw(
     let shown = body.len().min(most);
     let below = body.len() - shown;
     *offset = below.min(*offset);
-    // a line or two of the screen below would only be scraps
+    // one or two rows of the screen behind would only be fragments
     let spare = usize::from(area.height).saturating_sub(shown + around);
     let blank = if spare <= SCRAPS { spare } else { 0 };
     let high = u16::try_from(shown + blank + around).unwrap_or(u16::MAX);
@@ -136,7 +138,7 @@ fn frame_of(app: &App, tier: Tier, edge: Style) -> Block<'static> {
         .title(Line::from(Span::styled(format!(" tier: {} ", tier.as_str()), edge)).right_aligned())
 }
 
-/// The line between what is shown and what is asked; it says what is out of sight.
+/// Renders the separator between the content and the footer, with the number of hidden lines.
 fn rule(app: &App, edge: Style, room: usize, above: usize, below: usize) -> Line<'static> {
     let words = match (above, below) {
         (0, 0) => String::new(),
@@ -152,7 +154,7 @@ fn rule(app: &App, edge: Style, room: usize, above: usize, below: usize) -> Line
     ])
 }
 
-/// Groups with air between them, where there is room for it.
+/// Joins the sections, with blank lines between them if there is room.
 fn body(mut groups: Vec<Vec<Line<'static>>>, most: usize) -> Vec<Line<'static>> {
     groups.retain(|lines| !lines.is_empty());
     let lines: usize = groups.iter().map(Vec::len).sum();
@@ -162,7 +164,7 @@ fn body(mut groups: Vec<Vec<Line<'static>>>, most: usize) -> Vec<Line<'static>> 
     groups.join(&Line::raw(""))
 }
 
-/// Lines that are too long go on below, so that nothing of them is cut.
+/// Wraps the lines of a section, so that nothing is truncated.
 fn wrapped(app: &App, part: Part, room: usize) -> Vec<Line<'static>> {
     let mut out = Vec::new();
     for (mark, text, style) in part.lines {
@@ -188,7 +190,7 @@ fn wrapped(app: &App, part: Part, room: usize) -> Vec<Line<'static>> {
     out
 }
 
-/// The line with both answers.
+/// Renders the Cancel and Proceed buttons.
 pub(super) fn buttons(theme: &Theme, proceed: bool) -> Line<'static> {
     let button = |text: &str, focus: bool, style: Style| {
         let style = if focus { style } else { theme.dim() };
@@ -202,8 +204,8 @@ pub(super) fn buttons(theme: &Theme, proceed: bool) -> Line<'static> {
     ])
 }
 
-/// What is wanted and what is typed of it, beside each other or, where that is too long, below each other.
-/// As long as nothing is typed it says what that means; what is typed wrong is loud at once.
+/// Renders the text to type and the input field, side by side if they fit and stacked otherwise. An
+/// empty field shows a hint; wrong input is highlighted immediately.
 pub(crate) fn entry(
     theme: &Theme,
     wanted: &str,
@@ -223,7 +225,7 @@ pub(crate) fn entry(
         (wrap(&question, room), " ".to_owned())
     };
     let left = room.saturating_sub(width(&head) + 1);
-    // the answers below stay where they are while one types
+    // reserve the rows, so that the buttons below do not move while the user types
     let rows = rows(&clean(wanted), left);
     let head = Span::styled(head, theme.accent());
     let mut typing = widgets::entry(theme, head, (typed, Some(usize::MAX)), style, room);

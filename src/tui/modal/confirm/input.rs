@@ -1,5 +1,5 @@
-//! How a question before a change is answered: by keys pressed on purpose, and where much is lost, by
-//! words typed in full.
+//! Input handling for the confirmation dialogs. They accept only deliberate key presses, and
+//! dangerous changes also need a text typed in full.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::style::Style;
@@ -9,62 +9,62 @@ use crate::{
     tui::{theme::Theme, widgets::debounce::Calm},
 };
 
-/// Most bytes of what is typed.
+/// Maximum length of the typed text, in bytes.
 const LONGEST: usize = 300;
 
-/// What was answered so far.
+/// The user's input in a confirmation dialog.
 #[derive(Default)]
 pub(crate) struct Answer {
-    /// What was typed.
+    /// The typed confirmation text.
     pub typed: String,
-    /// Proceed has the focus (else Cancel).
+    /// Whether Proceed has the focus instead of Cancel.
     pub proceed: bool,
-    /// Whether keys count by now.
+    /// Tracks whether key presses are accepted yet.
     pub calm: Calm,
-    /// Lines that are scrolled away.
+    /// Scroll offset, in lines.
     pub offset: usize,
-    /// What the last key was, where it did not do what one may have thought.
+    /// The last key, if it did not do what the user may have expected.
     vain: Option<Vain>,
 }
 
-/// A key that confirms nothing.
+/// A key that did not confirm the change.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Vain {
     Enter,
-    /// `y`, while the gate was shut.
+    /// `y`, while a safety check blocked the change.
     Yes,
 }
 
-/// What a key came to.
+/// The result of a key press.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Said {
-    /// It is still open.
+    /// The dialog stays open.
     Nothing,
     Cancel,
     Confirm,
 }
 
-/// What a question asks for.
+/// The input that a dialog requires.
 #[derive(Clone, Copy)]
 pub(crate) struct Asks {
-    /// Words have to be typed.
+    /// Whether a confirmation text must be typed.
     pub words: bool,
-    /// It is harmless: `y` is enough.
+    /// Whether the change is harmless, so that `y` is enough.
     pub mild: bool,
 }
 
 impl Answer {
-    /// Whether `y` would be taken as the answer.
+    /// Whether `y` would confirm now.
     pub(super) const fn is_ready(&self, mild: bool) -> bool {
         self.calm.is_steady() && (self.proceed || mild)
     }
 
-    /// The gate stayed shut at `y`.
+    /// Records that a safety check rejected `y`.
     pub(super) fn refused(&mut self) {
         self.vain = Some(Vain::Yes);
     }
 
-    /// Takes in a key.
+    /// Handles a key.
     pub(crate) fn press(&mut self, key: KeyEvent, asks: Asks) -> Said {
         if key.code == KeyCode::Esc {
             return Said::Cancel;
@@ -88,7 +88,8 @@ impl Answer {
             KeyCode::Tab | KeyCode::Right | KeyCode::Left | KeyCode::BackTab => {
                 self.proceed = !self.proceed;
             }
-            // Enter only ever cancels, and not amid a paste, whose rest would be keys for the screen behind
+            // Enter can only cancel, and not during a paste: the rest of the paste would reach the
+            // screen behind as keys
             KeyCode::Enter if !self.proceed && !on_purpose => {}
             KeyCode::Enter if !self.proceed => return Said::Cancel,
             KeyCode::Enter => self.vain = Some(Vain::Enter),
@@ -107,24 +108,24 @@ impl Answer {
         Said::Nothing
     }
 
-    /// What to do next, or why nothing can be done, as it is now.
+    /// Returns the status line: what to do next, or why the change cannot proceed.
     pub(crate) fn state(&self, theme: &Theme, mild: bool, shut: Option<Shut>) -> (String, Style) {
         let (loud, next, quiet) = (theme.broken(), theme.warning(), theme.dim());
         let (words, style) = match shut {
-            _ if !self.calm.counts() => ("one moment: keys typed before do not count", quiet),
+            _ if !self.calm.counts() => ("wait a moment: keys typed ahead are ignored", quiet),
             _ if self.vain == Some(Vain::Enter) => ("Enter does not confirm: press y", loud),
             Some(why) if self.vain == Some(Vain::Yes) => return (why.to_string(), loud),
             Some(Shut::CoolDown(left)) => {
-                return (format!("cools down, {left} s: read it again"), next);
+                return (format!("cooldown, {left} s: review the change"), next);
             }
-            Some(Shut::DryRun(_)) => ("the server would refuse it: esc goes back", loud),
+            Some(Shut::DryRun(_)) => ("the server would reject this: esc goes back", loud),
             Some(why @ Shut::Glass) => return (why.to_string(), loud),
             Some(Shut::Typed(_)) if self.proceed => {
-                ("the words above come first: tab goes back to them", next)
+                ("type the text above first: tab goes back to it", next)
             }
-            Some(Shut::Typed(_)) => ("type the words above, tab to Proceed, then y", quiet),
-            None if self.is_ready(mild) => ("press y to do it", next),
-            None if self.proceed || mild => ("one moment, then y", quiet),
+            Some(Shut::Typed(_)) => ("type the text above, tab to Proceed, then y", quiet),
+            None if self.is_ready(mild) => ("press y to confirm", next),
+            None if self.proceed || mild => ("wait a moment, then y", quiet),
             None => ("tab to Proceed, then y", quiet),
         };
         (words.to_owned(), style)

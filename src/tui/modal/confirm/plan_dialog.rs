@@ -1,4 +1,4 @@
-//! The question before a change, from the dry run to the deed.
+//! The confirmation dialog for a plan, from the dry run to execution.
 
 use crossterm::event::KeyEvent;
 
@@ -15,31 +15,31 @@ use crate::{
     },
 };
 
-/// The question before a change.
+/// State of the confirmation dialog for a plan.
 pub(crate) struct Ask {
-    /// The plan, and what its dry run said.
+    /// The plan and the result of its dry run.
     pub preflighted: Preflighted,
-    /// What was answered so far.
+    /// The user's input so far.
     pub answer: Answer,
 }
 
 impl Ask {
-    /// It is answered by `y` alone.
+    /// Whether `y` alone confirms the change.
     pub(in crate::tui::modal) fn is_mild(&self) -> bool {
         self.preflighted.plan().tier <= Tier::Nudge
     }
 
-    /// Words have to be typed.
+    /// Whether the user must type a confirmation text.
     pub(in crate::tui::modal) fn wants_words(&self) -> bool {
         !self.preflighted.plan().typed().is_empty() && !self.is_refused()
     }
 
-    /// The server would refuse it: there is nothing to answer.
+    /// Whether the server rejected the dry run, so that there is nothing to confirm.
     pub(in crate::tui::modal) fn is_refused(&self) -> bool {
         matches!(self.preflighted.dry_run(), DryRun::Refused(_))
     }
 
-    /// The plan, where the glass in front of it is closed (again).
+    /// Returns the plan if the closed glass blocks it.
     pub(in crate::tui::modal) fn behind_glass(&self, app: &App) -> Option<&Plan> {
         let held = &self.preflighted;
         let shut = held.objection(&app.glass, &self.answer.typed, app.now);
@@ -47,7 +47,7 @@ impl Ask {
     }
 }
 
-/// The dry run is through: asks.
+/// Opens the dialog after the dry run has finished.
 pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
     app.modal = Some(Modal::Ask(Box::new(Ask {
         preflighted: Preflighted::new(plan, dry_run, app.now),
@@ -55,7 +55,7 @@ pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
     })));
 }
 
-/// A key while the question stands there.
+/// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut ask: Box<Ask>) -> Vec<Effect> {
     if break_glass::is_glass_key(app, key)
         && let Some(plan) = ask.behind_glass(app)
@@ -70,7 +70,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut ask: Box<Ask>) -> Vec<Effect
     };
     match ask.answer.press(key, asks) {
         Said::Cancel => {
-            app.say("cancelled: nothing was done");
+            app.say("cancelled: nothing was changed");
             return Vec::new();
         }
         Said::Confirm => return confirm(app, *ask),

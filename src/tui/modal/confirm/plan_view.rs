@@ -1,5 +1,4 @@
-//! What the question before a change tells: what would be done, and what that does to everything
-//! around.
+//! Draws the confirmation dialog for a plan: the commands and their impact.
 
 use ratatui::{Frame, layout::Rect, style::Modifier, text::Line};
 
@@ -15,7 +14,7 @@ use crate::{
     },
 };
 
-/// Draws it over the screen.
+/// Draws the dialog over the screen.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Ask) {
     let held = &ask.preflighted;
     let plan = held.plan();
@@ -36,7 +35,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Ask) 
     dialog::draw(frame, area, app, plan.tier, told, &mut ask.answer.offset);
 }
 
-/// Commands that are told in full; of more only the first is.
+/// Maximum number of commands listed in full. If there are more, only the first is shown.
 const COMMANDS: usize = 2;
 
 fn commands(app: &App, plan: &Plan) -> Part {
@@ -54,7 +53,7 @@ fn commands(app: &App, plan: &Plan) -> Part {
     let more = plan.commands.len() - shown;
     if more > 0 {
         let text = format!(
-            "and {more} more like it: one for each of the {} below",
+            "and {more} more like it: one for each of the {} objects below",
             more + 1
         );
         lines.push((None, text, app.theme.broken()));
@@ -115,7 +114,8 @@ fn dry_run(app: &App, plan: &Plan, said: &DryRun) -> Part {
     }
 }
 
-/// The object with its identity; those of a batch are told with what becomes of them.
+/// Shows the object and its identity. The objects of a batch are listed in `affected_section`
+/// instead.
 fn objects(app: &App, plan: &Plan) -> Part {
     let one = |target: &Target| {
         let name = &target.title;
@@ -133,7 +133,7 @@ fn objects(app: &App, plan: &Plan) -> Part {
     }
 }
 
-/// Each of the many things that are reached, in two columns where both fit.
+/// Lists the affected objects and the effect on each, in two columns if they fit.
 fn fates(app: &App, plan: &Plan, room: usize) -> Part {
     let theme = &app.theme;
     let widest = |text: fn(&Fate) -> &str| {
@@ -158,12 +158,12 @@ fn fates(app: &App, plan: &Plan, room: usize) -> Part {
         (Some(mark), text, style)
     });
     Part {
-        head: "Each",
+        head: "Affected",
         lines: lines.collect(),
     }
 }
 
-/// The question and how it is answered.
+/// Renders the footer: the input field, the buttons and the status line.
 fn foot(app: &App, ask: &Ask, room: usize) -> Vec<Line<'static>> {
     let (theme, answer, held) = (&app.theme, &ask.answer, &ask.preflighted);
     let (wanted, means) = (held.plan().typed(), held.plan().typed_means());
