@@ -1,4 +1,4 @@
-//! A big lab in this process, and what its API server answers.
+//! A large in-process lab, and requests to its API server.
 
 use bytes::Bytes;
 use http_body_util::BodyExt;
@@ -15,7 +15,7 @@ pub const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 /// Media type of JSON.
 pub const JSON: &str = "application/json";
 
-/// A lab and a way to ask it.
+/// A lab and a client for it.
 pub struct Cluster {
     runtime: tokio::runtime::Runtime,
     client: kube::Client,
@@ -23,7 +23,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts one.
+    /// Starts the lab.
     pub fn start() -> Self {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let options = Options {
@@ -46,13 +46,13 @@ impl Cluster {
         }
     }
 
-    /// The body of an answer.
+    /// Sends a GET request and returns the response body.
     pub fn get(&self, path: &str, accept: &str) -> Bytes {
         self.runtime.block_on(get(&self.client, path, accept))
     }
 }
 
-/// A client of the cluster of a kubeconfig.
+/// Creates a client from a kubeconfig.
 pub async fn client(kubeconfig: Kubeconfig) -> kube::Client {
     let config = kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default())
         .await
@@ -60,7 +60,7 @@ pub async fn client(kubeconfig: Kubeconfig) -> kube::Client {
     kube::Client::try_from(config).unwrap()
 }
 
-/// The body of an answer.
+/// Sends a GET request and returns the response body.
 pub async fn get(client: &kube::Client, path: &str, accept: &str) -> Bytes {
     let request = http::Request::get(path)
         .header(http::header::ACCEPT, accept)
@@ -71,7 +71,7 @@ pub async fn get(client: &kube::Client, path: &str, accept: &str) -> Bytes {
     answer.into_body().collect().await.unwrap().to_bytes()
 }
 
-/// Where the list of a kind is.
+/// Returns the API path that lists a kind.
 pub fn path(kind: Kind) -> String {
     let resource = kind.resource();
     if resource.group.is_empty() {
@@ -84,7 +84,7 @@ pub fn path(kind: Kind) -> String {
     }
 }
 
-/// The kinds that the console follows and that such a lab has something of.
+/// Returns the kinds that the console watches and that such a lab can contain.
 pub fn kinds() -> impl Iterator<Item = Kind> {
     Kind::ALL
         .iter()

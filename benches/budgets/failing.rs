@@ -22,12 +22,12 @@ use crate::{
     sheet::{Sheet, median},
 };
 
-/// One pod in so many crashes.
+/// One in this many pods crashes.
 const ONE_IN: usize = 25;
-/// Pods of one Deployment.
+/// Number of pods in each Deployment.
 const REPLICAS: usize = 2;
 
-/// Measures.
+/// Runs these benchmarks.
 pub fn measure(sheet: &mut Sheet) {
     let runbooks = Runbooks::new(bundled_runbooks().unwrap());
     for (shape, per_namespace) in [("80 pods a namespace", 80), ("one namespace", PODS)] {
@@ -90,7 +90,7 @@ fn cluster(pods: usize, per_namespace: usize) -> Dump {
     read
 }
 
-/// A pod and, with the first of its replicas, its Deployment, ReplicaSet and Service.
+/// Returns a pod and, for the first replica, its Deployment, ReplicaSet and Service.
 fn objects(nth: usize, namespace: &str) -> Vec<Value> {
     let name = format!("app-{}", nth / REPLICAS);
     let labels = json!({"app": name, "tier": "backend"});
@@ -134,7 +134,8 @@ fn objects(nth: usize, namespace: &str) -> Vec<Value> {
     all
 }
 
-/// Some 90 kB: a start with a few warnings, then a trace with three causes.
+/// Returns a log of about 90 kB: a startup with a few warnings, then a stack trace with three
+/// causes.
 fn log(pod: &str) -> String {
     let mut log = String::new();
     for line in 0..250 {

@@ -1,4 +1,4 @@
-//! Figures of single steps, in this process.
+//! In-process benchmarks of individual steps.
 
 use std::{
     hint::black_box,
@@ -29,26 +29,26 @@ use crate::{
 };
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
-/// Name and the keys that lead there.
+/// The name of each screen and the keys that open it.
 const SCREENS: [(&str, &str); 7] = [
     ("overview", ""),
     ("pods", ":pods\r"),
     ("deployments", ":deployments\r"),
-    ("claims", ":pvc\r"),
+    ("PVCs", ":pvc\r"),
     ("nodes", ":nodes\r"),
     ("events", ":events\r"),
     ("pod details", ":pods\r\r"),
 ];
-/// So many changes come between two looks at the keyboard at a thousand a second.
+/// Number of changes between two keyboard polls at 1,000 changes per second.
 const CHANGES_A_FRAME: usize = 16;
 const FRAME_MS: u32 = 16;
-/// One key in so many comes while sums over everything are made and drawn, and waits for that: the
-/// screen gives these a share of its time.
+/// One in this many keys arrives while cluster-wide totals are computed and drawn, and has to wait
+/// for them. The UI gives that work a share of its time.
 const WAITS: usize = 40;
-/// Stands for the key that takes back a letter.
+/// Stands for the Backspace key.
 const BACK: char = '\u{8}';
 
-/// Measures.
+/// Runs these benchmarks.
 pub fn measure(sheet: &mut Sheet) {
     let cluster = Cluster::start();
     decoding(sheet, &cluster);
@@ -122,7 +122,7 @@ fn thinking(sheet: &mut Sheet, inventory: &Inventory) {
     let took = median(9, || {
         once(|| black_box(troubles(inventory, &profile, now))).0
     });
-    sheet.time("find all troubles", took, Some(50));
+    sheet.time("find all symptoms", took, Some(50));
     let (took, books) = once(runbooks);
     sheet.time("compile the runbooks", took, None);
     let logs = LogBook::new();
@@ -141,7 +141,7 @@ fn thinking(sheet: &mut Sheet, inventory: &Inventory) {
     );
 }
 
-/// Prints the list that a server sent in the form of a dump.
+/// Converts a list response into a dump file's format.
 type Printer = fn(&[u8]) -> Vec<u8>;
 
 fn as_oc_json(list: &[u8]) -> Vec<u8> {
@@ -246,14 +246,14 @@ fn frames(sheet: &mut Sheet, inventory: &Inventory) {
     }
 }
 
-/// A key to its frame while a thousand pods a second change: the worst that a user meets.
+/// Measures key-to-frame latency while 1,000 pods change per second, the worst case for a user.
 fn keys(sheet: &mut Sheet, inventory: &Inventory) {
     for (name, keys, presses) in [
         ("overview", "", ['j', 'k']),
         ("pods", ":pods\r", ['j', 'k']),
         ("pods by memory", ":pods\rsssssss", ['j', 'k']),
         ("pods filtered", ":pods\r/1\r", ['j', 'k']),
-        ("a letter of a filter", ":pods\r/app-0", ['1', BACK]),
+        ("typing a filter", ":pods\r/app-0", ['1', BACK]),
     ] {
         let mut app = app(inventory);
         let mut terminal = Terminal::new(TestBackend::new(200, 50)).unwrap();
@@ -268,7 +268,7 @@ fn keys(sheet: &mut Sheet, inventory: &Inventory) {
                 let changes = pods
                     .by_ref()
                     .take(CHANGES_A_FRAME)
-                    // another object, as every event brings one
+                    // Every event carries a newly allocated object.
                     .map(|pod| Change::Put(Object::Pod(Arc::new((**pod).clone()))))
                     .collect();
                 let change = Msg::Update(Box::new(Update::Changes(changes)));

@@ -1,9 +1,10 @@
-//! What the program costs, against its budgets: `cargo bench`.
+//! Measures the program against its performance budgets: `cargo bench`.
 //!
-//! A lab of ten thousand pods is served on loopback; figures inside this process come first, then the
-//! program itself in a pseudo-terminal. `cargo bench -- inside`, `failing` or `outside` does one part, and
-//! `cargo bench -- real` measures against the cluster of `KUBECONFIG`, which has to be on loopback. Nothing
-//! here passes or fails: machines differ, and the table says what they make of it.
+//! A lab with ten thousand pods is served on loopback. The in-process benchmarks run first, then
+//! the program itself runs in a pseudo-terminal. `cargo bench -- inside`, `failing` or `outside`
+//! runs one part. `cargo bench -- real` measures against the cluster in `KUBECONFIG`, which must be
+//! on loopback. Nothing here passes or fails, because hardware differs. The table shows each result
+//! next to its budget.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod cluster;
@@ -14,9 +15,9 @@ mod sheet;
 
 use sheet::Sheet;
 
-/// Pods of the lab that is measured against.
+/// Number of pods in the benchmark lab.
 const PODS: usize = 10_000;
-/// Nodes of that lab.
+/// Number of nodes in the benchmark lab.
 const NODES: usize = 100;
 
 fn main() {

@@ -1,4 +1,5 @@
-//! Figures of the program itself, in a pseudo-terminal, against a lab in a process of its own.
+//! End-to-end benchmarks: the program runs in a pseudo-terminal against a lab in a separate
+//! process.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -18,18 +19,18 @@ use crate::{
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
 const PATIENCE: Duration = Duration::from_secs(240);
-/// So long it is watched while nothing happens.
+/// Duration of the idle CPU measurement.
 const IDLE: Duration = Duration::from_secs(60);
-/// The same where more would only cost patience.
+/// Duration of CPU measurements that gain nothing from running longer.
 const SHORTER: Duration = Duration::from_secs(30);
-/// Pods and nodes of the largest cluster that is still to be usable.
+/// Pods and nodes of the largest cluster that must remain usable.
 const MANY: (usize, usize) = (150_000, 5_000);
-/// What is typed into the filter of the pod table, letter by letter.
+/// The text that is typed into the pod table's filter, one character at a time.
 const TYPED: &str = "app-01";
-/// First polls of usage and the first diagnosis are over after this time.
+/// Time after which the first usage polls and the first diagnosis have finished.
 const SETTLED: Duration = Duration::from_secs(25);
 
-/// Measures.
+/// Runs these benchmarks.
 pub fn measure(sheet: &mut Sheet) {
     let size = std::fs::metadata(PROGRAM).unwrap().len();
     sheet.number("binary", mebibytes(size), "MiB", Some(35.0));
@@ -74,7 +75,7 @@ pub fn measure(sheet: &mut Sheet) {
         Some(0.5),
     );
     sheet.time(
-        "key to what the terminal is sent, p99",
+        "key to terminal output, p99",
         console.keys(),
         Some(16),
     );
@@ -95,7 +96,7 @@ pub fn measure(sheet: &mut Sheet) {
     many(sheet, folder.path());
 }
 
-/// Figures against a real control plane, whose kubeconfig is named by `KUBECONFIG`.
+/// Measures against the real control plane in `KUBECONFIG`.
 pub fn real(sheet: &mut Sheet) {
     let folder = tempfile::tempdir().unwrap();
     let kubeconfig = folder.path().join("kubeconfig");
@@ -106,7 +107,7 @@ pub fn real(sheet: &mut Sheet) {
         .filter_map(|one| one.cluster.as_ref()?.server.as_ref());
     assert!(
         servers.all(|server| server.starts_with("https://127.0.0.1:")),
-        "load goes to 127.0.0.1 only"
+        "the benchmark only runs against servers on 127.0.0.1"
     );
     std::fs::copy(std::env::var("KUBECONFIG").unwrap(), &kubeconfig).unwrap();
     let list = median(3, || whole_list(folder.path()));
@@ -144,23 +145,23 @@ pub fn real(sheet: &mut Sheet) {
     );
 }
 
-/// Keys while a thousand pods a second change.
+/// Measures key latency while 1,000 pods change per second.
 fn flooded(sheet: &mut Sheet, folder: &Path) {
     let lab = Lab::start(folder, (PODS, NODES), 1000);
     let mut console = Console::open(folder);
     console.watch(SETTLED);
     console.open_pods(PODS);
-    let name = "key to the terminal at 1,000 updates/s, p99";
+    let name = "key to terminal output at 1,000 updates/s, p99";
     sheet.time(name, console.keys(), Some(16));
     let name = "the same while a filter is typed, p99";
     sheet.time(name, console.typing(), Some(16));
     drop((console, lab));
 }
 
-/// The largest cluster.
+/// Measures the largest cluster.
 fn many(sheet: &mut Sheet, folder: &Path) {
     let lab = Lab::start(folder, MANY, 0);
-    // the lab works out what all pods use while everybody else waits
+    // Turn metrics off: the lab blocks all other requests while it computes the usage of every pod.
     let config = folder.join("redbutton");
     std::fs::create_dir_all(&config).unwrap();
     let without = "[kube]\nno-metrics = true\nno-kubelet-stats = true\n";
@@ -177,7 +178,7 @@ fn many(sheet: &mut Sheet, folder: &Path) {
     drop((console, lab));
 }
 
-#[allow(clippy::cast_precision_loss)] // to two digits
+#[allow(clippy::cast_precision_loss)] // two digits are enough
 fn mebibytes(bytes: u64) -> f64 {
     bytes as f64 / f64::from(1 << 20)
 }
@@ -195,7 +196,7 @@ impl Lab {
             .spawn()
             .unwrap();
         let out = BufReader::new(child.stdout.take().unwrap());
-        // the last line it prints before it serves for good
+        // This is the last line that the lab prints at startup.
         let ready = out
             .lines()
             .any(|line| line.unwrap().starts_with("contexts"));
@@ -211,7 +212,7 @@ impl Drop for Lab {
     }
 }
 
-/// How long a plain client takes for what the console shows.
+/// Returns the time that a plain client needs to list all pods.
 fn whole_list(folder: &Path) -> Duration {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let kubeconfig = kube::config::Kubeconfig::read_from(folder.join("kubeconfig")).unwrap();
@@ -224,7 +225,7 @@ fn whole_list(folder: &Path) -> Duration {
     })
 }
 
-/// First frame and full pod table, each the median of five starts.
+/// Returns the times to the first frame and to the full pod table, each the median of five starts.
 fn start(folder: &Path) -> (Duration, Duration) {
     let mut first = Vec::new();
     let mut full = Vec::new();
@@ -287,7 +288,7 @@ impl Console {
         }
     }
 
-    /// Reads until the screen holds a text.
+    /// Reads output until the screen contains `wanted`.
     fn wait(&mut self, wanted: &str) {
         let end = Instant::now() + PATIENCE;
         while !self.parser.screen().contents().contains(wanted) {
@@ -308,7 +309,7 @@ impl Console {
         self.wait(&format!("pods · {count}"));
     }
 
-    /// Takes in what it draws for a while.
+    /// Processes the console's output for a while.
     fn watch(&mut self, how_long: Duration) {
         let end = Instant::now() + how_long;
         while let Ok(part) = self
@@ -324,7 +325,7 @@ impl Console {
         std::fs::read_to_string(format!("/proc/{id}/{file}")).unwrap()
     }
 
-    /// A figure of its memory in MiB.
+    /// Returns a memory field of `/proc/PID/status` in MiB.
     fn memory(&self, name: &str) -> f64 {
         let status = self.proc("status");
         let line = status.lines().find(|line| line.starts_with(name)).unwrap();
@@ -332,10 +333,10 @@ impl Console {
         mebibytes(kibibytes * 1024)
     }
 
-    /// Hundredths of a second that it has run, threads that ended among them.
+    /// Returns the CPU time used in hundredths of a second, including threads that have exited.
     fn ran(&self) -> u32 {
         let stat = self.proc("stat");
-        // the name before the last bracket may hold anything
+        // The process name before the last parenthesis can contain any character.
         let fields: Vec<&str> = stat
             .rsplit(')')
             .next()
@@ -348,14 +349,14 @@ impl Console {
             .sum()
     }
 
-    /// Its share of a core over a time, in percent.
+    /// Returns the CPU use over a period, in percent of one core.
     fn load(&mut self, how_long: Duration) -> f64 {
         let (before, began) = (self.ran(), Instant::now());
         self.watch(how_long);
         f64::from(self.ran() - before) / began.elapsed().as_secs_f64()
     }
 
-    /// From a key to the first bytes of its frame, the slowest but one in a hundred.
+    /// Returns the p99 time from a key press to the first bytes of its frame.
     fn keys(&mut self) -> Duration {
         let mut all: Vec<Duration> = (0..200)
             .map(|nth| self.answer(if nth % 2 == 0 { "j" } else { "k" }))
@@ -363,7 +364,7 @@ impl Console {
         percentile(&mut all, 99)
     }
 
-    /// The same of the letters of a filter, which is opened and left again and again.
+    /// Like `keys`, for characters typed into a filter that is repeatedly opened and closed.
     fn typing(&mut self) -> Duration {
         let mut all = Vec::new();
         for _ in 0..40 {
@@ -377,7 +378,7 @@ impl Console {
         percentile(&mut all, 99)
     }
 
-    /// From a key to the first bytes of its frame.
+    /// Returns the time from a key press to the first bytes of its frame.
     fn answer(&mut self, key: &str) -> Duration {
         self.watch(Duration::from_millis(20));
         let began = Instant::now();

@@ -1,4 +1,4 @@
-//! The table of figures.
+//! The table of benchmark results.
 
 use std::{fmt, time::Duration};
 
@@ -9,20 +9,20 @@ struct Row {
     within: Option<bool>,
 }
 
-/// Figures, their budgets and what is to be said of them.
+/// Measurements, their budgets, and whether each is within its budget.
 #[derive(Default)]
 pub struct Sheet {
     rows: Vec<Row>,
 }
 
 impl Sheet {
-    /// A duration and its bound in milliseconds, where there is one.
+    /// Records a duration and its budget in milliseconds, if it has one.
     pub fn time(&mut self, name: impl Into<String>, took: Duration, most: Option<u32>) {
         let milliseconds = took.as_secs_f64() * 1000.0;
         self.number(name, milliseconds, "ms", most.map(f64::from));
     }
 
-    /// A number, its unit and its bound, where there is one.
+    /// Records a number, its unit and its budget, if it has one.
     pub fn number(&mut self, name: impl Into<String>, number: f64, unit: &str, most: Option<f64>) {
         let text = |number: f64| {
             if number < 10.0 {
@@ -37,7 +37,7 @@ impl Sheet {
             budget: most.map_or_else(String::new, text),
             within: most.map(|most| number <= most),
         };
-        // as it goes: the whole takes minutes
+        // Print progress, because the whole run takes minutes.
         eprintln!("{:58} {:>12}", row.name, row.figure);
         self.rows.push(row);
     }
@@ -63,14 +63,14 @@ impl fmt::Display for Sheet {
     }
 }
 
-/// The middle one of several runs.
+/// Returns the median of several runs.
 pub fn median(runs: usize, mut run: impl FnMut() -> Duration) -> Duration {
     let mut all: Vec<Duration> = (0..runs).map(|_| run()).collect();
     all.sort();
     all[all.len() / 2]
 }
 
-/// The one that only so many of a hundred exceed.
+/// Returns the given percentile.
 pub fn percentile(all: &mut [Duration], percent: usize) -> Duration {
     all.sort();
     all[(all.len() * percent / 100).min(all.len() - 1)]

@@ -1,4 +1,4 @@
-//! TLS for the lab: an authority of its own, made anew at each start.
+//! TLS for the lab, with a self-signed certificate that is generated at each start.
 
 use std::{
     io,
@@ -29,19 +29,19 @@ use super::{
     outage::{self, Outage},
 };
 
-/// What a server shows, and what a client has to trust.
+/// A server's TLS configuration, and the certificate that clients must trust.
 pub struct Identity {
     acceptor: TlsAcceptor,
-    /// Certificate of the authority, PEM.
+    /// The CA certificate in PEM format.
     pub authority: String,
     /// SHA-256 fingerprint of the certificate.
     pub fingerprint: String,
 }
 
-/// Makes an identity for 127.0.0.1 that offers these protocols, the best first.
+/// Generates an identity for 127.0.0.1 that offers these ALPN protocols in order of preference.
 ///
 /// # Errors
-/// When no certificate can be made.
+/// Fails if the certificate cannot be generated.
 pub fn identity(protocols: &[&str]) -> io::Result<Identity> {
     let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned(), "localhost".to_owned()])
         .map_err(io::Error::other)?;
@@ -66,18 +66,18 @@ pub fn identity(protocols: &[&str]) -> io::Result<Identity> {
     })
 }
 
-/// A handshake that takes longer is given up.
+/// Maximum duration of a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(30);
 
 /// A server of the lab.
 pub struct Server {
-    /// Where it listens.
+    /// The listening socket.
     pub listener: TcpListener,
-    /// What it shows.
+    /// The certificate that the server presents.
     pub identity: Identity,
-    /// Idle connections are closed after so long.
+    /// Time after which idle connections are closed.
     pub idle: Option<Duration>,
-    /// What is wrong with it now: another certificate may be a part of that.
+    /// Returns the server's outage slot. An outage can replace the certificate.
     pub outage: fn(&Lab) -> &Mutex<Outage>,
 }
 

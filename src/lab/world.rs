@@ -1,4 +1,5 @@
-//! The world of the lab: all objects with their versions, and what changed lately.
+//! The lab's object store, called the world: all objects with their versions, and the recent
+//! changes.
 
 mod held;
 mod identity;
@@ -21,25 +22,25 @@ use super::{
 pub use held::Held;
 pub use identity::{digest, letters, template_hash, uid};
 
-/// Changes that are kept for watchers; older versions are gone (410).
+/// Number of changes kept for watches. Older versions get 410 Gone.
 const KEPT: usize = 4000;
 
-/// Namespace (empty: none) and name.
+/// The namespace and name of an object. The namespace is empty for cluster-scoped objects.
 pub type Place = (String, String);
 
-/// What happened to an object.
+/// The type of a change, as in a watch event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Happened {
-    /// It came.
+    /// The object was created.
     Added,
-    /// It changed.
+    /// The object was changed.
     Modified,
-    /// It went.
+    /// The object was deleted.
     Deleted,
 }
 
 impl Happened {
-    /// The API's word.
+    /// Returns the name that the API uses.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -53,43 +54,44 @@ impl Happened {
 /// One change.
 #[derive(Clone, Debug)]
 pub struct Change {
-    /// Version it made.
+    /// The resource version that the change produced.
     pub version: u64,
-    /// What happened.
+    /// The type of the change.
     pub happened: Happened,
     /// Plural of the kind.
     pub plural: &'static str,
     /// Group of the kind.
     pub group: &'static str,
-    /// The object after it (before it, for one that went).
+    /// The object after the change, or before it for a deletion.
     pub object: Value,
 }
 
 #[derive(Debug, Default)]
 struct State {
     objects: BTreeMap<(&'static str, &'static str), BTreeMap<Place, Held>>,
-    /// Whether what comes from now on is kept as text.
+    /// Whether objects written from now on are stored as text.
     packs: bool,
-    /// Places of the pods of each node.
+    /// The keys of the pods on each node.
     by_node: BTreeMap<String, BTreeSet<Place>>,
     version: u64,
     changes: VecDeque<Change>,
-    /// Versions up to this one are forgotten.
+    /// Changes up to this version have been dropped from the history.
     compacted: u64,
     made: u64,
     logs: BTreeMap<(String, String, String, bool), String>,
-    /// Faults by kind and place: the objects themselves do not show them.
+    /// Faults by kind and key. They are not visible in the objects.
     faults: BTreeMap<(String, Place), String>,
 }
 
-/// The world. All access is by short closures; nothing waits while it is held.
+/// The object store. All access goes through short closures, and nothing awaits while the lock is
+/// held.
 #[derive(Debug)]
 pub struct World {
     state: Mutex<State>,
     news: watch::Sender<u64>,
-    /// What Git names for Argo CD's applications.
+    /// The Git history of the Argo CD applications.
     pub git: Git,
-    /// When the lab began; what is older is part of the scenario.
+    /// The lab's start time. Anything older is part of the scenario.
     pub began: Timestamp,
 }
 
@@ -109,26 +111,27 @@ impl Default for World {
     }
 }
 
-/// Why a write is refused.
+/// The reason why a write was rejected.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Refused {
-    /// There is none.
+    /// The object does not exist.
     NotFound,
-    /// There is one already.
+    /// The object already exists.
     Exists,
-    /// A precondition does not hold; in the server's words.
+    /// A precondition failed. Holds the server's message.
     Conflict(String),
-    /// A patch that cannot be applied.
+    /// The patch cannot be applied.
     Unfit,
-    /// A value that is not allowed; in the server's words.
+    /// A value is invalid. Holds the server's message.
     Invalid(String),
-    /// An admission plugin does not let it through; in the server's words.
+    /// An admission plugin denied the write. Holds the server's message.
     Forbidden(String),
 }
 
 impl World {
     fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
-        // a panic of another task leaves whole objects behind: the world stays usable
+        // A panic in another task leaves only complete objects behind, so the state is still
+        // usable.
         let mut state = self
             .state
             .lock()
@@ -143,24 +146,24 @@ impl World {
         out
     }
 
-    /// Told of each new version.
+    /// Returns a receiver that is notified of each new version.
     #[must_use]
     pub fn news(&self) -> watch::Receiver<u64> {
         self.news.subscribe()
     }
 
-    /// The version now.
+    /// Returns the current version.
     #[must_use]
     pub fn version(&self) -> u64 {
         self.with(|state| state.version)
     }
 
-    /// Keeps what comes from now on as text: very many objects would not fit otherwise.
+    /// Stores objects as text from now on. A very large cluster would not fit in memory otherwise.
     pub fn pack(&self) {
         self.with(|state| state.packs = true);
     }
 
-    /// Forgets all changes up to now: watchers of older versions are told 410.
+    /// Drops the change history. Watches from older versions get 410.
     pub fn compact(&self) {
         self.with(|state| {
             state.changes.clear();
@@ -168,10 +171,10 @@ impl World {
         });
     }
 
-    /// Makes an object; name, UID and time are filled in.
+    /// Creates an object and fills in its name, UID and creation time.
     ///
     /// # Errors
-    /// [`Refused::Exists`].
+    /// [`WriteError::Exists`] if the object already exists.
     pub fn create(&self, mut object: Value, now: &str) -> Result<Value, Refused> {
         let Some(kind) = object["kind"].as_str().and_then(of_kind) else {
             return Err(Refused::NotFound);
@@ -202,10 +205,10 @@ impl World {
         })
     }
 
-    /// Changes an object in place; gives it back as it is now. Nothing is written where nothing changes.
+    /// Changes an object and returns the result. Nothing is written if nothing changed.
     ///
     /// # Errors
-    /// [`Refused::NotFound`], or whatever the change refuses.
+    /// [`WriteError::NotFound`], or the error that `change` returns.
     pub fn change(
         &self,
         kind: &Served,
@@ -244,10 +247,11 @@ impl World {
         })
     }
 
-    /// The same by the kind's word, for the simulation; a missing object is left alone.
+    /// Like `change`, but takes the kind's name and ignores a missing object. Used by the
+    /// simulation.
     pub fn edit(&self, kind: &str, namespace: &str, name: &str, change: impl FnOnce(&mut Value)) {
         if let Some(kind) = of_kind(kind) {
-            // an object that is gone by now needs no change
+            // An object that was deleted in the meantime needs no change.
             drop(self.change(kind, namespace, name, |object| {
                 change(object);
                 Ok(())
@@ -255,7 +259,7 @@ impl World {
         }
     }
 
-    /// The fault that an object suffers from.
+    /// Returns the fault that affects an object.
     #[must_use]
     pub fn fault(&self, object: &Value) -> Option<String> {
         let kind = of_kind(object["kind"].as_str()?)?;
@@ -263,7 +267,7 @@ impl World {
         self.with(|state| state.faults.get(&key).cloned())
     }
 
-    /// Has an object suffer from a fault, or cures it.
+    /// Sets or clears the fault of an object.
     pub fn set_fault(&self, kind: &str, place: Place, fault: Option<&str>) {
         self.with(|state| match fault {
             Some(fault) => state
@@ -273,18 +277,18 @@ impl World {
         });
     }
 
-    /// Has everybody who waits for news look up.
+    /// Wakes all subscribers.
     pub fn wake(&self) {
         self.news.send_modify(|_| {});
     }
 
-    /// Takes an object out.
+    /// Removes an object.
     pub fn remove(&self, kind: &Served, namespace: &str, name: &str) -> Option<Value> {
         let kind = super::kube::kinds::served(kind.group, kind.plural)?;
         self.with(|state| state.drop_object(kind, &(namespace.to_owned(), name.to_owned())))
     }
 
-    /// Puts a log in.
+    /// Stores a container's log.
     pub fn set_log(&self, namespace: &str, pod: &str, container: &str, previous: bool, text: &str) {
         self.with(|state| {
             state.logs.insert(
@@ -294,7 +298,7 @@ impl World {
         });
     }
 
-    /// A log.
+    /// Returns a container's log.
     #[must_use]
     pub fn log(
         &self,
@@ -363,12 +367,12 @@ impl State {
     }
 }
 
-/// The node that a pod is on.
+/// Returns the node that a pod is scheduled on.
 fn node_of<'v>(kind: &Served, object: &'v Value) -> Option<&'v str> {
     (kind.plural == "pods").then(|| object["spec"]["nodeName"].as_str())?
 }
 
-/// Namespace and name of an object.
+/// Returns the namespace and name of an object.
 #[must_use]
 pub fn place(kind: &Served, object: &Value) -> Place {
     let namespace = if kind.namespaced {

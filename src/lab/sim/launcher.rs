@@ -1,5 +1,4 @@
-//! The pods that virtual machines run in, as KubeVirt makes them, and what it answers to whoever wants
-//! to evict one.
+//! The virt-launcher pods that VMs run in, and KubeVirt's response to their eviction.
 
 use axum::response::Response;
 use jiff::Timestamp;
@@ -13,14 +12,14 @@ use crate::lab::{
 };
 
 const VMI: &str = "VirtualMachineInstance";
-/// Label with the machine's name.
+/// The label that holds the VM's name.
 const MACHINE: &str = "vm.kubevirt.io/name";
-/// MiB that KubeVirt's own processes in the pod are given.
+/// Memory in MiB for KubeVirt's own processes in the pod.
 const OWN: i64 = 260;
 /// MiB for each virtual CPU.
 const PER_CPU: i64 = 8;
 
-/// The launchers of a machine, those that end or have ended too.
+/// Returns a VM's launcher pods, including those that are terminating or have finished.
 pub fn of(world: &World, namespace: &str, machine: &str) -> Vec<Value> {
     world.some("Pod", |pod| {
         text(pod, "/metadata/namespace") == namespace
@@ -28,13 +27,13 @@ pub fn of(world: &World, namespace: &str, machine: &str) -> Vec<Value> {
     })
 }
 
-/// Neither ended nor told to.
+/// Returns whether a pod is neither terminating nor finished.
 pub fn lives(pod: &Value) -> bool {
     pod["metadata"]["deletionTimestamp"].is_null()
         && !matches!(text(pod, "/status/phase"), "Succeeded" | "Failed")
 }
 
-/// Makes the pod that an instance runs in, or that it migrates to.
+/// Creates the pod that a VMI runs in, or the target pod of a migration.
 pub fn make(world: &World, instance: &Value, migration: Option<&Value>, at: Timestamp) {
     let meta = &instance["metadata"];
     let name = text(instance, "/metadata/name");
@@ -54,7 +53,7 @@ fn spec(instance: &Value) -> Value {
     let domain = &instance["spec"]["domain"];
     let cores = domain["cpu"]["cores"].as_i64().unwrap_or(1);
     let guest = schedule::mebi(text(domain, "/memory/guest"));
-    // KubeVirt adds the guest's page tables and its own processes to what the guest has
+    // KubeVirt adds the guest's page tables and its own processes to the guest's memory.
     let memory = guest + guest / 512 + PER_CPU * cores + OWN;
     let cpu = match &domain["resources"]["requests"]["cpu"] {
         Value::Null => json!(format!("{}m", cores * 100)),
@@ -83,7 +82,7 @@ fn spec(instance: &Value) -> Value {
     json!({"containers": [{"name": "compute", "image": "quay.io/kubevirt/virt-launcher:v1.6.2", "imagePullPolicy": "IfNotPresent", "command": ["/usr/bin/virt-launcher-monitor"], "resources": {"requests": requests, "limits": devices}, "volumeMounts": mounts}], "volumes": volumes, "nodeSelector": selector, "restartPolicy": "Never", "schedulerName": "default-scheduler", "terminationGracePeriodSeconds": 210, "securityContext": {"runAsUser": 107}})
 }
 
-/// Tells the launchers of a machine to end.
+/// Marks a VM's launcher pods for deletion.
 pub fn stop(world: &World, pods: &[Value], at: Timestamp) {
     for pod in pods {
         let (namespace, name) = (
@@ -98,7 +97,7 @@ pub fn stop(world: &World, pods: &[Value], at: Timestamp) {
     }
 }
 
-/// A launcher whose machine has left it stays behind, ended.
+/// Marks a pod as completed. A launcher stays in this state after its VM has migrated away.
 pub fn complete(world: &World, pod: &Value, at: Timestamp) {
     let time = stamp(at);
     world.edit(
@@ -124,8 +123,8 @@ pub fn complete(world: &World, pod: &Value, at: Timestamp) {
     );
 }
 
-/// What KubeVirt's webhook answers where a machine's pod is evicted: the machine is to migrate
-/// instead, or the eviction is refused because it cannot.
+/// Returns the response of KubeVirt's webhook to the eviction of a VM's pod. Either the VM is
+/// migrated instead, or the eviction is denied because the VM is not migratable.
 pub fn intercept(world: &World, pod: &Value, dry: bool) -> Option<Response> {
     let namespace = text(pod, "/metadata/namespace");
     let name = pod["metadata"]["labels"][MACHINE].as_str()?;

@@ -1,4 +1,4 @@
-//! Live migrations: a running guest goes to another node, its new launcher with it.
+//! Live migration, which moves a running guest to a new launcher pod on another node.
 
 use axum::response::Response;
 use jiff::Timestamp;
@@ -13,14 +13,14 @@ use crate::lab::{
 
 const KIND: &str = "VirtualMachineInstanceMigration";
 const VMI: &str = "VirtualMachineInstance";
-/// Seconds until a target that finds no node is given up.
+/// Seconds after which a migration fails if its target pod cannot be scheduled.
 const PATIENCE: i64 = 300;
 
 fn is_over(migration: &Value) -> bool {
     matches!(text(migration, "/status/phase"), "Succeeded" | "Failed")
 }
 
-/// Why a migration may not be made: KubeVirt's webhook says it.
+/// Returns the response of KubeVirt's webhook if it denies the migration.
 pub fn objection(world: &World, migration: &Value) -> Option<Response> {
     let (namespace, name) = (
         text(migration, "/metadata/namespace"),
@@ -62,7 +62,7 @@ pub fn objection(world: &World, migration: &Value) -> Option<Response> {
     })
 }
 
-/// One step of all migrations.
+/// Runs one step of all migrations.
 pub fn tick(world: &World, at: Timestamp) {
     evacuate(world, at);
     for migration in world.all(KIND) {
@@ -72,7 +72,7 @@ pub fn tick(world: &World, at: Timestamp) {
     }
 }
 
-/// Machines whose pods were to be evicted migrate.
+/// Starts migrations for VMs whose pods received an eviction request.
 fn evacuate(world: &World, at: Timestamp) {
     for instance in world.some(VMI, |one| one["status"]["evacuationNodeName"].is_string()) {
         let (namespace, name) = (
@@ -123,13 +123,13 @@ fn step(world: &World, migration: &Value, at: Timestamp) {
     });
 }
 
-/// Nowhere was room for the target until now: KubeVirt gives up.
+/// Returns whether KubeVirt has given up waiting for the target pod to be scheduled.
 fn is_late(migration: &Value, at: Timestamp) -> bool {
     let made: Option<Timestamp> = text(migration, "/metadata/creationTimestamp").parse().ok();
     made.is_some_and(|made| at.as_second() - made.as_second() > PATIENCE)
 }
 
-/// The pod that a machine migrates to.
+/// Returns the target pod of a migration.
 fn target(world: &World, migration: &Value) -> Option<Value> {
     let pods = launcher::of(
         world,
@@ -142,7 +142,7 @@ fn target(world: &World, migration: &Value) -> Option<Value> {
     })
 }
 
-/// The guest runs in its new pod from now on, and the old one ends.
+/// Switches the guest to the target pod and completes the old pod.
 fn arrive(world: &World, instance: &Value, target: &Value, at: Timestamp) -> &'static str {
     let (namespace, name) = (
         text(instance, "/metadata/namespace"),

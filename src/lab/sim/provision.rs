@@ -1,4 +1,4 @@
-//! The provisioners of the simulation: they make volumes for claims.
+//! The simulated provisioners, which create PVs for PVCs.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -11,13 +11,13 @@ use crate::lab::{
 
 const CLAIM: &str = "PersistentVolumeClaim";
 const VOLUME: &str = "PersistentVolume";
-/// The driver whose volumes lie on the disks of one node.
+/// The driver whose volumes are on the local disks of one node.
 const LOCAL: &str = "topolvm.io";
-/// Keeps a volume for as long as it is bound.
+/// The finalizer that keeps a PV while it is bound.
 pub const PROTECTION: &str = "kubernetes.io/pv-protection";
 
-/// Makes volumes for claims whose driver works; says why not for the others. Lets claims go that
-/// are deleted and no longer used.
+/// Provisions PVs for PVCs whose driver works, and records an event with the reason for the others.
+/// Releases PVCs that are deleted and no longer in use.
 pub fn claims(world: &World, at: Timestamp) {
     for claim in world.all(CLAIM) {
         let (namespace, name) = (
@@ -46,7 +46,7 @@ pub fn claims(world: &World, at: Timestamp) {
     }
 }
 
-/// Lets volumes go that are deleted and no longer bound.
+/// Releases PVs that are deleted and no longer bound.
 pub fn volumes(world: &World) {
     let may_go = |one: &Value| {
         let meta = &one["metadata"];
@@ -61,7 +61,7 @@ pub fn volumes(world: &World) {
     }
 }
 
-/// The names of the claims that a pod mounts.
+/// Returns the names of the PVCs that a pod mounts.
 pub fn claims_of(pod: &Value) -> impl Iterator<Item = &str> {
     let volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
     volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
@@ -74,13 +74,13 @@ fn local_volumes<'a>(world: &'a World, pod: &'a Value) -> impl Iterator<Item = V
         .filter(|volume| volume["spec"]["csi"]["driver"] == LOCAL)
 }
 
-/// The node on whose disks a volume of the pod lies.
+/// Returns the node that holds a local volume of the pod.
 pub fn pinned_to(world: &World, pod: &Value) -> Option<String> {
     let node = "/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0/values/0";
     local_volumes(world, pod).find_map(|volume| Some(volume.pointer(node)?.as_str()?.to_owned()))
 }
 
-/// A local volume lies where its first pod was placed, for good.
+/// Permanently pins the pod's local volumes to the node of their first pod.
 pub fn pin(world: &World, pod: &Value, node: &str) {
     let rule = json!({"key": "topology.topolvm.io/node", "operator": "In", "values": [node]});
     for volume in local_volumes(world, pod).filter(|one| one["spec"]["nodeAffinity"].is_null()) {
@@ -91,7 +91,7 @@ pub fn pin(world: &World, pod: &Value, node: &str) {
     }
 }
 
-/// The driver takes the claim up and does not get through to its back end.
+/// Records that the driver started provisioning but could not reach its backend.
 fn fails(world: &World, claim: &Value, at: Timestamp) {
     let (namespace, name) = (
         text(claim, "/metadata/namespace"),
@@ -118,7 +118,7 @@ fn fails(world: &World, claim: &Value, at: Timestamp) {
     );
 }
 
-/// Binds a claim whose class has a driver, whether or not anybody works for that driver now.
+/// Binds a PVC whose StorageClass exists, whether or not its provisioner is running.
 pub fn bind_by_class(world: &World, namespace: &str, name: &str, at: Timestamp) {
     let Some(claim) = world.find(CLAIM, namespace, name) else {
         return;
@@ -128,12 +128,12 @@ pub fn bind_by_class(world: &World, namespace: &str, name: &str, at: Timestamp) 
     }
 }
 
-/// A size in Mi; 0 where there is none.
+/// Parses a size into MiB. Returns 0 if there is none.
 fn size(text: &Value) -> i64 {
     mebi(text.as_str().unwrap_or_default())
 }
 
-/// Why a claim cannot be given a size, in the API server's words: it never shrinks.
+/// Returns the API server's error message if the requested size would shrink a PVC.
 pub fn shrinks(wanted: &Value, live: &Value) -> Option<String> {
     let asked = size(&wanted["spec"]["resources"]["requests"]["storage"]);
     let less = asked > 0 && asked < size(&live["status"]["capacity"]["storage"]);
@@ -145,14 +145,14 @@ pub fn shrinks(wanted: &Value, live: &Value) -> Option<String> {
     })
 }
 
-/// Whether a claim may grow: its class made its volume, and lets volumes grow.
+/// Returns whether a PVC's StorageClass allows volume expansion.
 pub fn may_grow(world: &World, claim: &Value) -> bool {
     let class = text(claim, "/spec/storageClassName");
     let class = world.find("StorageClass", "", class);
     class.is_some_and(|class| class["allowVolumeExpansion"] == true)
 }
 
-/// A bound claim that asks for more gets it.
+/// Expands a bound PVC that requests more than its capacity.
 fn grow(world: &World, claim: &Value) {
     let wanted = &claim["spec"]["resources"]["requests"]["storage"];
     if size(wanted) > size(&claim["status"]["capacity"]["storage"]) {
@@ -169,7 +169,7 @@ fn grow(world: &World, claim: &Value) {
     }
 }
 
-/// Whether somebody makes volumes for a driver.
+/// Returns whether the driver's provisioner is ready.
 fn made(world: &World, driver: &str) -> bool {
     let stem = driver.rsplit('.').next().unwrap_or(driver);
     let maker = if driver == LOCAL {
@@ -198,7 +198,7 @@ fn waits(world: &World, claim: &Value, driver: &str, at: Timestamp) {
 
 fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
     let used = world.all("Pod").iter().any(|pod| {
-        // one without a node holds nothing
+        // An unscheduled pod does not protect the PVC.
         text(pod, "/metadata/namespace") == namespace
             && pod["spec"]["nodeName"].is_string()
             && claims_of(pod).any(|one| one == name)

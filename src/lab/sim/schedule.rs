@@ -1,4 +1,4 @@
-//! The scheduler of the simulation.
+//! The simulated scheduler.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ fn milli(text: &str) -> i64 {
     )
 }
 
-/// A size in MiB.
+/// Parses a size into MiB.
 pub fn mebi(text: &str) -> i64 {
     text.strip_suffix("Gi").map_or_else(
         || text.trim_end_matches("Mi").parse().unwrap_or(0),
@@ -26,7 +26,7 @@ pub fn mebi(text: &str) -> i64 {
     )
 }
 
-/// CPU in millicores and memory in MiB that a container asks for.
+/// Returns a container's CPU request in millicores and memory request in MiB.
 pub fn wanted(container: &Value) -> (i64, i64) {
     let wanted = &container["resources"]["requests"];
     (
@@ -47,14 +47,15 @@ fn items<'a>(object: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value
         .flatten()
 }
 
-/// The same of a pod: its pod-level requests, else those of its containers.
+/// Returns a pod's requests: the larger of its pod-level requests and the sum of its containers'
+/// requests.
 fn request(pod: &Value) -> (i64, i64) {
     let containers = items(pod, "/spec/containers").map(wanted).fold((0, 0), sum);
     let own = wanted(&pod["spec"]);
     (own.0.max(containers.0), own.1.max(containers.1))
 }
 
-/// Gives pods without a node one, or says why not.
+/// Schedules pending pods, or records why they cannot be scheduled.
 pub fn pods(world: &World, at: Timestamp) {
     let waiting = world.some("Pod", |pod| {
         pod["spec"]["nodeName"].is_null()
@@ -91,7 +92,7 @@ fn place(world: &World, pod: &Value, at: Timestamp) {
                 .ok_or("node(s) didn't match pod topology spread constraints")
         });
         match verdict {
-            // a preferred node, then the emptiest by memory
+            // Choose a preferred node first, then the one with the most free memory.
             Ok(free) => {
                 let score = (is_preferred(node, pod), free);
                 if best.is_none_or(|(held, _)| score > held) {
@@ -114,7 +115,8 @@ fn place(world: &World, pod: &Value, at: Timestamp) {
     refuse(world, pod, &nowhere(&clauses.join(", ")), at);
 }
 
-/// Memory that a node has left with a pod on it, or why it cannot have the pod.
+/// Returns the memory that a node would have left with the pod on it, or the reason why the pod
+/// does not fit.
 fn room(
     node: &Value,
     pod: &Value,
@@ -179,7 +181,7 @@ fn tolerates(pod: &Value, taint: &Value) -> bool {
         })
 }
 
-/// Whether the `matchLabels` of a pod's rule select another pod of its namespace.
+/// Returns whether the `matchLabels` of a pod's rule select another pod in its namespace.
 fn selects(rule: &Value, pod: &Value, other: &Value) -> bool {
     let labels = &other["metadata"]["labels"];
     let wanted = rule["labelSelector"]["matchLabels"].as_object();
@@ -187,13 +189,14 @@ fn selects(rule: &Value, pod: &Value, other: &Value) -> bool {
         && wanted.is_some_and(|wanted| wanted.iter().all(|(key, value)| labels[key] == *value))
 }
 
-/// Whether a pod may not be on the node of another one.
+/// Returns whether a pod's anti-affinity forbids sharing a node with `other`.
 fn keeps_away(pod: &Value, other: &Value) -> bool {
     let rules = "/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution";
     items(pod, rules).any(|rule| selects(rule, pod, other))
 }
 
-/// Whether a pod on this node stays within the skew of its constraints. Cordoned nodes count as domains.
+/// Returns whether placing the pod on this node keeps its topology spread constraints within
+/// `maxSkew`. Cordoned nodes count as domains.
 fn keeps_spread(node: &Value, pod: &Value, nodes: &[Value], others: &[Value]) -> bool {
     let rules = items(pod, "/spec/topologySpreadConstraints");
     rules
@@ -222,7 +225,7 @@ fn keeps_spread(node: &Value, pod: &Value, nodes: &[Value], others: &[Value]) ->
         })
 }
 
-/// Whether the pod would rather be on this node than on others.
+/// Returns whether the node matches the pod's preferred node affinity.
 fn is_preferred(node: &Value, pod: &Value) -> bool {
     let labels = &node["metadata"]["labels"];
     let terms = pod

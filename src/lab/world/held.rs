@@ -1,16 +1,16 @@
-//! How the world keeps an object.
+//! The in-memory representation of a stored object.
 
 use std::borrow::Cow;
 
 use serde_json::Value;
 
-/// An object as it is worked with, or as text: that takes a tenth of the memory and is read again
-/// whenever the object is looked at.
+/// A stored object, either parsed or as text. Text takes a tenth of the memory but is parsed on
+/// every read.
 #[derive(Debug)]
 pub enum Held {
-    /// As it is worked with.
+    /// Parsed JSON.
     Open(Value),
-    /// As JSON.
+    /// Serialized JSON.
     Packed(Box<str>),
 }
 
@@ -23,12 +23,12 @@ impl Held {
         }
     }
 
-    /// The object.
+    /// Returns the object, parsing it if necessary.
     #[must_use]
     pub fn value(&self) -> Cow<'_, Value> {
         match self {
             Self::Open(object) => Cow::Borrowed(object),
-            // what was written here can be read
+            // The text was serialized in `new`, so parsing cannot fail.
             Self::Packed(text) => Cow::Owned(serde_json::from_str(text).unwrap_or_default()),
         }
     }

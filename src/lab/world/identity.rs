@@ -1,6 +1,6 @@
-//! Names, UIDs and hashes that look like the real ones, and are the same in every run.
+//! Names, UIDs and hashes that look like real ones and are the same in every run.
 
-/// A UID that depends on nothing but its number, so that runs can be repeated.
+/// Returns a UID that depends only on `number`, so that runs are repeatable.
 #[must_use]
 pub fn uid(number: u64) -> String {
     let mixed = number.wrapping_mul(0x9E37_79B9_7F4A_7C15);
@@ -14,7 +14,7 @@ pub fn uid(number: u64) -> String {
     )
 }
 
-/// A number that depends on a text alone.
+/// Returns a deterministic hash of a string.
 #[must_use]
 pub fn digest(text: &str) -> u64 {
     text.bytes().fold(1_469_598_103_934_665_603, |hash, byte| {
@@ -22,10 +22,10 @@ pub fn digest(text: &str) -> u64 {
     })
 }
 
-/// Letters and digits that make no words.
+/// Letters and digits that cannot form words.
 const SAFE: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
-/// Five letters as Kubernetes appends them to generated names.
+/// Returns a five-character suffix like those that Kubernetes appends to generated names.
 #[must_use]
 pub fn letters(number: u64) -> String {
     let mut rest = number.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 16;
@@ -38,7 +38,8 @@ pub fn letters(number: u64) -> String {
         .collect()
 }
 
-/// The hash of a template as Kubernetes writes it into names: its decimal digits in safe letters.
+/// Returns a template's hash as Kubernetes puts it in names: decimal digits mapped to safe
+/// characters.
 #[must_use]
 pub fn template_hash(template: &str) -> String {
     let short = digest(template) & u64::from(u32::MAX);

@@ -1,4 +1,4 @@
-//! What is read of the world: objects by kind and place, and what changed since a version.
+//! Read access to the world: objects by kind and key, and changes since a version.
 
 use std::{borrow::Cow, collections::BTreeSet, ops::Bound};
 
@@ -8,7 +8,7 @@ use super::{Change, Held, Place, World};
 use crate::lab::kube::kinds::{Served, of_kind};
 
 impl World {
-    /// All objects of a kind, by place.
+    /// Returns all objects of a kind, sorted by key.
     #[must_use]
     pub fn list(&self, kind: &Served) -> Vec<Value> {
         self.look(kind, |all| {
@@ -16,7 +16,7 @@ impl World {
         })
     }
 
-    /// Looks at all objects of a kind, by place, without copying them.
+    /// Calls `visit` with all objects of a kind, sorted by key, without copying them.
     pub fn look<T>(
         &self,
         kind: &Served,
@@ -25,8 +25,8 @@ impl World {
         self.look_in(kind, "", None, look)
     }
 
-    /// The same with those of one namespace only, where it is not empty, and with those that come
-    /// after a place.
+    /// Like `scan`, but limited to one namespace (unless `namespace` is empty) and to keys after
+    /// `after`.
     pub fn look_in<T>(
         &self,
         kind: &Served,
@@ -51,7 +51,7 @@ impl World {
         )
     }
 
-    /// The objects of a kind, by its word, that are as wanted.
+    /// Returns the objects of the named kind that match a predicate.
     #[must_use]
     pub fn some(&self, kind: &str, wanted: impl Fn(&Value) -> bool) -> Vec<Value> {
         of_kind(kind).map_or_else(Vec::new, |kind| {
@@ -64,13 +64,13 @@ impl World {
         })
     }
 
-    /// All objects of a kind by its word.
+    /// Returns all objects of the named kind.
     #[must_use]
     pub fn all(&self, kind: &str) -> Vec<Value> {
         of_kind(kind).map_or_else(Vec::new, |kind| self.list(kind))
     }
 
-    /// The pods of a node.
+    /// Returns the pods on a node.
     #[must_use]
     pub fn on_node(&self, node: &str) -> Vec<Value> {
         self.with(|state| {
@@ -82,7 +82,7 @@ impl World {
         })
     }
 
-    /// The places of all objects of a kind.
+    /// Returns the keys of all objects of a kind.
     #[must_use]
     pub fn places(&self, kind: &Served) -> Vec<Place> {
         self.with(|state| {
@@ -91,7 +91,7 @@ impl World {
         })
     }
 
-    /// One object.
+    /// Returns one object.
     #[must_use]
     pub fn get(&self, kind: &Served, namespace: &str, name: &str) -> Option<Value> {
         self.with(|state| {
@@ -103,20 +103,20 @@ impl World {
         })
     }
 
-    /// One object by its kind's word.
+    /// Returns one object of the named kind.
     #[must_use]
     pub fn find(&self, kind: &str, namespace: &str, name: &str) -> Option<Value> {
         self.get(of_kind(kind)?, namespace, name)
     }
 
-    /// Changes of a kind since a version; `None` where that version is forgotten.
+    /// Returns the changes to a kind since a version, or `None` if that version was compacted.
     #[must_use]
     pub fn since(&self, kind: &Served, version: u64) -> Option<Vec<Change>> {
         self.with(|state| {
             if version < state.compacted {
                 return None;
             }
-            // versions only grow: what is older need not be looked at
+            // Versions only increase, so older changes can be skipped.
             let from = state.changes.partition_point(|one| one.version <= version);
             let changes = state
                 .changes
@@ -126,20 +126,21 @@ impl World {
         })
     }
 
-    /// The oldest version that is remembered.
+    /// Returns the oldest version that is still in the history.
     #[must_use]
     pub fn oldest(&self) -> u64 {
         self.with(|state| state.compacted)
     }
 
-    /// Where something changed since a version; `None` where that version is forgotten.
+    /// Returns the keys of objects that changed since a version, or `None` if that version was
+    /// compacted.
     #[must_use]
     pub fn touched_since(&self, version: u64) -> Option<BTreeSet<Place>> {
         self.with(|state| {
             if version < state.compacted {
                 return None;
             }
-            // the newest come last
+            // The newest changes are at the end.
             let new = state
                 .changes
                 .iter()
