@@ -1,4 +1,4 @@
-//! What every subcommand gets: global options, configuration, profile, folders.
+//! The context of every subcommand: global options, configuration, profile and directories.
 
 use std::path::PathBuf;
 
@@ -17,28 +17,29 @@ use crate::{
     },
 };
 
-/// Options that every subcommand understands.
+/// Options that every subcommand accepts.
 #[derive(Clone, Debug, Default, Args)]
 pub struct Globals {
-    /// Configuration file (default: REDBUTTON_CONFIG, then the one of `redbutton config path`)
+    /// Configuration file (default: REDBUTTON_CONFIG, then the path shown by `redbutton config
+    /// path`)
     #[arg(long, global = true, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the pod's own account)
+    /// Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the pod's service account)
     #[arg(long, global = true, value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
-    /// Context of the kubeconfig
+    /// Kubeconfig context to use
     #[arg(long, global = true, value_name = "NAME")]
     pub context: Option<String>,
-    /// Namespace that tables begin with, that a report is about and that names are looked up in
+    /// Namespace for the initial tables, for reports and for looking up names
     #[arg(short, long, global = true, value_name = "NAME")]
     pub namespace: Option<String>,
-    /// Read a dump instead of a live cluster: a folder, or a .tar, .tar.gz, .tar.xz or .tar.zst
+    /// Read a dump instead of a live cluster: a directory, or a .tar, .tar.gz, .tar.xz or .tar.zst
     #[arg(long, global = true, value_name = "PATH")]
     pub dump: Option<PathBuf>,
-    /// Take this as the time (RFC 3339); for a dump its newest timestamp is the default
+    /// Use this as the current time (RFC 3339); for a dump, the default is its newest timestamp
     #[arg(long, global = true, value_name = "TIME")]
     pub now: Option<Time>,
-    /// Look at the simulated lab that comes with the program
+    /// Connect to the built-in simulated lab
     #[arg(long, global = true, conflicts_with_all = ["kubeconfig", "dump", "config"])]
     pub demo: bool,
     /// Refuse every change
@@ -50,7 +51,8 @@ pub struct Globals {
 }
 
 impl Globals {
-    /// The configuration file that the environment names, where no option does. The demo has its own.
+    /// Takes the configuration file from `REDBUTTON_CONFIG` if `--config` is not given. The demo
+    /// uses its own.
     pub(super) fn settle(&mut self) {
         let named = std::env::var_os("REDBUTTON_CONFIG").filter(|file| !file.is_empty());
         if self.config.is_none() && !self.demo {
@@ -59,24 +61,25 @@ impl Globals {
     }
 }
 
-/// Global options together with what they lead to.
+/// The global options and the state loaded from them.
 #[derive(Clone, Debug)]
 pub struct Ctx {
     /// Options as given.
     pub globals: Globals,
     /// Configuration.
     pub config: Config,
-    /// The file it came from, or would come from.
+    /// The path of the configuration file, which may not exist.
     pub config_file: PathBuf,
     /// Profile.
     pub profile: Profile,
-    /// Folders.
+    /// The user's directories.
     pub paths: Paths,
-    /// Tells that the console changed a guest of Proxmox VE: what is being read of it is old.
+    /// Signals that the console changed a Proxmox VE guest, so data being read for it is out of
+    /// date.
     pub guests_changed: watch::Sender<()>,
-    /// How the Argo CD instances are reached.
+    /// Resolved connection settings of the Argo CD instances.
     pub argocd: Asked<ArgoSettings>,
-    /// How the Proxmox VE installations are reached.
+    /// Resolved connection settings of the Proxmox VE installations.
     pub proxmox: Asked<ProxmoxSettings>,
 }
 
@@ -110,10 +113,10 @@ impl Ctx {
         })
     }
 
-    /// The same on another context, with the profile that is meant there.
+    /// Returns a copy for another kubeconfig context, with that context's profile.
     ///
     /// # Errors
-    /// When that profile cannot be used.
+    /// If that profile cannot be loaded.
     pub fn on(&self, context: &str) -> Result<Self, ProfileError> {
         let mut ctx = self.clone();
         ctx.globals.context = Some(context.into());
@@ -121,7 +124,7 @@ impl Ctx {
         Ok(ctx)
     }
 
-    /// Why changes are refused whatever happens; `None` where they are not.
+    /// Returns the reason why all changes are refused, or `None` if changes are allowed.
     #[must_use]
     pub fn read_only(&self, context: &str) -> Option<ReadOnly> {
         let mut contexts = self.config.context.iter();
@@ -138,10 +141,11 @@ impl Ctx {
         reasons.find(|(holds, _)| *holds).map(|(_, why)| why)
     }
 
-    /// How hard changes are to confirm here.
+    /// Returns the confirmation rules for changes.
     ///
     /// # Errors
-    /// [`Exit::Config`] after the reason was printed: nothing is changed by milder rules than those meant.
+    /// [`Exit::Config`] after the reason was printed. There is no fallback, so that no change runs
+    /// under weaker rules than intended.
     pub fn rules(&self) -> Result<Rules, Exit> {
         Rules::new(&self.config.tiers, self.config.glass.cool_down_seconds).map_err(|why| {
             let file = self.config_file.display();
@@ -150,21 +154,21 @@ impl Ctx {
         })
     }
 
-    /// The time to reckon with: `--now`, else the clock.
+    /// Returns the current time: `--now` if given, otherwise the system clock.
     #[must_use]
     pub fn now(&self) -> Time {
         self.globals.now.unwrap_or_else(Time::now)
     }
 }
 
-/// The profile of the option, else that of the context, else that of everything.
+/// Loads the profile from `--profile`, otherwise the context's profile, otherwise the default one.
 fn profile(globals: &Globals, config: &Config) -> Result<Profile, ProfileError> {
     let named = globals.profile.as_deref();
     let named = named.or_else(|| profile_of_context(globals, config));
     config::profile(named.unwrap_or(&config.profile))
 }
 
-/// What the configuration names for the context that is looked at; a dump is of none.
+/// Returns the profile configured for the selected context. A dump has no context.
 fn profile_of_context<'c>(globals: &Globals, config: &'c Config) -> Option<&'c str> {
     if globals.dump.is_some() || config.context.iter().all(|one| one.profile.is_none()) {
         return None;
@@ -174,7 +178,7 @@ fn profile_of_context<'c>(globals: &Globals, config: &'c Config) -> Option<&'c s
         context: globals.context.clone(),
         ..KubeSettings::default()
     };
-    // where there is none, who connects to it says why
+    // if there is no context, the error is reported when connecting
     let name = context_name(&settings).ok()?;
     let mut known = config.context.iter();
     known.find(|one| one.name == name)?.profile.as_deref()
@@ -193,7 +197,7 @@ contexts:
 - {name: work, context: {cluster: c}}
 ";
 
-    /// Options with this configuration, and with two contexts on a server that is not there.
+    /// Returns options with this configuration and two contexts whose server does not exist.
     pub(in crate::cli) fn two_contexts(config: &str) -> (tempfile::TempDir, Globals) {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
@@ -214,7 +218,7 @@ contexts:
         let (_folder, mut globals) =
             two_contexts("[[context]]\nname = 'home'\nprofile = 'seed-lab'\n");
         let ctx = Ctx::load(&globals).unwrap();
-        assert_eq!(ctx.profile.name, "seed-lab", "the current one");
+        assert_eq!(ctx.profile.name, "seed-lab", "the current context");
         let ctx = ctx.on("work").unwrap();
         assert_eq!(ctx.profile.name, "neutral");
         assert_eq!(ctx.on("home").unwrap().profile.name, "seed-lab");

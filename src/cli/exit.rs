@@ -2,27 +2,27 @@
 
 use std::process::ExitCode;
 
-/// How a command ended.
+/// The exit status of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
-    /// All is well.
+    /// No problems were found.
     Healthy,
-    /// Something needs a look.
+    /// Something needs attention.
     Warnings,
     /// Something is broken.
     Critical,
     /// A source could not be read.
     Unreadable,
-    /// The command line is wrong.
+    /// The command line is invalid.
     Usage,
-    /// The configuration is wrong.
+    /// The configuration is invalid.
     Config,
-    /// A command that was run ended with this code.
+    /// A child command exited with this code.
     Child(u8),
 }
 
 impl Exit {
-    /// The number that the shell sees.
+    /// Returns the numeric exit code.
     #[must_use]
     pub const fn code(self) -> u8 {
         match self {

@@ -1,5 +1,5 @@
-//! One look at everything, for commands that print and end: from a dump, or live until the first
-//! lists are complete.
+//! Takes a snapshot for non-interactive commands: from a dump, or from a live cluster once the
+//! initial lists are complete.
 
 use std::time::Duration;
 
@@ -16,31 +16,31 @@ use crate::{
     },
 };
 
-/// A cluster that has not shown its lists within this time is reported as far as it was read.
+/// Maximum time to wait for the initial lists. After that, whatever has been read is reported.
 const PATIENCE: Duration = Duration::from_secs(40);
-/// So long a kind that failed once is given to come in by its own retries.
+/// Extra time to wait for the retries of a kind whose list failed.
 const RETRIES: Duration = Duration::from_secs(6);
-/// So much longer the lists of other kinds are waited for: an API behind the server may never answer.
+/// Extra time to wait for the lists of other kinds. An aggregated API may never respond.
 const OTHER_KINDS: Duration = Duration::from_secs(8);
-/// So much of a log is enough to see why a container died.
+/// Number of log lines to fetch, enough to see why a container died.
 const LOG_LINES: u32 = 400;
-/// Logs that a command fetches at the most.
+/// Maximum number of logs that a command fetches per call.
 const MOST_LOGS: usize = 300;
-/// Logs that are fetched at the same time.
+/// Maximum number of logs fetched concurrently.
 const LOGS_AT_ONCE: usize = 8;
 
-/// What was gathered.
+/// A snapshot of the cluster and the other backends.
 pub struct Scene {
-    /// Everything known.
+    /// All objects that were read.
     pub inventory: Inventory,
-    /// Logs at hand.
+    /// The logs fetched so far.
     pub logs: LogBook,
-    /// The time to reckon with.
+    /// The time to treat as the current time.
     pub now: Time,
     live: Option<KubeSource>,
 }
 
-/// The settings of the Kubernetes source that options and configuration give.
+/// Builds the settings of the Kubernetes source from the options and the configuration.
 #[must_use]
 pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
     KubeSettings {
@@ -53,7 +53,7 @@ pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
     }
 }
 
-/// Gathers.
+/// Takes a snapshot of the dump or the live cluster.
 ///
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
@@ -82,19 +82,19 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Scene, Exit> {
 
 async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
-    // followed as long as is gathered
+    // the other backends are watched until this function returns
     let _others = super::backends::follow(ctx, &tx);
     let source = kube::follow(kube_settings(ctx), tx).map_err(|why| {
         complain!("redbutton: {why}");
         if matches!(why, ConnectError::NoKubeconfig) {
-            complain!("Name one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");
+            complain!("Specify one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");
         }
         Exit::Unreadable
     })?;
     let mut inventory = Inventory::new();
     let deadline = tokio::time::Instant::now() + PATIENCE;
     hear(&mut rx, &mut inventory, deadline, settled).await;
-    // a server that asks to wait a second ("429") has not said no
+    // HTTP 429 asks the client to retry; it is not a refusal
     let second_try = tokio::time::Instant::now() + RETRIES;
     hear(&mut rx, &mut inventory, second_try, |now| {
         kube_gone(now) || (settled(now) && !retries(now))
@@ -105,7 +105,7 @@ async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
         kube_gone(now) || !now.is_loading_other_kinds()
     })
     .await;
-    // usage comes a moment after the lists
+    // usage data arrives shortly after the lists
     let grace = tokio::time::Instant::now() + Duration::from_secs(2);
     let others = ctx.config.proxmox.len()
         + ctx.config.argocd.len()
@@ -123,7 +123,7 @@ async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
     })
 }
 
-/// Takes in what comes until it is enough, or the time is over.
+/// Applies updates until `enough` returns true or the deadline passes.
 async fn hear(
     rx: &mut mpsc::Receiver<Update>,
     inventory: &mut Inventory,
@@ -138,7 +138,7 @@ async fn hear(
     }
 }
 
-/// Whether the API server as a whole refuses or cannot be reached.
+/// Whether the API server refuses all requests or cannot be reached.
 pub(in crate::cli) fn kube_gone(inventory: &Inventory) -> bool {
     inventory
         .sources
@@ -161,7 +161,8 @@ fn retries(inventory: &Inventory) -> bool {
     })
 }
 
-/// Whether it is known who looks, and every kind was either listed or found to be unreadable.
+/// Whether the cluster identity is known, and every kind was either listed or found to be
+/// unreadable.
 fn settled(inventory: &Inventory) -> bool {
     if kube_gone(inventory) {
         return true;
@@ -176,12 +177,12 @@ fn settled(inventory: &Inventory) -> bool {
         })
 }
 
-/// How many of the other back ends have told all. An Argo CD's stream of applications has no end that
-/// is told, so one of those is waited for as long as there is time.
+/// Returns the number of other backends that have delivered their data. Argo CD's application
+/// stream has no end marker, so it never counts and is awaited until the deadline.
 fn others_heard(inventory: &Inventory) -> usize {
     let has_told = |(id, status): &(&SourceId, &SourceStatus)| match (id, &status.state) {
         (_, SourceState::Connecting) => false,
-        // what it has comes after the word that it is live
+        // the data arrives after the status that says the source is live
         (SourceId::Proxmox(name), SourceState::Live(_) | SourceState::Limited { .. }) => {
             inventory.proxmox.contains_key(name)
         }
@@ -198,13 +199,14 @@ fn usage_known(inventory: &Inventory) -> bool {
 }
 
 impl Scene {
-    /// Reads from the cluster behind this, where there is one.
+    /// Returns a reader for the live cluster, if there is one.
     #[must_use]
     pub fn reader(&self) -> Option<KubeReader> {
         self.live.as_ref().map(|source| source.reader.clone())
     }
 
-    /// Why something cannot be said: the first of these kinds that could not be read, where one is.
+    /// Returns the reason why the cluster, or the first unreadable one of `kinds`, could not be
+    /// read.
     #[must_use]
     pub fn unread(&self, kinds: &[Kind]) -> Option<String> {
         let source = self.inventory.sources.get(&SourceId::Kube);
@@ -217,16 +219,17 @@ impl Scene {
             let what = kind.plural_group();
             match self.inventory.freshness(*kind) {
                 fresh if fresh.has_rows() => None,
-                Freshness::Forbidden(denial) => Some(format!("may not {} {what}", denial.verb)),
+                Freshness::Forbidden(denial) => Some(format!("forbidden: cannot {} {what}", denial.verb)),
                 Freshness::Unreachable { why, .. } => {
                     Some(format!("{what} could not be read: {why}"))
                 }
-                _ => Some(format!("{what} are not known here")),
+                _ => Some(format!("no data for {what}")),
             }
         })
     }
 
-    /// Fetches logs that are not at hand, in their order; a dump has nothing to fetch. Returns whether any came.
+    /// Fetches the missing logs in the given order; a dump has none to fetch. Returns whether any
+    /// were added.
     pub async fn fetch_logs(&mut self, wanted: &[LogKey]) -> bool {
         let Some(reader) = self.reader() else {
             return false;
@@ -241,7 +244,7 @@ impl Scene {
     }
 }
 
-/// The end of one log, or why it cannot be had.
+/// Fetches the tail of one log, or returns the reason why it cannot be read.
 pub async fn fetch_log(
     reader: &KubeReader,
     key: &LogKey,
@@ -257,7 +260,7 @@ pub async fn fetch_log(
     reader.log(&query).await.map(Into::into).map_err(Into::into)
 }
 
-/// The ends of several logs, a few at a time.
+/// Fetches the tails of several logs, a few at a time.
 pub(in crate::cli) async fn fetch_logs(
     reader: &KubeReader,
     keys: Vec<LogKey>,

@@ -25,11 +25,11 @@ use commands::{
     run, runbooks, timeline,
 };
 
-/// The terminal console of an SRE who runs a hybrid lab: OpenShift, Argo CD, KubeVirt and Proxmox.
+/// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
 ///
-/// Without a command the console opens. It starts with the glass closed, and every change made in it
-/// except a nudge, such as a refresh, needs the glass broken. `redbutton run` has no glass: approved
-/// commands run without it and without a question, even those that change something. `--read-only`
+/// Without a command, the console opens. It starts with the glass closed: you must break the glass
+/// before making any change in it, except a nudge such as a refresh. `redbutton run` has no glass:
+/// approved commands run without confirmation, even those that change something. `--read-only`
 /// refuses all changes.
 #[derive(Debug, Parser)]
 #[command(name = "redbutton", version, max_term_width = 100)]
@@ -44,14 +44,14 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Write, check and find the configuration file
+    /// Create, check and locate the configuration file
     #[command(subcommand)]
     Config(config::ConfigCommand),
-    /// Print the overview and end
+    /// Print the overview and exit
     Report(report::ReportArgs),
-    /// Hold the rules of the house against the cluster, with a patch for what breaks them
+    /// Check the cluster against policy rules and suggest patches
     Policy(policy::PolicyArgs),
-    /// Name the cause of an object's trouble, with proof and the fix
+    /// Find the cause of a problem, with evidence and a fix
     Diagnose(diagnose::DiagnoseArgs),
     /// Run a command through the gate, or only classify it; approved commands run without the glass
     ///
@@ -59,21 +59,21 @@ enum Command {
     /// written to the journal. Any other command needs a confirmation at the terminal. Destructive
     /// commands always do, whatever the list says.
     Run(run::RunArgs),
-    /// Look through what was done, add to PROGRESS.md, check the audit log
+    /// Search the journal, add to PROGRESS.md, or verify the audit log
     #[command(subcommand)]
     Journal(journal::JournalCommand),
-    /// List, show and try runbooks
+    /// List, show and test runbooks
     #[command(subcommand)]
     Runbooks(runbooks::RunbooksCommand),
-    /// Sum up what there is and what is asked for; ask what if more came, or a blade went
+    /// Show capacity and requests; simulate new workloads or the loss of a node
     Capacity(capacity::CapacityArgs),
-    /// Decide on storage, scheduling or the way in, by questions or by what the cluster knows
+    /// Recommend storage, scheduling or ingress, from your answers or for an existing object
     Advise(advise::AdviseArgs),
-    /// Write a dump of the live cluster, to look at later or to hand on
+    /// Save a dump of the live cluster, to inspect later or to share
     Capture(capture::CaptureArgs),
-    /// Show what changed, and what of it came just before the trouble
+    /// Show what changed, and which change came just before a problem
     Timeline(timeline::TimelineArgs),
-    /// Test the connection and each right that is needed, and say what to do
+    /// Check connections and required permissions, and suggest fixes
     Doctor,
     /// Serve the simulated lab, for kubectl and for tests
     #[command(subcommand)]
@@ -84,19 +84,19 @@ enum Command {
     Man,
 }
 
-/// Threads beside the screen's own. Reading a cluster waits more than it works, and every further
-/// thread keeps memory of its own and wakes the others.
+/// Number of worker threads in addition to the UI thread. Reading a cluster is I/O-bound, and each
+/// extra thread has its own memory and wakes the others.
 const THREADS: usize = 1;
-/// The same where the lab is served, which works.
+/// Number of worker threads when the lab is served, which is CPU-bound.
 const LAB_THREADS: usize = 2;
 
-/// Runs the program and says how it ended.
+/// Runs the program and returns its exit code.
 #[must_use]
 pub fn main() -> std::process::ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {
-            // help and version are no errors; everything else is wrong usage
+            // help and version are not errors; everything else is a usage error
             let exit = if error.use_stderr() {
                 Exit::Usage
             } else {
@@ -117,7 +117,7 @@ pub fn main() -> std::process::ExitCode {
     {
         Ok(runtime) => runtime,
         Err(why) => {
-            complain!("redbutton: cannot start its tasks: {why}");
+            complain!("redbutton: cannot start the async runtime: {why}");
             return Exit::Unreadable.into();
         }
     };
@@ -148,7 +148,7 @@ async fn dispatch(mut cli: Cli) -> Exit {
     }
 }
 
-/// Starts the lab inside this program and points the options at it, as at any other cluster.
+/// Starts the lab in this process and points the options at it, like at any other cluster.
 async fn demo(globals: &mut Globals) -> std::io::Result<(crate::lab::Running, std::path::PathBuf)> {
     let running = crate::lab::start(&crate::lab::Options::default()).await?;
     let folder = std::env::temp_dir().join(format!("redbutton-demo-{}", std::process::id()));
@@ -158,7 +158,7 @@ async fn demo(globals: &mut Globals) -> std::io::Result<(crate::lab::Running, st
     Ok((running, folder))
 }
 
-/// Resolves at SIGTERM, SIGHUP or Ctrl-C.
+/// Resolves on SIGTERM, SIGHUP or Ctrl-C.
 pub(crate) async fn stop_signal() {
     use tokio::signal::unix::{SignalKind, signal};
     let wait = |kind| async move {

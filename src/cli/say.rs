@@ -1,7 +1,7 @@
-//! Printing for commands. A reader that has seen enough (`redbutton report | head`) closes the pipe:
-//! that is no reason to panic, as `println!` does; the rest is left unsaid and the exit code stands.
+//! Print macros for commands. Unlike `println!`, they do not panic when the reader closes the pipe
+//! (`redbutton report | head`): the remaining output is dropped and the exit code is unchanged.
 
-/// Prints a line to standard output; a closed pipe is no error.
+/// Prints a line to standard output, ignoring a closed pipe.
 macro_rules! say {
     ($($part:tt)*) => {{
         use std::io::Write as _;
@@ -9,7 +9,7 @@ macro_rules! say {
     }};
 }
 
-/// Prints a line to standard error; a closed pipe is no error.
+/// Prints a line to standard error, ignoring a closed pipe.
 macro_rules! complain {
     ($($part:tt)*) => {{
         use std::io::Write as _;

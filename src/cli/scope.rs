@@ -1,4 +1,4 @@
-//! The part of a survey's output that follows the incidents: notes, and what was and was not checked.
+//! The part of a scan's output that follows the incidents: notes, and what was and was not checked.
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -45,13 +45,13 @@ pub(super) struct Note {
     short_name: String,
 }
 
-/// An object as `{"kind", "namespace", "name"}`.
+/// Converts an object reference to `{"kind", "namespace", "name"}`.
 pub(super) fn reference_json(object: &ObjectRef) -> Value {
     json!({"kind": &*object.kind, "namespace": &*object.key.namespace, "name": &*object.key.name})
 }
 
 impl Scope {
-    /// The coverage of a survey, and its notes about the objects that `include` accepts.
+    /// Returns the coverage of a scan, and its notes about the objects that `include` accepts.
     pub(super) fn of(
         inventory: &Inventory,
         survey: &Survey,
@@ -83,7 +83,7 @@ impl Scope {
         }
     }
 
-    /// `No incidents in 412 objects checked.`
+    /// Returns a line such as `No incidents in 412 objects checked.`
     pub(super) fn summary(&self, incidents: usize) -> String {
         let objects = counted(self.checked, "object");
         match (incidents, self.checked) {
@@ -93,7 +93,7 @@ impl Scope {
         }
     }
 
-    /// One line per note, safe to print.
+    /// Returns one line per note, safe to print.
     pub(super) fn note_lines(&self) -> Vec<String> {
         let notes = self.notes.iter().take(MAX_NOTES);
         let lines = notes.map(|note| format!("{} ({})", note.title, note.short_name));
@@ -105,7 +105,7 @@ impl Scope {
         lines
     }
 
-    /// One `Not checked: …` line per reason, safe to print. Leaves out what the lines in
+    /// Returns one `Not checked: …` line per reason, safe to print. Leaves out what the lines in
     /// `already_printed` name.
     pub(super) fn not_checked_lines(&self, already_printed: &[String]) -> Vec<String> {
         let is_printed = |what: &str| {
@@ -167,7 +167,7 @@ mod tests {
         let lines = scope.not_checked_lines(&[]);
         assert_eq!(lines[0], "Not checked: pods, jobs (a)");
         assert_eq!(lines[3], "Not checked: 1 more (-o json lists all)");
-        let lines = scope.not_checked_lines(&["may not list: nodes, pods".into()]);
+        let lines = scope.not_checked_lines(&["no permission to list: nodes, pods".into()]);
         assert_eq!(lines[0], "Not checked: jobs (a)");
     }
 }

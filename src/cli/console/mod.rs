@@ -1,4 +1,4 @@
-//! The console itself: sources on one side, the screen on the other, effects in between.
+//! The console runtime: connects the sources to the UI and runs the UI's effects.
 
 mod reads;
 mod save;
@@ -24,15 +24,15 @@ use clap::Args;
 use session::Session;
 use tokio::sync::mpsc;
 
-/// Messages that may wait for the screen; more make the sources wait.
+/// Capacity of the UI's message queue. When it is full, the sources wait.
 const QUEUE: usize = 1024;
-/// Lines of the log that may wait for the disk; room for them is made at the start.
+/// Capacity of the log writer's buffer, in lines. It is allocated at startup.
 const LOG_LINES: usize = 1024;
 
 /// Open the console
 #[derive(Clone, Debug, Default, Args)]
 pub struct ConsoleArgs {
-    /// Theme: auto, dark, light, high-contrast, colour-blind, or your own
+    /// Theme: auto, dark, light, high-contrast, colour-blind, or the name of a custom theme
     #[arg(long, value_name = "NAME")]
     theme: Option<String>,
 }
@@ -72,7 +72,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
         Ok(Some(signal)) => {
             let log = ctx.paths.log_file();
             complain!(
-                "redbutton: ended by {signal}; the log is in {}",
+                "redbutton: terminated by {signal}; the log is in {}",
                 log.display()
             );
             Exit::Healthy
@@ -84,7 +84,8 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     }
 }
 
-/// The colours to begin with, and those for a terminal that tells its background.
+/// The initial theme, and the light and dark themes to choose from once the terminal reports its
+/// background.
 struct Look {
     theme: Theme,
     grounds: Option<Grounds>,
@@ -109,7 +110,7 @@ fn look(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Look, Keymap), String> {
         let grounds = None;
         return Ok((Look { theme, grounds }, keys));
     }
-    // a dumb one would show the question on the screen
+    // a dumb terminal would print the background query on the screen
     let asks = !matches!(terminal.as_deref(), None | Some("dumb"));
     let grounds = if name == "auto" && ground == Ground::Unknown && asks {
         Some(Grounds {
@@ -171,8 +172,8 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
     }
 }
 
-/// Changes of this context that were cut off: their end is not in the journal, and no other console
-/// carries them out.
+/// Returns the interrupted changes of a context: the journal has no outcome for them, and no other
+/// console is running them.
 fn unsettled(ctx: &Ctx, context: &str) -> Vec<Record> {
     let Ok(verified) = super::commands::journal::of(ctx).verify() else {
         return Vec::new();
@@ -182,13 +183,13 @@ fn unsettled(ctx: &Ctx, context: &str) -> Vec<Record> {
     open
 }
 
-/// The glass: welded shut where changes are refused whatever happens.
+/// Returns the initial state of the glass, which is locked if the context is read-only.
 fn glass(ctx: &Ctx, context: &str) -> Glass {
     ctx.read_only(context)
         .map_or_else(Glass::default, Glass::welded)
 }
 
-/// The log goes to a file: the screen is taken.
+/// Logs to a file, because the UI occupies the terminal.
 fn start_log(ctx: &Ctx) -> Option<tracing_appender::non_blocking::WorkerGuard> {
     std::fs::create_dir_all(&ctx.paths.state).ok()?;
     let appender = tracing_appender::rolling::never(&ctx.paths.state, "redbutton.log");

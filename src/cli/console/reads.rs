@@ -1,4 +1,4 @@
-//! What the screen wants to read: YAML, logs, what Argo CD knows of an application.
+//! Reads requested by the UI: YAML, logs and Argo CD application details.
 
 use futures::StreamExt;
 use tokio::sync::mpsc;
@@ -14,7 +14,7 @@ use crate::{
     tui::Msg,
 };
 
-const NO_CLUSTER: &str = "there is no live cluster behind this screen";
+const NO_CLUSTER: &str = "not connected to a live cluster";
 
 pub(super) async fn yaml(reader: Option<KubeReader>, object: ObjectRef, tx: mpsc::Sender<Msg>) {
     let result = match reader {

@@ -1,14 +1,14 @@
-//! Saving what is on the screen as a file.
+//! Saves the content of the screen to a file.
 
 use std::{io, path::Path};
 
 use tokio::io::AsyncWriteExt;
 
-/// So many files of one name are made.
+/// Maximum number of files with the same base name.
 const MOST: usize = 1000;
 
-/// Saves under this name, or where that is taken with a number after it: nothing is written over.
-/// Says what became of it.
+/// Saves `text` as `name`, adding a number if that file exists, so that nothing is overwritten.
+/// Returns a status message.
 pub(super) async fn save(name: &str, text: &str) -> String {
     let (stem, kind) = name.rsplit_once('.').unwrap_or((name, "txt"));
     let more = (2..=MOST).map(|nth| format!("{stem}-{nth}.{kind}"));
@@ -19,10 +19,10 @@ pub(super) async fn save(name: &str, text: &str) -> String {
             Err(why) => return format!("{name}: {why}"),
         }
     }
-    format!("{name}: there are {MOST} of them already")
+    format!("{name}: {MOST} files with this name already exist")
 }
 
-/// Writes a new file that only its owner may read: logs tell more than others should hear.
+/// Writes a new file that only its owner can read, because logs may contain sensitive data.
 async fn create(path: &Path, text: &str) -> io::Result<()> {
     let mut options = tokio::fs::OpenOptions::new();
     options.write(true).create_new(true);

@@ -1,4 +1,4 @@
-//! Surveys of everything, off the screen's task, with the logs that they need.
+//! Scans the cluster for incidents outside the UI task, and fetches the logs that the scans need.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,27 +21,27 @@ use crate::{
     tui::Msg,
 };
 
-/// The history is read again after this time: it grows by what is done here.
+/// Time after which the history is read again, because changes made in the console add to it.
 const PAST_LIFE: Duration = Duration::from_secs(20);
-/// The log of a running container, or one that could not be read, is fetched again after this time. With many
-/// logs at hand it is longer, so that on average one is fetched per [`LOG_PACE`].
+/// Time after which the log of a running container, or a log that could not be read, is fetched
+/// again. With many cached logs it is longer, so that on average one is fetched per [`LOG_PACE`].
 const LOG_LIFE: Duration = Duration::from_secs(30);
 const LOG_PACE: Duration = Duration::from_secs(4);
-/// Logs that one round of a survey fetches at the most.
+/// Maximum number of logs fetched in one round of a scan.
 const MOST_LOGS: usize = 64;
-/// A log may name another pod whose log is needed then: so many rounds are made.
+/// Maximum number of rounds. A log may name another pod whose log is then needed.
 const ROUNDS: usize = 3;
-/// Where logs take longer than this, the survey is shown without them first.
+/// If fetching logs takes longer than this, the scan is first shown without them.
 const LOGS_AWAITED: Duration = Duration::from_secs(1);
 
-/// What one context's surveys keep: logs, and diagnoses whose inputs have not changed.
+/// State kept between the scans of one context: logs, and diagnoses whose inputs have not changed.
 pub(super) struct Surveyor {
     logs: LogBook,
     fetched: BTreeMap<LogKey, Fetched>,
     cache: Cache,
 }
 
-/// When a log was fetched, and how often its container had been restarted by then.
+/// The time at which a log was fetched, and its container's restart count at that time.
 struct Fetched {
     at: Instant,
     restarts: i32,
@@ -56,7 +56,7 @@ impl Surveyor {
         }
     }
 
-    /// Fetches logs. What was read before stays where it cannot be read now.
+    /// Fetches logs. If a log cannot be read now, its earlier copy is kept.
     async fn fetch(&mut self, reader: &KubeReader, inventory: &Inventory, keys: Vec<LogKey>) {
         for (key, log) in fetch_logs(reader, keys).await {
             if log.is_ok() || !matches!(self.logs.at(&key), Some(Ok(_))) {
@@ -76,7 +76,7 @@ impl Surveyor {
         }
     }
 
-    /// Forgets the logs of pods that are gone, and returns those that may have changed.
+    /// Drops the logs of deleted pods, and returns the keys of logs that may have changed.
     fn outdated(&mut self, inventory: &Inventory) -> Vec<LogKey> {
         let life = LOG_LIFE.max(LOG_PACE * u32::try_from(self.fetched.len()).unwrap_or(u32::MAX));
         let mut outdated = Vec::new();
@@ -98,7 +98,7 @@ impl Surveyor {
         outdated
     }
 
-    /// Makes a survey on a thread that may block. Returns it with the time it took.
+    /// Runs a scan on a blocking thread. Returns it with the time it took.
     async fn survey(&mut self, request: &Arc<Request>) -> (Survey, Duration) {
         let request = request.clone();
         let (logs, mut cache) = (self.logs.clone(), std::mem::take(&mut self.cache));
@@ -134,7 +134,7 @@ fn add_history(found: &mut Survey, request: &Request) {
     }
 }
 
-/// What a survey is made of.
+/// The input of a scan.
 pub(super) struct Request {
     pub inventory: Box<Inventory>,
     pub also: Vec<ObjectRef>,
@@ -144,7 +144,7 @@ pub(super) struct Request {
     pub past: Arc<Past>,
 }
 
-/// The history for "seen before", read again now and then.
+/// Caches the history for "seen before" and reloads it periodically.
 #[derive(Default)]
 pub(super) struct Memory {
     read: Option<(Instant, Arc<Past>)>,
@@ -163,7 +163,8 @@ impl Memory {
     }
 }
 
-/// Surveys off the screen's task. Logs that would help are fetched, and what they bear on is diagnosed again.
+/// Runs a scan outside the UI task. Fetches the logs that it requests, then diagnoses the affected
+/// objects again.
 pub(super) async fn survey(
     surveyor: Arc<tokio::sync::Mutex<Surveyor>>,
     request: Request,

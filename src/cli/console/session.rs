@@ -1,4 +1,4 @@
-//! What the console follows and reads for one context. It begins and ends with that context.
+//! The watches and reads of one context. They start and end with that context.
 
 use std::sync::Arc;
 
@@ -16,20 +16,20 @@ use crate::{
     tui::{Fresh, Msg},
 };
 
-/// Updates that may wait to be handed to the screen; more make the sources wait.
+/// Capacity of the queue of updates for the UI. When it is full, the sources wait.
 const QUEUE: usize = 1024;
 
-/// One context, or none behind a dump. Dropping it ends all of it.
+/// The connection to one context, or to none for a dump. Dropping it stops all its tasks.
 pub(super) struct Session {
     kube: Option<KubeSource>,
-    /// Those who follow the back ends beside the cluster, who read for the screen, and who hands on.
+    /// Tasks that watch the other backends, read for the UI, and forward updates.
     tasks: JoinSet<()>,
-    /// Who surveys it, and keeps its logs for that.
+    /// Scans the context and caches the logs for that.
     pub surveyor: Arc<Mutex<Surveyor>>,
 }
 
 impl Session {
-    /// Without sources: all there is are these logs.
+    /// Creates a session that has no sources, only the given logs.
     pub(super) fn without_sources(logs: LogBook) -> Self {
         Self {
             kube: None,
@@ -38,11 +38,11 @@ impl Session {
         }
     }
 
-    /// Follows the cluster of the options and what is configured beside it. What they tell waits in the
-    /// channel until it is shown.
+    /// Starts watching the selected cluster and the other configured backends. Their updates wait
+    /// in the returned channel until they are forwarded.
     ///
     /// # Errors
-    /// When no client for the cluster can be made.
+    /// If no client for the cluster can be created.
     pub(super) fn open(ctx: &Ctx) -> Result<(Self, mpsc::Receiver<Update>), ConnectError> {
         let (tx, updates) = mpsc::channel(QUEUE);
         let kube = kube::follow(kube_settings(ctx), tx.clone())?;
@@ -54,7 +54,7 @@ impl Session {
         Ok((session, updates))
     }
 
-    /// Hands updates to the screen as they come.
+    /// Forwards updates to the UI as they arrive.
     pub(super) fn show(&mut self, mut updates: mpsc::Receiver<Update>, screen: mpsc::Sender<Msg>) {
         self.tasks.spawn(async move {
             while let Some(update) = updates.recv().await {
@@ -65,18 +65,18 @@ impl Session {
         });
     }
 
-    /// Reads something for the screen, which hears of it only as long as it is on this context.
+    /// Spawns a read for the UI. The read is cancelled when the context changes.
     pub(super) fn read(&mut self, reading: impl Future<Output = ()> + Send + 'static) {
-        // those that are through are forgotten
+        // reap finished tasks
         while self.tasks.try_join_next().is_some() {}
         self.tasks.spawn(reading);
     }
 
-    /// Goes to another context and gives back what holds there. The screen hears nothing of the one
-    /// before once it is told of the new one, and nothing of the new one before that.
+    /// Switches to another context and returns its `Ctx`. The UI receives no updates of the old
+    /// context after the switch message, and none of the new context before it.
     ///
     /// # Errors
-    /// Why it stays where it is, in words.
+    /// A message if the switch fails. The session then stays on the current context.
     pub(super) async fn go(
         &mut self,
         ctx: &Ctx,
@@ -97,18 +97,18 @@ impl Session {
         let (next, updates) = Self::open(&ctx).map_err(|why| why.to_string())?;
         let mut before = std::mem::replace(self, next);
         before.tasks.shutdown().await;
-        // nobody listens any more once the program ends
+        // the receiver is dropped when the program exits
         screen.send(Msg::Fresh(Box::new(fresh))).await.ok();
         self.show(updates, screen.clone());
         Ok(ctx)
     }
 
-    /// The name of the context.
+    /// Returns the name of the context.
     pub(super) fn context(&self) -> &str {
         self.kube.as_ref().map_or("", |kube| &kube.context)
     }
 
-    /// Reads from the cluster, where there is one.
+    /// Returns a reader for the cluster, if there is one.
     pub(super) fn reader(&self) -> Option<KubeReader> {
         self.kube.as_ref().map(|kube| kube.reader.clone())
     }
@@ -140,7 +140,7 @@ username = 'me@pam'
 password = { env = 'PATH' }
 ";
 
-    /// The context that the screen is told of next, and whether it is to begin anew there.
+    /// Returns the next context that the UI is sent, and whether the message was a context switch.
     async fn told(heard: &mut mpsc::Receiver<Msg>) -> (Text, bool) {
         loop {
             match heard.recv().await.unwrap() {
@@ -166,15 +166,15 @@ password = { env = 'PATH' }
         session.read(question.map(drop));
         assert_eq!(told(&mut heard).await, ("home".into(), false));
         session.go(&ctx, "work", &screen).await.unwrap();
-        assert!(answer.is_closed(), "it is still waited for");
+        assert!(answer.is_closed(), "the read was not cancelled");
         assert_eq!(
             ctx.guests_changed.receiver_count(),
             1,
-            "who follow the Proxmox VE"
+            "number of Proxmox VE watchers"
         );
         assert_eq!(told(&mut heard).await, ("work".into(), true));
         assert_eq!(told(&mut heard).await, ("work".into(), false));
-        // where there is no such context it stays
+        // an unknown context leaves the session unchanged
         assert!(session.go(&ctx, "nowhere", &screen).await.is_err());
         let globals = Globals {
             dump: Some("dump".into()),
@@ -207,7 +207,7 @@ password = { env = 'PATH' }
             project: "default".into(),
         };
         effects.send(Effect::SwitchContext("work".into())).unwrap();
-        // the screen does not know yet that it will be on another one
+        // the UI has not seen the context switch yet
         effects.send(details_of("before")).unwrap();
         let run = Effect::Run {
             id: 7,
@@ -216,7 +216,7 @@ password = { env = 'PATH' }
         };
         effects.send(run).unwrap();
         assert_eq!(told(&mut heard).await, ("work".into(), true));
-        // its pane is told that nothing comes, or it would be waited for
+        // the command's pane gets an end message, or it would keep waiting
         let ended = loop {
             match heard.recv().await.unwrap() {
                 Msg::LogEnd(7, why) => break why,

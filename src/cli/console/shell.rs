@@ -1,4 +1,5 @@
-//! Running a cleared command: recorded, in the context that is on the screen, its output streamed.
+//! Runs a cleared command in the console's current context, records it in the journal and streams
+//! its output.
 
 use std::{io, process::Stdio};
 
@@ -16,7 +17,7 @@ use crate::{
     tui::Msg,
 };
 
-/// Runs it; what it writes comes as parts of a log under the number.
+/// Runs a command. Its output is sent as log parts with the given `id`.
 pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mpsc::Sender<Msg>) {
     if let Some(plan) = cleared.plan()
         && let Err(err) = Writer::recheck(ctx, plan).await
@@ -62,7 +63,7 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
     tx.send(Msg::LogEnd(id, None)).await.ok();
     if cleared.is_recorded() {
         let outcome = if succeeded {
-            Outcome::Done("it has run successfully".into())
+            Outcome::Done("the command succeeded".into())
         } else {
             Outcome::Failed(kept)
         };
@@ -70,16 +71,16 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
     }
 }
 
-/// How a command ended.
+/// The result of a command.
 struct End {
-    /// Its exit status, or why it has none.
+    /// The exit status, or the reason why there is none.
     result: String,
     /// The line of its output that says why it failed; may be empty.
     error: String,
     succeeded: bool,
 }
 
-/// An outcome that is still to be written; where the command is cancelled, that is the outcome.
+/// An outcome that has yet to be written. If dropped, it records that the command was cancelled.
 struct Pending {
     under_way: Option<UnderWay>,
     key: String,
@@ -101,7 +102,7 @@ impl Pending {
 
 impl Drop for Pending {
     fn drop(&mut self) {
-        if let Err(why) = self.settle("cancelled; what it had done until then stays done") {
+        if let Err(why) = self.settle("cancelled; changes made so far are not undone") {
             tracing::error!(%why, "the journal cannot be written");
         }
     }
@@ -112,7 +113,7 @@ async fn refused(id: u64, why: &io::Error, tx: &mpsc::Sender<Msg>) {
     tx.send(Msg::LogEnd(id, Some(words))).await.ok();
 }
 
-/// Runs it to its end.
+/// Runs the command to completion, streaming its output.
 async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -> End {
     let unsaid = |result: String| End {
         result,
@@ -150,11 +151,12 @@ async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -
             error: complaint(&said),
             ..unsaid(status.to_string())
         },
-        Err(why) => unsaid(format!("its end is not known: {why}")),
+        Err(why) => unsaid(format!("its exit status is unknown: {why}")),
     }
 }
 
-/// The line that says why a command failed: the first that calls itself an error, else the first.
+/// Returns the line that says why a command failed: the first that starts with "error", otherwise
+/// the first.
 fn complaint(said: &str) -> String {
     const LONGEST: usize = 300;
     let lines = || said.lines().map(str::trim).filter(|line| !line.is_empty());
@@ -163,13 +165,14 @@ fn complaint(said: &str) -> String {
     line.unwrap_or_default().chars().take(LONGEST).collect()
 }
 
-/// The processes of a line, ended together when the pane is closed before they are done.
+/// The process group of a command. Dropping it terminates the processes, as when the pane is closed
+/// before they finish.
 struct Group(Option<u32>);
 
 impl Drop for Group {
     fn drop(&mut self) {
         let Some(group) = self.0 else { return };
-        // the shell's own kill knows groups everywhere
+        // the shell's built-in kill supports process groups on every platform
         let ended = std::process::Command::new("sh")
             .args(["-c", &format!("kill -TERM -- -{group}")])
             .stdin(Stdio::null())
@@ -177,13 +180,13 @@ impl Drop for Group {
             .stderr(Stdio::null())
             .status();
         if let Err(why) = ended {
-            tracing::warn!(%why, group, "a cancelled command may still run");
+            tracing::warn!(%why, group, "a cancelled command may still be running");
         }
     }
 }
 
-/// Passes output on as it comes, and gives back how it began; the channel is bounded, and so is what the pane
-/// keeps.
+/// Forwards output as it arrives and returns the first part of it. Both the channel and the pane's
+/// buffer are bounded.
 async fn pass_on(id: u64, from: Option<impl AsyncRead + Unpin>, tx: &mpsc::Sender<Msg>) -> String {
     const BEGINNING: usize = 16 * 1024;
     let mut beginning = String::new();
@@ -194,7 +197,7 @@ async fn pass_on(id: u64, from: Option<impl AsyncRead + Unpin>, tx: &mpsc::Sende
     let mut left = Vec::new();
     while let Ok(count @ 1..) = from.read(&mut buffer).await {
         left.extend_from_slice(&buffer[..count]);
-        // a letter may be cut in two between reads
+        // a UTF-8 character may be split between two reads
         let whole = match std::str::from_utf8(&left) {
             Err(why) if why.error_len().is_none() => why.valid_up_to(),
             _ => left.len(),

@@ -1,4 +1,4 @@
-//! What the screen asks for, done off the screen's task.
+//! Runs the UI's effects outside the UI task.
 
 use std::collections::HashMap;
 
@@ -24,20 +24,20 @@ use crate::{
     tui::{Effect, Msg},
 };
 
-/// Lines at the start of a log that is opened.
+/// Number of past lines fetched when a log is opened.
 const TAIL: u32 = 1000;
 
-/// Who does what is asked, and what that needs.
+/// Runs effects and holds the state that they need.
 pub(super) struct Worker {
     ctx: Ctx,
     tx: mpsc::Sender<Msg>,
     session: Session,
-    /// Contexts that the screen was told of and has not gone to yet.
+    /// Number of context switches sent to the UI that it has not acknowledged yet.
     behind: usize,
     books: Soon,
-    /// Logs that are read and commands that run, by their numbers.
+    /// Running log streams and commands, by ID.
     logs: HashMap<u64, JoinHandle<()>>,
-    /// The changes that were begun and how each is stopped, by their numbers.
+    /// Started changes and their stop handles, by ID.
     changes: HashMap<u64, (JoinHandle<()>, Stop)>,
     scribe: Option<Result<Scribe, ScribeError>>,
     memory: Memory,
@@ -58,7 +58,7 @@ impl Worker {
         }
     }
 
-    /// Does what is asked until nobody asks any more.
+    /// Runs effects until the channel is closed.
     pub(super) async fn work(mut self, mut effects: mpsc::UnboundedReceiver<Effect>) {
         while let Some(effect) = effects.recv().await {
             match effect {
@@ -69,13 +69,13 @@ impl Worker {
         }
     }
 
-    /// What was asked for on the context before is not done on the present one.
+    /// Handles an effect from before a context switch. It must not run against the new context.
     async fn come_late(&mut self, effect: Effect) {
-        const WHY: &str = "nothing was done: the console had gone to another context";
+        const WHY: &str = "nothing was done: the console switched to another context";
         let said = match effect {
             Effect::Execute { id, .. } => Msg::Outcome(id, Err(WHY.into())),
             Effect::Run { id, .. } => Msg::LogEnd(id, Some(WHY.into())),
-            // the screen that waited for it is gone
+            // the view that waited for the result no longer exists
             Effect::Preflight(_)
             | Effect::FindTool(_)
             | Effect::Settle(_)
@@ -135,7 +135,7 @@ impl Worker {
         }
     }
 
-    /// What is written: to the world, or into the books.
+    /// Handles effects that write, to a backend or to the journal and other local files.
     async fn change(&mut self, effect: Effect) {
         let (ctx, tx, journal) = (self.ctx.clone(), self.tx.clone(), self.journal());
         match effect {
@@ -179,7 +179,7 @@ impl Worker {
         }
     }
 
-    /// What is read.
+    /// Handles effects that only read.
     fn read(&mut self, effect: Effect) {
         let (reader, tx) = (self.session.reader(), self.tx.clone());
         match effect {
@@ -251,7 +251,7 @@ impl Worker {
         }
     }
 
-    /// Begins what goes on until it ends by itself or nobody sees it any more.
+    /// Spawns a task that runs until it finishes or its pane is closed.
     fn begin(&mut self, id: u64, work: impl Future<Output = ()> + Send + 'static) {
         self.logs.retain(|_, task| !task.is_finished());
         self.logs.insert(id, tokio::spawn(work));

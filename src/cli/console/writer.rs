@@ -1,4 +1,4 @@
-//! Who writes where: the client for what a plan is about.
+//! Selects the client that applies a plan.
 
 use crate::{
     cli::{
@@ -11,21 +11,21 @@ use crate::{
     sources::kube::KubeSettings,
 };
 
-/// A client that writes.
+/// A client that can make changes.
 pub(in crate::cli) enum Writer {
-    /// To the cluster.
+    /// Writes to the cluster.
     Kube(Box<KubeWriter>),
-    /// To a Proxmox VE installation.
+    /// Writes to a Proxmox VE installation.
     Pve(PveWriter),
-    /// To an Argo CD instance.
+    /// Writes to an Argo CD instance.
     Argo(Box<ArgoWriter>),
 }
 
 impl Writer {
-    /// The one for a plan, which goes no further once that is asked for.
+    /// Connects the writer for a plan. It stops when `stop` is triggered.
     ///
     /// # Errors
-    /// Why there is none, in words.
+    /// A message if no writer can be created.
     pub(in crate::cli) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
         let instance = &*plan.apps.instance;
         if plan.verb.is_of_apps() && !instance.is_empty() {
@@ -43,7 +43,7 @@ impl Writer {
             .first()
             .filter(|target| target.object.is_guest());
         let Some(guest) = guest else {
-            // somebody may have made another context the current one since the plan was shown
+            // the kubeconfig's current context may have changed since the plan was shown
             let settings = KubeSettings {
                 context: Some(plan.context.clone()),
                 ..kube_settings(ctx)
@@ -54,13 +54,13 @@ impl Writer {
             return Ok(Self::Kube(Box::new(writer.until(stop))));
         };
         let host = &*guest.object.key.namespace;
-        // one token per installation: what is chosen together must live together
+        // each installation has its own token, so all selected guests must be in the same one
         if plan
             .targets
             .iter()
             .any(|target| &*target.object.key.namespace != host)
         {
-            return Err("the guests live in several installations: choose those of one".into());
+            return Err("the guests are in different installations: select guests of only one".into());
         }
         let one = ctx
             .config
@@ -72,7 +72,7 @@ impl Writer {
         Ok(Self::Pve(writer.until(stop)))
     }
 
-    /// Tries a plan without doing it. What is found out on the way is added to it.
+    /// Dry-runs a plan and adds the findings to it.
     pub(in crate::cli) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
         match self {
             Self::Kube(writer) => writer.preflight(plan).await,
@@ -84,7 +84,7 @@ impl Writer {
     /// Checks right before a typed Argo CD command runs that it still deploys what was shown.
     ///
     /// # Errors
-    /// Why it must not run.
+    /// The reason why the command must not run.
     pub(in crate::cli) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), String> {
         if !plan.verb.deploys() {
             return Ok(());
@@ -97,10 +97,10 @@ impl Writer {
         checked.map_err(|objection| objection.words())
     }
 
-    /// Does what was confirmed, and tells how far it is.
+    /// Executes a confirmed plan and reports progress.
     ///
     /// # Errors
-    /// Why nothing was done.
+    /// The reason why nothing was done.
     pub(super) async fn execute(
         &self,
         confirmed: Confirmed,

@@ -1,4 +1,4 @@
-//! What the screen wants done to the world, and what is written down of it.
+//! Changes requested by the UI, and their journal records.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ use crate::{
     tui::{Msg, NOTED},
 };
 
-/// Tries a plan without doing it, and says what else is done to its objects now.
+/// Dry-runs a plan, and adds the other changes in progress on the same objects.
 pub(super) async fn preflight(ctx: Ctx, plan: Box<Plan>, tx: mpsc::Sender<Msg>) {
     let stop = Stop::default();
     let (mut plan, said) = match Writer::of(&ctx, &plan, stop).await {
@@ -23,26 +23,26 @@ pub(super) async fn preflight(ctx: Ctx, plan: Box<Plan>, tx: mpsc::Sender<Msg>) 
     };
     match crate::cli::commands::journal::of(&ctx).under_way() {
         Ok(under_way) => plan.beside(&under_way),
-        // it is said before anything is done, for then the intent cannot be written either
+        // the user sees this error before any change, because the intent cannot be written either
         Err(why) => tracing::warn!(%why, "the journal cannot be read"),
     }
     tx.send(Msg::Preflighted(Box::new(plan), said)).await.ok();
 }
 
-/// What was confirmed, by whom, and its number on the screen.
+/// A confirmed change, with the user who confirmed it and its ID in the UI.
 pub(super) struct Deed {
     pub id: u64,
     pub confirmed: Confirmed,
     pub who: String,
-    /// Asked for on the screen.
+    /// Triggered from the UI to stop the change.
     pub stop: Stop,
 }
 
-/// Does what was confirmed, and tells how far it is.
+/// Executes a confirmed change and reports progress.
 pub(super) async fn execute(ctx: Ctx, journal: Journal, deed: Deed, tx: mpsc::Sender<Msg>) {
     let id = deed.id;
     let progress = tx.clone();
-    // a screen that is behind is told the next word
+    // if the UI's queue is full, drop this message; the next one replaces it
     let tell = move |words: String| drop(progress.try_send(Msg::Progress(id, words)));
     let outcome = match Writer::of(&ctx, deed.confirmed.plan(), deed.stop).await {
         Ok(writer) => {
@@ -59,7 +59,7 @@ pub(super) async fn execute(ctx: Ctx, journal: Journal, deed: Deed, tx: mpsc::Se
     tx.send(Msg::Outcome(id, outcome)).await.ok();
 }
 
-/// Looks again at changes that were cut off.
+/// Determines the outcome of interrupted changes.
 pub(super) async fn settle_all(
     ctx: Ctx,
     reader: Option<KubeReader>,
@@ -74,7 +74,7 @@ pub(super) async fn settle_all(
             .iter()
             .flat_map(|intent| &intent.objects)
             .any(|line| about.iter().any(|start| line.starts_with(start)));
-        // a token that cannot be had is as good as an installation that is not configured
+        // an installation whose token cannot be resolved is treated as not configured
         if concerned && let Ok(settings) = crate::cli::backends::proxmox_settings(&ctx, one).await {
             proxmox.push(settings);
         }
@@ -90,7 +90,7 @@ pub(super) async fn settle_all(
     tx.send(Msg::Settled(found)).await.ok();
 }
 
-/// Writes into the journal; says so where that fails.
+/// Appends a record to the journal, and notifies the user if that fails.
 pub(super) async fn record(journal: Journal, record: Box<Record>, tx: mpsc::Sender<Msg>) {
     if let Err(why) = journal.append(&record) {
         tx.send(Msg::Notice(format!("the journal cannot be written: {why}")))
@@ -99,14 +99,14 @@ pub(super) async fn record(journal: Journal, record: Box<Record>, tx: mpsc::Send
     }
 }
 
-/// PROGRESS.md as it was when the console opened, so that a loss since then is seen.
+/// Opens PROGRESS.md when the console starts, so that content lost later is detected.
 pub(super) fn scribe(ctx: &Ctx) -> Option<Result<Scribe, ScribeError>> {
     let path = ctx.config.journal.progress.as_deref()?;
     let path = crate::config::expand(path);
     Some(Scribe::open(Path::new(&path)))
 }
 
-/// Appends an entry to PROGRESS.md and notes in the journal that it was.
+/// Appends an entry to PROGRESS.md and records that in the journal.
 pub(super) fn note(
     scribe: &mut Option<Result<Scribe, ScribeError>>,
     journal: &Journal,
@@ -116,7 +116,7 @@ pub(super) fn note(
     let now = Time::now();
     let date = now.strftime("%Y-%m-%d").to_string();
     let written = match scribe {
-        None => return "the configuration names no PROGRESS.md".into(),
+        None => return "no PROGRESS.md is configured".into(),
         Some(Err(why)) => return why.to_string(),
         Some(Ok(scribe)) => scribe.append(&date, task, description),
     };

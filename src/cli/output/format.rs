@@ -1,14 +1,14 @@
-//! The forms in which most commands answer.
+//! The output formats that most commands share.
 
 use clap::ValueEnum;
 
-/// Form of an answer.
+/// Output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Form {
-    /// For people
+    /// Human-readable text
     Text,
-    /// For programs
+    /// Machine-readable JSON
     Json,
-    /// For a ticket
+    /// Markdown, for tickets
     Markdown,
 }

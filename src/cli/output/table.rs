@@ -1,4 +1,4 @@
-//! A table for people: as text for the terminal, as Markdown for a ticket, as HTML for a page.
+//! A table that can be rendered as terminal text, Markdown or HTML.
 
 use std::fmt::Write;
 
@@ -6,10 +6,10 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::tui::clean;
 
-/// Cells between two columns of text.
+/// Number of spaces between two columns.
 const GAP: usize = 2;
 
-/// A table of short texts. Numbers stand on the right.
+/// A table of short texts. Numbers are right-aligned.
 pub(crate) struct Grid {
     head: Vec<Head>,
     rows: Vec<Vec<String>>,
@@ -21,7 +21,7 @@ struct Head {
 }
 
 impl Grid {
-    /// An empty one. A name that begins with `>` is that of a column of numbers.
+    /// Creates an empty table. A column whose name starts with `>` is right-aligned, for numbers.
     pub(crate) fn new(names: &[&'static str]) -> Self {
         let head = names.iter().map(|name| Head {
             name: name.trim_start_matches('>'),
@@ -39,22 +39,22 @@ impl Grid {
         self.rows.push(cells.collect());
     }
 
-    /// Whether there is no row.
+    /// Whether the table has no rows.
     pub(crate) fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// Names of the columns, and whether they hold numbers.
+    /// Returns the name of each column, and whether it is right-aligned.
     pub(crate) fn columns(&self) -> impl Iterator<Item = (&'static str, bool)> {
         self.head.iter().map(|head| (head.name, head.right))
     }
 
-    /// The rows, made harmless.
+    /// Returns the sanitised rows.
     pub(crate) fn rows(&self) -> &[Vec<String>] {
         &self.rows
     }
 
-    /// For the terminal; a column of which nothing is known is left out.
+    /// Renders the table for the terminal. Empty columns are left out.
     pub(crate) fn text(&self) -> String {
         let widest = |at: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(at));
@@ -88,7 +88,7 @@ impl Grid {
         out
     }
 
-    /// For a ticket.
+    /// Renders the table as Markdown.
     pub(crate) fn markdown(&self) -> String {
         let line = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
         let names = self.head.iter().map(|head| head.name.to_lowercase());
@@ -105,7 +105,7 @@ impl Grid {
     }
 }
 
-/// Text that Markdown would not read as markup.
+/// Escapes text so that Markdown does not treat it as markup.
 pub(crate) fn escaped(text: &str) -> String {
     clean(text)
         .replace('|', "\\|")
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     fn grid() -> Grid {
-        let mut grid = Grid::new(&["", "BLADE", ">PODS", "NOTE"]);
+        let mut grid = Grid::new(&["", "NODE", ">PODS", "NOTE"]);
         grid.row(["●", "node2", "7", ""].map(str::to_owned));
         grid.row(["▲", "a|b\u{1b}[2J", "250", ""].map(str::to_owned));
         grid
@@ -128,7 +128,7 @@ mod tests {
     fn numbers_stand_on_the_right_and_an_empty_column_is_left_out() {
         assert_eq!(
             grid().text(),
-            "   BLADE    PODS\n●  node2       7\n▲  a|b\u{fffd}[2J   250\n"
+            "   NODE     PODS\n●  node2       7\n▲  a|b\u{fffd}[2J   250\n"
         );
     }
 
