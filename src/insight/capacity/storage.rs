@@ -1,4 +1,4 @@
-//! Storage classes: what hangs on them, and which claims no backup covers.
+//! StorageClass usage, and PVCs that no backup covers.
 
 use crate::{
     domain::{Claim, Key, Profile, Quantity, StorageClass, Text, Time},
@@ -6,34 +6,34 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What hangs on a class.
+/// The usage of one StorageClass.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClassUse {
-    /// Its name.
+    /// The name of the StorageClass.
     pub class: Text,
-    /// Claims of it.
+    /// Number of PVCs of this class.
     pub claims: usize,
-    /// Those that are not bound.
+    /// Number of those PVCs that are not bound.
     pub unbound: usize,
-    /// Bytes that its volumes were made with.
+    /// Total provisioned size of its volumes, in bytes.
     pub given: u64,
-    /// Bytes that are taken and that there are, where anything tells.
+    /// Used and total bytes, if any source reports them.
     pub fill: Option<(u64, u64)>,
-    /// Access modes of its claims, as `RWO RWX`.
+    /// Access modes of its PVCs, such as `RWO RWX`.
     pub modes: String,
 }
 
 impl ClassUse {
-    /// The share that is taken.
+    /// Returns the used fraction (1.0 = full).
     #[must_use]
-    #[allow(clippy::cast_precision_loss)] // a share
+    #[allow(clippy::cast_precision_loss)] // only a ratio
     pub fn share(&self) -> Option<f64> {
         let (taken, all) = self.fill?;
         (all > 0).then(|| taken as f64 / all as f64)
     }
 }
 
-/// All classes by name.
+/// Returns the usage of every StorageClass, sorted by name.
 #[must_use]
 pub fn classes(inventory: &Inventory, profile: &Profile) -> Vec<ClassUse> {
     inventory
@@ -75,8 +75,8 @@ fn class_use(inventory: &Inventory, profile: &Profile, class: &StorageClass) -> 
     }
 }
 
-/// A volume that is far larger than its claim is a share of one file system, as with NFS: what the
-/// kubelet says of it holds for all.
+/// Returns the usage of a shared file system, as with NFS. A volume far larger than its PVC is part
+/// of one, so the kubelet's figures for it apply to the whole class.
 fn common_file_system(inventory: &Inventory, claims: &[&Claim]) -> Option<(u64, u64)> {
     claims
         .iter()
@@ -93,7 +93,8 @@ fn said_by_profile(profile: &Profile, class: &str, given: u64) -> Option<(u64, u
     Some((given, all.value().unsigned_abs()))
 }
 
-/// What the driver has left, by segment, is on top of what it gave.
+/// Computes the total as the provisioned size plus the free capacity that the CSI driver reports
+/// for each topology segment.
 fn said_by_driver(inventory: &Inventory, class: &str, given: u64) -> Option<(u64, u64)> {
     let mut segments = inventory
         .storage_capacities
@@ -105,8 +106,8 @@ fn said_by_driver(inventory: &Inventory, class: &str, given: u64) -> Option<(u64
     Some((given, given + free.value().unsigned_abs()))
 }
 
-/// Bound PVCs whose data is in no backup that is recent enough. `None` where the cluster has no Backups,
-/// or they were not read.
+/// Returns the bound PVCs that no sufficiently recent backup covers. `None` if the cluster has no
+/// Backups or they were not read.
 #[must_use]
 pub fn unprotected(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Vec<Key>> {
     Gaps::of(inventory, profile, now).map(|gaps| gaps.without)
@@ -176,7 +177,7 @@ mod tests {
         assert_eq!(
             only(&inventory, &profile).fill,
             Some((5, 500 * gib)),
-            "a share of one file system tells of all of it"
+            "one volume on a shared file system reports the usage of the whole class"
         );
     }
 }

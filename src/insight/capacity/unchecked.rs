@@ -1,4 +1,4 @@
-//! The limits of the scheduler model, and which of them apply to some pods.
+//! The limits of the scheduler model, and which of them apply to given pods.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,14 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What decides scheduling on any cluster and is not modelled.
+/// Scheduling constraints that apply on any cluster and are not modelled.
 pub(crate) const NOT_MODELLED: [&str; 3] = [
     "volume attach limits",
     "storage for new PVCs",
     "custom scheduler profiles",
 ];
 
-/// What could keep these pods from a node and was not checked.
+/// Returns the constraints that could keep these pods from being scheduled and were not checked.
 pub(super) fn of<'a>(inventory: &Inventory, pods: impl Iterator<Item = &'a Pod>) -> Vec<String> {
     let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for pod in pods {

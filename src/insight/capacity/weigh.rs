@@ -1,4 +1,5 @@
-//! What speaks against a wish though it fits: thresholds, a full storage class, quotas, what is not seen.
+//! Checks on a workload request beyond scheduling: thresholds, StorageClass capacity, quotas and
+//! incomplete data.
 
 use super::{Answer, Level, Wish, classes, wish::mebi};
 use crate::{
@@ -6,7 +7,7 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What the thresholds, quotas and the cluster's own state say to it.
+/// Adds the warnings that follow from thresholds, storage, quotas and the visibility of pods.
 pub(super) fn weigh(answer: &mut Answer, inventory: &Inventory, profile: &Profile, wish: &Wish) {
     let limits = &profile.thresholds;
     let [cpu, memory] = answer.share;
@@ -24,7 +25,7 @@ pub(super) fn weigh(answer: &mut Answer, inventory: &Inventory, profile: &Profil
         if level > Level::Ok {
             let percent = |share: Option<f64>| share.unwrap_or_default() * 100.0;
             let text = format!(
-                "{:.0} % of the cluster's {what} are asked for then, {:.0} % now",
+                "{:.0} % of the cluster's {what} would be requested, {:.0} % now",
                 percent(share),
                 percent(before.requested_share()),
             );
@@ -37,7 +38,7 @@ pub(super) fn weigh(answer: &mut Answer, inventory: &Inventory, profile: &Profil
             let share = |share: Option<f64>| share.unwrap_or_default() * 100.0;
             let (cpu, memory) = (&one.after.cpu, &one.after.memory);
             format!(
-                "{} has {:.0} % of its CPU and {:.0} % of its memory asked for then",
+                "{} would have {:.0} % of its CPU and {:.0} % of its memory requested",
                 one.after.label,
                 share(cpu.requested_share()),
                 share(memory.requested_share())
@@ -51,12 +52,12 @@ pub(super) fn weigh(answer: &mut Answer, inventory: &Inventory, profile: &Profil
     if let Freshness::Partial(namespaces, _) = inventory.freshness(Kind::Pod) {
         let seen = namespaces.join(", ");
         let text =
-            format!("only pods in {seen} can be seen: more is asked for than is counted here");
+            format!("only pods in {seen} are visible: actual requests are higher than counted here");
         answer.say(Level::Warning, text);
     }
 }
 
-/// Whether there is such a class, and room in it.
+/// Checks that the StorageClass exists and has enough capacity.
 fn weigh_storage(answer: &mut Answer, inventory: &Inventory, profile: &Profile, wish: &Wish) {
     let Some((name, size)) = &wish.storage else {
         return;
@@ -66,12 +67,12 @@ fn weigh_storage(answer: &mut Answer, inventory: &Inventory, profile: &Profile, 
         let names: Vec<&str> = known.iter().map(|class| &*class.class).collect();
         let (level, text) = if inventory.freshness(Kind::StorageClass).is_complete() {
             let text = format!(
-                "there is no storage class {name}, only {}",
+                "StorageClass {name} not found; available: {}",
                 names.join(", ")
             );
             (Level::Critical, text)
         } else {
-            (Level::Warning, "storage classes could not be read".into())
+            (Level::Warning, "StorageClasses could not be read".into())
         };
         return answer.say(level, text);
     };
@@ -83,7 +84,7 @@ fn weigh_storage(answer: &mut Answer, inventory: &Inventory, profile: &Profile, 
         let level = Level::of(share, limits.storage_warning, limits.storage_critical);
         if level > Level::Ok {
             let percent = share.unwrap_or_default() * 100.0;
-            answer.say(level, format!("{name} is {percent:.0} % given away then"));
+            answer.say(level, format!("{name} would be {percent:.0} % allocated"));
         }
     }
     let local = profile
@@ -91,15 +92,15 @@ fn weigh_storage(answer: &mut Answer, inventory: &Inventory, profile: &Profile, 
         .get(&**name)
         .is_some_and(|facts| facts.local);
     if local && wish.size.machine {
-        let text = format!("a machine on {name} cannot migrate: the disk stays on its blade");
+        let text = format!("a VM on {name} cannot migrate: its disk is local to one node");
         answer.say(Level::Warning, text);
     } else if local {
-        let text = format!("a volume of {name} ties its pod to the blade where it was made");
+        let text = format!("a volume of {name} ties its pod to the node where it was provisioned");
         answer.say(Level::Ok, text);
     }
 }
 
-/// Whether the quotas of the namespace let it in.
+/// Checks the request against the ResourceQuotas of its namespace.
 fn weigh_quotas(answer: &mut Answer, inventory: &Inventory, wish: &Wish) {
     let count = i64::from(wish.count);
     let [cpu, memory] = answer.each.map(|each| each.times(count));
@@ -124,7 +125,7 @@ fn weigh_quotas(answer: &mut Answer, inventory: &Inventory, wish: &Wish) {
                     _ => mebi(amount),
                 };
                 let text = format!(
-                    "quota {} leaves {} of {resource}, and {} are wanted",
+                    "quota {} has {} of {resource} left, but {} is requested",
                     quota.meta.key,
                     words(left.max(Quantity::ZERO)),
                     words(wanted)

@@ -1,8 +1,10 @@
-//! Proves that a pod gets a node in whatever order the scheduler works and whichever nodes it picks.
+//! Proves that a pod is scheduled regardless of the order in which the scheduler works and the
+//! nodes it picks.
 //!
-//! A pod stays Pending only if the other incoming pods, its rivals, block every node that could take it. The
-//! proof lets the rivals go wherever they would do the most harm, and shows that they are too few or too small.
-//! It can fail for a pod that would always be placed; it cannot succeed for one that might not be.
+//! A pod stays Pending only if the other incoming pods, its rivals, block every node that could run
+//! it. The proof assumes the worst placement of the rivals and shows that they are too few or too
+//! small. It can fail for a pod that would always be scheduled; it cannot succeed for one that
+//! might not be.
 
 use std::{collections::BTreeMap, fmt, rc::Rc};
 
@@ -17,7 +19,7 @@ use super::{
 };
 use crate::domain::{Pod, Text};
 
-/// What could keep a pod from being scheduled.
+/// A reason why a pod might not be scheduled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Risk {
     Resource(Text),
@@ -39,7 +41,7 @@ impl fmt::Display for Risk {
             }
             Self::Spread => f.write_str("its topology spread depends on where other pods go"),
             Self::Affinity => f.write_str("its pod affinity depends on where other pods go"),
-            Self::NoNode => f.write_str("no node takes it without preemption"),
+            Self::NoNode => f.write_str("it fits on no node without preemption"),
         }
     }
 }
@@ -48,12 +50,13 @@ impl fmt::Display for Risk {
 struct Group<'a> {
     request: Rc<Request<'a>>,
     count: i64,
-    /// By node: whether they could get there. Only filters that more pods cannot lift are applied.
+    /// By node: whether these pods could be scheduled there. Only filters that stay failed when
+    /// more pods arrive are applied.
     reaches: Vec<bool>,
 }
 
-/// The pods among `incoming` that could stay Pending. `victims` and the pods that are Pending already
-/// compete with them.
+/// Returns the pods among `incoming` that could stay Pending. `victims` and the pods that are
+/// already Pending compete with them.
 pub fn risks<'a>(
     simulation: &Simulation<'_, 'a>,
     incoming: &[Incoming<'a>],
@@ -126,9 +129,9 @@ struct Contest<'c, 's, 'a> {
     groups: Vec<Group<'a>>,
     /// One pod of each group.
     index: PodIndex<'a>,
-    /// By node and resource: what all pods that could get there request together.
+    /// By node and resource: the total requests of all pods that could be scheduled there.
     demand: Vec<Vec<i128>>,
-    /// By resource: what all pods request together.
+    /// By resource: the total requests of all pods.
     total: Vec<f64>,
 }
 
@@ -164,7 +167,7 @@ impl<'c, 's, 'a> Contest<'c, 's, 'a> {
     }
 }
 
-/// Rivals that matter to a pod by more than their requests.
+/// Rivals that affect a pod through affinity, ports or spread, not only through their requests.
 struct Related<'a> {
     group: usize,
     count: i64,
@@ -177,14 +180,14 @@ struct Proof<'p, 's, 'a> {
     own: usize,
     request: &'p Request<'a>,
     topology: Topology<'s, 'a>,
-    /// The open nodes that it reaches.
+    /// The schedulable nodes that the group can reach.
     nodes: Vec<usize>,
     related: Vec<Related<'a>>,
-    /// Groups of rivals that block whichever of `nodes` they get to, so that their size does not matter.
+    /// Groups of rivals that block any of `nodes` they are placed on, regardless of their size.
     exclusive: Vec<usize>,
 }
 
-/// The resources that rivals could exhaust on a node, each with the amount that they must take for it.
+/// The resources that rivals could exhaust on a node, each with the amount they must take to do so.
 type Needs = Vec<(usize, i64)>;
 
 impl<'p, 's, 'a> Proof<'p, 's, 'a> {
@@ -227,7 +230,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         proof
     }
 
-    /// The pods of a group, without the one that the proof is for.
+    /// Returns the number of pods in a group, excluding the pod that the proof is for.
     fn rivals_in(&self, group: usize) -> i64 {
         (self.contest.groups[group].count - i64::from(group == self.own)).max(0)
     }
@@ -238,7 +241,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         groups.filter(|(_, _, count)| *count > 0)
     }
 
-    /// `certain` are the groups that are proven already.
+    /// Runs the proof. `certain` holds the groups that are already proven.
     fn check(&self, certain: &FxHashSet<usize>) -> Result<(), Risk> {
         if self.nodes.is_empty() {
             return Err(Risk::NoNode);
@@ -261,7 +264,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         }
     }
 
-    /// Whether a node is left that also meets its pod affinity.
+    /// Whether a node remains that also satisfies the pod's affinity.
     fn keeps_affinity(&self, certain: &FxHashSet<usize>) -> bool {
         let nodes = self.nodes.iter().copied();
         let nodes: Vec<_> = nodes
@@ -269,7 +272,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             .collect();
         let mut partners = self.related.iter().filter(|rival| rival.relation.attracts);
         if self.topology.starts_group() {
-            // whichever comes first decides where the others must go
+            // the first pod to be scheduled decides where the others must go
             return self.keeps_spread(&nodes) && partners.all(|partner| self.can_follow(partner));
         }
         let is_certain = |partner: &Related<'a>| {
@@ -280,7 +283,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             || partners.any(|partner| is_certain(partner) && self.can_follow(partner))
     }
 
-    /// Whether a node is left next to a partner, wherever that goes.
+    /// Whether a node remains in the partner's topology domain, wherever the partner is placed.
     fn can_follow(&self, partner: &Related<'a>) -> bool {
         let snapshot = self.contest.simulation.snapshot;
         let terms = &self.request.pod.spec.affinity.pod_required;
@@ -309,7 +312,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             .all(|(domains, nodes)| domains.is_some() && self.keeps_spread(nodes))
     }
 
-    /// Whether one of `nodes` is left that also meets its spread constraints.
+    /// Whether one of `nodes` remains that also satisfies the pod's spread constraints.
     fn keeps_spread(&self, nodes: &[usize]) -> bool {
         let skews = &self.topology.skews;
         let counted: Vec<i64> = (0..skews.len())
@@ -321,7 +324,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
                 counted.map(|rival| rival.count).sum()
             })
             .collect();
-        // the nodes that meet all constraints but one, even if every rival comes to them
+        // the nodes that satisfy all constraints but one, even if every rival is placed on them
         let safe_but = |except: Option<usize>| -> Vec<usize> {
             let is_safe = |node: &usize| {
                 skews.iter().enumerate().all(|(at, skew)| {
@@ -364,7 +367,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         })
     }
 
-    /// Whether conflicts and requests of the rivals leave one of `nodes`.
+    /// Whether one of `nodes` remains despite the rivals' conflicts and requests.
     fn keeps_a_node(&self, nodes: &[usize]) -> bool {
         let conflicts = || {
             self.related
@@ -422,7 +425,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         lengths.any(|len| self.cannot_exhaust(&contested[..len], blocked))
     }
 
-    /// The resources of which the rivals could leave too little on a node.
+    /// Returns the resources that the rivals could exhaust on a node.
     fn needs(&self, node: usize) -> Needs {
         let contest = self.contest;
         let free = contest.simulation.free(node);
@@ -458,7 +461,8 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             // the margin keeps a rounding error from deciding a tie
             costs[..costs.len() - blocked].iter().sum::<f64>() > weights + 1e-6
         };
-        // by share, which needs no look at each rival: all of them together weigh 1 for each scarce resource
+        // by share, which avoids visiting each rival: together they weigh 1 for each scarce
+        // resource
         let scarce: FxHashSet<usize> = nodes
             .iter()
             .flat_map(|(_, needs)| needs)
@@ -482,7 +486,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             largest[resource] = largest[resource].max(amount);
         }
         let multiples = |need: i64, unit: i64| ((need - 1) / unit.max(1) + 1) as f64;
-        // what rivals take of a resource is a multiple of its step
+        // the amount that rivals take of a resource is a multiple of its step
         let rounded =
             |resource: usize, need: i64| multiples(need, step[resource]) * step[resource] as f64;
         // by number: every rival weighs 1

@@ -1,4 +1,4 @@
-//! What KubeVirt adds to the scheduling of a VM's pods.
+//! Scheduling constraints that KubeVirt adds to a VM's pods.
 
 use crate::{
     domain::{Node, Pod, Text, Vmi},
@@ -37,7 +37,7 @@ pub fn migrates_on_eviction(vmi: &Vmi) -> bool {
 
 /// The labels that the target of a live migration needs, beyond the node selector of the source pod.
 pub(super) fn target_labels(vmi: &Vmi, launcher: &Pod, source: &Node) -> Vec<Text> {
-    // the first migration fixes the CPU in the node selector, and later ones keep it
+    // the first migration pins the CPU model in the node selector, and later ones keep it
     let is_fixed = (launcher.spec.node_selector.iter())
         .any(|(key, _)| key.starts_with(TARGET_MODEL) || key.starts_with(TARGET_FEATURE));
     if is_fixed || !matches!(&*vmi.spec.cpu_model, "" | "host-model") {

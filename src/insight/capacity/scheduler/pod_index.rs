@@ -1,4 +1,4 @@
-//! Finds the few pods that can matter to a request, without comparing it with all.
+//! An index that finds the few pods that can affect a request, without comparing it with every pod.
 
 use std::cell::OnceCell;
 
@@ -16,7 +16,7 @@ use crate::{
 type Label<'a> = (&'a str, &'a str);
 type ByLabel<'a> = FxHashMap<Label<'a>, Vec<usize>>;
 
-/// A list of pods, with their positions indexed by what scheduling rules look for.
+/// A list of pods, indexed by the properties that scheduling rules match on.
 #[derive(Clone, Default)]
 pub(super) struct PodIndex<'a> {
     pub pods: Vec<&'a Pod>,
@@ -24,7 +24,7 @@ pub(super) struct PodIndex<'a> {
     by_label: OnceCell<ByLabel<'a>>,
     /// Pods with anti-affinity, by a label of the pods that they keep away.
     by_repelled_label: ByLabel<'a>,
-    /// Those whose selector requires no particular label.
+    /// Pods with an anti-affinity selector that requires no particular label.
     repelling_any: Vec<usize>,
     with_host_ports: Vec<usize>,
 }
@@ -55,7 +55,7 @@ impl<'a> PodIndex<'a> {
         }
     }
 
-    /// The positions of the pods that matter to a request, each with how.
+    /// Returns the positions of the pods that affect a request, each with its relation to it.
     pub fn related(
         &self,
         inventory: &Inventory,
@@ -123,7 +123,7 @@ fn labels(pod: &Pod) -> impl Iterator<Item = Label<'_>> {
         .map(|(key, value)| (&**key, &**value))
 }
 
-/// Sets of labels: a pod that the selector matches has one of each set.
+/// Returns sets of labels such that every pod the selector matches has one label of each set.
 fn required_labels(selector: &Selector) -> impl Iterator<Item = Vec<Label<'_>>> {
     let equal = selector
         .labels

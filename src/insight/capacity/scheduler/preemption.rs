@@ -1,4 +1,4 @@
-//! Chooses the node and the victims for a pod that no node accepts as it is.
+//! Chooses the node and the preemption victims for a pod that fits on no node.
 
 use std::{cmp::Reverse, ptr};
 
@@ -15,21 +15,22 @@ use crate::{domain::Pod, inventory::Inventory};
 /// A pod of lower priority.
 pub(super) struct Victim<'a> {
     pub pod: &'a Pod,
-    /// The simulation placed it.
+    /// Whether the simulation placed this pod.
     pub is_new: bool,
     pub amounts: Vec<(usize, i64)>,
     relation: Option<Relation<'a>>,
     violates_budget: bool,
 }
 
-/// Of the nodes where preemption helps, the one with the fewest violated PDBs, then the least important victims.
+/// Among the nodes where preemption helps, picks the one with the fewest violated PDBs, then the
+/// one with the lowest-priority victims.
 pub(super) fn choose<'a>(
     simulation: &Simulation<'_, 'a>,
     request: &Request<'a>,
     topology: &mut Topology<'_, 'a>,
     nodes: impl Iterator<Item = usize>,
 ) -> Option<(usize, Vec<Victim<'a>>)> {
-    /// The scheduler, too, stops looking after this many nodes.
+    /// Like kube-scheduler, stop after this many candidate nodes.
     const ENOUGH: usize = 100;
     let spec = &request.pod.spec;
     if !spec.may_preempt() || spec.priority <= simulation.snapshot.lowest_priority {
@@ -56,7 +57,8 @@ pub(super) fn choose<'a>(
     })
 }
 
-/// Removes all pods of lower priority from a node, then puts back as many as leave room.
+/// Removes all pods of lower priority from a node, then puts back as many as possible while the
+/// request still fits.
 fn victims<'a>(
     simulation: &Simulation<'_, 'a>,
     request: &Request<'a>,
@@ -65,7 +67,7 @@ fn victims<'a>(
 ) -> Option<Vec<Victim<'a>>> {
     let candidates = lower_priority(simulation, request, node);
     let mut free = simulation.free(node).to_vec();
-    // adds or removes a pod, and says whether the request fits then
+    // adds or removes a pod, and returns whether the request then fits
     let mut change = |victim: &Victim<'a>, change: i64| {
         for (resource, amount) in &victim.amounts {
             free[*resource] = free[*resource].saturating_sub(change * amount);

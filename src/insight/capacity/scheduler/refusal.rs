@@ -46,7 +46,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// How many nodes refuse a pod for each reason.
+/// The number of nodes that reject a pod, by reason.
 #[derive(Clone, Debug, Default)]
 pub struct Refusals(BTreeMap<String, usize>);
 
@@ -63,7 +63,7 @@ impl FromIterator<Refusal> for Refusals {
 impl Refusals {
     const NO_NODE: &str = "no schedulable node is left";
 
-    /// The reason of the most nodes.
+    /// Returns the reason that applies to the most nodes.
     pub fn commonest(&self) -> String {
         let most = self.0.iter().max_by_key(|(_, count)| **count);
         most.map_or(Self::NO_NODE, |(reason, _)| reason).into()

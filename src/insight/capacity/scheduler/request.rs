@@ -1,4 +1,4 @@
-//! What a pod needs from a node, worked out once for all its replicas.
+//! A pod's scheduling requirements, computed once for all its replicas.
 
 use std::rc::Rc;
 
@@ -21,12 +21,12 @@ pub struct Incoming<'a> {
 }
 
 impl<'a> Incoming<'a> {
-    /// The hot-plug pods that go where it goes.
+    /// Returns the hot-plug pods that must run on the same node.
     pub fn followers(&self) -> &[&'a Pod] {
         &self.request.followers
     }
 
-    /// How many nodes pass the filters that do not depend on other pods.
+    /// Returns the number of nodes that pass the filters that do not depend on other pods.
     pub fn choices(&self) -> usize {
         self.request
             .refusals
@@ -37,20 +37,20 @@ impl<'a> Incoming<'a> {
 }
 
 pub(super) struct Request<'a> {
-    /// One of the pods that it describes.
+    /// One of the pods with this request.
     pub pod: &'a Pod,
-    /// The node that a live migration leaves.
+    /// The source node of a live migration.
     pub source: Option<usize>,
     followers: Vec<&'a Pod>,
     /// Positions of resources with amounts above zero.
     pub amounts: Vec<(usize, i64)>,
-    /// By node: the verdict of the filters that do not depend on other pods.
+    /// By node: the result of the filters that do not depend on other pods.
     pub refusals: Vec<Option<Refusal>>,
     /// Node labels that the target of a migration needs.
     cpu_labels: Vec<Text>,
-    /// Its `DoNotSchedule` constraints.
+    /// The pod's `DoNotSchedule` constraints.
     pub spread: Vec<&'a Spread>,
-    /// The running pods that matter to it.
+    /// The running pods that affect its scheduling.
     pub neighbours: Vec<Neighbour<'a>>,
 }
 
@@ -141,7 +141,7 @@ impl<'a> Request<'a> {
     }
 }
 
-/// What some pods request together, without resources that no node offers.
+/// Returns the total requests of `pods`, omitting resources that no node offers.
 pub(super) fn amounts<'a>(
     snapshot: &Snapshot<'_>,
     pods: impl IntoIterator<Item = &'a Pod>,
@@ -175,7 +175,7 @@ fn pinned_volumes<'a>(inventory: &'a Inventory, pod: &'a Pod) -> impl Iterator<I
     })
 }
 
-/// The node that the template of a pod's controller names.
+/// Returns the `nodeName` set in the pod template of a pod's controller.
 fn assigned_node(inventory: &Inventory, pod: &Pod) -> Option<Text> {
     let Some(owner) = pod.meta.controller() else {
         return pod.spec.template_node().map(Text::from);

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::domain::{Node, Pod, Taint};
 
-/// How a node is chosen among those that pass the filters.
+/// The strategy for choosing among the nodes that pass the filters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scoring {
     /// Like the scheduler: preferred node affinity, then as [`Self::Spread`].
@@ -32,29 +32,29 @@ pub struct Preempted<'a> {
     pub victim: Incoming<'a>,
     pub by: &'a Pod,
     pub node: usize,
-    /// The simulation had placed the victim.
+    /// Whether the simulation had placed the victim.
     pub was_new: bool,
 }
 
-/// What went wrong while scheduling some pods.
+/// The pods left Pending or preempted by a scheduling run.
 #[derive(Default)]
 pub struct Run<'a> {
     pub pending: Vec<(&'a Pod, Refusals)>,
     pub preempted: Vec<Preempted<'a>>,
 }
 
-/// A cluster while pods leave and arrive.
+/// The state of a cluster as pods are removed and scheduled.
 #[derive(Clone)]
 pub struct Simulation<'s, 'a> {
     pub snapshot: &'s Snapshot<'a>,
     free: Vec<i64>,
-    /// By node: it is ready and not cordoned.
+    /// By node: whether it is ready and not cordoned.
     pub(super) open: Vec<bool>,
-    /// Pods of the snapshot that are gone.
+    /// Pods of the snapshot that have been removed.
     pub(super) removed: FxHashSet<*const Pod>,
     /// New pods with their nodes.
     placed: Vec<(Incoming<'a>, usize)>,
-    /// The same pods in the same order.
+    /// An index of the pods in `placed`, in the same order.
     index: PodIndex<'a>,
 }
 
@@ -79,7 +79,8 @@ impl<'s, 'a> Simulation<'s, 'a> {
         self.index = self.placed.iter().map(|(new, _)| new.pod).collect();
     }
 
-    /// Cordons a node, and takes back the pods that were placed on it. It stays a topology domain.
+    /// Cordons a node, and removes and returns the pods that were placed on it. The node still
+    /// counts as a topology domain.
     pub fn cordon(&mut self, node: usize) -> Vec<Incoming<'a>> {
         self.open[node] = false;
         let here = self.placed.extract_if(.., |(_, at)| *at == node);
@@ -105,13 +106,14 @@ impl<'s, 'a> Simulation<'s, 'a> {
         }
     }
 
-    /// What is free on a node, by resource.
+    /// Returns a node's free amount of each resource.
     pub(super) fn free(&self, node: usize) -> &[i64] {
         let width = self.snapshot.resources.len();
         &self.free[node * width..][..width]
     }
 
-    /// Whether a pod tolerates the taints of a node, with the one that it gets for being closed.
+    /// Whether a pod tolerates a node's taints, including the one implied by being cordoned or not
+    /// ready.
     pub(super) fn tolerates(&self, pod: &Pod, at: usize) -> bool {
         let node = self.snapshot.nodes[at];
         let closed = || Taint {
@@ -126,7 +128,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
             && (self.open[at] || pod.spec.tolerates(&closed()))
     }
 
-    /// Where the pods that matter to a request are now.
+    /// Returns the current topology counts of the pods that affect a request.
     pub(super) fn topology(&self, request: &Request<'a>) -> Topology<'s, 'a> {
         let mut topology = Topology::new(self.snapshot, request, |node| {
             self.tolerates(request.pod, node)
@@ -147,12 +149,12 @@ impl<'s, 'a> Simulation<'s, 'a> {
         topology
     }
 
-    /// The nodes that may get a pod: the open ones, but for the source of a migration.
+    /// Returns the schedulable nodes, except the source node of a migration.
     pub(super) fn candidates(&self, request: &Request<'_>) -> impl Iterator<Item = usize> {
         (0..self.open.len()).filter(|node| self.open[*node] && request.source != Some(*node))
     }
 
-    /// Schedules one pod, if need be by preemption. `veto` is one more filter.
+    /// Schedules one pod, with preemption if necessary. `veto` is an additional filter.
     pub fn schedule(
         &mut self,
         incoming: &Incoming<'a>,
@@ -261,7 +263,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
         let mut queue = VecDeque::from(pods);
         let mut failed: Vec<(Incoming<'a>, Refusals)> = Vec::new();
         let mut preempted = Vec::new();
-        // the failures from this position on are of the present state
+        // failures from this index on occurred in the current state
         let mut current = 0;
         while let Some(incoming) = queue.pop_front() {
             let same = failed[current..]

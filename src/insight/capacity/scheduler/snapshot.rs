@@ -18,18 +18,18 @@ pub(super) const PODS: usize = 2;
 /// Pods that agree in spec, namespace, labels and controller are scheduled alike.
 type Template<'a> = (*const PodSpec, &'a Text, &'a Labels, Option<&'a Text>);
 
-/// A cluster as the scheduler sees it. A node is named by its position in `nodes`.
+/// A cluster as the scheduler sees it. A node is identified by its index in `nodes`.
 pub struct Snapshot<'a> {
     pub inventory: &'a Inventory,
     pub nodes: Vec<&'a Node>,
     positions: FxHashMap<&'a str, usize>,
     /// Memory, CPU, pods, and whatever else a node offers.
     pub(super) resources: Vec<Text>,
-    /// What is free, by node and then by resource.
+    /// Free amounts, by node and then by resource.
     pub(super) free: Vec<i64>,
     /// Pods that have a node and have not finished.
     pub(super) running: PodIndex<'a>,
-    /// Pods that wait for the scheduler already.
+    /// Pods that are already waiting for the scheduler.
     pub(super) pending: Vec<&'a Pod>,
     pub(super) lowest_priority: i32,
     requests: RefCell<FxHashMap<Template<'a>, Rc<Request<'a>>>>,
@@ -109,7 +109,7 @@ impl<'a> Snapshot<'a> {
         self.nodes[node].meta.labels.get(key).map(|value| &**value)
     }
 
-    /// A new pod like this one.
+    /// Returns a new pod with the same requirements as `pod`.
     pub fn incoming(&self, pod: &'a Pod) -> Incoming<'a> {
         let meta = &pod.meta;
         let controller = meta.controller().map(|owner| &owner.uid);
@@ -144,7 +144,7 @@ pub(super) fn units(resource: &str, amount: Quantity) -> i64 {
     }
 }
 
-/// The resources beside CPU and memory that a pod names, each once.
+/// Returns the resources other than CPU and memory that a pod names, without duplicates.
 pub(super) fn other_resources(spec: &PodSpec) -> Vec<&str> {
     let lists = spec
         .all_containers()
@@ -164,12 +164,12 @@ pub(super) fn other_resources(spec: &PodSpec) -> Vec<&str> {
     names
 }
 
-/// Whether a node takes new pods.
+/// Whether a node is ready and not cordoned.
 pub(super) fn is_open(node: &Node) -> bool {
     !node.unschedulable && node.conditions.as_slice().holds("Ready")
 }
 
-/// Whether a pod without a node waits for nothing but one.
+/// Whether an unscheduled pod is waiting only for a node.
 fn is_schedulable(inventory: &Inventory, pod: &Pod) -> bool {
     let awaits_volume = |name: &Text| {
         let claim = inventory.claims.find(pod.meta.namespace(), name);

@@ -22,7 +22,7 @@ pub(super) struct Relation<'a> {
     pub counted_by: SmallVec<[usize; 2]>,
 }
 
-/// A running pod that matters to the scheduling of another.
+/// A running pod that affects the scheduling of another.
 pub(super) struct Neighbour<'a> {
     pub pod: &'a Pod,
     pub node: usize,
@@ -42,7 +42,7 @@ pub(super) fn host_ports(spec: &PodSpec) -> impl Iterator<Item = (i32, &str)> {
 }
 
 impl<'a> Relation<'a> {
-    /// `None` where the other pod has no effect beyond the resources that it takes.
+    /// Returns `None` if the other pod has no effect beyond the resources that it uses.
     pub fn of(inventory: &Inventory, request: &Request<'a>, other: &'a Pod) -> Option<Self> {
         let pod = request.pod;
         let selects = |term: &PodTerm, own: &Pod, other: &Pod| {
@@ -77,7 +77,7 @@ impl<'a> Relation<'a> {
     }
 }
 
-/// The running pods that matter to a request.
+/// Returns the running pods that affect a request.
 pub(super) fn neighbours<'a>(snapshot: &Snapshot<'a>, request: &Request<'a>) -> Vec<Neighbour<'a>> {
     let related = snapshot
         .running
@@ -128,7 +128,8 @@ impl<'a> Skew<'a> {
         self.included[node]
     }
 
-    /// How many more pods may come to a domain before it refuses this one; negative if it does already.
+    /// Returns how many more pods a domain can take before it rejects this one; negative if it
+    /// already does.
     pub fn headroom(&self, domain: &str, minimum: i64) -> i64 {
         let count = self.counts.get(domain).copied().unwrap_or(0);
         minimum + i64::from(self.rule.max_skew) - self.own - count
@@ -196,7 +197,7 @@ impl<'s, 'a> Topology<'s, 'a> {
         }
     }
 
-    /// Counts pods, each on its node, in (`change` is 1) or out (-1).
+    /// Adds pods to the counts of their nodes (`change` is 1) or removes them (-1).
     pub fn count<'r>(
         &mut self,
         pods: impl IntoIterator<Item = (&'r Relation<'a>, usize)>,
@@ -236,7 +237,7 @@ impl<'s, 'a> Topology<'s, 'a> {
         self.skews.iter_mut().for_each(Skew::update_minimum);
     }
 
-    /// A refusal that more pods cannot lift.
+    /// Returns a refusal that scheduling more pods cannot remove.
     pub fn conflict(&self, node: usize) -> Option<Refusal> {
         let repels = self.repelling.iter().any(|(key, counts)| {
             let count = self
@@ -252,7 +253,8 @@ impl<'s, 'a> Topology<'s, 'a> {
         (*count > 0).then_some(Refusal::HostPort(*port))
     }
 
-    /// Whether it is the first pod of a group with affinity to itself, and so may go anywhere.
+    /// Whether the pod is the first of a group with affinity to itself, and so may be placed
+    /// anywhere.
     pub fn starts_group(&self) -> bool {
         self.matches_own_affinity && self.attracting.values().all(|count| *count == 0)
     }
