@@ -1,11 +1,12 @@
-//! A cause's confidence in words. A percentage next to `disk-full` reads as a fill level.
+//! Expresses a cause's confidence as a word. A percentage next to `disk-full` would read as a fill
+//! level.
 
 use super::{
     diagnosis::Cause,
     incidents::{Incident, is_known_cause},
 };
 
-/// How certain a cause is.
+/// The certainty of a cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Certainty {
     Confirmed,
@@ -34,7 +35,8 @@ impl Certainty {
     }
 }
 
-/// `confirmed`, `likely` or `possible`; `unknown` if the id stands for no cause.
+/// Returns `confirmed`, `likely` or `possible`, or `unknown` if the id is a placeholder for an
+/// unknown cause.
 fn word(cause: &str, confidence: f64) -> &'static str {
     if is_known_cause(cause) {
         Certainty::of(confidence).as_str()

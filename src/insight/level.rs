@@ -1,21 +1,21 @@
-//! How serious something is.
+//! Severity levels.
 
-/// How serious a share is, or the state of an object.
+/// The severity of a usage ratio or of an object's state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Of an object that is off: nothing is wrong with it, and it does nothing.
+    /// The object is turned off: it is neither faulty nor running.
     Off,
     /// Below every threshold.
     #[default]
     Ok,
-    /// A look is due.
+    /// Needs attention.
     Warning,
     /// Over the upper threshold.
     Critical,
 }
 
 impl Level {
-    /// Its name, as it is written for programs: nothing is said of what is off.
+    /// Returns the name used in machine-readable output, where `Off` is reported as `ok`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {

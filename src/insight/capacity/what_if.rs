@@ -1,4 +1,5 @@
-//! What if this were deployed: whether it fits, where it lands, and what is left for a bad day.
+//! Simulates deploying a workload: whether it fits, where it is scheduled, and how much reserve
+//! remains for a node failure.
 
 use std::sync::Arc;
 
@@ -18,52 +19,52 @@ use crate::{
     inventory::{Asked, Inventory},
 };
 
-/// So many machines are enough to learn from.
+/// Maximum number of running VMs sampled to estimate the CPU request per vCPU.
 const MACHINES: usize = 50;
 
-/// What would come of a wish.
+/// The result of simulating a workload request.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Answer {
-    /// Whether it is a good idea.
+    /// The overall assessment: the highest level among `reasons`.
     pub level: Level,
-    /// What speaks against it, worst first, and what is worth knowing.
+    /// Objections, worst first, followed by informational notes.
     pub reasons: Vec<Reason>,
-    /// What one replica asks for: CPU in cores and memory in bytes, as the scheduler counts it.
+    /// The requests of one replica as the scheduler counts them: CPU in cores and memory in bytes.
     pub each: [Quantity; 2],
-    /// The share of the cluster's CPU and memory that all of it takes (1.0 = all).
+    /// The fraction of the cluster's CPU and memory that all replicas request (1.0 = all).
     pub share: [f64; 2],
-    /// Every blade before and after.
+    /// Every node before and after the deployment.
     pub landings: Vec<Landing>,
-    /// The cluster before.
+    /// The cluster before the deployment.
     pub before: Cluster,
-    /// The cluster with what finds a place.
+    /// The cluster with the replicas that can be scheduled.
     pub after: Cluster,
-    /// Replicas that find none.
+    /// Number of replicas that cannot be scheduled.
     pub homeless: usize,
 }
 
-/// A blade, and how many replicas come to it.
+/// A node and the number of replicas scheduled on it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Landing {
-    /// Replicas that land here.
+    /// Number of replicas scheduled on this node.
     pub count: usize,
-    /// As it is.
+    /// The node before the deployment.
     pub before: Blade,
-    /// With them.
+    /// The node after the deployment.
     pub after: Blade,
 }
 
-/// Something that speaks against a wish, or that is worth knowing.
+/// An objection to a workload request, or an informational note.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
-    /// `Ok` for what is merely worth knowing.
+    /// The severity; `Ok` for an informational note.
     pub level: Level,
-    /// In words.
+    /// The message.
     pub text: String,
 }
 
 impl Answer {
-    /// The verdict in a word.
+    /// Returns `GO`, `CAUTION` or `NO-GO`.
     #[must_use]
     pub const fn verdict(&self) -> &'static str {
         match self.level {
@@ -73,7 +74,7 @@ impl Answer {
         }
     }
 
-    /// The larger share that it takes, as `25 % of the cluster's memory`.
+    /// Describes the larger of the CPU and memory shares, as in `25 % of the cluster's memory`.
     #[must_use]
     pub fn consumes(&self) -> String {
         let [cpu, memory] = self.share;
@@ -99,14 +100,15 @@ impl Answer {
     }
 }
 
-/// Places all replicas of a wish, and judges what comes of it.
+/// Schedules all replicas of a request in a simulation and assesses the result.
 #[must_use]
 pub fn what_if(inventory: &Inventory, profile: &Profile, wish: &Wish) -> Answer {
     let pod = pod_of(inventory, wish);
     answer(&Snapshot::new(inventory), profile, wish, &pod).0
 }
 
-/// The same, with the loss of each blade tried afterwards: that takes longer on large clusters.
+/// Like [`what_if`], but also simulates the loss of each node afterwards, which takes longer on
+/// large clusters.
 #[must_use]
 pub fn with_reserve(inventory: &Inventory, profile: &Profile, wish: &Wish) -> Answer {
     let pod = pod_of(inventory, wish);
@@ -131,13 +133,13 @@ pub fn with_reserve(inventory: &Inventory, profile: &Profile, wish: &Wish) -> An
     });
     if let Some((1.., now, then, node)) = worse.max() {
         let label = label(&answer, node);
-        let pods = if then == 1 { "pod finds" } else { "pods find" };
+        let pods = if then == 1 { "pod" } else { "pods" };
         let text =
-            format!("if {label} is lost then, {then} {pods} no place on the others, now {now}");
+            format!("if {label} then fails, {then} {pods} cannot be rescheduled ({now} now)");
         answer.say(Level::Warning, text);
     } else if let Some((_, after)) = tighter.next() {
         let label = label(&answer, &after.loss.node);
-        let text = format!("if {label} is lost then, it is tight: a pod may stay Pending");
+        let text = format!("if {label} then fails, capacity is tight: a pod may stay Pending");
         answer.say(Level::Warning, text);
     }
     answer
@@ -179,12 +181,12 @@ fn answer<'s, 'a>(
                 disks.take(snapshot.nodes[node]);
                 preempted.extend(victims);
             }
-            // they are all alike: where one finds no place, the next does not either
+            // the replicas are identical: if one cannot be scheduled, neither can the rest
             Err(why) => {
                 answer.homeless = usize::try_from(wish.count - nth).unwrap_or(usize::MAX);
                 let homeless = match (answer.homeless, wish.count) {
-                    (1, 1) => "it finds no place".to_owned(),
-                    (some, all) => format!("{some} of {all} find no place"),
+                    (1, 1) => "it cannot be scheduled".to_owned(),
+                    (some, all) => format!("{some} of {all} cannot be scheduled"),
                 };
                 answer.say(Level::Critical, format!("{homeless}: {}", why.summary()));
                 break;
@@ -287,7 +289,7 @@ fn needs_kvm(inventory: &Inventory) -> bool {
             .any(|node| !node.allocatable.of(KVM).is_zero())
 }
 
-/// A replica as the scheduler would see it.
+/// Builds one replica as the scheduler would see it.
 fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
     let size = &wish.size;
     let [cpu, memory] = if size.machine {
@@ -332,9 +334,10 @@ fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
     pod
 }
 
-/// What the pod of a virtual machine asks for: CPU as the machines that run here do (a cluster sets how
-/// much of a core a vCPU is worth; a tenth where nobody says otherwise), memory with what KubeVirt
-/// needs beside the guest's.
+/// Estimates the CPU and memory requests of a VM's virt-launcher pod.
+///
+/// The CPU request per vCPU is a cluster setting, so it is taken from the running VMs and defaults
+/// to a tenth of a core. Memory is the guest's plus KubeVirt's overhead.
 fn machine_asks(inventory: &Inventory, size: &Footprint) -> [Quantity; 2] {
     let running = |vmi: &Arc<Vmi>| {
         let pod = inventory.launchers(vmi).next()?;

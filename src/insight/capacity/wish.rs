@@ -1,34 +1,34 @@
-//! What one would like to deploy, as it is typed: `3 x medium`, `2 x 500m/1Gi truenas-nfs/10Gi`.
+//! Parses a workload request such as `3 x medium` or `2 x 500m/1Gi truenas-nfs/10Gi`.
 
 use std::fmt;
 
 use crate::domain::{Labels, Profile, Quantity, Size, Text, Toleration};
 
-/// No more replicas are tried.
+/// Maximum number of replicas in a request.
 const MOST: u32 = 1000;
 
-/// How a wish is written, for messages and help.
+/// The syntax of a workload request, for messages and help.
 pub const GRAMMAR: &str = "[N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE] [tolerate:TAINT]";
 
-/// What one would like to deploy.
+/// A workload to simulate.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Wish {
-    /// Replicas, at least one.
+    /// Number of replicas, at least one.
     pub count: u32,
-    /// What each of them takes.
+    /// The size of each replica.
     pub size: Footprint,
-    /// A volume for each: class and size.
+    /// A volume for each replica: StorageClass and size.
     pub storage: Option<(Text, Quantity)>,
-    /// Labels that a blade must have.
+    /// Labels that a node must have.
     pub selector: Labels,
-    /// Taints that are borne.
+    /// Tolerations of each replica.
     pub tolerations: Vec<Toleration>,
-    /// Where it is to live, for its quotas; empty where that is not said.
+    /// The namespace whose quotas apply; empty if not specified.
     pub namespace: Text,
 }
 
 impl fmt::Display for Wish {
-    /// In the form that is read.
+    /// Writes the request in the syntax that `parse` accepts.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} x {}", self.count, self.size)?;
         if let Some((class, size)) = &self.storage {
@@ -50,23 +50,23 @@ impl fmt::Display for Wish {
     }
 }
 
-/// What one replica takes.
+/// The size of one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Footprint {
-    /// Name in the profile; empty for one that was typed.
+    /// The size's name in the profile; empty for an explicit `CPU/MEMORY`.
     pub name: String,
-    /// A virtual machine: `cpu` and `memory` are what its guest sees.
+    /// Whether this is a VM. If so, `cpu` and `memory` are the guest's.
     pub machine: bool,
-    /// CPU asked for, in cores.
+    /// Requested CPU, in cores.
     pub cpu: Quantity,
-    /// Memory asked for, in bytes.
+    /// Requested memory, in bytes.
     pub memory: Quantity,
-    /// Most CPU and memory, where bounds are given.
+    /// CPU and memory limits, if specified.
     pub limits: Option<[Quantity; 2]>,
 }
 
 impl fmt::Display for Footprint {
-    /// The name, else `500m/1024Mi`.
+    /// Writes the name if there is one, otherwise a size such as `500m/1024Mi`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.name.is_empty() {
             write!(f, "{}/{}", self.cpu, mebi(self.memory))
@@ -76,7 +76,7 @@ impl fmt::Display for Footprint {
     }
 }
 
-/// An amount of bytes as people write it in a manifest.
+/// Formats a byte count as in a manifest, with the largest binary unit that divides it.
 pub(super) fn mebi(amount: Quantity) -> String {
     let bytes = amount.value();
     for (unit, suffix) in [(1_i64 << 30, "Gi"), (1 << 20, "Mi"), (1 << 10, "Ki")] {
@@ -87,7 +87,7 @@ pub(super) fn mebi(amount: Quantity) -> String {
     bytes.to_string()
 }
 
-/// The sizes that a profile names, workloads first, the smallest of each first.
+/// Returns the sizes defined in a profile: workloads, then VMs, each in ascending order.
 #[must_use]
 pub fn sizes(profile: &Profile) -> Vec<Footprint> {
     let workloads = profile.sizes.iter().map(|size| (size, false));
@@ -100,7 +100,7 @@ pub fn sizes(profile: &Profile) -> Vec<Footprint> {
     all
 }
 
-/// A size of the profile; none where its quantities cannot be read.
+/// Converts a size from the profile. Returns `None` if its CPU or memory cannot be parsed.
 fn footprint(name: &str, size: &Size, machine: bool) -> Option<Footprint> {
     let limits = size
         .cpu_limit
@@ -125,7 +125,7 @@ impl Footprint {
         let Some((cpu, memory)) = word.split_once('/') else {
             let names: Vec<&str> = known.iter().map(|size| size.name.as_str()).collect();
             return Err(format!(
-                "`{word}` is no size: expected {}, or CPU/MEMORY such as 500m/1Gi",
+                "`{word}` is not a size: expected {}, or CPU/MEMORY such as 500m/1Gi",
                 names.join(", ")
             ));
         };
@@ -138,23 +138,24 @@ impl Footprint {
     }
 }
 
-/// A positive quantity; a memory without a unit (`2/4`) is an error that many make.
+/// Parses a positive quantity. Memory without a unit (`2/4`) is a common mistake, which the caller
+/// checks.
 fn amount(text: &str, word: &str) -> Result<Quantity, String> {
     let found: Quantity = text
         .parse()
-        .map_err(|_| format!("`{word}`: `{text}` is no quantity such as 2, 500m or 4Gi"))?;
+        .map_err(|_| format!("`{word}`: `{text}` is not a quantity such as 2, 500m or 4Gi"))?;
     if found > Quantity::ZERO {
         Ok(found)
     } else {
-        Err(format!("`{word}`: `{text}` is nothing"))
+        Err(format!("`{word}`: `{text}` must be greater than zero"))
     }
 }
 
 impl Wish {
-    /// Reads a wish.
+    /// Parses a workload request.
     ///
     /// # Errors
-    /// What is wrong with it, and what was expected.
+    /// Returns a message that says what is invalid and what was expected.
     pub fn parse(text: &str, profile: &Profile) -> Result<Self, String> {
         let (count, words) = counted(text)?;
         let mut words = words.into_iter();
@@ -168,7 +169,7 @@ impl Wish {
         };
         if wish.size.memory < Quantity::whole(1 << 20) {
             return Err(format!(
-                "`{size}` asks for less than 1Mi of memory: is a unit missing?"
+                "`{size}` requests less than 1Mi of memory: is a unit missing?"
             ));
         }
         let mut labels = Vec::new();
@@ -180,7 +181,7 @@ impl Wish {
             } else if let Some((class, size)) = word.split_once('/') {
                 wish.storage = Some((class.into(), amount(size, word)?));
             } else {
-                return Err(format!("`{word}` is not understood: expected {GRAMMAR}"));
+                return Err(format!("cannot parse `{word}`: expected {GRAMMAR}"));
             }
         }
         wish.selector = Labels::new(labels);
@@ -188,7 +189,7 @@ impl Wish {
     }
 }
 
-/// The number in front, and the other words: `3 x medium`, `3x medium`, `3xmedium`, `3 medium`.
+/// Splits off the leading replica count: `3 x medium`, `3x medium`, `3xmedium` or `3 medium`.
 fn counted(text: &str) -> Result<(u32, Vec<&str>), String> {
     let mut words: Vec<&str> = text.split_whitespace().collect();
     let first = words.first().copied().unwrap_or_default();
@@ -211,7 +212,7 @@ fn counted(text: &str) -> Result<(u32, Vec<&str>), String> {
     }
 }
 
-/// `KEY`, `KEY=VALUE`, each with `:EFFECT`, as `oc adm taint` writes them.
+/// Parses `KEY` or `KEY=VALUE`, optionally followed by `:EFFECT`, as in `oc adm taint`.
 fn toleration(taint: &str) -> Toleration {
     let (pair, effect) = taint.split_once(':').unwrap_or((taint, ""));
     let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -279,7 +280,7 @@ mod tests {
             .collect();
         assert_eq!(borne, [("gpu", "yes", "Equal"), ("old", "", "Exists")]);
         assert_eq!(&*wish.tolerations[0].effect, "NoSchedule");
-        assert_eq!(wish.to_string(), text, "it is written as it is read");
+        assert_eq!(wish.to_string(), text, "formatting round-trips");
     }
 
     #[test]
@@ -291,9 +292,9 @@ mod tests {
             ("0 x medium", "1 to 1000"),
             ("99999999999 x medium", "1 to 1000"),
             ("2/4", "is a unit missing?"),
-            ("2/four", "`four` is no quantity"),
-            ("-1/4Gi", "is nothing"),
-            ("medium quickly", "`quickly` is not understood"),
+            ("2/four", "`four` is not a quantity"),
+            ("-1/4Gi", "must be greater than zero"),
+            ("medium quickly", "cannot parse `quickly`"),
         ] {
             let why = Wish::parse(text, &profile()).unwrap_err();
             assert!(why.contains(words), "{text}: {why}");

@@ -1,4 +1,4 @@
-//! Diagnoses that are kept from one survey to the next, for as long as their inputs stay the same.
+//! Caches diagnoses from one scan to the next for as long as their inputs are unchanged.
 
 use std::sync::Arc;
 
@@ -13,19 +13,20 @@ use crate::{
     },
 };
 
-/// Seconds for which the simulated loss of each node is kept while only pods change: it places every pod again.
+/// Seconds to cache the node loss simulations while only pods change. They are costly because they
+/// reschedule every pod.
 const LOSSES_KEPT: i64 = 60;
 /// Bytes of a digested log that are kept as text.
 const KEPT_AS_TEXT: usize = 2048;
 
-/// What a series of surveys of one inventory remembers.
+/// State shared by consecutive scans of one inventory.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
     memo: Arc<Memo>,
     subjects: FxHashMap<ObjectRef, Kept>,
     sweeps: FxHashMap<Text, Sweep>,
     losses: Option<KeptLosses>,
-    /// Diagnoses that were made, over all surveys.
+    /// Number of diagnoses computed across all scans.
     pub(super) made: usize,
 }
 
@@ -33,7 +34,7 @@ pub(crate) struct Cache {
 struct Kept {
     diagnosis: Option<Arc<Diagnosis>>,
     stamp: Stamp,
-    /// The current survey has asked for it.
+    /// Whether the current scan has used this entry.
     used: bool,
 }
 
@@ -44,19 +45,20 @@ impl Kept {
     }
 }
 
-/// The check of one namespace.
+/// The cached result of checking one namespace.
 #[derive(Debug)]
 struct Sweep {
-    /// Objects that are kept one by one: there is something to say of them, or they depend on the whole cluster.
+    /// Objects that are cached individually, because they have findings or depend on the whole
+    /// cluster.
     notable: Vec<ObjectRef>,
-    /// The inputs of all the others.
+    /// The inputs of all other objects.
     stamp: Stamp,
 }
 
 #[derive(Debug)]
 struct KeptLosses {
     losses: Vec<Loss>,
-    /// The inventory's count of all facts, and of those outside namespaces.
+    /// The inventory's change counters: for all facts, and for cluster-scoped ones.
     versions: (u64, u64),
     at: Time,
 }
@@ -70,7 +72,7 @@ pub(super) fn is_notable(diagnosis: &Diagnosis) -> bool {
 }
 
 impl Cache {
-    /// The diagnosis of an object; `None` where it is not known.
+    /// Returns the diagnosis of an object, or `None` if the object is unknown.
     pub(super) fn diagnosis(
         &mut self,
         case: &Case<'_>,
@@ -88,7 +90,7 @@ impl Cache {
         self.keep(case, subject, diagnosis, inputs)
     }
 
-    /// A diagnosis that is made now, whatever is kept.
+    /// Computes a diagnosis, bypassing the cache.
     pub(super) fn fresh(
         &mut self,
         case: &Case<'_>,
@@ -115,7 +117,8 @@ impl Cache {
         diagnosis
     }
 
-    /// Checks everything in the namespaces that changed. Returns the objects that are worth a diagnosis of their own.
+    /// Checks every object in the namespaces that changed. Returns the objects that need their own
+    /// diagnosis.
     pub(super) fn sweep(&mut self, case: &Case<'_>) -> Vec<ObjectRef> {
         let mut notable = Vec::new();
         for namespace in sweep::namespaces(case.inventory) {
@@ -156,7 +159,7 @@ impl Cache {
         }
     }
 
-    /// What the loss of each node would mean.
+    /// Returns the simulated effect of losing each node.
     pub(super) fn losses(&mut self, case: &Case<'_>) -> Vec<Loss> {
         let versions = (case.inventory.facts(), case.inventory.shared_changes());
         let holds = |kept: &KeptLosses| {
@@ -191,7 +194,7 @@ impl Cache {
         logs
     }
 
-    /// Ends a survey: forgets what it did not ask for.
+    /// Ends a scan and evicts the entries that it did not use.
     pub(super) fn finish(&mut self, case: &Case<'_>) {
         self.subjects
             .retain(|_, kept| std::mem::take(&mut kept.used));

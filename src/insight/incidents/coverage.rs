@@ -1,4 +1,4 @@
-//! Coverage of a survey: what was checked, what was not, and findings that are only notes.
+//! Coverage of a scan: what was checked, what was not, and findings that are only notes.
 
 use std::collections::BTreeSet;
 
@@ -10,12 +10,12 @@ use crate::{
     inventory::{Inventory, SourceId, SourceState},
 };
 
-/// What a survey covers.
+/// The coverage of a scan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Coverage {
     /// Number of objects that were checked.
     pub checked: usize,
-    /// What was not checked, and why; the most important first.
+    /// Items that were not checked, each with the reason; most important first.
     pub unchecked: Vec<(String, String)>,
 }
 
@@ -46,7 +46,8 @@ fn checked_by_rules(inventory: &Inventory) -> usize {
 }
 
 impl Survey {
-    /// Pods that are not ready and not yet at fault, as an entry among what was not checked.
+    /// Returns an entry for the unchecked list that counts pods that are not ready but have no
+    /// fault yet.
     pub(crate) fn starting(&self, inventory: &Inventory) -> Option<(String, String)> {
         let unready = inventory
             .indexes
@@ -81,8 +82,8 @@ impl Diagnosis {
         self.checks.iter().any(|check| check.result == result)
     }
 
-    /// The outcome in one sentence; `None` if there is a fault and its causes say it.
-    /// "No fault found" requires a check that passed.
+    /// Returns the outcome in one sentence, or `None` if there is a fault and its causes explain
+    /// it. "No fault found" requires a check that passed.
     pub(crate) fn verdict(&self) -> Option<&'static str> {
         if self.fault {
             return (self.causes.is_empty())
@@ -99,7 +100,7 @@ impl Diagnosis {
     }
 }
 
-/// The coverage of a survey of this inventory.
+/// Returns the coverage of a scan of this inventory.
 pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     let state = inventory
         .sources

@@ -1,4 +1,4 @@
-//! Symptoms collapsed into their roots.
+//! Groups symptoms into incidents by root cause.
 
 mod cache;
 mod coverage;

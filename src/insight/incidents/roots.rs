@@ -15,23 +15,23 @@ use crate::{
 
 /// The cause of a PVC whose first pod cannot be scheduled.
 const FOR_ITS_POD: &str = "wait-for-first-consumer-consumer-unschedulable";
-/// Below this confidence a cause is a guess, and collects no other objects.
+/// Below this confidence a cause is a guess, and no other objects are grouped under it.
 const SURE: f64 = 0.5;
-/// From this confidence on an incident is listed before those whose cause is a guess.
+/// Incidents with at least this confidence are listed before those whose cause is a guess.
 const LIKELY: f64 = 0.6;
 
-/// Incidents in the making.
+/// Builds incidents from symptoms and their diagnoses.
 pub(super) struct Roots<'a> {
     inventory: &'a Inventory,
     /// The objects that fail, and their workloads.
     failing: BTreeSet<ObjectRef>,
-    /// By the object to change and the cause.
+    /// Keyed by the object to fix and the cause.
     groups: BTreeMap<(ObjectRef, Text), Group>,
 }
 
 struct Group {
     incident: Incident,
-    /// The objects that it affects, in the order in which they were found; may repeat.
+    /// The affected objects in the order they were found; may contain duplicates.
     affected: Vec<ObjectRef>,
 }
 
@@ -48,7 +48,7 @@ impl<'a> Roots<'a> {
         }
     }
 
-    /// Makes an incident of a symptom whose cause is not known.
+    /// Creates an incident for a symptom whose cause is unknown.
     pub(super) fn stand_alone(&mut self, symptom: &Trouble) {
         let (object, cause) = (&symptom.object, Text::from("trouble"));
         let incident = Incident {
@@ -69,7 +69,7 @@ impl<'a> Roots<'a> {
         });
     }
 
-    /// Puts a symptom under the root that its diagnosis found.
+    /// Adds a symptom to the incident of the root cause that its diagnosis found.
     pub(super) fn place(&mut self, symptom: &Trouble, found: &Diagnosis) {
         let object = &symptom.object;
         let Some(first) = found.first() else {
@@ -83,10 +83,11 @@ impl<'a> Roots<'a> {
             .next()
             .filter(|_| first.id == FOR_ITS_POD)
             .unwrap_or(first);
-        // why a pod fails may be a guess, but not that it is the one that fails
+        // the reason a pod fails may be a guess, but the fact that this pod fails is not
         let is_root = first.confidence >= SURE || self.failing.contains(&first.object);
         let root = if is_root { &first.object } else { object };
-        // replicas that fail alike are one incident, which is not over when one of them is replaced
+        // replicas with the same failure form one incident, which continues when one of them is
+        // replaced
         let whole = self.inventory.workload_of(root);
         let evidence = || {
             first
@@ -137,7 +138,7 @@ impl<'a> Roots<'a> {
     /// The incidents, the worst first.
     pub(super) fn finish(self) -> Vec<Incident> {
         let mut groups: Vec<Group> = self.groups.into_values().collect();
-        // the surest cause of an object takes in the others, so it has to come first
+        // an object's most certain cause absorbs the others, so it must come first
         groups.sort_by(|a, b| rank(&b.incident).total_cmp(&rank(&a.incident)));
         let mut merged: Vec<Group> = Vec::new();
         let mut explained: BTreeMap<ObjectRef, usize> = BTreeMap::new();
@@ -159,7 +160,8 @@ impl<'a> Roots<'a> {
                     above.affected.extend(group.affected.iter().cloned());
                     at
                 }
-                // errors in the log of a ready pod most often come from what else fails beside it
+                // errors in a ready pod's log usually come from another failure in the same
+                // namespace
                 None if incident.cause == "recurring-error"
                     && of_namespace.contains_key(&incident.root.key.namespace) =>
                 {
@@ -222,7 +224,7 @@ impl Group {
     }
 }
 
-/// The confidence in an incident's cause; none where it has none.
+/// Returns the confidence in an incident's cause, or 0 if the cause is unknown.
 fn rank(incident: &Incident) -> f64 {
     incident.known_cause().map_or(0.0, |_| incident.confidence)
 }

@@ -1,4 +1,5 @@
-//! A survey: every object is checked, those that fail are diagnosed, and equal causes become one incident.
+//! Scans the cluster: checks every object, diagnoses those that fail, and merges equal causes into
+//! one incident.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,24 +18,27 @@ use crate::{
     },
 };
 
-/// Kinds whose rules know what is starting or waiting as designed: where they find no fault there is none.
+/// Kinds whose rules recognize normal startup and waiting, so that a symptom without a diagnosed
+/// fault is not an incident.
 const FULLY_JUDGED: [&str; 4] = ["Application", "Certificate", "PersistentVolumeClaim", "Pod"];
 
-/// What a survey found.
+/// The result of a scan.
 #[derive(Clone, Debug, Default)]
 pub struct Survey {
     /// Incidents, worst first.
     pub incidents: Vec<Incident>,
-    /// The diagnosis of each object that has a symptom, a fault or a note, or that was asked about.
+    /// The diagnosis of each object that has a symptom, a fault or a note, or that was explicitly
+    /// requested.
     pub diagnoses: BTreeMap<ObjectRef, Diagnosis>,
-    /// What the loss of each node would mean, where that was tried.
+    /// The simulated effect of losing each node, if the simulation was run.
     pub losses: Vec<Loss>,
-    /// Objects that were asked about and are not known (any more).
+    /// Explicitly requested objects that are not, or no longer, in the inventory.
     pub unknown: Vec<ObjectRef>,
 }
 
 impl Survey {
-    /// Logs that would help: one for each container of a failing workload, the worst incident first.
+    /// Returns the logs worth fetching: one for each container of a failing workload, worst
+    /// incident first.
     #[must_use]
     pub fn wanted(&self) -> Vec<LogKey> {
         let leading = self
@@ -50,7 +54,7 @@ impl Survey {
         let mut seen = BTreeSet::new();
         let all = leading.chain(others).flat_map(|one| {
             let mut containers = BTreeSet::new();
-            // replicas fail alike, and their names differ only after the last dash
+            // replicas fail the same way, and their names differ only after the last dash
             one.wanted.iter().filter(move |key| {
                 let workload = key.pod.rsplit_once('-').map_or(&*key.pod, |(stem, _)| stem);
                 containers.insert((&key.namespace, workload, &key.container, key.previous))
@@ -59,14 +63,14 @@ impl Survey {
         all.filter(|key| seen.insert(*key)).cloned().collect()
     }
 
-    /// The incident that an object is the root of, or else one that affects it.
+    /// Returns the incident whose root is `object`, or else one that affects it.
     #[must_use]
     pub fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
         incident_of(&self.incidents, object)
     }
 }
 
-/// Of these incidents the one that an object is the root of, or else one that affects it.
+/// Returns the incident among `incidents` whose root is `object`, or else one that affects it.
 #[must_use]
 pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<&'a Incident> {
     let mut all = incidents.iter();
@@ -76,20 +80,21 @@ pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<
         .or_else(|| all.find(|one| one.held_up().any(|other| other == object)))
 }
 
-/// Surveys everything.
+/// Scans the whole inventory.
 #[must_use]
 pub fn survey(case: &Case<'_>) -> Survey {
     survey_with(case, &[])
 }
 
-/// Surveys everything, and diagnoses these objects too: they make no incidents of their own.
+/// Scans the whole inventory and also diagnoses the objects in `also`, which create no incidents of
+/// their own.
 #[must_use]
 pub fn survey_with(case: &Case<'_>, also: &[ObjectRef]) -> Survey {
     Cache::default().survey(case, also)
 }
 
 impl Cache {
-    /// A survey that diagnoses again only what changed since the last one.
+    /// Runs a scan that diagnoses only what changed since the previous one.
     pub(crate) fn survey(&mut self, case: &Case<'_>, also: &[ObjectRef]) -> Survey {
         let mut examined: Vec<_> = symptoms(case)
             .into_iter()
@@ -178,7 +183,8 @@ fn symptoms(case: &Case<'_>) -> Vec<Trouble> {
     all
 }
 
-/// An object of which only its diagnosis shows what is wrong. That is critical where traffic is lost.
+/// Builds the symptom of an object whose fault only its diagnosis reveals. It is critical if
+/// traffic is lost.
 fn silent_symptom(object: ObjectRef, found: &Diagnosis) -> Trouble {
     let confidence = found.first().map_or(0.0, |cause| cause.confidence);
     let carries_traffic = matches!(&*object.kind, "Service" | "Ingress" | "Gateway")

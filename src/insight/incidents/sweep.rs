@@ -1,4 +1,4 @@
-//! The objects of a namespace that may be at fault although nothing about their state stands out.
+//! Lists the objects of a namespace that may have a fault although their state shows no symptom.
 
 use std::collections::BTreeSet;
 

@@ -8,7 +8,7 @@ use crate::domain::{ObjectRef, Text, Time};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
-    /// Needs a look.
+    /// Needs attention.
     Warning,
     /// Broken.
     Critical,
@@ -17,21 +17,21 @@ pub enum Severity {
 /// One root cause with everything that it blocks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Incident {
-    /// Stays the same as long as the root and its cause do.
+    /// A stable id: unchanged as long as the root and its cause are.
     pub id: Text,
     /// Severity.
     pub severity: Severity,
-    /// One line.
+    /// A one-line summary.
     pub title: String,
-    /// What has to be fixed.
+    /// The object that has to be fixed.
     pub root: ObjectRef,
     /// Id of the cause or warning (`node-memory-pressure`, `capacity`, …).
     pub cause: Text,
-    /// From 0 to 1.
+    /// Confidence in the cause, from 0 to 1.
     pub confidence: f64,
     /// When it started, if known.
     pub since: Option<Time>,
-    /// The strongest piece of evidence in one line, verbatim: clean before drawing.
+    /// The strongest piece of evidence in one line, verbatim. Sanitize it before display.
     pub evidence: String,
     /// The objects that it blocks, by kind.
     pub holds_up: Vec<Consequence>,
@@ -57,7 +57,7 @@ impl Incident {
         Some(&*self.cause).filter(|cause| is_known_cause(cause))
     }
 
-    /// What it blocks, as `3 PVCs · 4 pods · 2 apps`; may be empty.
+    /// Summarizes the blocked objects, as in `3 PVCs · 4 pods · 2 apps`; may be empty.
     #[must_use]
     pub fn holds_up_words(&self) -> String {
         let words: Vec<String> = self.holds_up.iter().map(Consequence::words).collect();
@@ -81,14 +81,14 @@ pub(crate) fn is_known_cause(id: &str) -> bool {
 /// Objects of one kind that an incident blocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consequence {
-    /// Kind.
+    /// The kind of the objects.
     pub kind: Text,
-    /// Which ones.
+    /// The blocked objects.
     pub objects: Vec<ObjectRef>,
 }
 
 impl Consequence {
-    /// As `3 PVCs`.
+    /// Returns the count and kind, as in `3 PVCs`.
     #[must_use]
     pub fn words(&self) -> String {
         let count = self.objects.len();

@@ -1,10 +1,11 @@
-//! How rules put a finding together.
+//! Helpers that rules use to build findings.
 
 use super::{Evidence, Finding, Fix, Place, Severity, estate::Estate, load::Load};
 use crate::domain::{Container, Kind, Meta, ObjectRef};
 
 impl Estate<'_> {
-    /// A finding about an object. Why it matters and what to do is the catalogue's.
+    /// Creates a finding about an object. The rationale and the fix are filled in from the
+    /// catalogue.
     pub(super) fn finding(&self, id: &str, severity: Severity, kind: &str, meta: &Meta) -> Finding {
         let object = ObjectRef::at(kind, &meta.key);
         Finding {
@@ -13,12 +14,12 @@ impl Estate<'_> {
         }
     }
 
-    /// A finding about a workload.
+    /// Creates a finding about a workload.
     pub(super) fn load_finding(&self, id: &str, severity: Severity, load: &Load<'_>) -> Finding {
         self.finding(id, severity, load.kind.as_str(), load.meta)
     }
 
-    /// A finding about a namespace, whose object may not be known.
+    /// Creates a finding about a namespace, whose Namespace object may not be in the inventory.
     pub(super) fn namespace_finding(&self, id: &str, severity: Severity, name: &str) -> Finding {
         let kind = Kind::Namespace.as_str();
         match self.inventory.namespaces.find("", name) {
@@ -28,7 +29,7 @@ impl Estate<'_> {
     }
 }
 
-/// A finding about something that has no manifest here.
+/// Creates a finding without an owner, for an object whose manifest is not available.
 pub(super) fn bare(id: &str, severity: Severity, object: ObjectRef) -> Finding {
     Finding {
         id: id.into(),
@@ -44,13 +45,13 @@ pub(super) fn bare(id: &str, severity: Severity, object: ObjectRef) -> Finding {
 }
 
 impl Finding {
-    /// It is about this container.
+    /// Sets the container that the finding is about.
     pub(super) fn within(mut self, container: &Container) -> Self {
         self.object.container = Some(container.name.clone());
         self
     }
 
-    /// Adds what shows it.
+    /// Adds a piece of evidence.
     pub(super) fn saw(mut self, at: impl Into<String>, quote: impl Into<String>) -> Self {
         self.evidence.push(Evidence {
             at: at.into(),
@@ -59,7 +60,7 @@ impl Finding {
         self
     }
 
-    /// Adds the patch that mends it.
+    /// Adds a patch that fixes the finding.
     pub(super) fn patched(mut self, patch: String) -> Self {
         self.fix.patch = Some(patch);
         self

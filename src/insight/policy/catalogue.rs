@@ -1,4 +1,4 @@
-//! What each rule says: its title, its reason, the way out, and what must be readable to judge it.
+//! The rule catalogue: each rule's title, rationale and fix, and the kinds it needs to read.
 
 use std::collections::BTreeMap;
 
@@ -8,17 +8,17 @@ use crate::domain::Text;
 
 const TEXT: &str = include_str!("../../../assets/policy/rules.toml");
 
-/// What a rule says.
+/// The description of a policy rule.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Rule {
-    /// What is wrong, in a few words.
+    /// A short statement of the problem.
     pub title: Text,
-    /// Why that is bad.
+    /// The reason it matters.
     pub why: Text,
-    /// What to do.
+    /// The recommended fix.
     pub fix: Text,
-    /// Kinds without which it cannot be judged, each by its own word.
+    /// Names of the kinds that must be readable to evaluate the rule.
     pub reads: Vec<Text>,
 }
 
@@ -27,20 +27,20 @@ pub struct Rule {
 pub struct Catalogue(BTreeMap<Text, Rule>);
 
 impl Catalogue {
-    /// The rules of the program.
+    /// Returns the built-in rules.
     #[must_use]
     pub fn new() -> Self {
-        // a test reads it: the text is part of the program
+        // the text is compiled in, and a test checks that it parses
         Self(toml::from_str(TEXT).unwrap_or_default())
     }
 
-    /// The rule of this id, with the id as the catalogue holds it.
+    /// Returns the rule with this id, together with the catalogue's copy of the id.
     #[must_use]
     pub fn get(&self, id: &str) -> Option<(&Text, &Rule)> {
         self.0.get_key_value(id)
     }
 
-    /// All rules by their id.
+    /// Iterates over all rules in order of id.
     pub fn iter(&self) -> impl Iterator<Item = (&Text, &Rule)> {
         self.0.iter()
     }

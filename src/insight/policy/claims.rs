@@ -1,4 +1,4 @@
-//! Which claims belong to which containers.
+//! Maps PVCs to the containers that use them.
 
 use super::{
     estate::Estate,
@@ -7,10 +7,11 @@ use super::{
 };
 use crate::domain::{Claim, Container, Key, Kind, Text, VolumeSource};
 
-/// Words in the name or path of a volume that holds copies of a database, not the database.
+/// Keywords in a volume's name or mount path that indicate copies of a database rather than its
+/// live data.
 const COPIES: [&str; 5] = ["backup", "dump", "archive", "restore", "export"];
 
-/// Whether a container is a database: by its image, or by the port that its probes ask.
+/// Whether a container is a database, judging by its image or the port that its probes check.
 fn is_database(container: &Container) -> bool {
     let probes = [
         &container.liveness,
@@ -25,7 +26,7 @@ fn is_database(container: &Container) -> bool {
             .any(is_database_port)
 }
 
-/// The claims in which databases keep their data, by place.
+/// Returns the PVCs in which databases store their data, sorted by namespace and name.
 pub(super) fn of_databases(of: &Estate<'_>) -> Vec<Key> {
     let mut found = Vec::new();
     for load in &of.loads {
@@ -46,7 +47,8 @@ pub(super) fn of_databases(of: &Estate<'_>) -> Vec<Key> {
     found
 }
 
-/// The claims behind a volume of a workload: several where a StatefulSet makes one for each pod.
+/// Returns the PVCs that back a workload's volume; several if a StatefulSet creates one for each
+/// pod.
 fn behind(of: &Estate<'_>, load: &Load<'_>, volume: &str) -> Vec<Key> {
     let namespace = &load.meta.key.namespace;
     let known = load.spec.volumes.iter().find(|one| *one.name == *volume);
@@ -69,8 +71,8 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_digit())
 }
 
-/// Whether something uses a claim, or would: a pod, a machine though it is stopped, or a workload whose
-/// pods are not known.
+/// Whether a PVC is or would be used: by a pod, by a VM (even a stopped one), or by a workload
+/// whose pods are not known.
 pub(super) fn is_used(of: &Estate<'_>, claim: &Claim) -> bool {
     let key = &claim.meta.key;
     let names = |name: &Text| *name == key.name;
@@ -91,7 +93,7 @@ pub(super) fn is_used(of: &Estate<'_>, claim: &Claim) -> bool {
             .any(|load| wants(load, &key.name))
 }
 
-/// Whether the pods of a workload mount a claim.
+/// Whether the pods of a workload mount a PVC.
 pub(super) fn wants(load: &Load<'_>, claim: &str) -> bool {
     let is_own = || {
         let stem = format!("-{}-", load.meta.key.name);

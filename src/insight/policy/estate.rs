@@ -1,4 +1,4 @@
-//! What the rules look at: the inventory, what manifests told beside it, and the profile.
+//! The input of policy rules: the inventory, extra data from manifests, and the profile.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -12,9 +12,9 @@ use crate::{
     inventory::{Inventory, Table},
 };
 
-/// Namespaces of the platform itself.
+/// Patterns that match the platform's own namespaces.
 const SYSTEM: [&str; 3] = ["openshift-*", "kube-*", "openshift"];
-/// What a storage class, or its provisioner, is called where volumes live on one node's own disks.
+/// Keywords in a StorageClass or provisioner name that indicate node-local volumes.
 const LOCAL: [&str; 6] = [
     "lvms",
     "topolvm",
@@ -24,15 +24,15 @@ const LOCAL: [&str; 6] = [
     "hostpath",
 ];
 
-/// Everything that a rule may look at.
+/// Everything that a rule can read.
 pub(super) struct Estate<'a> {
     pub inventory: &'a Inventory,
     pub extras: &'a Extras,
     pub profile: &'a Profile,
     pub now: Time,
-    /// The one namespace that is asked for.
+    /// The only namespace to check, if one was specified.
     pub only: Option<&'a str>,
-    /// Workloads that are judged.
+    /// The workloads in scope.
     pub loads: Vec<Load<'a>>,
 }
 
@@ -56,7 +56,7 @@ impl<'a> Estate<'a> {
         estate
     }
 
-    /// Whether what lives in a namespace is judged: all but the platform's, or the one asked for.
+    /// Whether a namespace is checked: the specified one, or else all but the platform's.
     pub fn judges(&self, namespace: &str) -> bool {
         match self.only {
             Some(only) => only == namespace,
@@ -64,7 +64,7 @@ impl<'a> Estate<'a> {
         }
     }
 
-    /// Whether a namespace is the platform's own.
+    /// Whether a namespace belongs to the platform.
     pub fn is_system(&self, namespace: &str) -> bool {
         let more = self.profile.policy.system_namespaces.iter();
         SYSTEM
@@ -73,14 +73,14 @@ impl<'a> Estate<'a> {
             .any(|pattern| globs(pattern, namespace))
     }
 
-    /// The judged objects of a table.
+    /// Returns the objects of a table that are in scope.
     pub fn of<'t, T: HasMeta>(&'t self, table: &'t Table<T>) -> impl Iterator<Item = &'t Arc<T>> {
         table
             .iter()
             .filter(|one| self.judges(&one.meta().key.namespace))
     }
 
-    /// The judged objects of a custom kind.
+    /// Returns the objects of a custom kind that are in scope.
     pub fn custom(&self, kind: &str) -> impl Iterator<Item = &Arc<Custom>> {
         self.inventory
             .custom(kind)
@@ -88,7 +88,7 @@ impl<'a> Estate<'a> {
             .flat_map(|table| self.of(table))
     }
 
-    /// The workloads of a namespace.
+    /// Returns the workloads of a namespace.
     pub fn loads_in<'t>(&'t self, namespace: &'t str) -> impl Iterator<Item = &'t Load<'a>> {
         self.loads
             .iter()
@@ -103,7 +103,7 @@ impl<'a> Estate<'a> {
             .collect()
     }
 
-    /// Applications: wherever they live, or those of the namespace that is asked for.
+    /// Returns the Applications in all namespaces, or those that belong to the specified namespace.
     pub fn apps(&self) -> impl Iterator<Item = &Arc<App>> {
         self.inventory.apps.iter().filter(|app| {
             self.only
@@ -111,7 +111,7 @@ impl<'a> Estate<'a> {
         })
     }
 
-    /// Namespaces of this cluster that an application brings objects to.
+    /// Returns the namespaces of this cluster that an Application deploys to.
     pub fn managed_namespaces(&self) -> BTreeSet<&str> {
         let here = ["", "https://kubernetes.default.svc", "in-cluster"];
         self.inventory
@@ -122,7 +122,7 @@ impl<'a> Estate<'a> {
             .collect()
     }
 
-    /// The class of a claim, the default one where it names none.
+    /// Returns the StorageClass of a PVC, or the default class if it names none.
     pub fn class_of(&self, claim: &Claim) -> Text {
         match claim.class_name() {
             Some(class) => class.clone(),
@@ -134,7 +134,7 @@ impl<'a> Estate<'a> {
         }
     }
 
-    /// Whether volumes of a class live on one node's disks: the profile says it, or its provisioner.
+    /// Whether a StorageClass is node-local, according to the profile or else its provisioner.
     pub fn is_local(&self, class: &str) -> bool {
         match self.profile.storage.get(class) {
             Some(facts) => facts.local,
@@ -142,7 +142,8 @@ impl<'a> Estate<'a> {
         }
     }
 
-    /// Whether a class is a shared file system: the profile says it, or its provisioner.
+    /// Whether a StorageClass is a shared file system, according to the profile or else its
+    /// provisioner.
     pub fn is_shared(&self, class: &str) -> bool {
         match self.profile.storage.get(class) {
             Some(facts) => facts.shared,
@@ -157,7 +158,7 @@ impl<'a> Estate<'a> {
         }
     }
 
-    /// The application that brings an object, and its folder in Git.
+    /// Returns the Application that manages an object, and its path in Git.
     pub fn owner(&self, kind: &str, meta: &crate::domain::Meta) -> super::Owner {
         match self.inventory.app_above(kind, meta) {
             Some(app) => super::Owner {

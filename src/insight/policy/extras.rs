@@ -1,4 +1,5 @@
-//! What the inventory does not keep, from manifests that are read for one judgement and dropped after it.
+//! Data that the inventory does not keep, taken from manifests that are read for one policy check
+//! and then dropped.
 
 use std::{
     borrow::Cow,
@@ -21,37 +22,37 @@ use crate::{
 /// Facts from manifests. Values of Secrets and ConfigMaps are never among them.
 #[derive(Clone, Debug, Default)]
 pub struct Extras {
-    /// Keys of ConfigMaps that hold a secret, and what it seems to be.
+    /// ConfigMap keys that hold a secret, each with its apparent type.
     pub(super) suspects: BTreeMap<Key, Vec<(Text, &'static str)>>,
-    /// Registries that the global pull secret has a login for; `None` where it could not be read.
+    /// Registries that the global pull secret has credentials for; `None` if it could not be read.
     pub(super) logins: Option<Vec<Text>>,
-    /// Definitions of custom kinds by name.
+    /// CustomResourceDefinitions by name.
     pub(super) definitions: BTreeMap<Text, Definition>,
-    /// Virtual machines.
+    /// Facts about each VirtualMachine.
     pub(super) machines: BTreeMap<Key, Machine>,
-    /// Secrets of no special type, where the inventory has only their metadata.
+    /// Secrets of type `Opaque`, for when the inventory has only their metadata.
     pub(super) opaque: Option<BTreeSet<Key>>,
-    /// What could not be read, by kind.
+    /// Read failures by kind.
     pub(super) gaps: BTreeMap<Text, Unread>,
 }
 
-/// The definition of a custom kind.
+/// Facts about a CustomResourceDefinition.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Definition {
-    /// Bytes of the compact manifest, as Git would hold it.
+    /// Size in bytes of the compact manifest, as it would be stored in Git.
     pub bytes: usize,
-    /// Its own options ask for server-side apply.
+    /// Whether its own sync options enable server-side apply.
     pub server_side: bool,
-    /// Application that its tracking mark names; may be empty.
+    /// The Application named by its tracking annotation or label; may be empty.
     pub app: Text,
 }
 
-/// What a virtual machine's manifest says of its disks and its system.
+/// The disks and operating system declared in a VM's manifest.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Machine {
-    /// Volumes it makes itself: name, class, access modes.
+    /// Its DataVolume templates: name, StorageClass, access modes.
     pub volumes: Vec<(Text, Text, Vec<Text>)>,
-    /// Operating system as labels and annotations name it.
+    /// Operating systems named by its labels and annotations.
     pub systems: Vec<Text>,
 }
 
@@ -87,10 +88,10 @@ struct Logins {
 }
 
 impl Extras {
-    /// Place of the cluster's own pull secret on OpenShift.
+    /// Namespace and name of the global pull secret on OpenShift.
     pub const PULL_SECRET: (&'static str, &'static str) = ("openshift-config", "pull-secret");
 
-    /// Kinds whose manifests tell it something.
+    /// The kinds whose manifests are needed.
     pub const KINDS: [&'static str; 4] = [
         "ConfigMap",
         "Secret",
@@ -98,8 +99,8 @@ impl Extras {
         "VirtualMachine",
     ];
 
-    /// Takes what it needs from the manifest of an object (JSON); other kinds are let go. One that has not
-    /// the form of its kind is noted.
+    /// Extracts the needed facts from an object's JSON manifest. Other kinds are ignored. A
+    /// malformed manifest is recorded as a read failure.
     pub fn take(&mut self, kind: &str, manifest: &str, known: &Inventory) {
         let read = match kind {
             "ConfigMap" => self.config_map(manifest, known),
@@ -111,25 +112,26 @@ impl Extras {
             _ => Ok(()),
         };
         if read.is_err() {
-            // the error's own words may quote a value
+            // the parser's error message may quote a secret value
             let name =
                 key_of(manifest).map_or_else(|_| "without a name".into(), |key| key.to_string());
-            self.could_not_read_one(kind, format!("{kind} {name} has not the form of its kind"));
+            self.could_not_read_one(kind, format!("{kind} {name} has a malformed manifest"));
         }
     }
 
-    /// Notes which Secrets are of no special type.
+    /// Records which Secrets are of type `Opaque`.
     pub fn opaque_secrets(&mut self, keys: Vec<Key>) {
         self.opaque = Some(keys.into_iter().collect());
     }
 
-    /// Notes that a kind could not be read.
+    /// Records that a kind could not be read.
     pub fn could_not_read(&mut self, kind: &str, why: String) {
         let left = Left::Nothing;
         self.gaps.insert(kind.into(), Unread { why, left });
     }
 
-    /// Notes that an object of a kind could not be read, while others could. The first reason is kept.
+    /// Records that one object of a kind could not be read, while others could. The first reason is
+    /// kept.
     pub fn could_not_read_one(&mut self, kind: &str, why: String) {
         let left = Left::All;
         let gaps = self.gaps.entry(kind.into());
@@ -238,7 +240,7 @@ fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
-/// A volume that a machine makes itself; its claim is written in one of two ways.
+/// Parses a DataVolume template, whose PVC is given under either `pvc` or `storage`.
 fn volume(template: &Value) -> (Text, Text, Vec<Text>) {
     let spec = &template["spec"];
     let claim = if spec["pvc"].is_object() {
@@ -270,7 +272,7 @@ fn systems(marks: &Value) -> Vec<Text> {
         .collect()
 }
 
-/// Whether a value is the name of something that a setting refers to by name.
+/// Whether a value is the name of an object that a setting could refer to.
 pub(super) fn names_object(known: &Inventory, namespace: &str, value: &str) -> bool {
     let customs = [
         "ServiceAccount",

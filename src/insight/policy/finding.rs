@@ -1,28 +1,28 @@
-//! What the rules find, as `redbutton policy -o json` gives it out.
+//! Policy findings, as printed by `redbutton policy -o json`.
 
 use serde::Serialize;
 
 use crate::domain::{ObjectRef, Text};
 
-/// How serious a finding is, worst first.
+/// The severity of a finding, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
     /// Data or the cluster is at risk.
     Critical,
-    /// It will break, or it is open.
+    /// Something will break, or is exposed.
     High,
-    /// Against the rule.
+    /// A rule is violated.
     Medium,
     /// Advice.
     Low,
 }
 
 impl Severity {
-    /// All of them, worst first.
+    /// All severities, worst first.
     pub const ALL: [Self; 4] = [Self::Critical, Self::High, Self::Medium, Self::Low];
 
-    /// Its word.
+    /// Returns the lowercase name.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -34,36 +34,36 @@ impl Severity {
     }
 }
 
-/// One rule that one object breaks.
+/// A violation of one rule by one object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// The rule.
+    /// The id of the rule.
     pub id: Text,
-    /// What is wrong, in a few words.
+    /// A short statement of the problem.
     #[serde(skip)]
     pub title: Text,
-    /// How serious it is here.
+    /// The severity of this violation.
     pub severity: Severity,
-    /// What breaks it.
+    /// The object that violates the rule.
     pub object: Place,
-    /// What shows it. Never the value of a secret.
+    /// Evidence of the violation. Never contains the value of a secret.
     pub evidence: Vec<Evidence>,
-    /// Why the rule is there.
+    /// The rationale of the rule.
     pub why: Text,
-    /// What to do.
+    /// The recommended fix.
     pub fix: Fix,
-    /// Whose object it is.
+    /// The Application that manages the object.
     pub owner: Owner,
-    /// Why it is accepted, where the configuration says so.
+    /// The suppression, if the configuration accepts this finding.
     pub suppressed: Option<Suppressed>,
 }
 
-/// An object, and the container of it where the rule is about containers.
+/// An object, and one of its containers if the rule is about containers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Place {
     /// Kind.
     pub kind: Text,
-    /// Namespace; empty for what is in none.
+    /// Namespace; empty for a cluster-scoped object.
     pub namespace: Text,
     /// Name.
     pub name: Text,
@@ -73,7 +73,7 @@ pub struct Place {
 }
 
 impl Place {
-    /// The object alone.
+    /// Returns the object without the container.
     #[must_use]
     pub fn object(&self) -> ObjectRef {
         ObjectRef::new(&self.kind, &self.namespace, &self.name)
@@ -101,51 +101,51 @@ impl From<ObjectRef> for Place {
     }
 }
 
-/// A fact that shows a finding.
+/// A piece of evidence for a finding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Evidence {
     /// The field, or another object.
     #[serde(rename = "ref")]
     pub at: String,
-    /// What stands there.
+    /// The value found there.
     pub quote: String,
 }
 
-/// What to do about a finding.
+/// The recommended fix for a finding.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Fix {
-    /// In a sentence.
+    /// The fix in one sentence.
     pub summary: Text,
-    /// As a patch for the manifest in Git (YAML, strategic merge).
+    /// A patch for the manifest in Git (YAML, strategic merge).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patch: Option<String>,
 }
 
-/// The application that brings an object, and where Git has its manifests.
+/// The Application that manages an object, and the location of its manifests in Git.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Owner {
     /// Application.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub app: Option<Text>,
-    /// Folder in its repository.
+    /// Path in the Application's repository.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<Text>,
 }
 
-/// Why a finding is accepted.
+/// The reason and expiry of an accepted finding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Suppressed {
-    /// In the words of who accepted it.
+    /// The reason given by whoever accepted the finding.
     pub reason: String,
-    /// The last day on which it is.
+    /// The last day on which the suppression applies.
     pub until: String,
 }
 
-/// Rules that could not be judged.
+/// Rules that could not be evaluated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Unjudged {
-    /// Why, as `no right to list secrets`.
+    /// The reason, such as a missing permission to list Secrets.
     pub why: String,
-    /// The rules.
+    /// The ids of the rules.
     pub rules: Vec<Text>,
 }

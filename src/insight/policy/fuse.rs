@@ -1,10 +1,10 @@
-//! Sidecars that mount remote storage for the containers beside them.
+//! Detects sidecars that mount remote storage for the other containers of their pod.
 
 use super::estate::Estate;
 use crate::domain::{Container, Mount, PodSpec, VolumeSource};
 
-/// Whether a container is a privileged mount sidecar: the profile names it, or it hands mounts out into
-/// an emptyDir that another container of the pod has too.
+/// Whether a container is a privileged mount sidecar: either the profile names it, or it propagates
+/// mounts into an emptyDir that another container of the pod also mounts.
 pub(super) fn is_fuse(of: &Estate<'_>, spec: &PodSpec, container: &Container) -> bool {
     container.security.privileged == Some(true)
         && (is_named(of, container)
