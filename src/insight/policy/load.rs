@@ -1,4 +1,4 @@
-//! Workloads as the rules see them: the controller, its template and its pods.
+//! Workloads as policy rules see them: the controller, its pod template and its pods.
 
 use std::collections::BTreeMap;
 
@@ -13,27 +13,27 @@ use crate::{
     inventory::Inventory,
 };
 
-/// A controller of pods, or a pod that has none.
+/// A pod controller, or a pod without one.
 pub(super) struct Load<'a> {
     pub kind: Kind,
     pub meta: &'a Meta,
     pub spec: &'a PodSpec,
-    /// Labels of its pods, where they are known.
+    /// Labels of its pods, if known.
     pub labels: Option<&'a Labels>,
-    /// Annotations of its pods, where they are known.
+    /// Annotations of its pods, if known.
     pub notes: Option<&'a Labels>,
-    /// Wanted pods.
+    /// Desired number of pods.
     pub replicas: i32,
     /// Its pods.
     pub pods: Vec<&'a Pod>,
 }
 
-/// Where a container stands in a template.
+/// The list of a pod template that a container is in.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Post {
-    /// Among the main ones.
+    /// A regular container.
     Main,
-    /// Among the init containers, native sidecars too.
+    /// An init container, including a native sidecar.
     Init,
 }
 
@@ -47,19 +47,19 @@ impl Post {
 }
 
 impl<'a> Load<'a> {
-    /// All containers, main ones first.
+    /// Returns all containers, regular ones first.
     pub fn containers(&self) -> impl Iterator<Item = (Post, &'a Container)> {
         let spec = self.spec;
         let main = spec.containers.iter().map(|one| (Post::Main, &**one));
         main.chain(spec.init_containers.iter().map(|one| (Post::Init, &**one)))
     }
 
-    /// Whether it runs for good.
+    /// Whether it is long-running, that is, not a Job or CronJob.
     pub const fn is_lasting(&self) -> bool {
         !matches!(self.kind, Kind::Job | Kind::CronJob)
     }
 
-    /// Path to a field of the pod's template.
+    /// Returns the path to a field of the pod spec.
     pub fn path(&self, field: &str) -> String {
         let start = match self.kind {
             Kind::Pod => "spec",
@@ -69,12 +69,12 @@ impl<'a> Load<'a> {
         format!("{start}.{field}")
     }
 
-    /// Path to a field of one of its containers.
+    /// Returns the path to a field of one of its containers.
     pub fn path_in(&self, post: Post, container: &Container, field: &str) -> String {
         self.path(&format!("{}[{}].{field}", post.field(), container.name))
     }
 
-    /// A patch of the pod's template.
+    /// Builds a patch of the pod spec.
     pub fn change(&self, spec: Value) -> String {
         let change = match self.kind {
             Kind::Pod => json!({"spec": spec}),
@@ -86,7 +86,7 @@ impl<'a> Load<'a> {
         patch(self.kind, self.meta, change)
     }
 
-    /// A patch of one of its containers.
+    /// Builds a patch of one of its containers.
     pub fn patch_container(&self, post: Post, container: &Container, mut change: Value) -> String {
         let mut one = json!({"name": &*container.name});
         if let (Some(fields), Some(into)) = (change.as_object_mut(), one.as_object_mut()) {
@@ -95,15 +95,15 @@ impl<'a> Load<'a> {
         self.change(json!({post.field(): [one]}))
     }
 
-    /// The annotation of one of these keys, on itself or on its pods.
+    /// Returns an annotation of the workload, or else of its pod template.
     pub fn note(&self, key: &str) -> Option<&Text> {
         let of_pods = || self.notes.and_then(|notes| notes.get(key));
         self.meta.annotations.get(key).or_else(of_pods)
     }
 }
 
-/// All workloads in the namespaces that are wanted. A pod or a ReplicaSet that has an owner, and a Job of
-/// a CronJob, are their owner's.
+/// Returns all workloads in the namespaces in scope. A pod or ReplicaSet that has an owner, and a
+/// Job of a CronJob, count as part of their owner.
 pub(super) fn loads<'a>(inventory: &'a Inventory, wants: impl Fn(&str) -> bool) -> Vec<Load<'a>> {
     let mut pods = pods_by_controller(inventory, &wants);
     let mut all = of_workloads(inventory, &wants);
@@ -123,7 +123,7 @@ pub(super) fn loads<'a>(inventory: &'a Inventory, wants: impl Fn(&str) -> bool) 
     all
 }
 
-/// One whose pods have no labels or annotations of their own to look at; its pods are yet to be found.
+/// Creates a workload without pod labels or annotations. The caller fills in its pods.
 const fn plain<'a>(kind: Kind, meta: &'a Meta, spec: &'a PodSpec, replicas: i32) -> Load<'a> {
     Load {
         kind,
@@ -153,7 +153,7 @@ fn of_workloads<'a>(inventory: &'a Inventory, wants: &impl Fn(&str) -> bool) -> 
         });
     kept.map(|one| {
         let replicas = match one.kind {
-            // how many it wants is known from its status alone, which a manifest lacks
+            // the desired count is only in the status, which a manifest lacks
             WorkloadKind::DaemonSet => one.desired.max(1),
             _ => one.desired,
         };
@@ -188,8 +188,8 @@ fn of_jobs<'a>(inventory: &'a Inventory, wants: &impl Fn(&str) -> bool) -> Vec<L
 
 type Controller = (Text, Kind, Text);
 
-/// Pods by the controller at the top. Dumps may lack what stands between, so names are followed: those of
-/// a ReplicaSet and of a CronJob's Job end in a part of their own.
+/// Groups pods by their top-level controller. A dump may lack the intermediate ReplicaSet or Job,
+/// so the owner is then derived from that object's name, which is the owner's name plus a suffix.
 fn pods_by_controller<'a>(
     inventory: &'a Inventory,
     wants: &impl Fn(&str) -> bool,
@@ -248,12 +248,12 @@ fn pods_by_controller<'a>(
     all
 }
 
-/// A name without its last part.
+/// Returns a name without its last dash-separated part.
 fn stem(name: &str) -> &str {
     name.rsplit_once('-').map_or(name, |(stem, _)| stem)
 }
 
-/// The port that a TCP probe connects to, a named one by its number.
+/// Returns the port that a TCP probe connects to, resolving a named port to its number.
 pub(super) fn tcp_port(container: &Container, probe: &HealthProbe) -> Option<i32> {
     let ProbeAction::Tcp(port) = &probe.action else {
         return None;

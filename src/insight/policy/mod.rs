@@ -1,7 +1,7 @@
-//! The rules of the house as findings: what breaks them, why that is bad, and the patch that mends it.
+//! Policy checks. Each finding names the violating object, explains the risk and suggests a patch.
 //!
-//! The rules look at the [`Inventory`] and at [`Extras`], facts from manifests that are read for one
-//! judgement alone. What may not be read is said to be not judged; it is never silently clean.
+//! Rules read the [`Inventory`] and [`Extras`], facts from manifests that are read for one check
+//! only. A rule whose input cannot be read is reported as not checked; it never passes silently.
 
 mod build;
 mod catalogue;
@@ -35,67 +35,69 @@ pub use extras::Extras;
 pub use finding::{Evidence, Finding, Fix, Owner, Place, Severity, Suppressed, Unjudged};
 pub use suppress::Suppression;
 
-/// What is judged, and by what.
+/// The input of a policy check.
 pub struct Question<'a> {
-    /// Everything known.
+    /// The objects to check.
     pub inventory: &'a Inventory,
-    /// What manifests told beside it.
+    /// Extra facts taken from manifests.
     pub extras: &'a Extras,
-    /// Thresholds, and what is known of the lab.
+    /// Thresholds and facts about the environment.
     pub profile: &'a Profile,
-    /// Findings that are accepted.
+    /// Suppressions of accepted findings.
     pub suppressions: &'a [Suppression],
-    /// The one namespace that is asked for, be it the platform's own; else all but those.
+    /// The only namespace to check, which may be a platform namespace. `None` checks all but the
+    /// platform's.
     pub namespace: Option<&'a str>,
-    /// The time to reckon with.
+    /// The current time.
     pub now: Time,
 }
 
-/// The answer.
+/// The result of a policy check.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Judgement {
     /// Findings, worst first.
     pub findings: Vec<Finding>,
-    /// How well each namespace keeps the rules, from 0 to 100.
+    /// The compliance score of each namespace, from 0 to 100.
     pub score: BTreeMap<Text, u8>,
-    /// Rules that could not be judged.
+    /// Rules that could not be evaluated.
     pub not_judged: Vec<Unjudged>,
-    /// Kinds that a dump has none of, which was taken for "there is none".
+    /// Kinds that a dump does not contain and that were assumed to have no objects.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub absent: Vec<Text>,
 }
 
 impl Judgement {
-    /// The worst of the findings that are not accepted.
+    /// Returns the worst severity among the findings that are not suppressed.
     #[must_use]
     pub fn worst(&self) -> Option<Severity> {
         self.open().map(|one| one.severity).min()
     }
 
-    /// What could not be judged and what was taken as absent, a line each.
+    /// Returns one line for each reason that rules were not checked, and one for the kinds assumed
+    /// absent.
     #[must_use]
     pub fn gaps(&self) -> Vec<String> {
         let of_rights = self
             .not_judged
             .iter()
             .map(|one| match one.rules.is_empty() {
-                true => format!("not judged: {}", one.why),
-                false => format!("not judged: {} ({})", one.why, one.rules.join(", ")),
+                true => format!("not checked: {}", one.why),
+                false => format!("not checked: {} ({})", one.why, one.rules.join(", ")),
             });
         let absent = (!self.absent.is_empty()).then(|| {
             let kinds = self.absent.join(", ");
-            format!("taken as absent, for the dump has none: {kinds}")
+            format!("assumed absent, as the dump has none: {kinds}")
         });
         of_rights.chain(absent).collect()
     }
 
-    /// Findings that are not accepted.
+    /// Returns the findings that are not suppressed.
     pub fn open(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|one| one.suppressed.is_none())
     }
 }
 
-/// Holds the rules against what is known.
+/// Evaluates all rules.
 #[must_use]
 pub fn judge(question: &Question<'_>) -> Judgement {
     let Question {
@@ -119,7 +121,7 @@ pub fn judge(question: &Question<'_>) -> Judgement {
         if let Some((id, rule)) = catalogue.get(&one.id) {
             one.id = id.clone();
             one.title = rule.title.clone();
-            // a finding about a guest brings its own text
+            // a finding about a guest has its own text
             if one.why.is_empty() {
                 one.why = rule.why.clone();
                 one.fix.summary = rule.fix.clone();
@@ -138,7 +140,7 @@ pub fn judge(question: &Question<'_>) -> Judgement {
     }
 }
 
-/// One finding for each rule and object, worst first.
+/// Merges findings into one for each rule and object, worst first.
 fn merged(mut findings: Vec<Finding>) -> Vec<Finding> {
     findings.sort_by(|a, b| (a.severity, &a.id, &a.object).cmp(&(b.severity, &b.id, &b.object)));
     findings.dedup_by(|next, kept| {

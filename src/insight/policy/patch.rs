@@ -1,10 +1,10 @@
-//! Patches for manifests in Git, as kustomize and `oc patch` take them.
+//! Builds patches for manifests in Git, in the form that kustomize and `oc patch` accept.
 
 use serde_json::{Value, json};
 
 use crate::domain::{Kind, Meta};
 
-/// A patch of an object: what identifies it, and what shall change.
+/// Builds a patch from an object's identity and the fields to change.
 pub(super) fn patch(kind: Kind, meta: &Meta, change: Value) -> String {
     manifest(
         kind.as_str(),
@@ -15,7 +15,7 @@ pub(super) fn patch(kind: Kind, meta: &Meta, change: Value) -> String {
     )
 }
 
-/// A manifest from its parts; an empty namespace is left out.
+/// Builds a manifest from its parts; an empty namespace is omitted.
 pub(super) fn manifest(
     kind: &str,
     version: &str,

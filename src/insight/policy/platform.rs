@@ -1,17 +1,18 @@
-//! Objects that nobody writes: the platform and its controllers make them, without an owner.
+//! Recognizes objects that the platform or its controllers create without an owner reference.
 
 use super::{estate::Estate, words::has_word};
 use crate::domain::{Meta, Object};
 
-/// Kinds that are records or requests, not wishes for how things should be.
+/// Kinds that are records or one-off requests rather than desired state.
 const PASSING: &str = "Event Endpoints EndpointSlice CSIStorageCapacity ControllerRevision Lease PodMetrics \
     CertificateRequest VirtualMachineInstanceMigration Backup Restore DeleteBackupRequest \
     BackupRepository PodVolumeBackup DataUpload PipelineRun TaskRun";
-/// Accounts that OpenShift and Kubernetes make in every namespace.
+/// ServiceAccounts that OpenShift and Kubernetes create in every namespace.
 const ACCOUNTS: [&str; 3] = ["default", "builder", "deployer"];
 const CONFIG_MAPS: [&str; 2] = ["kube-root-ca.crt", "openshift-service-ca.crt"];
 
-/// Whether an object without an owner was made by the platform, or by a controller for somebody's wish.
+/// Whether an object without an owner was created by the platform, or by a controller on behalf of
+/// another object.
 pub(super) fn is_made_by_platform(of: &Estate<'_>, object: &Object) -> bool {
     let meta = object.meta();
     let (namespace, name) = (&*meta.key.namespace, &*meta.key.name);
@@ -31,7 +32,7 @@ pub(super) fn is_made_by_platform(of: &Estate<'_>, object: &Object) -> bool {
                 })
             }),
         Object::Service(_) => namespace == "default" && ["kubernetes", "openshift"].contains(&name),
-        // the first application cannot be brought by another one
+        // the root of an app of apps cannot be managed by another Application
         Object::App(app) => app.resources.iter().any(|one| &*one.kind == "Application"),
         Object::Custom(custom) => match &*custom.kind {
             "ServiceAccount" => ACCOUNTS.contains(&name),
@@ -42,7 +43,7 @@ pub(super) fn is_made_by_platform(of: &Estate<'_>, object: &Object) -> bool {
     }
 }
 
-/// Whether a claim's name is that of a set's claim: the stem and a number.
+/// Whether a name is that of a StatefulSet's PVC: `stem`, a dash and an ordinal.
 fn is_numbered(name: &str, stem: &str) -> bool {
     name.strip_prefix(stem)
         .and_then(|rest| rest.strip_prefix('-'))
@@ -55,7 +56,7 @@ fn is_made_secret(of: &Estate<'_>, meta: &Meta) -> bool {
         "kubernetes.io/dockercfg",
         "kubernetes.io/service-account-token",
         "helm.sh/release.v1",
-        // a special one whose type is not known
+        // not `Opaque`, but the exact type is unknown
         "",
     ];
     made.contains(&kind)
@@ -64,7 +65,8 @@ fn is_made_secret(of: &Estate<'_>, meta: &Meta) -> bool {
         || is_target(of, meta)
 }
 
-/// The type of a Secret; one that says none is `Opaque`. Empty where it is a special one that is not known.
+/// Returns the type of a Secret, `Opaque` by default. Empty if it is not `Opaque` and the exact
+/// type is unknown.
 pub(super) fn secret_type<'a>(of: &'a Estate<'_>, meta: &Meta) -> &'a str {
     let known = of
         .inventory
@@ -85,7 +87,7 @@ pub(super) fn secret_type<'a>(of: &'a Estate<'_>, meta: &Meta) -> &'a str {
     }
 }
 
-/// Whether cert-manager made a Secret: for a certificate, or as an issuer's account at an ACME server.
+/// Whether cert-manager created a Secret, for a certificate or for an issuer's ACME account.
 pub(super) fn is_of_cert_manager(of: &Estate<'_>, meta: &Meta) -> bool {
     let marks = meta.labels.iter().chain(meta.annotations.iter());
     marks
@@ -103,7 +105,7 @@ pub(super) fn is_of_cert_manager(of: &Estate<'_>, meta: &Meta) -> bool {
         })
 }
 
-/// Whether an ExternalSecret fills a Secret that it does not own.
+/// Whether a Secret is the target of an ExternalSecret, which may not own it.
 pub(super) fn is_target(of: &Estate<'_>, meta: &Meta) -> bool {
     let of_vault = of.inventory.custom("ExternalSecret");
     let mut wishes = of_vault

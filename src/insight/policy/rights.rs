@@ -1,4 +1,4 @@
-//! What could not be read, and the rules that cannot be judged without it.
+//! Tracks the kinds that could not be read and the rules that cannot be evaluated without them.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::{
     inventory::{Inventory, SourceId},
 };
 
-/// Kinds that rules are about: without them there is nothing to find.
+/// The kinds that rules check. Without them there can be no findings.
 const SUBJECTS: [Kind; 14] = [
     Kind::Deployment,
     Kind::StatefulSet,
@@ -26,33 +26,34 @@ const SUBJECTS: [Kind; 14] = [
     Kind::ConfigMap,
 ];
 
-/// Something that was not read.
+/// A failure to read a kind, in whole or in part.
 #[derive(Clone, Debug)]
 pub(super) struct Unread {
-    /// Why.
+    /// The reason for the failure.
     pub why: String,
-    /// What can be believed all the same.
+    /// The findings that remain reliable.
     pub left: Left,
 }
 
-/// What can be believed though something was not read.
+/// The findings that remain reliable after a read failure.
 #[derive(Clone, Debug)]
 pub(super) enum Left {
-    /// Nothing: the kind as a whole is missing.
+    /// None: the whole kind is missing.
     Nothing,
-    /// What is found in these namespaces.
+    /// Findings in these namespaces.
     In(Vec<Text>),
-    /// All that is found: objects may only be missing among it.
+    /// All findings, although some may be missing.
     All,
 }
 
-/// What could be judged.
+/// The read failures of one policy check.
 pub(super) struct Rights {
-    /// Rules by what they lack.
+    /// The read failures that affect each rule, by rule id.
     lacking: BTreeMap<Text, Vec<Unread>>,
-    /// Why other things were not read: kinds that rules are about, and kinds that no rule reads.
+    /// Reasons for other read failures: of the kinds that rules check, and of kinds that no rule
+    /// lists in `reads`.
     besides: Vec<String>,
-    /// Kinds that a dump has none of.
+    /// Kinds that a dump does not contain.
     pub absent: Vec<Text>,
 }
 
@@ -89,7 +90,7 @@ impl Rights {
         }
     }
 
-    /// Whether enough could be read to believe a finding.
+    /// Whether enough could be read for a finding to be reliable.
     pub fn allow(&self, id: &str, object: &Place) -> bool {
         let namespace = if &*object.kind == Kind::Namespace.as_str() {
             &object.name
@@ -104,7 +105,8 @@ impl Rights {
         })
     }
 
-    /// The rules that could not be judged, by the reason, but for those that are off.
+    /// Returns the rules that could not be evaluated, grouped by reason. Disabled rules are
+    /// omitted.
     pub fn not_judged(&self, off: &[String]) -> Vec<Unjudged> {
         let mut reasons: BTreeMap<&str, Vec<Text>> = BTreeMap::new();
         for why in &self.besides {
@@ -128,7 +130,7 @@ impl Rights {
 }
 
 fn unread(inventory: &Inventory, kind: Kind) -> Option<Unread> {
-    let denied = |denial: &Denial| format!("no right to {} {}", denial.verb, denial.resource);
+    let denied = |denial: &Denial| format!("forbidden: cannot {} {}", denial.verb, denial.resource);
     let whole = |why: String| {
         Some(Unread {
             why,
@@ -143,7 +145,7 @@ fn unread(inventory: &Inventory, kind: Kind) -> Option<Unread> {
         }),
         Freshness::Unreachable { why, .. } => whole(format!("{}: {why}", kind.plural_group())),
         Freshness::Waiting | Freshness::Loading(..) => {
-            whole(format!("{} did not come in time", kind.plural_group()))
+            whole(format!("{} did not load in time", kind.plural_group()))
         }
         Freshness::Live(_)
         | Freshness::Stale { .. }

@@ -1,4 +1,4 @@
-//! Rights of service accounts.
+//! Rules for the permissions of ServiceAccounts.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +48,7 @@ fn start(of: &Estate<'_>, account: &Key) -> Finding {
     }
 }
 
-/// The service accounts that a binding is for; users and groups are no concern of this rule.
+/// Returns the ServiceAccounts among a binding's subjects. This rule ignores users and groups.
 fn accounts(binding: &Custom) -> impl Iterator<Item = Key> {
     let Meta { key, .. } = &binding.meta;
     let subjects = binding.list("subjects").iter();
@@ -60,12 +60,12 @@ fn accounts(binding: &Custom) -> impl Iterator<Item = Key> {
         })
 }
 
-/// What a binding gives too much of.
+/// Describes the excessive permission that a binding grants, if any.
 fn too_broad(of: &Estate<'_>, binding: &Custom) -> Option<String> {
     let kind = binding.text("roleRef.kind")?;
     let name = binding.text("roleRef.name")?;
     if kind == "ClusterRole" && name == "cluster-admin" {
-        return Some("gives it cluster-admin".into());
+        return Some("grants cluster-admin".into());
     }
     let namespace = if kind == "Role" {
         &*binding.meta.key.namespace
@@ -75,11 +75,12 @@ fn too_broad(of: &Estate<'_>, binding: &Custom) -> Option<String> {
     let role = of.inventory.custom(kind)?.find(namespace, name)?;
     role.list("rules").iter().find_map(|rule| {
         let resource = all_of_secrets(rule)?;
-        Some(format!("gives it {name}: every verb (*) on {resource}"))
+        Some(format!("grants {name}: every verb (*) on {resource}"))
     })
 }
 
-/// The word by which a rule allows everything with all secrets.
+/// Returns the resource entry (`secrets` or `*`) through which a rule grants every verb on all
+/// Secrets.
 fn all_of_secrets(rule: &Value) -> Option<&str> {
     let has = |field: &str, wanted: &[&str]| {
         let listed = rule[field].as_array().into_iter().flatten();

@@ -1,4 +1,4 @@
-//! Room on the blades, and what keeps them from being drained.
+//! Rules for node capacity and for PDBs, which govern node drains.
 
 use serde_json::json;
 
@@ -52,7 +52,7 @@ fn no_budget(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
         of.load_finding("pdb-missing", Severity::Low, load)
             .saw(
                 "spec.replicas",
-                format!("{} replicas, and no budget selects them", load.replicas),
+                format!("{} replicas, and no PDB selects them", load.replicas),
             )
             .patched(budget),
     )
@@ -83,7 +83,7 @@ fn blocks(of: &Estate<'_>, budget: &DisruptionBudget) -> Option<Finding> {
     )
 }
 
-/// Blades, and the cluster, of which more is asked for than the threshold.
+/// Reports the nodes, and the cluster, whose requests exceed the threshold.
 fn full(of: &Estate<'_>) -> Vec<Finding> {
     let id = "capacity-over-threshold";
     let blades = capacity::blades(of.inventory, of.profile);

@@ -1,4 +1,4 @@
-//! What Git knows, and how Argo CD brings it.
+//! GitOps rules: objects that are not in Git, and the sync settings of Argo CD Applications.
 
 use std::collections::BTreeSet;
 
@@ -10,9 +10,9 @@ use super::super::{
 };
 use crate::domain::{App, Kind, Meta, SyncStatus};
 
-/// The longest value that all annotations of an object may have together, in bytes.
+/// Maximum total size of an object's annotations, in bytes.
 const ANNOTATIONS: usize = 262_144;
-/// How the API server refuses more.
+/// The API server's error message when that size is exceeded.
 const TOO_LONG: &str = "metadata.annotations: Too long";
 
 pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
@@ -28,7 +28,7 @@ pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
 
 fn finding(of: &Estate<'_>, id: &str, severity: Severity, app: &App) -> Finding {
     let mut finding = of.finding(id, severity, Kind::App.as_str(), &app.meta);
-    // the key of an application may carry the instance that tells of it
+    // an Application's key may include the Argo CD instance that reported it
     finding.object.namespace = app.namespace_there().into();
     finding
 }
@@ -56,7 +56,7 @@ fn by_hand(of: &Estate<'_>, app: &App) -> Option<Finding> {
         None => (
             "app-not-automated",
             "spec.syncPolicy.automated",
-            "not there",
+            "not set",
         ),
         Some(auto) if !auto.self_heal => (
             "app-self-heal-off",
@@ -98,7 +98,7 @@ fn server_side(of: &Estate<'_>, app: &App) -> Option<Finding> {
             )
         })
         .collect();
-    // what failed may since have got the option itself
+    // the CRD that failed may since have been given the option itself
     let mended = definitions().any(|(_, one)| one.server_side && one.bytes > ANNOTATIONS);
     if seen.is_empty() && !mended {
         seen.extend(refusals(app).map(|at| (at, TOO_LONG.to_owned())));
@@ -115,7 +115,7 @@ fn server_side(of: &Estate<'_>, app: &App) -> Option<Finding> {
     Some(finding.patched(patch(app, json!({"syncOptions": options}))))
 }
 
-/// Where an application tells that its annotations were refused.
+/// Returns the places in an Application's status that report its annotations as too long.
 fn refusals(app: &App) -> impl Iterator<Item = String> {
     let operation = app.operation.iter();
     let results = operation.clone().flat_map(|operation| &operation.results);
@@ -153,7 +153,7 @@ fn out_of_sync(of: &Estate<'_>, app: &App) -> Option<Finding> {
     )
 }
 
-/// Objects in managed namespaces that no application brings and nothing owns.
+/// Reports objects in managed namespaces that no Application manages and nothing owns.
 fn strays(of: &Estate<'_>) -> Vec<Finding> {
     let managed = of.managed_namespaces();
     let customs = of.inventory.custom_objects().map(|one| one.reference());
@@ -178,7 +178,7 @@ fn strays(of: &Estate<'_>) -> Vec<Finding> {
                     .saw(
                         "metadata",
                         format!(
-                            "no Argo CD tracking mark and no owner, in {}",
+                            "no Argo CD tracking label or annotation and no owner, in {}",
                             one.key.namespace
                         ),
                     )
@@ -187,7 +187,8 @@ fn strays(of: &Estate<'_>) -> Vec<Finding> {
         .collect()
 }
 
-/// Whether an application brings an object: by its list, its tracking annotation, or a label that names one.
+/// Whether an Application manages an object, judging by its resource list, the tracking annotation,
+/// or a label that names an Application.
 fn is_tracked(of: &Estate<'_>, kind: &str, meta: &Meta) -> bool {
     let names_app = |label: &str| {
         meta.labels.get(label).is_some_and(|value| {

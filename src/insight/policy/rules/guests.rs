@@ -13,13 +13,13 @@ use crate::{
 
 const RULE: &str = "storage-no-recent-backup";
 
-/// The guests without a recent usable backup.
+/// Reports the guests without a recent usable backup.
 pub(in crate::insight::policy) fn find(of: &Estate<'_>) -> Vec<Finding> {
     let guests = needing_backup(of);
     guests.filter_map(|guest| no_backup(of, guest)).collect()
 }
 
-/// The installations whose guests or backups could not be read.
+/// Reports the Proxmox VE installations whose guests or backups could not be read.
 pub(in crate::insight::policy) fn not_checked(of: &Estate<'_>) -> Vec<Unjudged> {
     if of.only.is_some() || of.profile.policy.off.iter().any(|id| id == RULE) {
         return Vec::new();

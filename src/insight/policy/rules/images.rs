@@ -1,4 +1,4 @@
-//! Images and the logins to pull them.
+//! Rules for images and pull credentials.
 
 use serde_json::json;
 
@@ -37,7 +37,7 @@ fn floating(
     if container.image.is_empty() || !is_floating(&container.image) {
         return None;
     }
-    // what runs now is the version that works
+    // pin the digest that is running now, which is known to work
     let running = load.pods.iter().find_map(|pod| {
         let id = &pod.status_of(&container.name)?.image_id;
         let digest = &id[id.find("sha256:")?..];
@@ -57,7 +57,7 @@ fn floating(
     })
 }
 
-/// Images of Docker Hub that the whole cluster pulls without a login.
+/// Reports Docker Hub images if the global pull secret has no Docker Hub credentials.
 fn anonymous(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     let mut images = load
         .containers()
@@ -80,7 +80,7 @@ fn anonymous(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     )
 }
 
-/// Pull secrets that OpenShift itself gives every service account.
+/// Whether a pull secret is one that OpenShift creates for every ServiceAccount.
 fn is_own_of_platform(name: &str) -> bool {
     name.contains("-dockercfg-")
 }
@@ -98,7 +98,7 @@ fn own_pull_secret(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     )
 }
 
-/// A service account that an application runs as, with a pull secret of its own.
+/// Reports a ServiceAccount that a workload uses and that has its own pull secret.
 fn of_account(of: &Estate<'_>, account: &Custom) -> Option<Finding> {
     let key = &account.meta.key;
     let secrets = account

@@ -1,4 +1,4 @@
-//! Ways in: Ingresses, Routes, load balancers and their certificates.
+//! Ingress rules: Ingresses, Routes, load balancers and their certificates.
 
 use jiff::SignedDuration;
 use serde_json::json;
@@ -7,20 +7,20 @@ use super::super::{Finding, Severity, estate::Estate, patch::patch};
 use crate::domain::{Conditions, Custom, Ingress, Kind, Service, ServicePort, Time};
 
 const INSECURE: &str = "route.openshift.io/insecure-policy";
-/// Annotations by which cert-manager is asked for a certificate.
+/// Annotations that request a certificate from cert-manager.
 const ISSUERS: [&str; 3] = [
     "cert-manager.io/cluster-issuer",
     "cert-manager.io/issuer",
     "kubernetes.io/tls-acme",
 ];
-/// Ports on which HTTP is spoken.
+/// Ports commonly used for HTTP.
 const HTTP_PORTS: [i32; 9] = [80, 443, 8000, 8008, 8080, 8081, 8088, 8443, 8888];
 
 pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
     let managed = of.managed_namespaces();
     for route in of.custom(Kind::Route.as_str()) {
-        // OpenShift writes the text of the certificate into the Routes that it makes of Ingresses
+        // OpenShift copies the certificate into the Routes that it generates from Ingresses
         if route
             .meta
             .owners
@@ -94,7 +94,7 @@ fn inline(of: &Estate<'_>, route: &Custom) -> Option<Finding> {
     Some(there.into_iter().fold(finding, |finding, field| {
         finding.saw(
             format!("spec.tls.{field}"),
-            "written in the Route (not shown)",
+            "inline in the Route (not shown)",
         )
     }))
 }
@@ -121,10 +121,10 @@ fn certificate(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
     };
     let open = ingress.tls.iter().find(|(_, secret)| !has(secret));
     let words = match open {
-        None if ingress.tls.is_empty() => "no issuer is named, and there is no secret".to_owned(),
+        None if ingress.tls.is_empty() => "no issuer annotation and no TLS Secret".to_owned(),
         None => return None,
-        Some((_, secret)) if secret.is_empty() => "no issuer is named, and no secret".to_owned(),
-        Some((_, secret)) => format!("no issuer is named, and no Certificate fills {secret}"),
+        Some((_, secret)) if secret.is_empty() => "no issuer annotation and no secretName".to_owned(),
+        Some((_, secret)) => format!("no issuer annotation, and no Certificate manages {secret}"),
     };
     let issuer = of
         .inventory
@@ -150,12 +150,12 @@ fn encrypted(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
             of_ingress(of, "ingress-no-tls", ingress)
                 .saw(
                     "spec.tls",
-                    format!("not there; hosts: {}", hosts.join(", ")),
+                    format!("not set; hosts: {}", hosts.join(", ")),
                 )
                 .patched(patch(Kind::Ingress, meta, json!({"spec": {"tls": tls}}))),
         );
     }
-    // OpenShift redirects where nothing is said
+    // OpenShift redirects by default
     let policy = meta.annotations.get(INSECURE)?;
     if &**policy == "Redirect" {
         return None;
@@ -193,7 +193,7 @@ fn balancer(of: &Estate<'_>, service: &Service) -> Option<Finding> {
             Kind::Service.as_str(),
             &service.meta,
         )
-        .saw("spec.ports", format!("{}: HTTP alone", ports.join(", ")))
+        .saw("spec.ports", format!("{}: HTTP only", ports.join(", ")))
         .patched(patch(
             Kind::Service,
             &service.meta,
@@ -202,7 +202,7 @@ fn balancer(of: &Estate<'_>, service: &Service) -> Option<Finding> {
     )
 }
 
-/// Whether a service is the ingress controller itself: Ingresses are served at its address.
+/// Whether a Service belongs to the ingress controller itself: Ingresses are served at its address.
 fn is_way_in(of: &Estate<'_>, service: &Service) -> bool {
     let mut served = of.inventory.ingresses.iter().flat_map(|one| &one.addresses);
     served.any(|address| service.balancer.contains(address))
@@ -231,9 +231,9 @@ fn expiring(of: &Estate<'_>, certificate: &Custom) -> Option<Finding> {
         let days = left.map_or(0, |left| left.as_hours() / 24);
         let day = at.strftime("%Y-%m-%d");
         let words = if days < 0 || left.is_some_and(|left| left.is_negative()) {
-            format!("ended on {day}")
+            format!("expired on {day}")
         } else {
-            format!("ends in {days} days, on {day}")
+            format!("expires in {days} days, on {day}")
         };
         finding = finding.saw("status.notAfter", words);
     }

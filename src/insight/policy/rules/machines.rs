@@ -1,4 +1,4 @@
-//! Virtual machines of KubeVirt.
+//! Rules for KubeVirt VMs.
 
 use jiff::SignedDuration;
 use serde_json::json;
@@ -8,11 +8,11 @@ use crate::domain::{
     Conditions, DiskSource, Kind, Meta, Quantity, Text, Vm, VmSpec, Vmi, short_modes,
 };
 
-/// What Windows Server needs at least.
+/// Minimum requirements of Windows Server.
 const WINDOWS_CPUS: u32 = 2;
 const WINDOWS_MEMORY: Quantity = Quantity::whole(4 << 30);
 
-/// A machine: what is wanted, what runs, or both.
+/// A VM: its VirtualMachine, its running instance, or both.
 struct Machine<'a> {
     kind: Kind,
     meta: &'a Meta,
@@ -87,7 +87,7 @@ fn not_shared(of: &Estate<'_>, one: &Machine<'_>) -> Option<Finding> {
                 DiskSource::Claim(name) | DiskSource::DataVolume(name) => {
                     bound(of, one.meta, name)?
                 }
-                DiskSource::Host(path) => format!("the file {path} of its blade"),
+                DiskSource::Host(path) => format!("the file {path} on its node"),
                 _ => return None,
             };
             Some((format!("spec.template.spec.volumes[{}]", disk.name), words))
@@ -103,7 +103,8 @@ fn not_shared(of: &Estate<'_>, one: &Machine<'_>) -> Option<Finding> {
     )
 }
 
-/// What binds a machine's claim to one blade: by the claim, or by the template it will be made from.
+/// Describes why a VM's PVC ties it to one node, judging by the PVC or by the template it will be
+/// created from.
 fn bound(of: &Estate<'_>, meta: &Meta, name: &Text) -> Option<String> {
     let namespace = &meta.key.namespace;
     let (class, modes) = match of.inventory.claims.find(namespace, name) {
@@ -121,9 +122,9 @@ fn bound(of: &Estate<'_>, meta: &Meta, name: &Text) -> Option<String> {
         }
     };
     if !modes.is_empty() && !modes.iter().any(|mode| &**mode == "ReadWriteMany") {
-        Some(format!("claim {name} is {}, not RWX", short_modes(&modes)))
+        Some(format!("PVC {name} is {}, not RWX", short_modes(&modes)))
     } else if of.is_local(&class) {
-        Some(format!("claim {name} is on {class}, which is local"))
+        Some(format!("PVC {name} is on {class}, which is local"))
     } else {
         None
     }
@@ -154,7 +155,7 @@ fn too_small(of: &Estate<'_>, one: &Machine<'_>) -> Option<Finding> {
     })
 }
 
-/// The name of the system where it is Windows.
+/// Returns the name of the operating system if it is Windows.
 fn windows(of: &Estate<'_>, one: &Machine<'_>) -> Option<Text> {
     let told = of.extras.machines.get(&one.meta.key);
     let preference = one.vm.map(|vm| &vm.instance_type.1);
@@ -178,7 +179,8 @@ fn windows(of: &Estate<'_>, one: &Machine<'_>) -> Option<Text> {
         .cloned()
 }
 
-/// Virtual CPUs and memory: of what runs, else of its instance type, else as its manifest says.
+/// Returns the vCPUs and memory of the running instance, or else of the instance type, or else from
+/// the manifest.
 fn size(of: &Estate<'_>, one: &Machine<'_>) -> Option<(u32, Quantity)> {
     let size = match one.vm {
         Some(vm) => of.inventory.vm_size(vm),

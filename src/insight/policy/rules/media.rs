@@ -1,4 +1,5 @@
-//! The media stack: remote storage mounted by sidecars, on the blades with the fast links.
+//! Rules for the media stack, which mounts remote storage through sidecars and should run on nodes
+//! with fast links.
 
 use serde_json::json;
 
@@ -10,7 +11,7 @@ use super::super::{
 };
 use crate::domain::{Container, Key, Labels, Mount, NodeTerm, PodSpec, Text, VolumeSource};
 
-/// A link of this speed, in Gbit/s, is a fast one.
+/// Minimum speed of a fast link, in Gbit/s.
 const FAST: u32 = 10;
 
 pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
@@ -43,7 +44,7 @@ fn is_media_app(of: &Estate<'_>, load: &Load<'_>) -> bool {
         .any(|name| apps.iter().any(|app| **app == **name))
 }
 
-/// Whether the app prefers the blades with fast links, and runs on one.
+/// Reports an app that does not prefer the nodes with fast links, or that runs on a slow one.
 fn slow(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     let blades = &of.profile.blades;
     let is_fast = |name: &str| {
@@ -72,12 +73,12 @@ fn slow(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     if slow > 0 && slow >= fast {
         seen.push((
             load.path(field),
-            "prefers a blade with a slow link".to_owned(),
+            "prefers a node with a slow link".to_owned(),
         ));
     } else if fast == 0 {
         seen.push((
             load.path(field),
-            format!("no preference for the blades with {FAST}G links"),
+            format!("no preference for the nodes with {FAST}G links"),
         ));
     }
     for pod in load.pods.iter().filter(|pod| !pod.is_finished()) {
@@ -104,7 +105,8 @@ fn slow(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     Some(finding.patched(load.change(change)))
 }
 
-/// How much an app prefers a blade: the sum of the weights of the wishes that it meets.
+/// Returns how much an app prefers a node: the total weight of the preferred affinity terms that
+/// the node matches.
 fn wish(of: &Estate<'_>, load: &Load<'_>, blade: &str) -> i32 {
     let known = of.inventory.nodes.get(&Key::new("", blade));
     let by_name = Labels::new(vec![("kubernetes.io/hostname".into(), blade.into())]);
@@ -142,7 +144,7 @@ fn no_sidecars(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     )
 }
 
-/// A container that mounts only folders below the shared one.
+/// Reports a container that mounts only subdirectories of the shared directory.
 fn below_parent(
     of: &Estate<'_>,
     load: &Load<'_>,
@@ -205,7 +207,7 @@ fn no_propagation(
         .within(container);
     let Some(mount) = mounts().next() else {
         let at = load.path_in(post, container, "volumeMounts");
-        return Some(finding.saw(at, "mounts no volume that another container has too"));
+        return Some(finding.saw(at, "shares no volume with another container"));
     };
     let change = json!({"volumeMounts": [{
         "name": &*mount.volume, "mountPath": &*mount.path, "mountPropagation": wanted,
@@ -222,8 +224,8 @@ fn no_propagation(
     )
 }
 
-/// Volumes in which mount sidecars hand out what they mount: those that another container has too, but
-/// for configuration.
+/// Returns the volumes through which mount sidecars expose their mounts: those shared with another
+/// container, except configuration volumes.
 fn shared_volumes<'a>(of: &Estate<'_>, spec: &'a PodSpec) -> Vec<&'a Text> {
     let is_config = |volume: &Text| {
         let source = spec

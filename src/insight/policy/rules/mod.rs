@@ -1,4 +1,4 @@
-//! The rules, a file for each family.
+//! The policy rules, one file for each family.
 
 mod access;
 mod capacity;
@@ -18,7 +18,7 @@ mod storage;
 
 use super::{Finding, estate::Estate};
 
-/// All findings of all rules, in no particular order.
+/// Returns the findings of all rules, in no particular order.
 pub(super) fn all(estate: &Estate<'_>) -> Vec<Finding> {
     let families = [
         resources::find,

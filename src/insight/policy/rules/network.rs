@@ -1,4 +1,4 @@
-//! Network policies.
+//! Rules for NetworkPolicies.
 
 use serde_json::json;
 
@@ -44,7 +44,7 @@ fn missing(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
         of.namespace_finding("networkpolicy-missing", Severity::Medium, namespace)
             .saw(
                 format!("NetworkPolicy {namespace}/*"),
-                format!("none; workloads here: {with_pods}"),
+                format!("none; workloads in the namespace: {with_pods}"),
             )
             .patched(manifest(
                 Kind::NetworkPolicy.as_str(),
@@ -87,7 +87,7 @@ fn own_namespace(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
     Some(finding)
 }
 
-/// The labels of a namespace; its name is always one of them.
+/// Returns the labels of a namespace, always including the one with its name.
 fn labels_of_namespace(of: &Estate<'_>, namespace: &Text) -> Labels {
     let known = of.inventory.namespaces.find("", namespace);
     let own = known.into_iter().flat_map(|one| one.meta.labels.iter());
@@ -104,7 +104,7 @@ fn labels_of_namespace(of: &Estate<'_>, namespace: &Text) -> Labels {
 fn nothing(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
     let namespace = &policy.meta.key.namespace;
     let selector = &policy.pods;
-    // an empty selector is the rule for all that will ever come
+    // an empty selector also covers all future pods
     if selector.labels.is_empty() && selector.expressions.is_empty() {
         return None;
     }
@@ -113,7 +113,7 @@ fn nothing(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
         .pods
         .in_namespace(namespace)
         .map(|pod| &pod.meta.labels);
-    // those of a workload that has no pod just now
+    // include workloads that have no pods at the moment
     let templates = of.loads_in(namespace).filter_map(|load| load.labels);
     let machines = of
         .inventory

@@ -1,4 +1,4 @@
-//! Where workloads demand to run.
+//! Rules for hard node placement constraints.
 
 use serde_json::json;
 
@@ -22,7 +22,7 @@ fn pinned(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
             change["nodeSelector"][&**key] = json!(null);
         }
     }
-    // terms are alternatives: one that names no blade leaves the choice
+    // terms are alternatives, so one that pins no node leaves the scheduler a choice
     let terms = &spec.affinity.node_required;
     if !terms.is_empty() && terms.iter().all(|term| pins(of, term)) {
         let words: Vec<String> = terms
@@ -56,8 +56,9 @@ fn pins(of: &Estate<'_>, term: &NodeTerm) -> bool {
             .any(|one| is_one_blades(of, &one.key, |found| one.accepts(found)))
 }
 
-/// Whether a demand on a label leaves one blade alone, or names blades outright. A blade for storage is one
-/// for its purpose, and a cluster of one blade leaves no choice.
+/// Whether a label requirement matches exactly one node, or selects by hostname. Pinning to a
+/// storage node is intentional, and a single-node cluster offers no choice, so neither counts as
+/// matching one node.
 fn is_one_blades(of: &Estate<'_>, key: &str, accepts: impl Fn(Option<&str>) -> bool) -> bool {
     let nodes = &of.inventory.nodes;
     let fits = |node: &Node| accepts(node.meta.labels.get(key).map(|value| &**value));
@@ -79,7 +80,7 @@ fn is_for_storage(labels: &Labels) -> bool {
     })
 }
 
-/// The same terms as a wish.
+/// Converts required terms into preferred ones.
 fn preferred_instead(terms: &[NodeTerm]) -> serde_json::Value {
     let rule = |one: &Requirement| {
         let values: Vec<&str> = one.values.iter().map(|value| &**value).collect();

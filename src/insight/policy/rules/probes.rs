@@ -1,4 +1,4 @@
-//! Probes: whether Kubernetes can tell that something is dead.
+//! Rules for probes, which let Kubernetes detect a failed container.
 
 use serde_json::json;
 
@@ -40,7 +40,7 @@ fn missing(of: &Estate<'_>, load: &Load<'_>, container: &Container) -> Vec<Findi
     } else {
         Severity::Medium
     };
-    // a port that the container names is a better guess than none
+    // a port that the container declares is a better guess than the default
     let port = container.ports.first().map_or(8080, |port| port.container);
     [
         (
@@ -62,7 +62,7 @@ fn missing(of: &Estate<'_>, load: &Load<'_>, container: &Container) -> Vec<Findi
         let probe = json!({field: {"httpGet": {"path": path, "port": port}, "periodSeconds": 10}});
         of.load_finding(id, severity, load)
             .within(container)
-            .saw(load.path_in(Post::Main, container, field), "not there")
+            .saw(load.path_in(Post::Main, container, field), "not set")
             .patched(load.patch_container(Post::Main, container, probe))
     })
     .collect()
@@ -94,8 +94,8 @@ fn tcp_on_database(
     let mut change = json!({});
     for (field, port) in bad {
         let words = match port {
-            0 => "connects only, on the image of a database".to_owned(),
-            _ => format!("connects to port {port} only"),
+            0 => "only checks the connection, on a database image".to_owned(),
+            _ => format!("only checks the connection to port {port}"),
         };
         finding = finding.saw(
             load.path_in(post, container, &format!("{field}.tcpSocket")),
@@ -106,7 +106,7 @@ fn tcp_on_database(
     Some(finding.patched(load.patch_container(post, container, change)))
 }
 
-/// The command that asks a database whether it answers.
+/// Returns a command that checks whether a database responds.
 fn question(container: &Container, port: i32) -> Vec<&'static str> {
     let image = &*container.image;
     if port == 6379 || image.contains("redis") || image.contains("valkey") {

@@ -1,4 +1,4 @@
-//! Requests and limits.
+//! Rules for resource requests and limits.
 
 use serde_json::json;
 
@@ -31,7 +31,7 @@ pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
     found
 }
 
-/// What the LimitRanges of a namespace give a container that says nothing.
+/// The resources for which the LimitRanges of a namespace supply defaults.
 #[derive(Default)]
 struct Defaults {
     requests: Vec<Text>,
@@ -56,8 +56,8 @@ fn defaults(of: &Estate<'_>, namespace: &str) -> Defaults {
         let names = |list: &ResourceList| -> Vec<Text> {
             list.iter().map(|(name, _)| name.clone()).collect()
         };
-        // the API server itself fills what is left out: limits from the upper bound, requests from the
-        // limits, and from the lower bound
+        // the API server fills in omitted defaults: limits from `max`, and requests from the limits
+        // or from `min`
         let limits = [names(default), names(max)].concat();
         defaults
             .requests
@@ -102,7 +102,7 @@ fn no_requests(
             .saw(
                 load.path_in(post, container, "resources.requests"),
                 format!(
-                    "no {} request, and no default of a LimitRange",
+                    "no {} request, and no LimitRange default",
                     lacking.join(" and no ")
                 ),
             )
@@ -185,7 +185,8 @@ fn far_above(
     )
 }
 
-/// A workload whose main containers together ask for, or may take, more than the profile lets pass unexplained.
+/// Reports a workload whose regular containers together have requests or limits above the profile's
+/// threshold, with no annotation to explain it.
 fn large(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     let rules = &of.profile.policy;
     if rules
@@ -226,7 +227,7 @@ fn large(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
         finding = finding.patched(super::super::patch::patch(
             load.kind,
             load.meta,
-            json!({"metadata": {"annotations": {key: "say why it needs this much"}}}),
+            json!({"metadata": {"annotations": {key: "explain why it needs this much"}}}),
         ));
     }
     Some(finding)
@@ -252,7 +253,7 @@ fn no_limit_range(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
         of.namespace_finding("namespace-no-limitrange", Severity::Medium, namespace)
             .saw(
                 format!("LimitRange {namespace}/*"),
-                format!("none; workloads here: {loads}"),
+                format!("none; workloads in the namespace: {loads}"),
             )
             .patched(manifest(
                 Kind::LimitRange.as_str(),

@@ -1,4 +1,4 @@
-//! Secrets: where they come from, and where they should not be. Their values are never told.
+//! Rules for unmanaged and plaintext secrets. Secret values are never included in findings.
 
 use serde_json::json;
 
@@ -97,7 +97,7 @@ fn literal(of: &Estate<'_>, load: &Load<'_>, post: Post, container: &Container) 
         .within(container);
     for name in open {
         let at = load.path_in(post, container, &format!("env[{name}].value"));
-        finding = finding.saw(at, "written in the manifest (not shown)");
+        finding = finding.saw(at, "plaintext in the manifest (not shown)");
     }
     Some(finding.patched(load.patch_container(post, container, json!({"env": env}))))
 }
