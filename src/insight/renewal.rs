@@ -1,20 +1,20 @@
-//! What the dates of a certificate of cert-manager say.
+//! Checks the expiry and renewal dates of a cert-manager Certificate.
 
 use crate::domain::{Custom, Time};
 
-/// cert-manager renews at the time it names; this much later something holds it up, seconds.
+/// Seconds after the scheduled renewal time at which a renewal counts as blocked.
 const OVERDUE: i64 = 3600;
 
-/// What is wrong with the dates of a certificate, and since when.
+/// A problem with a certificate's dates, and when it began.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lapse {
-    /// It has ended.
+    /// The certificate has expired.
     Expired(Time),
-    /// It should have been renewed by now.
+    /// The certificate should have been renewed by now.
     Overdue(Time),
 }
 
-/// Whether a certificate has ended, or should have been renewed by now.
+/// Returns whether a certificate has expired or is overdue for renewal.
 pub(super) fn lapse(certificate: &Custom, now: Time) -> Option<Lapse> {
     let past = |path: &str, seconds: i64| -> Option<Time> {
         let at: Time = certificate.text(path)?.parse().ok()?;

@@ -1,4 +1,5 @@
-//! The health of an object of any kind, by the conventions that controllers follow in its status.
+//! Derives the health of an object of any kind from the conventions that controllers follow in its
+//! status.
 
 use serde_json::Value;
 
@@ -32,7 +33,7 @@ const POSITIVE: [&str; 21] = [
     "Scheduled",
     "Deployed",
 ];
-/// Endings of conditions that are a fault when they are true.
+/// Suffixes of conditions that are a fault when they are true.
 const NEGATIVE: [&str; 9] = [
     "Degraded",
     "Failed",
@@ -44,7 +45,7 @@ const NEGATIVE: [&str; 9] = [
     "Unhealthy",
     "Denied",
 ];
-/// Words in the reason of a condition that is as somebody wanted it.
+/// Keywords in a condition's reason that mark its state as intentional.
 const INTENDED: [&str; 12] = [
     "AsExpected",
     "Disabled",
@@ -59,7 +60,7 @@ const INTENDED: [&str; 12] = [
     "ScaledToZero",
     "NoTraffic",
 ];
-/// Words in the reason of a condition that is false while work goes on.
+/// Keywords in the reason of a condition that is false while work is in progress.
 const UNDER_WAY: [&str; 10] = [
     "Progress",
     "Pending",
@@ -72,7 +73,7 @@ const UNDER_WAY: [&str; 10] = [
     "Deploying",
     "Provisioning",
 ];
-/// Fields in which kinds say their state in one word.
+/// Fields that hold a one-word state.
 const STATE_FIELDS: [&str; 8] = [
     "status.phase",
     "status.state",
@@ -122,12 +123,12 @@ const GOOD_STATES: [&str; 16] = [
 ];
 /// Seconds that a new object may take to report its first state.
 const YOUNG: i64 = 60;
-/// Seconds after which work that is still under way counts as stuck.
+/// Seconds after which work that is still in progress counts as stuck.
 const STUCK: i64 = 900;
-/// Seconds after which a failed run that nobody repeated is history.
+/// Seconds after which a failed run that was not repeated is ignored.
 const FORGOTTEN: i64 = 7 * 86_400;
 
-/// One thing that a status says is wrong.
+/// One problem reported in a status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Problem {
     /// The type of the condition, or the field that holds the state.
@@ -136,28 +137,28 @@ pub(crate) struct Problem {
     pub path: String,
     /// Its reason and message, or the state.
     pub text: String,
-    /// Since when, where the status says so.
+    /// When it began, if the status reports that.
     pub since: Option<Time>,
     /// Whether it is a condition.
     pub is_condition: bool,
 }
 
-/// What the status of an object says.
+/// The health of an object according to its status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Status {
     /// Something is wrong.
     Failing(Vec<Problem>),
-    /// Its controller is at work, or has not seen the newest spec yet.
+    /// Its controller is still working, or has not observed the latest spec yet.
     Progressing,
-    /// A run that failed, and that a later one has made history.
+    /// A failed run that no longer matters, because it is old or a later run succeeded.
     Superseded,
     /// A condition or a state reports the object as healthy.
     Healthy,
-    /// It says nothing by any known convention.
+    /// The status follows no known convention.
     Silent,
 }
 
-/// Judges an object by its conditions and its state.
+/// Evaluates an object's conditions and state.
 pub(crate) fn of(inventory: &Inventory, object: &Custom, now: Time) -> Status {
     let own = own_status(object, now);
     if !matches!(own, Status::Failing(_)) || !superseded::is_run(object) {
@@ -176,7 +177,7 @@ pub(crate) fn of(inventory: &Inventory, object: &Custom, now: Time) -> Status {
     }
 }
 
-/// Whether the state of an object says that it failed.
+/// Whether the state of an object reports that it failed.
 pub(crate) fn has_ended(object: &Custom) -> bool {
     let failed_run = object
         .conditions
@@ -185,7 +186,7 @@ pub(crate) fn has_ended(object: &Custom) -> bool {
     failed_run || states(object).any(|(_, word)| is_among(&FAILED_STATES, word))
 }
 
-/// Its state in a few words; empty where it says none.
+/// Summarizes the object's state in a few words; empty if it reports none.
 pub(crate) fn summary(object: &Custom) -> String {
     let main = object
         .conditions
@@ -312,7 +313,8 @@ impl Entry<'_> {
     }
 }
 
-/// Its own conditions, and those that routers, Gateways and listeners keep within its status.
+/// Returns the object's own conditions, and those that routers, Gateways and listeners nest in its
+/// status.
 fn conditions(object: &Custom) -> impl Iterator<Item = Entry<'_>> {
     // OLM lists every phase that a ClusterServiceVersion went through as a condition without a type
     let own = object
@@ -356,7 +358,8 @@ fn nested<'a>(list: &'static str, one: &'a Value) -> Entry<'a> {
     }
 }
 
-/// `NoErrors` says the opposite of its ending; `NodeDegraded` and `NotReady` do not.
+/// Whether a condition type negates its suffix, as `NoErrors` does; `NodeDegraded` and `NotReady`
+/// do not.
 fn is_negated(kind: &str) -> bool {
     kind.strip_prefix("No")
         .is_some_and(|rest| rest.starts_with(char::is_uppercase))

@@ -1,5 +1,5 @@
-//! The way of a claim from its class to a running pod, as questions in the order in which a cluster
-//! answers them, and where on this way a claim stands.
+//! The stages that a PVC passes from its StorageClass to a running pod, in the order the cluster
+//! performs them, and the stage a PVC has reached.
 
 use super::diagnosis::Diagnosis;
 use crate::{
@@ -7,36 +7,36 @@ use crate::{
     inventory::Inventory,
 };
 
-/// How far a claim got with one question.
+/// The status of a PVC at one stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stand {
-    /// Answered in its favour, or not asked of it.
+    /// The stage succeeded or does not apply.
     Passed,
-    /// It is held up here.
+    /// The PVC is blocked at this stage.
     Stuck,
-    /// It waits here as it should.
+    /// The PVC is waiting at this stage, as expected.
     Waits,
     /// Not reached yet.
     Ahead,
 }
 
-/// One question on the way.
+/// One stage of the storage path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stage {
-    /// The question, in a few words.
+    /// The stage as a short question.
     pub question: &'static str,
-    /// How far the claim got.
+    /// The status of the PVC at this stage.
     pub stand: Stand,
-    /// What is known about it; empty for what lies ahead.
+    /// Details about the stage; empty if it has not been reached.
     pub answer: String,
 }
 
-/// The questions, in order. Their places are what [`place`] tells of a cause.
+/// The stages in order. [`stage_of`] returns an index into this list.
 const QUESTIONS: [&str; 7] = [
-    "class there?",
+    "class exists?",
     "pod needed first?",
     "provisioner runs?",
-    "back end makes it?",
+    "volume created?",
     "volume bound?",
     "attached?",
     "mounted?",
@@ -49,7 +49,7 @@ const BOUND: usize = 4;
 const ATTACHED: usize = 5;
 const MOUNTED: usize = 6;
 
-/// The question at which a cause holds a claim up.
+/// Returns the stage at which a cause blocks a PVC.
 fn place(cause: &str) -> Option<usize> {
     let at = match cause {
         "storageclass-missing" | "no-default-storageclass" => CLASS,
@@ -88,7 +88,7 @@ fn place(cause: &str) -> Option<usize> {
     Some(at)
 }
 
-/// The way of a claim, with the place where its diagnosis sees it held up.
+/// Returns the stages of a PVC, marking the one at which its diagnosis finds it blocked.
 #[must_use]
 pub fn storage_path(inventory: &Inventory, claim: &Claim, diagnosis: &Diagnosis) -> Vec<Stage> {
     let way = Way::new(inventory, claim);
@@ -116,7 +116,7 @@ pub fn storage_path(inventory: &Inventory, claim: &Claim, diagnosis: &Diagnosis)
         .collect()
 }
 
-/// A claim with what surrounds it.
+/// A PVC with its pods and the relevant properties of its StorageClass.
 struct Way<'a> {
     inventory: &'a Inventory,
     claim: &'a Claim,
@@ -145,11 +145,11 @@ impl<'a> Way<'a> {
         }
     }
 
-    /// The question at which it stands; `None` where its pods run with it.
+    /// Returns the stage that the PVC is at; `None` if its pods are running with it.
     fn here(&self, diagnosis: &Diagnosis) -> Option<usize> {
         let told = diagnosis.causes.first().and_then(|cause| place(&cause.id));
         if &*self.claim.phase == "Bound" {
-            // what was passed on the way to a volume cannot hold a bound claim up
+            // the stages before binding cannot block a bound PVC
             let told = told.filter(|at| *at > BOUND || (*at == BOUND && diagnosis.fault));
             return told.or_else(|| self.after_binding());
         }
@@ -177,7 +177,7 @@ impl<'a> Way<'a> {
         }
     }
 
-    /// Whether the driver attaches volumes, as far as it says so.
+    /// Whether the CSIDriver object says that volumes must be attached.
     fn must_attach(&self) -> bool {
         let driver = self.claim.provisioner().map_or("", |name| name);
         self.inventory
@@ -195,21 +195,21 @@ impl<'a> Way<'a> {
             .collect()
     }
 
-    /// What is known about a question that was passed, or where the claim stands without a cause.
+    /// Describes a stage that was passed, or the current stage if no cause is known.
     fn answer(&self, at: usize) -> String {
         match at {
             CLASS => match self.claim.class_name() {
                 Some(name) if !name.is_empty() => format!("yes, {name}"),
-                Some(_) => "none wanted: static volumes only".into(),
+                Some(_) => "none requested: static volumes only".into(),
                 None => "the default".into(),
             },
-            CONSUMER if !self.waits_for_consumer => "no, it is bound at once".into(),
+            CONSUMER if !self.waits_for_consumer => "no, it binds immediately".into(),
             CONSUMER => match (self.claim.selected_node(), self.users.first()) {
-                (Some(node), _) => format!("yes, chosen: {node}"),
+                (Some(node), _) => format!("yes, on node {node}"),
                 (None, Some(pod)) => format!("yes: {}", pod.meta.key.name),
                 (None, None) => "yes, and no pod uses it yet".into(),
             },
-            PROVISIONER | BACK_END if self.is_static => "not asked: static volumes".into(),
+            PROVISIONER | BACK_END if self.is_static => "not needed: static volumes".into(),
             PROVISIONER => self
                 .claim
                 .provisioner()
@@ -224,7 +224,7 @@ impl<'a> Way<'a> {
                 ref nodes => format!("to {}", nodes.join(", ")),
             },
             _ => match self.users.first() {
-                Some(pod) if &*pod.phase == "Pending" => format!("{} waits", pod.meta.key.name),
+                Some(pod) if &*pod.phase == "Pending" => format!("{} is waiting", pod.meta.key.name),
                 Some(pod) => format!("yes, by {}", pod.meta.key.name),
                 None => String::new(),
             },

@@ -1,4 +1,5 @@
-//! Failures that are history: a later run of the same thing succeeded, or the pod was replaced long ago.
+//! Recognizes failures that no longer matter: a later run succeeded, or the pod was replaced long
+//! ago.
 
 use crate::{
     domain::{Conditions, Custom, Job, Meta, Object, Pod},
@@ -17,7 +18,7 @@ pub(crate) fn pod(inventory: &Inventory, pod: &Pod) -> bool {
             found.is_some_and(|one| is_complete(one) || job(inventory, one))
         }
         Some(owner) if matches!(&*owner.kind, "ReplicaSet" | "DaemonSet") => {
-            // an eviction stays worth knowing while its event does
+            // an eviction stays relevant for as long as its event exists
             let is_recent = !inventory.events_about("Pod", &pod.meta).is_empty();
             let workload = inventory.object(&inventory.workload_of(&pod.reference()));
             !is_recent
@@ -66,7 +67,7 @@ pub(crate) fn job(inventory: &Inventory, job: &Job) -> bool {
             }))
 }
 
-/// Endings of the kinds whose objects each record one run.
+/// Suffixes of the kinds whose objects each record one run.
 const RUNS: [&str; 14] = [
     "DataUpload",
     "Backup",
@@ -84,13 +85,13 @@ const RUNS: [&str; 14] = [
     "Job",
 ];
 
-/// Whether each object of a kind records one run, as a backup or a build.
+/// Whether each object of this kind records one run, such as a backup or a build.
 pub(crate) fn is_run(object: &Custom) -> bool {
     let kind = object.kind.split('.').next().unwrap_or_default();
     RUNS.iter().any(|end| kind.ends_with(end))
 }
 
-/// The later runs of the same schedule, pipeline or owner.
+/// Returns the later runs of the same schedule, pipeline or owner.
 pub(crate) fn later_runs<'a>(
     inventory: &'a Inventory,
     run: &'a Custom,
@@ -103,7 +104,7 @@ pub(crate) fn later_runs<'a>(
     })
 }
 
-/// What the runs of one series have in common.
+/// Returns the identifier that the runs of one series share.
 fn series(meta: &Meta) -> Option<&str> {
     const LABELS: [&str; 7] = [
         "velero.io/pvc-uid",

@@ -1,4 +1,4 @@
-//! What is not as it should be, with the reason the cluster itself gives.
+//! Symptoms: objects in an abnormal state, with the reason that the cluster reports.
 
 mod guests;
 mod platform;
@@ -12,25 +12,25 @@ use crate::{
     inventory::Inventory,
 };
 
-/// An object that is not as it should be.
+/// An object in an abnormal state.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Trouble {
-    /// How bad.
+    /// The severity.
     pub level: Level,
-    /// Which object.
+    /// The affected object.
     pub object: ObjectRef,
-    /// State in a word or two.
+    /// The state in a word or two.
     pub what: String,
-    /// Reason that the cluster gives; may be empty.
+    /// The reason that the cluster reports; may be empty.
     pub why: String,
-    /// Since when, where known.
+    /// When the state began, if known.
     pub since: Option<Time>,
 }
 
-/// Time within which a pod or claim may be on its way without being a trouble.
+/// Seconds that a new pod or PVC may take to become ready before it counts as a symptom.
 const GRACE_SECONDS: i64 = 120;
 
-/// All troubles, worst first, then newest first.
+/// Returns all symptoms, worst first, then newest first.
 #[must_use]
 pub fn troubles(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Trouble> {
     let mut found = Vec::new();
@@ -115,7 +115,7 @@ fn pod_trouble(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Trouble> {
     if superseded::pod(inventory, pod) {
         return None;
     }
-    // the scheduler's refusal is definite, unless it only waits for a volume
+    // an Unschedulable condition is definite, unless the pod is only waiting for a volume
     let refused = pod
         .conditions
         .as_slice()
@@ -161,7 +161,7 @@ fn why_of_pod(inventory: &Inventory, pod: &Pod) -> (String, Option<Time>) {
         && (&*last.reason == "OOMKilled" || last.exit_code != 0)
     {
         let reason = if last.reason.is_empty() {
-            "ended"
+            "terminated"
         } else {
             &last.reason
         };
@@ -227,7 +227,7 @@ fn claim_trouble(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Trou
                 .created
                 .time()
                 .is_some_and(|created| now.duration_since(created).as_secs() < GRACE_SECONDS);
-            // a claim that waits for its first pod is as it should be
+            // a PVC that is waiting for its first consumer is normal
             if young || (waits && inventory.indexes.pods_by_claim.get(key).is_empty()) {
                 return None;
             }
@@ -296,7 +296,7 @@ fn vm_trouble(vm: &Vm) -> Option<Trouble> {
         "Paused" | "WaitingForVolumeBinding" => Level::Warning,
         _ => Level::Critical,
     };
-    // that it is not ready says less than why it cannot be made
+    // a `Failure` condition says more than the fact that the VM is not ready
     let told = vm.complaints().min_by_key(|one| &*one.kind != "Failure");
     let why = told.map_or_else(String::new, |one| one.message.to_string());
     Some(Trouble {
@@ -315,7 +315,7 @@ fn fill(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
         );
         if level > Level::Ok {
             let what = format!("{:.0} % full", usage.share().unwrap_or_default() * 100.0);
-            // when it was measured is known, not since when it is so
+            // only the time of the measurement is known, not when the volume filled up
             found.push(trouble(level, Kind::Claim.at(claim), what));
         }
     }

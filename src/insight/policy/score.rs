@@ -1,8 +1,8 @@
-//! How well a namespace keeps the rules.
+//! The compliance score of a namespace.
 //!
-//! It begins with 100. Each finding takes a share of what is left: a critical one a quarter, a high one a
-//! tenth, a medium one a fiftieth, advice a two-hundredth. So one that is worse always weighs more, and
-//! mending any of many is seen. Accepted findings take nothing.
+//! The score starts at 100. Each finding removes a fraction of the remainder: 1/4 if critical, 1/10
+//! if high, 1/50 if medium and 1/200 if low. A worse finding therefore always weighs more, and
+//! fixing one of many findings still shows. Suppressed findings remove nothing.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ const fn share(severity: Severity) -> f64 {
     }
 }
 
-/// The score of each judged namespace.
+/// Returns the score of each namespace in scope.
 pub(super) fn scores(of: &Estate<'_>, findings: &[Finding]) -> BTreeMap<Text, u8> {
     let judged = of.inventory.namespaces_in_use().into_iter();
     let judged = judged.filter(|name| !name.is_empty() && of.judges(name));

@@ -1,16 +1,16 @@
-//! What an image reference tells: its registry, its version, whether it is a database.
+//! Classifies image references: registry, version, and whether the image is a database.
 
 use super::words::has_word;
 
-/// Names of databases, as the last part of an image begins.
+/// Database names, matched against the first word of an image's last path segment.
 const DATABASES: &str = "postgres postgresql postgis timescaledb mysql mariadb percona mongo mongodb redis valkey \
     cassandra cockroach couchdb influxdb clickhouse neo4j keydb";
-/// Words after the name of a database that leave it one: builds and editions of it.
+/// Words that may follow a database's name to denote a build or edition of it.
 const EDITIONS: &str = "server community enterprise edition cluster galera stack sharded repmgr alpine debian ubi \
     rhel db ha ce pg oss";
-/// Ports that databases answer on.
+/// Default ports of databases.
 const PORTS: [i32; 4] = [5432, 3306, 27017, 6379];
-/// The names that Docker Hub has as a registry.
+/// Registry hostnames of Docker Hub.
 const DOCKER_HUB: [&str; 5] = [
     "docker.io",
     "index.docker.io",
@@ -24,7 +24,7 @@ pub(super) fn is_database_port(port: i32) -> bool {
     PORTS.contains(&port)
 }
 
-/// Whether an image is a database itself, and not something beside one, such as an exporter.
+/// Whether an image is a database itself, rather than a related tool such as an exporter.
 pub(super) fn is_database_image(image: &str) -> bool {
     let name = repository(image)
         .rsplit('/')
@@ -38,7 +38,7 @@ pub(super) fn is_database_image(image: &str) -> bool {
     has_word(DATABASES, first) && words.all(is_edition)
 }
 
-/// A version, a build of a distribution, or a word for the same thing.
+/// Whether a word is a version, a distribution build or an edition.
 fn is_edition(word: &str) -> bool {
     let letters = word.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
     has_word(EDITIONS, letters)
@@ -48,17 +48,17 @@ fn is_edition(word: &str) -> bool {
         || (letters == "el" && word.len() > 2)
 }
 
-/// An image without its tag and digest.
+/// Returns an image reference without its tag and digest.
 fn repository(image: &str) -> &str {
     let image = image.split('@').next().unwrap_or(image);
     match image.rfind(':') {
-        // a colon before the last slash is that of the registry's port
+        // a colon before the last slash introduces the registry's port
         Some(colon) if !image[colon..].contains('/') => &image[..colon],
         _ => image,
     }
 }
 
-/// Whether an image has neither a digest nor a tag that says which version it is.
+/// Whether an image has neither a digest nor a version tag.
 pub(super) fn is_floating(image: &str) -> bool {
     !image.contains('@') && matches!(&image[repository(image).len()..], "" | ":" | ":latest")
 }
@@ -73,7 +73,7 @@ pub(super) fn is_of_docker_hub(image: &str) -> bool {
     }
 }
 
-/// Whether a login is one for Docker Hub, as pull secrets name it.
+/// Whether a registry entry of a pull secret refers to Docker Hub.
 pub(super) fn is_login_of_docker_hub(host: &str) -> bool {
     let host = host
         .trim_start_matches("https://")

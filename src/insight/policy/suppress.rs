@@ -1,20 +1,20 @@
-//! Findings that are accepted for a time.
+//! Suppressions: findings that are accepted until a given date.
 
 use jiff::{civil::Date, tz::TimeZone};
 
 use super::{Finding, Place, Severity, Suppressed, build::bare, wildcard::globs};
 use crate::domain::{Kind, ObjectRef, Time};
 
-/// A decision to accept findings.
+/// A configuration entry that accepts matching findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Suppression {
-    /// Rule; `*` stands for any text.
+    /// Pattern for the rule id; `*` matches any text.
     pub id: String,
-    /// Objects, as `kind/namespace/name`; `*` stands for any text in each part.
+    /// Pattern for objects, as `kind/namespace/name`; `*` matches any text in each part.
     pub object: String,
-    /// Why.
+    /// The reason for accepting the findings.
     pub reason: String,
-    /// The last day on which it holds.
+    /// The last day on which the suppression applies.
     pub until: Date,
 }
 
@@ -28,8 +28,8 @@ impl Suppression {
     }
 }
 
-/// Whether a pattern names an object. Its kind may be the short word too; what is in no namespace may be
-/// written `kind/name`.
+/// Whether a pattern matches an object. The kind may be a short name, and a cluster-scoped object
+/// may be written `kind/name`.
 fn names(pattern: &str, object: &Place) -> bool {
     let mut parts = pattern.splitn(3, '/');
     let kind = parts.next().unwrap_or_default().to_lowercase();
@@ -44,7 +44,7 @@ fn names(pattern: &str, object: &Place) -> bool {
         && globs(name, &object.name)
 }
 
-/// The decision that accepts a finding today.
+/// Returns the unexpired suppression that covers a finding.
 pub(super) fn accepted(all: &[Suppression], finding: &Finding, now: Time) -> Option<Suppressed> {
     let one = all
         .iter()
@@ -55,7 +55,7 @@ pub(super) fn accepted(all: &[Suppression], finding: &Finding, now: Time) -> Opt
     })
 }
 
-/// Decisions that hold no longer.
+/// Returns a finding for each expired suppression.
 pub(super) fn expired(all: &[Suppression], now: Time) -> impl Iterator<Item = Finding> {
     all.iter().filter(move |one| one.has_ended(now)).map(|one| {
         bare(

@@ -1,6 +1,6 @@
 //! Matches the name patterns of profiles and suppressions.
 
-/// `*` stands for any text.
+/// Whether `text` matches `pattern`, in which `*` matches any text.
 pub(super) fn globs(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,

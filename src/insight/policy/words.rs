@@ -1,31 +1,31 @@
-//! Which names and values are those of secrets. A value is looked at and forgotten: only the word for
-//! what it seems to be goes on.
+//! Recognizes the names and values of secrets. A value is inspected but never kept: only a
+//! description of its apparent type is returned.
 
-/// Words by which a name says that its value is a secret.
+/// Keywords that mark a name as holding a secret.
 const SECRET: &str =
     "PASSWORD PASSWD PASSPHRASE TOKEN SECRET API_KEY APIKEY PRIVATE_KEY ENCRYPTION_KEY";
-/// Words that make of such a name a setting, wherever they stand.
+/// Keywords that mark such a name as a setting instead, in any position.
 const SETTING: &str = "MAX MIN ALLOW ALLOWED ENABLE ENABLED DISABLE DISABLED TOKENIZER TOKENIZERS POLICY TTL \
     EXISTING";
-/// Words that make of such a name a setting where they come after that.
+/// Keywords that mark such a name as a setting if they follow the secret keyword.
 const ABOUT: &str = "FILE FILES NAME NAMES PATH DIR DIRECTORY URL URI HEADER SECONDS MINUTES HOURS DAYS LENGTH \
     SIZE COUNT LIMIT EXPIRY EXPIRES EXPIRATION LIFETIME TIMEOUT INTERVAL DURATION TYPE KIND \
     FORMAT VERSION MODE ALGORITHM ISSUER AUDIENCE ENDPOINT HOST PORT REF STORE PROVIDER REQUIRED";
-/// Files that speak of secrets and hold none: programs, pages and templates.
+/// Extensions of files that mention secrets without holding any: programs, pages and templates.
 const PROGRAMS: &str = "SH PY JS TS GO LUA SQL HTML CSS MD TPL TMPL";
-/// How tokens of well-known services begin.
+/// Token prefixes of well-known services.
 const TOKENS: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- xoxb- xoxp- xoxa- xoxr- xoxs- sk-ant- \
     sk-proj- sk_live_ rk_live_ hvs. hvb. dop_v1_ npm_ pypi- glsa_ tskey- shpat_ AIza ya29. \
     AGE-SECRET-KEY-";
-/// A token of a known service is at least this long.
+/// Minimum length of a token of a known service.
 const SHORTEST_TOKEN: usize = 20;
 
-/// Whether a list of words, with a space between two, has this one.
+/// Whether a space-separated list contains a word.
 pub(super) fn has_word(list: &str, word: &str) -> bool {
     list.split(' ').any(|one| one == word)
 }
 
-/// `apiKey`, `api-key` and `API_KEY` as the same words: upper case, joined by `_`.
+/// Normalizes `apiKey`, `api-key` and `API_KEY` to the same form: upper case, joined by `_`.
 fn words(name: &str) -> String {
     let mut out = String::with_capacity(name.len() + 4);
     let mut before = '_';
@@ -45,7 +45,7 @@ fn words(name: &str) -> String {
     out.trim_matches('_').to_owned()
 }
 
-/// Whether a name says that its value is a secret, and not something about one.
+/// Whether a name indicates a secret value, rather than a setting related to a secret.
 pub(super) fn names_secret(name: &str) -> bool {
     let name = words(name);
     let ends = SECRET
@@ -63,8 +63,8 @@ pub(super) fn names_secret(name: &str) -> bool {
         || name.ends_with("TOKEN_ID"))
 }
 
-/// Whether a value may be a secret: not empty, a reference, a truth, a number, a length of time, a path,
-/// an address, or something public.
+/// Whether a value may be a secret, that is, it is not empty, a reference, a boolean, a number, a
+/// duration, a path, a URL or public key material.
 pub(super) fn may_be_secret(value: &str) -> bool {
     let value = value.trim();
     let lower = value.to_lowercase();
@@ -99,7 +99,7 @@ fn is_address(value: &str) -> bool {
     })
 }
 
-/// Certificates and public keys.
+/// Whether a value is a certificate or a public key.
 fn is_public(value: &str) -> bool {
     let of_ssh = ["ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-"];
     let is_pem = value.contains("-----BEGIN CERTIFICATE") || value.contains("PUBLIC KEY-----");
@@ -110,7 +110,7 @@ fn has_private_key(value: &str) -> bool {
     value.contains("-----BEGIN") && value.contains("PRIVATE KEY")
 }
 
-/// What a value looks like, whatever its name: a private key or a token of a known service.
+/// Classifies a value as a private key or a token of a known service, regardless of its name.
 pub(super) fn looks_like(value: &str) -> Option<&'static str> {
     if has_private_key(value) {
         return Some("a private key");
@@ -122,7 +122,7 @@ pub(super) fn looks_like(value: &str) -> Option<&'static str> {
         .then_some("a token")
 }
 
-/// Three parts in base64, the first of which is JSON.
+/// Whether a string has three base64 parts, the first of which is JSON.
 fn is_jwt(part: &str) -> bool {
     part.starts_with("eyJ") && part.split('.').count() == 3 && part.contains(".eyJ")
 }

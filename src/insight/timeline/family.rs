@@ -1,4 +1,5 @@
-//! Whose changes matter to an object: what is above it, below it, and what it stands on.
+//! Finds the objects whose changes matter to an object: its owners, its dependents, and the volumes
+//! and nodes it uses.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +8,12 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Objects that a family has at the most: an application of a thousand pods needs no longer story.
+/// Maximum number of related objects. More would add nothing to the timeline of an application with
+/// a thousand pods.
 const MOST: usize = 2000;
 
-/// The object, its controllers and application, what they own, its claims and volumes, and its nodes.
+/// Returns the object, its controllers and Application, the objects they own, its PVCs and PVs, and
+/// its nodes.
 pub(super) fn family(inventory: &Inventory, subject: &ObjectRef) -> BTreeSet<ObjectRef> {
     let mut out = BTreeSet::from([subject.clone()]);
     let Some(object) = inventory.object(subject) else {
@@ -40,7 +43,7 @@ pub(super) fn family(inventory: &Inventory, subject: &ObjectRef) -> BTreeSet<Obj
     out
 }
 
-/// The controllers of an object and the application above them.
+/// Adds the controllers of an object and the Application that manages them.
 fn above(inventory: &Inventory, kind: &str, meta: &Meta, out: &mut BTreeSet<ObjectRef>) {
     let mut owner = meta.controller().cloned();
     for _ in 0..4 {
@@ -56,7 +59,7 @@ fn above(inventory: &Inventory, kind: &str, meta: &Meta, out: &mut BTreeSet<Obje
     }
 }
 
-/// The pods under a controller, with what they stand on.
+/// Adds the pods under a controller, with their nodes and volumes.
 fn below(inventory: &Inventory, subject: &ObjectRef, out: &mut BTreeSet<ObjectRef>) {
     let mut owners = vec![subject.clone()];
     while let Some(owner) = owners.pop() {
@@ -106,7 +109,7 @@ fn of_pod(inventory: &Inventory, pod: &Pod, out: &mut BTreeSet<ObjectRef>) {
     }
 }
 
-/// A claim with its volume and the pods that use it.
+/// Adds a PVC with its PV and the pods that use it.
 fn of_claim(inventory: &Inventory, claim: &Claim, out: &mut BTreeSet<ObjectRef>) {
     let key = &claim.meta.key;
     out.insert(claim.reference());

@@ -1,4 +1,4 @@
-//! What changed, and what of it came just before the trouble.
+//! The timeline of changes, and the change that most closely preceded a problem.
 
 mod family;
 mod rollouts;
@@ -12,28 +12,28 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What kind of change.
+/// The kind of a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ChangeKind {
-    /// A template became another one.
+    /// A pod template changed.
     Rollout,
-    /// Argo CD brought a revision.
+    /// Argo CD synced a revision.
     Sync,
-    /// A warning of the cluster.
+    /// A warning event.
     Event,
-    /// A condition turned bad.
+    /// A condition became unhealthy.
     Condition,
-    /// A container ended.
+    /// A container terminated.
     Restart,
-    /// A task of Proxmox VE.
+    /// A Proxmox VE task.
     Task,
-    /// Something that was done from this console.
+    /// An action taken from this console.
     Deed,
 }
 
 impl ChangeKind {
-    /// Its word.
+    /// Returns the label shown in the timeline.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -43,11 +43,11 @@ impl ChangeKind {
             Self::Condition => "condition",
             Self::Restart => "restart",
             Self::Task => "task",
-            Self::Deed => "deed",
+            Self::Deed => "action",
         }
     }
 
-    /// Whether it is a sign of trouble, not something that somebody changed.
+    /// Whether this is a symptom of a problem, rather than a change that someone made.
     #[must_use]
     pub const fn is_symptom(self) -> bool {
         matches!(self, Self::Event | Self::Condition | Self::Restart)
@@ -57,32 +57,32 @@ impl ChangeKind {
 /// One change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimedChange {
-    /// When.
+    /// The time of the change.
     pub at: Time,
-    /// What kind.
+    /// The kind of the change.
     pub kind: ChangeKind,
-    /// To what.
+    /// The object that changed.
     pub object: ObjectRef,
-    /// What, in words; may hold text of the cluster: clean before drawing.
+    /// A description. It may contain text from the cluster: sanitize it before display.
     pub what: String,
 }
 
-/// The change that is nearest before the first symptom.
+/// The last change before the first symptom.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Suspect {
     /// The change.
     pub change: TimedChange,
     /// Seconds between it and the first symptom.
     pub before: i64,
-    /// From 0 to 1: the nearer, the likelier.
+    /// From 0 to 1: the closer to the symptom, the higher.
     pub confidence: f64,
-    /// The sync that brought it, where one came with it.
+    /// The sync that triggered the change, if any.
     pub brought_by: Option<TimedChange>,
 }
 
 impl Suspect {
-    /// As `deploy/media/sonarr: image 4 → next, synced 3f2c1ab automatically`; may hold text of the
-    /// cluster: clean before drawing.
+    /// Describes the change, as in `deploy/media/sonarr: image 4 → next, synced 3f2c1ab
+    /// automatically`. It may contain text from the cluster: sanitize it before display.
     #[must_use]
     pub fn words(&self) -> String {
         let by = self
@@ -93,11 +93,11 @@ impl Suspect {
     }
 }
 
-/// A sync brings the rollouts that begin this many seconds after it at the most.
+/// Maximum number of seconds between a sync and a rollout that is attributed to it.
 const BRINGS_WITHIN: i64 = 300;
 
-/// Changes of an object and of what is above and below it, or of everything; oldest first. `deeds`
-/// are those that the console's own journal tells.
+/// Returns the changes of an object and its related objects, or of everything, oldest first.
+/// `actions` are the entries from the console's own journal.
 #[must_use]
 pub fn timeline(
     inventory: &Inventory,
@@ -147,8 +147,8 @@ pub fn timeline(
     out
 }
 
-/// The change before the first warning of a subject's timeline; `None` where nothing changed within
-/// a day before it, or there is no warning.
+/// Returns the last change before the first symptom in a timeline; `None` if there is no symptom or
+/// nothing changed in the day before it.
 #[must_use]
 pub fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
     const DAY: i64 = 86_400;
@@ -199,7 +199,7 @@ fn syncs(app: &App, object: &ObjectRef, out: &mut Vec<TimedChange>) {
     }
 }
 
-/// The operation of an application that did not end well, and its own bad conditions.
+/// Adds an Application's failed operation and its error conditions.
 fn operation(app: &App, object: &ObjectRef, out: &mut Vec<TimedChange>) {
     if let Some(one) = &app.operation
         && matches!(one.phase, Phase::Failed | Phase::Error)
@@ -246,7 +246,7 @@ fn ends(pod: &Pod, object: &ObjectRef, out: &mut Vec<TimedChange>) {
                     kind: ChangeKind::Restart,
                     object: object.clone(),
                     what: format!(
-                        "container {} ended: {} (exit code {})",
+                        "container {} terminated: {} (exit code {})",
                         status.name, end.reason, end.exit_code
                     ),
                 });
@@ -274,7 +274,7 @@ fn nodes(inventory: &Inventory, wanted: &impl Fn(&ObjectRef) -> bool, out: &mut 
     }
 }
 
-/// Tasks of Proxmox VE: all of them for everything, a guest's own for a guest.
+/// Adds Proxmox VE tasks: all of them if there is no subject, otherwise only the subject's.
 fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<TimedChange>) {
     for (host, state) in inventory.proxmox.iter() {
         for task in &state.tasks {
@@ -293,7 +293,7 @@ fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<Timed
     }
 }
 
-/// The guest that a task is about, or its node where it is about none.
+/// Returns the guest that a task is about, or else its node.
 fn about(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
     let guest = state
         .guests

@@ -1,4 +1,4 @@
-//! Templates that became other templates: what exactly is different.
+//! Finds rollouts and describes how their pod templates differ.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::{
     inventory::Inventory,
 };
 
-/// From the ReplicaSets of each Deployment, in order of their revisions.
+/// Adds rollouts from the ReplicaSets of each Deployment, in order of revision.
 pub(super) fn of_deployments(
     inventory: &Inventory,
     wanted: &impl Fn(&ObjectRef) -> bool,
@@ -49,7 +49,7 @@ pub(super) fn of_deployments(
     }
 }
 
-/// From the ControllerRevisions of StatefulSets and DaemonSets.
+/// Adds rollouts from the ControllerRevisions of StatefulSets and DaemonSets.
 pub(super) fn of_revisions(
     inventory: &Inventory,
     wanted: &impl Fn(&ObjectRef) -> bool,
@@ -90,7 +90,8 @@ pub(super) fn of_revisions(
     }
 }
 
-/// What is different between two templates, field by field. Values of variables are never shown.
+/// Describes the differences between two templates, field by field. Values of environment variables
+/// are never shown.
 fn difference(before: &PodSpec, after: &PodSpec) -> String {
     let mut words = Vec::new();
     for new in after.all_containers() {
@@ -158,13 +159,14 @@ fn difference(before: &PodSpec, after: &PodSpec) -> String {
         ));
     }
     if words.is_empty() {
-        "restarted, or a label or annotation".into()
+        "restarted, or a label or annotation changed".into()
     } else {
         words.join("; ")
     }
 }
 
-/// The requests or limits of a container that differ, as `app: memory limit 1Gi → 512Mi`.
+/// Describes the requests or limits of a container that differ, as in `app: memory limit 1Gi →
+/// 512Mi`.
 fn amounts(container: &str, what: &str, old: &ResourceList, new: &ResourceList) -> Vec<String> {
     let dropped = old
         .iter()

@@ -1,4 +1,4 @@
-//! What containers are allowed to be and to do.
+//! Rules for container privileges and security contexts.
 
 use serde_json::json;
 
@@ -11,7 +11,7 @@ use super::super::{
 };
 use crate::domain::{Container, Text, VolumeSource};
 
-/// Capabilities with which a container can leave its bounds.
+/// Capabilities that let a container escape its isolation.
 const DANGEROUS: &str = "ALL SYS_ADMIN NET_ADMIN SYS_PTRACE SYS_MODULE SYS_RAWIO SYS_BOOT SYS_TIME DAC_READ_SEARCH \
     DAC_OVERRIDE NET_RAW BPF PERFMON MAC_ADMIN MAC_OVERRIDE SYSLOG";
 
@@ -48,11 +48,11 @@ pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
     found
 }
 
-/// What OpenShift forces on the pods of a workload, whatever their manifest leaves open.
+/// The settings that OpenShift enforces on a workload's pods, even if the manifest omits them.
 struct Forced {
-    /// A user that is not root.
+    /// A non-root user.
     user: bool,
-    /// No escalation, no capabilities, a seccomp profile.
+    /// No privilege escalation, no capabilities, and a seccomp profile.
     rest: bool,
 }
 
@@ -69,7 +69,7 @@ impl Forced {
             .containers()
             .any(|(_, one)| one.security.run_as_user == Some(0))
             || load.spec.security.run_as_user == Some(0);
-        // where nothing runs, the users that the namespace hands out tell what a pod would get
+        // if no pod is running, the namespace's UID range shows which user a pod would get
         let ranged = || {
             let namespace = of.inventory.namespaces.find("", &load.meta.key.namespace);
             constraints.is_empty()
@@ -84,7 +84,7 @@ impl Forced {
     }
 }
 
-/// One container of a workload.
+/// Security checks of one container of a workload.
 struct One<'e, 'a> {
     of: &'e Estate<'a>,
     load: &'e Load<'a>,
@@ -120,7 +120,7 @@ impl One<'_, '_> {
         Some(if fuse {
             self.finding("privileged-container", Severity::Low).saw(
                 seen,
-                "privileged: a FUSE mount for the containers beside it needs it",
+                "privileged: needed for a FUSE mount that the pod's other containers use",
             )
         } else {
             self.finding("privileged-container", Severity::High)
@@ -241,7 +241,7 @@ fn shares_host(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
         if let VolumeSource::HostPath(path, _) = &volume.source {
             seen.push((
                 format!("volumes[{}].hostPath", volume.name),
-                format!("the blade's {path}"),
+                format!("{path} on the node"),
             ));
         }
     }
@@ -267,7 +267,7 @@ fn default_account(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     }
     let name = &*load.meta.key.name;
     let words = if account.is_empty() {
-        "not set, which is default"
+        "not set, so default is used"
     } else {
         "default"
     };

@@ -1,4 +1,4 @@
-//! Claims and volumes.
+//! Rules for PVCs and PVs.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::{
 };
 
 const BACKUP_LABEL: &str = "velero.io/backup";
-/// Where a profile does not say how old a backup may be, in days.
+/// Maximum age of a backup in days, if the profile sets none.
 pub(super) const BACKUP_AGE: u32 = 7;
 
 pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
@@ -37,7 +37,7 @@ pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
             found.push(
                 of_claim(of, "storage-database-on-nfs", Severity::Medium, claim).saw(
                     "spec.storageClassName",
-                    format!("{class}: shared storage under a database"),
+                    format!("{class}: shared storage used by a database"),
                 ),
             );
         }
@@ -67,7 +67,7 @@ fn of_claim(of: &Estate<'_>, id: &str, severity: Severity, claim: &Claim) -> Fin
     of.finding(id, severity, Kind::Claim.as_str(), &claim.meta)
 }
 
-/// A claim on one blade's disk that more than one pod wants.
+/// Reports a PVC on node-local storage that more than one pod needs.
 fn shared_on_local(of: &Estate<'_>, claim: &Claim, class: &str) -> Option<Finding> {
     if !of.is_local(class) {
         return None;
@@ -81,7 +81,7 @@ fn shared_on_local(of: &Estate<'_>, claim: &Claim, class: &str) -> Option<Findin
         ));
     }
     let mut several = of.loads_in(&key.namespace).filter(|load| {
-        // a claim of a set's own is one pod's alone
+        // a PVC from a StatefulSet's volumeClaimTemplates belongs to a single pod
         load.replicas > 1
             && load.spec.claims().any(|name| *name == key.name)
             && wants(load, &key.name)
@@ -130,7 +130,7 @@ fn backed_up(
         .any(|pattern| globs(pattern, &place));
     let words = match (is_database, critical) {
         (true, _) => "not true, and a database keeps its data here",
-        (false, true) => "not true, and the profile calls this claim critical",
+        (false, true) => "not true, and the profile lists this PVC as critical",
         (false, false) => return None,
     };
     let change = json!({"metadata": {"labels": {BACKUP_LABEL: "true"}}});
@@ -200,8 +200,8 @@ fn library(of: &Estate<'_>, volume: &Volume) -> Vec<Finding> {
         .annotations
         .get("pv.kubernetes.io/provisioned-by");
     let words = match (&volume.backend, provisioner) {
-        (_, Some(provisioner)) => format!("made by {provisioner}"),
-        (Backend::Csi { driver, .. }, None) => format!("of the CSI driver {driver}"),
+        (_, Some(provisioner)) => format!("provisioned by {provisioner}"),
+        (Backend::Csi { driver, .. }, None) => format!("managed by the CSI driver {driver}"),
         _ => return found,
     };
     let dynamic = of_volume(of, "storage-media-dynamic", Severity::High, volume);
@@ -214,13 +214,13 @@ fn released(of: &Estate<'_>, volume: &Volume) -> Option<Finding> {
         return None;
     }
     let was = match &volume.claim {
-        Some((key, _)) => format!("{}; it was {key}'s", volume.phase),
+        Some((key, _)) => format!("{}; it was bound to {key}", volume.phase),
         None => volume.phase.to_string(),
     };
     Some(of_volume(of, "storage-volume-released", Severity::Low, volume).saw("status.phase", was))
 }
 
-#[allow(clippy::cast_precision_loss)] // shares need no exact bytes
+#[allow(clippy::cast_precision_loss)] // a ratio needs no exact byte counts
 fn nearly_full(of: &Estate<'_>, usage: &VolumeUsage) -> Option<Finding> {
     if usage.capacity == 0 || !of.judges(&usage.claim.namespace) {
         return None;
