@@ -46,7 +46,7 @@ fn down(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
 }
 
 /// Storages that are full, or inactive on an online host.
-#[allow(clippy::cast_precision_loss)] // a share, for thresholds
+#[allow(clippy::cast_precision_loss)] // a ratio, for thresholds
 fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Trouble>) {
     let bounds = &profile.thresholds;
     for storage in &state.storages {

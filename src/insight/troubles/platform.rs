@@ -1,5 +1,5 @@
-//! What is not as it should be with kinds that the console reads in parts: operators, machine pools,
-//! certificates, secrets from outside, backups.
+//! Symptoms of the kinds that the console reads only in part: operators, MachineConfigPools,
+//! certificates, external secrets and backups.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::{
     inventory::Inventory,
 };
 
-/// All of them.
+/// Collects the symptoms of all these kinds.
 pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Trouble>) {
     let mut each = |kind: &str, look: &dyn Fn(&Custom) -> Option<Trouble>| {
         let table = inventory.custom(kind).into_iter();
@@ -32,7 +32,7 @@ pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Trouble>) {
         .or_else(|| bad(one, "Degraded", Truth::True, "degraded", Level::Critical))
     });
     each("ClusterVersion", &|one| {
-        bad(one, "Failing", Truth::True, "update fails", Level::Critical)
+        bad(one, "Failing", Truth::True, "update failing", Level::Critical)
     });
     each("MachineConfigPool", &|one| {
         bad(
@@ -65,7 +65,7 @@ pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Trouble>) {
     });
 }
 
-/// A condition that should not be so.
+/// Returns a symptom if the condition `kind` has the given unhealthy `status`.
 fn bad(one: &Custom, kind: &str, status: Truth, word: &str, level: Level) -> Option<Trouble> {
     let conditions = one.conditions.as_slice();
     let condition: &Condition = conditions
@@ -78,7 +78,8 @@ fn bad(one: &Custom, kind: &str, status: Truth, word: &str, level: Level) -> Opt
     })
 }
 
-/// A phase that should not be, with its message.
+/// Returns a symptom, with the status message, if the field at `path` is one of the unhealthy
+/// `phases`.
 fn said(one: &Custom, path: &str, phases: &[&str], level: Level) -> Option<Trouble> {
     let phase = one.text(path).filter(|phase| phases.contains(phase))?;
     Some(Trouble {
@@ -87,7 +88,8 @@ fn said(one: &Custom, path: &str, phases: &[&str], level: Level) -> Option<Troub
     })
 }
 
-/// A certificate that has ended counts more than one that is not renewed or not made yet.
+/// Returns a certificate's symptom. Expiry takes precedence over not being renewed or not being
+/// issued yet.
 fn certificate(one: &Custom, now: Time) -> Option<Trouble> {
     let told = |since: Time, level, word| Trouble {
         since: Some(since),
