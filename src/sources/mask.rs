@@ -1,13 +1,14 @@
-//! Objects as they may be shown or handed on: without the secrets that are known by their place or form.
+//! Masks secrets in objects before they are shown or exported. Secrets are recognized by their
+//! field or their format.
 
 use serde_json::{Map, Value, json};
 
 use crate::domain::{masked, takes_secret, without_passwords};
 
-/// What stands in place of a secret.
+/// The placeholder that replaces a secret.
 const MASK: &str = "(not shown)";
 
-/// Takes out what nobody reads, and what nobody may.
+/// Removes managed fields and the last applied configuration, and masks secrets.
 pub(super) fn tidy(object: &mut Value) {
     if let Some(meta) = object.get_mut("metadata").and_then(Value::as_object_mut) {
         meta.remove("managedFields");
@@ -21,7 +22,8 @@ pub(super) fn tidy(object: &mut Value) {
     anywhere(object);
 }
 
-/// As [`tidy`], but keeps of `managedFields` who owns `spec.replicas` and `spec.template`.
+/// Like [`sanitize`], but keeps the `managedFields` entries that own `spec.replicas` and
+/// `spec.template`.
 pub(super) fn tidy_but_writers(object: &mut Value) {
     let entries = object["metadata"]["managedFields"].as_array();
     let writers = entries.into_iter().flatten().filter_map(|entry| {
@@ -39,8 +41,8 @@ pub(super) fn tidy_but_writers(object: &mut Value) {
     }
 }
 
-/// For objects whose schema is unknown: masks texts in and below fields whose names say secret, and
-/// embedded files, which may hold anything. References to Secrets stay.
+/// Masks an object whose schema is unknown: strings in and below fields with secret-like names, and
+/// embedded files, which may contain anything. References to Secrets are kept.
 pub(super) fn mask_by_field_name(object: &mut Value) {
     for (name, value) in object.as_object_mut().into_iter().flatten() {
         if name != "metadata" {
@@ -79,7 +81,7 @@ fn by_field_name(name: &str, value: &mut Value, is_below_secret: bool) {
     }
 }
 
-/// Keeps the keys of these fields and nothing else.
+/// Masks all values in these map fields and keeps their keys.
 pub(super) fn mask_values(object: &mut Value, fields: &[&str]) {
     for field in fields {
         let Some(values) = object.get_mut(*field).and_then(Value::as_object_mut) else {
@@ -89,7 +91,8 @@ pub(super) fn mask_values(object: &mut Value, fields: &[&str]) {
     }
 }
 
-/// At every depth, for templates, histories and revisions repeat what a spec holds.
+/// Masks secrets at every depth, because templates, histories and revisions repeat the contents of
+/// a spec.
 fn anywhere(value: &mut Value) {
     match value {
         Value::Object(fields) => {
@@ -109,7 +112,7 @@ fn by_place(fields: &mut Map<String, Value>) {
     for (field, value) in fields {
         match (field.as_str(), value) {
             ("value", Value::String(text)) if is_secret => *text = MASK.into(),
-            // cloud-init, where a machine gets its first password
+            // cloud-init data, which sets the initial password of a VM.
             ("userData" | "userDataBase64", Value::String(text)) => *text = MASK.into(),
             ("command" | "args", Value::Array(words)) => arguments(words),
             ("helm", helm) => chart_values(helm),
@@ -130,7 +133,7 @@ fn arguments(words: &mut [Value]) {
     }
 }
 
-/// The values that an application gives its chart: as an object, or as YAML in a text.
+/// Masks the Helm values of an application, given as an object or as a YAML string.
 fn chart_values(helm: &mut Value) {
     if let Some(values) = helm.get_mut("valuesObject") {
         by_key(values, false);
@@ -146,7 +149,7 @@ fn chart_values(helm: &mut Value) {
     *text = written.unwrap_or_else(|_| MASK.into());
 }
 
-/// Masks all that stands below a key which says secret.
+/// Masks everything below a key with a secret-like name.
 fn by_key(value: &mut Value, is_secret: bool) {
     match value {
         Value::Object(fields) => {
@@ -160,7 +163,7 @@ fn by_key(value: &mut Value, is_secret: bool) {
     }
 }
 
-/// Whether the name of a variable, header or key says that its value is a secret.
+/// Whether the name of a variable, header or key suggests that its value is a secret.
 fn says_secret(name: &str) -> bool {
     const PARTS: [&str; 9] = [
         "PASSWORD",
@@ -174,7 +177,7 @@ fn says_secret(name: &str) -> bool {
         "CREDENTIAL",
     ];
     const ENDS: [&str; 4] = ["_PASS", "_PWD", "_KEY", "AUTHORIZATION"];
-    /// These say where a secret is.
+    /// Suffixes of names whose value is the location of a secret.
     const POINTERS: [&str; 5] = ["FILE", "NAME", "PATH", "URL", "DIR"];
     let upper = name.to_uppercase();
     let joined = upper.replace(['_', '-'], "");

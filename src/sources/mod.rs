@@ -1,4 +1,4 @@
-//! The sources: tasks that talk to the world, translate to the domain and emit updates.
+//! Data sources: tasks that read from external systems, translate to domain types and send updates.
 
 pub mod argocd;
 pub mod dump;

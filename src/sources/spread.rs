@@ -1,4 +1,4 @@
-//! Many small jobs on all cores.
+//! A parallel map for many small jobs.
 
 use std::{
     panic::resume_unwind,
@@ -6,14 +6,15 @@ use std::{
     thread,
 };
 
-/// Does `work` for each job and gives what came of them in their order. Each thread takes the next job
-/// when it is free, for jobs differ much in size; this thread works with `tools`, each other with its own.
+/// Runs `work` on each job in parallel and returns the results in order. Each thread takes the next
+/// job when it is free, because jobs differ widely in size. The calling thread uses `state`, and
+/// every other thread creates its own.
 pub(super) fn spread<Tools: Default, Job: Send, Done: Send>(
     tools: &mut Tools,
     jobs: Vec<Job>,
     work: impl Fn(&mut Tools, Job) -> Done + Sync,
 ) -> Vec<Done> {
-    // asking for the cores reads files, which a single job is not worth
+    // Querying the core count reads files, which is not worth it for a single job.
     let threads = match jobs.len() {
         0 | 1 => 1,
         many => thread::available_parallelism().map_or(1, |cores| many.min(cores.get())),

@@ -1,5 +1,5 @@
-//! How long a server's certificate is still valid. Nothing is sent beside the handshake, so that it
-//! does not matter here whether the certificate is trusted.
+//! Reads the expiry time of a server's certificate. Only the handshake is sent, so the certificate
+//! does not need to be trusted.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ use tokio_rustls::TlsConnector;
 
 use crate::domain::Time;
 
-/// Takes any certificate: it is looked at, and nothing is said to who shows it.
+/// Accepts any certificate. This is safe because the certificate is only inspected and no data is
+/// sent to the server.
 #[derive(Debug)]
 struct Looks;
 
@@ -55,10 +56,10 @@ impl ServerCertVerifier for Looks {
     }
 }
 
-/// The end of the certificate of the server at the other end of a connection.
+/// Returns the expiry time of the certificate of the server at the other end of `stream`.
 ///
 /// # Errors
-/// Why it cannot be read, in words.
+/// Returns the reason if the certificate cannot be read.
 pub(super) async fn valid_until(stream: TcpStream, host: &str) -> Result<Time, String> {
     let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
@@ -70,10 +71,10 @@ pub(super) async fn valid_until(stream: TcpStream, host: &str) -> Result<Time, S
     let connected = TlsConnector::from(Arc::new(config))
         .connect(name, stream)
         .await
-        .map_err(|why| format!("no TLS: {why}"))?;
+        .map_err(|why| format!("TLS handshake failed: {why}"))?;
     let (_, session) = connected.get_ref();
     let shown = session.peer_certificates().and_then(<[_]>::first);
-    let shown = shown.ok_or("the server shows no certificate")?;
+    let shown = shown.ok_or("the server presented no certificate")?;
     let (_, certificate) = x509_parser::parse_x509_certificate(shown)
         .map_err(|why| format!("its certificate cannot be read: {why}"))?;
     Time::from_second(certificate.validity().not_after.timestamp()).map_err(|why| why.to_string())

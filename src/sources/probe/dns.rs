@@ -1,16 +1,17 @@
-//! Asks a name server for one name, over UDP: whether it answers, and with what.
+//! A DNS probe: queries a name server for one name over UDP.
 
 use std::net::SocketAddr;
 
 use tokio::net::UdpSocket;
 
-/// Longest answer over UDP without extensions.
+/// Maximum size of a UDP response without EDNS.
 const LONGEST: usize = 512;
 
-/// Asks a server for the addresses (A) of a name.
+/// Queries a server for the A records of a name. The inner error is the reason why the response has
+/// no address.
 ///
 /// # Errors
-/// Why there is no address, in words.
+/// Fails if the query cannot be sent or the response cannot be received.
 pub(super) async fn ask(server: SocketAddr, name: &str) -> std::io::Result<Result<(), String>> {
     let id = fastrand::u16(..);
     let local = if server.is_ipv4() {
@@ -24,14 +25,14 @@ pub(super) async fn ask(server: SocketAddr, name: &str) -> std::io::Result<Resul
     let mut answer = [0; LONGEST];
     loop {
         let length = socket.recv(&mut answer).await?;
-        // an answer to another question is not waited for any shorter
+        // Ignore responses to other queries and keep waiting.
         if let Some(said) = answer.get(..length).and_then(|answer| read(answer, id)) {
             return Ok(said.map_err(|why| format!("{name}: {why}")));
         }
     }
 }
 
-/// A question with recursion, for class IN and type A.
+/// Encodes a recursive query for class IN and type A.
 fn question(id: u16, name: &str) -> Vec<u8> {
     let mut out = id.to_be_bytes().to_vec();
     out.extend([1, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
@@ -45,7 +46,7 @@ fn question(id: u16, name: &str) -> Vec<u8> {
     out
 }
 
-/// What an answer says, if it is one to this question.
+/// Parses a response. Returns `None` if it is not a response to the query `id`.
 fn read(answer: &[u8], id: u16) -> Option<Result<(), &'static str>> {
     let [a, b, flags, code, _, _, many, few, ..] = *answer else {
         return None;
@@ -57,9 +58,9 @@ fn read(answer: &[u8], id: u16) -> Option<Result<(), &'static str>> {
         0 if (many, few) == (0, 0) => Err("the name has no address"),
         0 => Ok(()),
         2 => Err("the server failed (SERVFAIL)"),
-        3 => Err("there is no such name (NXDOMAIN)"),
-        5 => Err("the server refused (REFUSED)"),
-        _ => Err("the server answers with an error"),
+        3 => Err("the name does not exist (NXDOMAIN)"),
+        5 => Err("the server refused the query (REFUSED)"),
+        _ => Err("the server returned an error"),
     })
 }
 

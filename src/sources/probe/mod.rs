@@ -1,4 +1,4 @@
-//! Probes: are the endpoints of the configuration reachable, and how fast? Nothing else is contacted.
+//! Probes the configured endpoints for reachability and latency. Nothing else is contacted.
 
 mod certificate;
 mod dns;
@@ -16,31 +16,31 @@ use crate::{
     inventory::{SourceId, SourceState, SourceStatus, Update},
 };
 
-/// Results that are kept of each endpoint.
+/// Number of results kept per endpoint.
 const KEPT: usize = 60;
-/// Turns that are less apart are one.
+/// Probes that are due within this window run as one batch.
 const TOGETHER: Duration = Duration::from_millis(100);
 
-/// An endpoint.
+/// An endpoint to probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProbeSettings {
-    /// Name on the screen.
+    /// Display name.
     pub name: String,
     /// Host.
     pub host: String,
     /// Port.
     pub port: u16,
-    /// Time between two probes.
+    /// Interval between probes.
     pub interval: Duration,
-    /// Time after which one counts as failed.
+    /// Time after which a probe counts as failed.
     pub timeout: Duration,
-    /// Reads how long the server's certificate is still valid.
+    /// Whether to read the expiry time of the server's certificate.
     pub tls: bool,
-    /// It is a name server, which is asked for this name.
+    /// If set, the endpoint is a DNS server and is queried for this name.
     pub dns: Option<String>,
 }
 
-/// An endpoint, what is known of it, and when its turn comes.
+/// An endpoint, its results, and the time of its next probe.
 struct Watched {
     endpoint: ProbeSettings,
     state: ProbeState,
@@ -65,7 +65,7 @@ impl Watched {
     async fn look(&mut self) {
         self.due = Instant::now() + self.endpoint.interval;
         let (outcome, until) = probe(&self.endpoint).await;
-        // what is not reached now still has the certificate that it had
+        // Keep the last known expiry time while the endpoint is unreachable.
         self.state.certificate_until = until.or(self.state.certificate_until);
         let at = Time::now();
         self.state.history.push(ProbeResult { at, outcome });
@@ -75,11 +75,11 @@ impl Watched {
     }
 }
 
-/// Probes all endpoints, each at its own pace, until nobody listens any more.
+/// Probes each endpoint at its own interval until the receiver is dropped.
 pub async fn follow(endpoints: Vec<ProbeSettings>, tx: mpsc::Sender<Update>) {
     let mut all: Vec<Watched> = endpoints.into_iter().map(Watched::new).collect();
     loop {
-        // those whose turn comes nearly together are told together
+        // Probes that are due at nearly the same time are reported in one update.
         let now = Instant::now() + TOGETHER;
         let turn = all.iter_mut().filter(|one| one.due <= now);
         futures::future::join_all(turn.map(Watched::look)).await;
@@ -106,7 +106,7 @@ pub async fn follow(endpoints: Vec<ProbeSettings>, tx: mpsc::Sender<Update>) {
     }
 }
 
-/// What a probe found, and the end of the certificate where that was asked for.
+/// Probes an endpoint once. Also returns the expiry time of the certificate if `tls` is set.
 async fn probe(endpoint: &ProbeSettings) -> (ProbeOutcome, Option<Time>) {
     let begun = Instant::now();
     match timeout(endpoint.timeout, reach(endpoint, begun)).await {
@@ -126,7 +126,7 @@ async fn reach(
         let server = tokio::net::lookup_host(place)
             .await?
             .next()
-            .ok_or_else(|| std::io::Error::other("its name has no address"))?;
+            .ok_or_else(|| std::io::Error::other("the host name has no address"))?;
         let outcome = match dns::ask(server, name).await? {
             Ok(()) => open(begun),
             Err(why) => ProbeOutcome::Failed(Text::from(why)),
@@ -216,7 +216,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_silent_endpoint_times_out_and_the_history_is_bounded() {
-        // a bound socket that nobody reads never answers
+        // A bound socket that is never read does not respond.
         let server = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         let silent = ProbeSettings {
             dns: Some("x".into()),

@@ -1,21 +1,22 @@
-//! What the API says to a call: data, or a status with words.
+//! Parses Proxmox API responses into data or an error.
 
 use reqwest::Response;
 use serde_json::Value;
 
-/// What is said in place of data.
+/// A response that contains no data.
 #[derive(Debug)]
 pub(crate) enum Said {
-    /// A status of 400 or above: the whole message, or the reason phrase, which has its first line and
-    /// is all that older servers, refused logins and the hop behind the API give.
+    /// A status of 400 or above, with the full message or else the reason phrase. The phrase
+    /// contains the first line of the message, and is all that older servers, rejected logins and
+    /// the backend behind the API proxy return.
     Status(u16, String),
-    /// It broke off.
+    /// The connection broke while the body was read.
     Broken(reqwest::Error),
-    /// It is no whole JSON: why.
+    /// The body is not complete, valid JSON. Contains the reason.
     Garbled(String),
 }
 
-/// The `data` of an answer.
+/// Returns the `data` field of a response.
 pub(crate) async fn data(response: Response) -> Result<Value, Said> {
     let status = response.status();
     let phrase = response
@@ -30,9 +31,9 @@ pub(crate) async fn data(response: Response) -> Result<Value, Said> {
         let mut envelope: Value =
             serde_json::from_slice(&body.map_err(Said::Broken)?).map_err(|why| {
                 Said::Garbled(if why.is_eof() {
-                    "the answer broke off halfway".into()
+                    "the response is truncated".into()
                 } else {
-                    format!("the answer is no JSON: {why}")
+                    format!("the response is not valid JSON: {why}")
                 })
             })?;
         return Ok(envelope["data"].take());

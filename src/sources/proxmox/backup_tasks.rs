@@ -18,7 +18,7 @@ const ARCHIVE_LIMIT: usize = 500;
 /// Failed backup tasks kept for each node. The log of each is read.
 const MAX_FAILURES: usize = 5;
 
-/// The ended backup tasks that decide whether a failure is resolved.
+/// The finished backup tasks that decide whether a failure is resolved.
 #[derive(Default)]
 pub(super) struct BackupTasks {
     /// Newest first.
@@ -28,9 +28,9 @@ pub(super) struct BackupTasks {
 }
 
 impl BackupTasks {
-    /// Reads the archives of these nodes. Returns the errors of those that did not answer.
+    /// Reads the task archives of these nodes. Returns the errors of the requests that failed.
     pub(super) async fn read(&mut self, client: &Client, nodes: &BTreeSet<&str>) -> Vec<PveError> {
-        // logs that gave nothing are tried again
+        // Retry the logs that yielded no error summary.
         self.errors.retain(|_, error| !error.is_empty());
         let mut failed = Vec::new();
         for node in nodes {
@@ -90,7 +90,7 @@ impl BackupTasks {
     }
 }
 
-/// Adds the ended backup tasks that a list lacks, and keeps it sorted newest first.
+/// Adds the finished backup tasks that a list lacks, and keeps it sorted newest first.
 fn merge(list: &mut Vec<PveTask>, more: &[PveTask]) {
     let listed: BTreeSet<Text> = list.iter().map(|task| task.upid.clone()).collect();
     let backups = more.iter().filter(|task| task.is_ended_backup());

@@ -1,5 +1,6 @@
-//! Backups: what the storages hold of which guest. A list that rights have filtered looks like an
-//! empty one, so nothing is said without the right that shows all.
+//! Lists the backups of each guest on each storage. A list that was filtered by privileges looks
+//! like an empty one, so a guest is only reported as having no backup if the user may see all
+//! backups.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,21 +16,23 @@ use super::{
 };
 use crate::domain::{Backup, Guest, PveState, PveStorage, Text};
 
-/// A storage on a dead share holds the call for 30 s; the others do not wait for it.
+/// A storage on an unreachable share blocks the request for 30 s. This timeout keeps it from
+/// delaying the others.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// What the storages told, the last time that each of them did.
+/// The last successful backup listing of each storage.
 #[derive(Clone, Default)]
 pub(super) struct Backups {
     held: BTreeMap<Place, Holding>,
-    /// All storages that may hold backups told all that they have.
+    /// Whether every storage that can hold backups returned a complete list.
     whole: bool,
 }
 
-/// A storage; one that is not shared is another one on each node.
+/// Storage name and node. The node is empty for a shared storage; any other storage is distinct on
+/// each node.
 type Place = (Text, Text);
 
-/// What one storage holds.
+/// The backups on one storage.
 #[derive(Clone, Default)]
 struct Holding {
     of: BTreeMap<u32, Vec<ListedBackup>>,
@@ -46,8 +49,8 @@ fn place(storage: &PveStorage) -> Place {
 }
 
 impl Backups {
-    /// Asks each storage that may hold backups and is on a node that answers. What cannot be read stays
-    /// as it was, and is given back.
+    /// Lists the backups on each storage that can hold them and whose node is online. A storage
+    /// that cannot be read keeps its previous listing, and its error is returned.
     pub(super) async fn read(
         &mut self,
         client: &Client,
@@ -67,7 +70,7 @@ impl Backups {
             );
             (one, client.get_within(&path, PATIENCE).await)
         });
-        // this may be given up on the way: nothing is changed before all is there
+        // This future may be cancelled, so change nothing until all responses have arrived.
         let answers = futures::future::join_all(answers).await;
         let mut failed = Vec::new();
         for (storage, answer) in answers {
@@ -77,7 +80,7 @@ impl Backups {
                     self.held.insert(place(storage), holding);
                 }
                 Err(why) => {
-                    // nothing can be restored from an inactive storage, whatever it listed before
+                    // Nothing can be restored from an inactive storage, whatever it listed before.
                     if storage.active == Some(false) {
                         self.held.remove(&place(storage));
                     }
@@ -93,8 +96,8 @@ impl Backups {
         failed
     }
 
-    /// Gives a guest the backups listed under its ID. It is known to have no usable one only if every
-    /// storage could be read.
+    /// Assigns a guest the backups listed under its ID. The guest is only known to have no usable
+    /// backup if every storage could be read.
     pub(super) fn give(&self, guest: &mut Guest) {
         let listed = self.held.values().filter_map(|held| held.of.get(&guest.id));
         // Another type's backup is kept, to be shown with its defect, unless it would pass for usable:

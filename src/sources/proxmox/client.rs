@@ -1,4 +1,4 @@
-//! A client that only reads, and the API's way of saying what is wrong.
+//! A read-only client for the Proxmox VE API, and its errors.
 
 use std::time::Duration;
 
@@ -13,44 +13,44 @@ use super::{
 };
 use crate::sources::tls::{self, TlsError, Untrusted};
 
-/// The API's second hop gives up after 30 s; nothing is waited for longer.
+/// Request timeout, just above the 30 s after which the API proxy gives up on its backend.
 const PATIENCE: Duration = Duration::from_secs(32);
-/// What is in the API's memory comes sooner.
+/// Timeout for data that the API serves from memory.
 const SOON: Duration = Duration::from_secs(8);
 /// The server closes idle connections after 5 s.
 const IDLE: Duration = Duration::from_secs(4);
 
-/// What went wrong.
+/// An error from the Proxmox VE API or the connection to it.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum PveError {
     /// TLS cannot be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),
-    /// The client cannot be made.
+    /// The HTTP client cannot be built.
     #[error("{0}")]
     Client(String),
     /// The certificate is not trusted.
     #[error("{0}")]
     Untrusted(String),
-    /// Not reached, or no answer.
+    /// The server is unreachable or does not respond.
     #[error("{0}")]
     Transport(String),
-    /// Credentials refused.
+    /// The credentials were rejected.
     #[error("401 {0}")]
     Refused(String),
-    /// A right is missing.
+    /// A privilege is missing.
     #[error("403 {0}")]
     Forbidden(String),
-    /// The hop behind the API did not answer.
-    #[error("{0} {1}: the API answers, what is behind it does not")]
+    /// The backend behind the API proxy did not respond.
+    #[error("{0} {1}: the API proxy responds, but its backend does not")]
     Hop(u16, String),
-    /// Anything else.
+    /// Any other error status.
     #[error("{0} {1}")]
     Status(u16, String),
 }
 
 impl PveError {
-    /// What the user can do where trying again does not help.
+    /// Returns advice for errors that retrying does not fix.
     pub(super) fn advice(&self) -> Option<&'static str> {
         match self {
             Self::Refused(_) => Some(
@@ -59,12 +59,12 @@ impl PveError {
             Self::Untrusted(_) => Some(
                 "compare the fingerprint with the host's (Certificates in its web interface), then set `fingerprint`, or its CA as `ca-file`",
             ),
-            Self::Tls(_) | Self::Client(_) => Some("correct this entry of the configuration"),
+            Self::Tls(_) | Self::Client(_) => Some("correct this entry in the configuration"),
             _ => None,
         }
     }
 
-    /// The words, and where to look.
+    /// Returns the error message followed by a troubleshooting hint, if there is one.
     pub(super) fn with_hint(&self) -> String {
         match self.hint() {
             Some(hint) => format!("{self}; {hint}"),
@@ -72,26 +72,26 @@ impl PveError {
         }
     }
 
-    /// What to look at where trying again may help.
+    /// Returns a troubleshooting hint for errors that retrying may fix.
     const fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Forbidden(_) => Some("grant the role PVEAuditor on / to user and token"),
+            Self::Forbidden(_) => Some("grant the role PVEAuditor on / to both the user and the token"),
             Self::Hop(595, _) => Some(
-                "look at pvedaemon on that host (systemctl status pvedaemon), and whether the host is up",
+                "check pvedaemon on that host (systemctl status pvedaemon), and whether the host is up",
             ),
             Self::Hop(..) => Some(
-                "it is held up, mostly by a storage that does not answer: pvesm status on that host",
+                "the backend is blocked, usually by an unresponsive storage: run pvesm status on that host",
             ),
             Self::Status(500, _) => {
-                Some("look at the cluster on that host: pvecm status, systemctl status pve-cluster")
+                Some("check the cluster on that host: pvecm status, systemctl status pve-cluster")
             }
-            Self::Transport(_) => Some("is pveproxy up, and the way to its port 8006 open?"),
+            Self::Transport(_) => Some("check that pveproxy is running and port 8006 is reachable"),
             _ => None,
         }
     }
 }
 
-/// A client.
+/// A read-only client for one Proxmox VE host or cluster.
 pub(super) struct Client {
     http: reqwest::Client,
     base: String,
@@ -125,7 +125,7 @@ impl Client {
         &self.name
     }
 
-    /// Makes sure that there is a ticket, where one is needed.
+    /// Obtains or renews the ticket, if one is needed.
     async fn log_in(&self) -> Result<(), PveError> {
         let Some((username, password)) = self.login.due(tokio::time::Instant::now()) else {
             return Ok(());
@@ -140,7 +140,7 @@ impl Client {
             .form(&form);
         let response = request.send().await.map_err(|why| self.transport(&why))?;
         let answer = self.taken(response).await.inspect_err(|_| {
-            // an old ticket may be refused: the next try is made with the password
+            // An old ticket may be rejected, so use the password for the next attempt.
             self.login.forget();
         })?;
         self.login
@@ -148,8 +148,8 @@ impl Client {
             .map_err(|why| PveError::Refused(why.into()))
     }
 
-    /// The `data` of a path. A ticket that is refused before its time (the host's key was changed) is
-    /// exchanged for a new one.
+    /// Returns the `data` at a path. If the ticket is rejected before it expires (the host's key
+    /// changed), logs in again and retries.
     pub(super) async fn get(&self, path: &str) -> Result<Value, PveError> {
         let held = self.login.is_by_ticket();
         match self.get_once(path).await {
@@ -172,14 +172,15 @@ impl Client {
         answer
     }
 
-    /// The lists of everything, which the API has in its memory: it answers at once, or not at all.
+    /// Like `get`, with a short timeout, for cluster-wide lists. The API serves them from memory,
+    /// so it responds immediately or not at all.
     pub(super) async fn get_soon(&self, path: &str) -> Result<Value, PveError> {
         tokio::time::timeout(SOON, self.get(path))
             .await
-            .unwrap_or_else(|_| Err(PveError::Transport("no answer in time".into())))
+            .unwrap_or_else(|_| Err(PveError::Transport("request timed out".into())))
     }
 
-    /// The same, for what one slow storage or node must not hold up.
+    /// Like `get`, with a custom timeout, so that one slow storage or node does not block the rest.
     pub(super) async fn get_within(
         &self,
         path: &str,
@@ -187,10 +188,10 @@ impl Client {
     ) -> Result<Value, PveError> {
         tokio::time::timeout(patience, self.get(path))
             .await
-            .unwrap_or_else(|_| Err(PveError::Hop(596, "no answer in time".into())))
+            .unwrap_or_else(|_| Err(PveError::Hop(596, "request timed out".into())))
     }
 
-    /// The `data` of an answer, or what is wrong.
+    /// Returns the `data` of a response, or the corresponding error.
     async fn taken(&self, response: Response) -> Result<Value, PveError> {
         answer::data(response).await.map_err(|said| match said {
             Said::Broken(why) => self.transport(&why),
@@ -216,7 +217,7 @@ impl Client {
     }
 }
 
-/// An error's words without the address, which the pane shows anyway.
+/// Describes an error without the URL, which the pane already shows.
 trait WithoutAddress {
     fn without_address(&self) -> String;
 }
@@ -224,9 +225,9 @@ trait WithoutAddress {
 impl WithoutAddress for reqwest::Error {
     fn without_address(&self) -> String {
         if self.is_timeout() {
-            "no answer in time".into()
+            "request timed out".into()
         } else {
-            "not reached".into()
+            "unreachable".into()
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Who the console is to Proxmox VE: a token, or a user whose ticket lasts two hours.
+//! Authentication to Proxmox VE: an API token, or a user login whose ticket lasts two hours.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -10,22 +10,22 @@ use secrecy::{ExposeSecret, SecretString};
 use serde_json::Value;
 use tokio::time::Instant;
 
-/// A ticket is exchanged for a new one at half of its life.
+/// A ticket is renewed at half of its lifetime.
 const RENEW: Duration = Duration::from_secs(3600);
-/// What a ticket needs beside itself to change anything.
+/// The header that write requests need in addition to the ticket.
 const CSRF: HeaderName = HeaderName::from_static("csrfpreventiontoken");
 
-/// How to log in.
+/// Credentials for Proxmox VE.
 #[derive(Clone, Debug)]
 pub enum Credentials {
     /// An API token.
     Token {
         /// `user@realm!token`.
         id: String,
-        /// Its secret.
+        /// The token secret.
         secret: SecretString,
     },
-    /// A user's ticket.
+    /// A user name and password, which are exchanged for a ticket.
     Password {
         /// `user@realm`.
         username: String,
@@ -35,7 +35,7 @@ pub enum Credentials {
 }
 
 impl Credentials {
-    /// The header of a token; a user has none before the login.
+    /// Returns the `Authorization` header value for a token, or `None` for a password.
     fn token_header(&self) -> Option<SecretString> {
         match self {
             Self::Token { id, secret } => {
@@ -46,16 +46,16 @@ impl Credentials {
     }
 }
 
-/// A ticket.
+/// An authentication ticket.
 #[derive(Clone)]
 struct Ticket {
     cookie: SecretString,
-    /// Its second half, for calls that change something.
+    /// The CSRF prevention token, needed for write requests.
     csrf: SecretString,
     since: Instant,
 }
 
-/// Credentials with the ticket that they brought.
+/// Credentials and the ticket obtained with them.
 pub(crate) struct Login {
     credentials: Credentials,
     ticket: Mutex<Option<Ticket>>,
@@ -80,18 +80,19 @@ impl Login {
         *self.ticket.lock().unwrap_or_else(PoisonError::into_inner) = ticket;
     }
 
-    /// Whether a ticket is held, which may be refused at any time: a new one may not.
+    /// Whether a ticket is cached. It may be rejected at any time, in which case a new one may
+    /// still work.
     pub(crate) fn is_by_ticket(&self) -> bool {
         self.held().is_some()
     }
 
-    /// Forgets a ticket that was refused.
+    /// Discards a rejected ticket.
     pub(crate) fn forget(&self) {
         self.keep(None);
     }
 
-    /// What to log in with before the next call: nothing for tokens and for a ticket that is young.
-    /// An old ticket serves as the password of its successor.
+    /// Returns the user name and password to log in with before the next request, or `None` for a
+    /// token or a recent ticket. An old ticket serves as the password for its renewal.
     pub(crate) fn due(&self, now: Instant) -> Option<(String, SecretString)> {
         let Credentials::Password { username, password } = &self.credentials else {
             return None;
@@ -105,14 +106,14 @@ impl Login {
         }
     }
 
-    /// Takes the answer of a login. Says what is wrong with it.
+    /// Stores the ticket from a login response, or returns the reason why it is unusable.
     pub(crate) fn take(&self, answer: &Value) -> Result<(), &'static str> {
         if answer["NeedTFA"].as_i64() == Some(1) {
-            return Err("this user has a second factor: make an API token for the console");
+            return Err("this user requires two-factor authentication: create an API token for the console");
         }
         let part = |name: &str| answer[name].as_str().map(|text| text.to_owned().into());
         let ticket = part("ticket").zip(part("CSRFPreventionToken"));
-        let (cookie, csrf) = ticket.ok_or("the login's answer holds no ticket")?;
+        let (cookie, csrf) = ticket.ok_or("the login response contains no ticket")?;
         self.keep(Some(Ticket {
             cookie,
             csrf,
@@ -121,7 +122,8 @@ impl Login {
         Ok(())
     }
 
-    /// The headers of a call; never both a cookie and a token, since the cookie would win.
+    /// Returns the authentication headers of a request. Never includes both a cookie and a token,
+    /// because the cookie would take precedence.
     pub(crate) fn headers(&self, writes: bool) -> HeaderMap {
         let mut out = HeaderMap::new();
         if let Some(token) = self.credentials.token_header() {
@@ -139,7 +141,8 @@ impl Login {
     }
 }
 
-/// A value that cannot stand in a header is left out: the server then says that nobody is logged in.
+/// Inserts a sensitive header. An invalid value is omitted, and the server then rejects the request
+/// as unauthenticated.
 fn insert(headers: &mut HeaderMap, name: HeaderName, value: &str) {
     if let Ok(mut value) = HeaderValue::from_str(value) {
         value.set_sensitive(true);

@@ -1,4 +1,4 @@
-//! The log of a task, read when somebody looks at it.
+//! Reads the log of a task on demand.
 
 use std::time::Duration;
 
@@ -11,18 +11,18 @@ use super::{
 };
 use crate::domain::{PveTask, Text};
 
-/// Lines that are asked for at once.
+/// Number of lines per request.
 const PAGE: usize = 500;
-/// Lines that are searched for an error.
+/// Maximum number of lines searched for errors.
 const LONGEST: usize = 5000;
-/// Time between two looks at a task that runs.
+/// Interval between polls of a running task.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Reads the log of a task from its beginning, and as it grows where it still runs; each part is
-/// given to `part`, which says whether anybody still listens.
+/// Reads the log of a task from the beginning, and follows it while the task runs. Passes each
+/// chunk to `part`, which returns whether to continue.
 ///
 /// # Errors
-/// Why it cannot be read (any further), in the server's words.
+/// Returns the server's error message if the log cannot be read to the end.
 pub async fn task_log<F>(
     settings: &ProxmoxSettings,
     upid: &str,
@@ -32,12 +32,13 @@ where
     F: Future<Output = bool>,
 {
     let client = Client::new(settings).map_err(|why| why.to_string())?;
-    // the node that does it stands in the name of the task
+    // The UPID contains the node that runs the task.
     let node = upid.split(':').nth(1).unwrap_or_default();
     let base = format!("/nodes/{node}/tasks/{upid}");
     let mut read = 0;
     loop {
-        // asked before the log: a task that is over by now has written its last line
+        // Read the status before the log: a task that has finished by now has written its last
+        // line.
         let state = client
             .get(&format!("{base}/status"))
             .await
@@ -64,7 +65,7 @@ where
     }
 }
 
-/// A summary of the errors in the log of an ended backup task; empty where there is none.
+/// Summarizes the errors in the log of a finished backup task. Empty if there are none.
 pub(super) async fn error_summary(client: &Client, task: &PveTask) -> Result<Text, PveError> {
     let path = format!(
         "/nodes/{}/tasks/{}/log?limit={LONGEST}",
@@ -78,7 +79,8 @@ pub(super) async fn error_summary(client: &Client, task: &PveTask) -> Result<Tex
     Ok(PveTask::summarize_errors(&errors))
 }
 
-/// The lines of a page. An empty file has one that the server made up, which is none.
+/// Returns the lines of a page. Drops the placeholder line that the server returns for an empty
+/// log.
 fn lines(rows: &Value) -> Vec<&str> {
     let all: Vec<&str> = rows
         .as_array()

@@ -1,5 +1,5 @@
-//! One look at an installation: the lists of everything each time, each guest's own paths now and
-//! then. One thing that cannot be read does not hide the rest, and is said.
+//! Polls a Proxmox VE installation: the cluster-wide lists every time, and the per-guest endpoints
+//! less often. A failed request is reported and does not hide the other results.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,18 +18,19 @@ use super::{
 };
 use crate::domain::{Guest, GuestKind, PveState, PveTask, Snapshot, Text, Time};
 
-/// Time between two looks at configurations, addresses and snapshots.
+/// Interval between reads of configurations, addresses and snapshots.
 const SLOW: Duration = Duration::from_secs(60);
-/// The same after some of them could not be read.
+/// The shorter interval that applies after some of these reads failed.
 const AGAIN: Duration = Duration::from_secs(15);
-/// What ended longer ago is in the lists of everything by now.
+/// The cluster-wide lists reflect any task that ended longer ago than this.
 const RECENT: Duration = Duration::from_secs(30);
-/// A guest's own path that takes longer is left for the next time.
+/// Timeout for a per-guest request. A slower one is left for the next poll.
 pub(super) const PATIENCE: Duration = Duration::from_secs(8);
-/// Guests that are asked at the same time.
+/// Number of guests queried concurrently.
 const AT_ONCE: usize = 4;
 
-/// What is asked for less often, and what was known of guests that are unknown now.
+/// Data kept between polls: details that are read less often, and the last known values of guests
+/// whose status is now unknown.
 #[derive(Default)]
 pub(super) struct Keep {
     slow: Option<Instant>,
@@ -40,16 +41,16 @@ pub(super) struct Keep {
     backups: Backups,
     backup_tasks: BackupTasks,
     nodes: BTreeMap<Text, Value>,
-    /// When a task was first seen to be over, by this machine's clock; nothing of those that were long
-    /// over when the console began.
+    /// The local time at which each task was first seen finished. `None` for tasks that had
+    /// finished long before the console started.
     ended: Option<BTreeMap<Text, Option<Instant>>>,
-    /// What a guest's own path said last, while the lists of everything may be older.
+    /// The last `status/current` of each guest, kept while the cluster-wide lists may be older.
     fresh: BTreeMap<u32, (Instant, Value)>,
-    /// What of it could not be read the last time.
+    /// Messages about the details that could not be read last time.
     gaps: Vec<Text>,
 }
 
-/// What a guest's own paths tell.
+/// Data from the per-guest endpoints.
 #[derive(Clone, Default)]
 struct Detail {
     onboot: Option<bool>,
@@ -60,10 +61,10 @@ struct Detail {
     snapshots: Option<Vec<Snapshot>>,
 }
 
-/// Reads everything once.
+/// Polls the installation once.
 ///
 /// # Errors
-/// When the lists of everything cannot be read.
+/// Fails if the cluster-wide lists cannot be read.
 pub(super) async fn look(client: &Client, keep: &mut Keep) -> Result<PveState, PveError> {
     let mut state = resources(client).await?;
     let held = client.get_soon("/access/permissions").await?;
@@ -71,7 +72,7 @@ pub(super) async fn look(client: &Client, keep: &mut Keep) -> Result<PveState, P
     if keep.slow.is_none_or(|at| at.elapsed() > pause) {
         slow(client, keep, &state, &held).await?;
         keep.slow = Some(Instant::now());
-        // it took its time: what was read before it is old
+        // Reading the details takes a while, so the resources read before are out of date.
         state = resources(client).await?;
     }
     state.tasks = tasks(client, &state, &held).await?;
@@ -101,8 +102,8 @@ async fn resources(client: &Client) -> Result<PveState, PveError> {
 }
 
 impl Keep {
-    /// Adds what is read less often. A row of an unknown guest holds its number alone: its name and
-    /// its size are what they were.
+    /// Adds the cached details to a guest. The row of a guest with unknown status contains only its
+    /// ID, so its last known name and size are used.
     fn give(&mut self, guest: &mut Guest) {
         if &*guest.status == "unknown" {
             if let Some(known) = self.guests.get(&guest.id) {
@@ -126,7 +127,8 @@ impl Keep {
     }
 }
 
-/// Recent tasks. Who may not see those of the cluster sees his own in the list of each node.
+/// Returns the recent tasks. A user who may not list the cluster's tasks gets their own from each
+/// node's list.
 async fn tasks(client: &Client, state: &PveState, held: &Value) -> Result<Vec<PveTask>, PveError> {
     if rights::has(held, "/", "Sys.Audit") {
         let rows = client.get_soon("/cluster/tasks").await?;
@@ -143,7 +145,7 @@ async fn tasks(client: &Client, state: &PveState, held: &Value) -> Result<Vec<Pv
     Ok(all)
 }
 
-/// What nodes that are off hide.
+/// Returns a message for each offline node, whose guests cannot be read.
 fn offline(state: &PveState) -> Vec<Text> {
     state
         .nodes
@@ -156,7 +158,7 @@ fn offline(state: &PveState) -> Vec<Text> {
                 .filter(|guest| guest.node == node.name)
                 .count();
             format!(
-                "{} is offline: how its {count} guests are is not known",
+                "{} is offline: the state of its {count} guests is unknown",
                 node.name
             )
             .into()
@@ -164,8 +166,8 @@ fn offline(state: &PveState) -> Vec<Text> {
         .collect()
 }
 
-/// Looks again at the guests that something is or was just done to. Where that fails now, what was
-/// told a moment ago is still fresher than the lists.
+/// Reads the current status of guests with a running or just finished task. If that fails, a status
+/// read a moment ago is still newer than the cluster-wide lists.
 async fn freshen(client: &Client, keep: &mut Keep, state: &mut PveState) {
     let touched = keep.touched(&state.tasks, Time::now());
     keep.fresh.retain(|_, (at, _)| at.elapsed() < RECENT);
@@ -177,7 +179,8 @@ async fn freshen(client: &Client, keep: &mut Keep, state: &mut PveState) {
         let asked = Instant::now();
         if let Ok(now) = client.get_within(&path, PATIENCE).await {
             keep.fresh.insert(guest.id, (asked, now));
-            // else the newest snapshot to go back to would be the one before that which was just taken
+            // Also reload the snapshots, or a snapshot that was just taken would be missing as a
+            // rollback target.
             let path = format!("{}/snapshot", own_path(guest));
             if let Ok(rows) = client.get_within(&path, PATIENCE).await {
                 guest.snapshots = Some(translate::snapshots(&rows));
@@ -191,8 +194,8 @@ async fn freshen(client: &Client, keep: &mut Keep, state: &mut PveState) {
 }
 
 impl Keep {
-    /// Guests of tasks that run, or that ended a moment ago. The host's clock counts only for tasks
-    /// that were over when the console began: it may be wrong.
+    /// Returns the IDs of guests with a running or just finished task. The host's clock may be
+    /// wrong, so it is only used for tasks that had finished when the console started.
     fn touched<'t>(&mut self, tasks: &'t [PveTask], now: Time) -> BTreeSet<&'t str> {
         let first = self.ended.is_none();
         let before = self.ended.take().unwrap_or_default();
@@ -217,8 +220,8 @@ impl Keep {
     }
 }
 
-/// Version, quorum, nodes, backups and each guest's own paths. Only the version has to answer; what
-/// cannot be read stays as it was.
+/// Reads the version, quorum, nodes, backups and per-guest details. Only the version request must
+/// succeed. Anything else that fails keeps its previous value.
 async fn slow(
     client: &Client,
     keep: &mut Keep,
@@ -240,7 +243,8 @@ async fn slow(
     if let Ok(rows) = client.get_within("/cluster/status", PATIENCE).await {
         keep.cluster = translate::cluster(&rows);
     }
-    // this may be given up on the way: nothing is taken out before all is there
+    // This future may be cancelled, so remove nothing from the cache until all responses have
+    // arrived.
     let known = keep.details.clone();
     let mut asked = Vec::new();
     for guest in &state.guests {
@@ -261,8 +265,8 @@ async fn slow(
     Ok(())
 }
 
-/// What could not be read of single guests, each reason once. Missing rights are said elsewhere, and
-/// an agent that does not answer is a matter of its machine.
+/// Summarizes failed per-guest requests, one message per reason. Missing privileges are reported
+/// elsewhere, and an unresponsive guest agent only concerns its VM.
 fn gaps(failed: &[PveError]) -> Vec<Text> {
     let mut counted: BTreeMap<String, usize> = BTreeMap::new();
     for why in failed {
@@ -278,14 +282,14 @@ fn gaps(failed: &[PveError]) -> Vec<Text> {
         .into_iter()
         .map(|(why, count)| {
             format!(
-                "{count} calls about guests and backups failed, and what they tell is old: {why}"
+                "{count} requests for guests and backups failed, so that data is stale: {why}"
             )
             .into()
         })
         .collect()
 }
 
-/// Asks a guest's own paths. What fails is as it was before.
+/// Reads the per-guest endpoints. A field whose request fails keeps its previous value.
 async fn detail(client: &Client, guest: &Guest, before: Detail) -> (u32, Detail, Vec<PveError>) {
     let base = own_path(guest);
     let running = &*guest.status == "running";
@@ -305,11 +309,11 @@ async fn detail(client: &Client, guest: &Guest, before: Detail) -> (u32, Detail,
         GuestKind::Qemu => agent.then_some("agent/network-get-interfaces"),
     };
     match addresses {
-        // one that rests has none
+        // A guest that is not running has no addresses.
         None => out.addresses = None,
         Some(leaf) => match client.get_within(&format!("{base}/{leaf}"), PATIENCE).await {
             Ok(told) => {
-                // an error inside the agent is an answer like any other
+                // An error inside the guest agent arrives as a normal response.
                 let rows = told.get("result").unwrap_or(&told);
                 out.addresses = rows.is_array().then(|| translate::addresses(rows));
             }
@@ -326,7 +330,7 @@ async fn detail(client: &Client, guest: &Guest, before: Detail) -> (u32, Detail,
     (guest.id, out, failed)
 }
 
-/// `1` or `enabled=1,…`.
+/// Whether the guest agent is enabled: `1` or `enabled=1,…`.
 fn has_agent(config: &Value) -> bool {
     truthy(&config["agent"])
         || config["agent"]
@@ -368,7 +372,7 @@ mod tests {
         let runs = task("b", "211", None);
         let tasks = [old.clone(), runs];
         assert_eq!(keep.touched(&tasks, now), BTreeSet::from(["211"]));
-        // it is over now, and by the host's clock that was an hour ago
+        // The task has just finished, but the host's clock puts that an hour ago.
         let tasks = [old, task("b", "211", Some(96_400))];
         for _ in 0..2 {
             assert_eq!(keep.touched(&tasks, now), BTreeSet::from(["211"]));

@@ -1,4 +1,4 @@
-//! Proxmox VE: nodes, guests, storages and tasks, polled with credentials that only read.
+//! The Proxmox VE data source: polls nodes, guests, storages and tasks with read-only credentials.
 
 mod answer;
 mod backup_tasks;
@@ -26,40 +26,41 @@ pub(crate) use credentials::Login;
 pub use log::task_log;
 use look::Keep;
 
-/// Longest time between two looks while a task runs.
+/// Maximum poll interval while a task is running.
 const BUSY: Duration = Duration::from_secs(3);
-/// Half of the first pause after a failure; it doubles with each.
+/// Half of the first delay after a failure. The delay doubles with each failure.
 const RETRY: Duration = Duration::from_secs(1);
-/// Pause after refused credentials: what watches the host's log may lock out who tries too often.
+/// Delay after the credentials were rejected. A tool that monitors the host's log may ban clients
+/// that retry too often.
 const REFUSED: Duration = Duration::from_secs(15);
-/// Longest pause after failures.
+/// Maximum delay after failures.
 const LONGEST: Duration = Duration::from_secs(30);
 
 /// One Proxmox VE host or cluster.
 #[derive(Clone, Debug)]
 pub struct ProxmoxSettings {
-    /// Name on the screen.
+    /// Display name.
     pub name: String,
-    /// Address without a trailing slash.
+    /// URL without a trailing slash.
     pub url: String,
-    /// How to log in.
+    /// Credentials to log in with.
     pub credentials: Credentials,
     /// PEM file of a certificate authority.
     pub ca_file: Option<PathBuf>,
     /// SHA-256 fingerprint of the server's certificate.
     pub fingerprint: Option<String>,
-    /// Time between two looks at what changes fast.
+    /// Poll interval for data that changes quickly.
     pub every: Duration,
 }
 
 impl ProxmoxSettings {
-    /// Time between two looks where nothing else is wanted: the API's own data are 10 s old.
+    /// The default poll interval. The API's own data is 10 s old.
     pub const EVERY: Duration = Duration::from_secs(8);
 }
 
-/// Follows an installation until nobody listens any more. When somebody tells that he `changed` a
-/// guest it is looked at once, and a look that began before that is given up: what it read of the
-/// guest would be older than what is known.
+/// Polls an installation until the receiver is dropped. A signal on `changed` means that a guest
+/// was modified. It starts a new poll immediately and cancels a running one, whose data about that
+/// guest would be out of date.
 pub async fn follow(
     settings: ProxmoxSettings,
     mut changed: watch::Receiver<()>,
@@ -100,7 +101,7 @@ pub async fn follow(
             }
             Err(why) => {
                 failures = failures.saturating_add(1);
-                // up to a tenth more, so that several hosts are not asked at the same moment
+                // Add up to 10% of jitter so that several hosts are not polled at the same moment.
                 let calm = if matches!(why, PveError::Refused(_)) {
                     REFUSED
                 } else {
@@ -121,14 +122,14 @@ pub async fn follow(
     }
 }
 
-/// Waits until somebody tells of a change; for ever where nobody is left who could.
+/// Waits for a change signal. Never returns once all senders are dropped.
 async fn news(changed: &mut watch::Receiver<()>) {
     if changed.changed().await.is_err() {
         std::future::pending::<()>().await;
     }
 }
 
-/// Tells how an installation is, and what it told.
+/// Sends the status and data of an installation to the inventory.
 struct Teller {
     name: Text,
     address: Text,
@@ -138,7 +139,7 @@ struct Teller {
 }
 
 impl Teller {
-    /// Says whether anybody listens.
+    /// Sends the result of a successful poll. Returns whether the receiver still exists.
     async fn heard(&mut self, state: PveState) -> bool {
         let now = Time::now();
         self.heard = Some(now);
@@ -160,7 +161,7 @@ impl Teller {
     }
 }
 
-/// Live, or what is not there and why.
+/// Returns `Live`, or `Limited` with the data that is missing and the reason.
 fn standing_of(state: &PveState, now: Time) -> SourceState {
     let mut short: Vec<String> = state
         .missing
@@ -177,10 +178,10 @@ fn standing_of(state: &PveState, now: Time) -> SourceState {
     }
 }
 
-/// How a guest stands now, by its path: `running`, `stopped, locked (backup)`, …
+/// Returns the current state of the guest at an API path: `running`, `stopped, locked (backup)`, …
 ///
 /// # Errors
-/// Why it cannot be read, in the server's words.
+/// Returns the server's error message.
 pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, String> {
     let client = Client::new(settings).map_err(|why| why.to_string())?;
     let now = client
@@ -190,7 +191,7 @@ pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, 
     Ok(words(&now))
 }
 
-/// The state and the lock of a guest, from `status/current`.
+/// Describes the state and lock of a guest, given its `status/current`.
 pub(crate) fn words(current: &Value) -> String {
     let lock = current["lock"].as_str().unwrap_or_default();
     Guest::standing(run_state(current), lock)
@@ -225,7 +226,7 @@ fn own_path(guest: &Guest) -> String {
     format!("/nodes/{}/{}/{}", guest.node, guest.kind.as_str(), guest.id)
 }
 
-/// The API's booleans are numbers, and sometimes text.
+/// Parses an API boolean, which is a number or sometimes a string.
 pub(crate) fn truthy(value: &Value) -> bool {
     match value {
         Value::Bool(yes) => *yes,

@@ -1,12 +1,12 @@
-//! What the credentials may do, and what cannot be seen for want of a right.
+//! Checks the privileges of the credentials and reports the data that missing ones hide.
 
 use serde_json::Value;
 
 use super::truthy;
 use crate::domain::{GuestKind, MissingRight, PveState, Text};
 
-/// Whether a right is held on a path. The nearest path that is listed counts: an entry there
-/// replaces what is inherited, and what does not go further down is a zero.
+/// Whether a privilege is granted on a path. The nearest listed path applies: its entry replaces
+/// inherited privileges, and a value of 0 means that the privilege does not propagate.
 pub(super) fn has(rights: &Value, path: &str, privilege: &str) -> bool {
     let nearest = rights
         .as_object()
@@ -20,14 +20,15 @@ pub(super) fn has(rights: &Value, path: &str, privilege: &str) -> bool {
     })
 }
 
-/// Rights to ask the agent inside a machine: the last of them is that of 8 and before.
+/// Privileges that allow querying the guest agent of a VM. The last one is for Proxmox VE 8 and
+/// earlier.
 const AGENT: [&str; 3] = [
     "VM.GuestAgent.Audit",
     "VM.GuestAgent.Unrestricted",
     "VM.Monitor",
 ];
 
-/// Rights that are needed to see everything and are not there.
+/// Returns the missing privileges that are needed to see everything.
 pub(super) fn missing(rights: &Value, state: &PveState) -> Vec<MissingRight> {
     let right = |path: &str, privilege: &str, hides: String| MissingRight {
         path: path.into(),
@@ -42,12 +43,12 @@ pub(super) fn missing(rights: &Value, state: &PveState) -> Vec<MissingRight> {
         (
             "/storage",
             "Datastore.Audit",
-            "storages and their fill are hidden",
+            "storages and their usage are hidden",
         ),
         (
             "/nodes",
             "Sys.Audit",
-            "the host's load and memory are hidden, and tasks of others",
+            "the host's load and memory and other users' tasks are hidden",
         ),
     ];
     for (path, privilege, hides) in plain {
@@ -58,17 +59,18 @@ pub(super) fn missing(rights: &Value, state: &PveState) -> Vec<MissingRight> {
     let backups = has(rights, "/storage", "Datastore.Allocate")
         || (has(rights, "/storage", "Datastore.AllocateSpace") && has(rights, "/vms", "VM.Backup"));
     if !backups {
-        let hides = "backups are hidden, so their age is not known";
+        let hides = "backups are hidden, so their age is unknown";
         out.push(right("/storage", "Datastore.Allocate", hides.into()));
     }
     out.extend(agent(rights, state));
     out
 }
 
-/// What is said of the guests where not all can be seen: an empty list would look like none.
+/// Describes the guest list when some guests may be hidden, because an empty list would look like
+/// there are none.
 fn unseen(rights: &Value, state: &PveState) -> String {
     if state.guests.is_empty() {
-        return "no guest is shown, and there may be many".into();
+        return "no guests are shown, but there may be many".into();
     }
     let own = |path: &str| {
         path.strip_prefix("/vms/")
@@ -81,12 +83,12 @@ fn unseen(rights: &Value, state: &PveState) -> String {
         .filter(|(path, _)| own(path))
         .count();
     format!(
-        "only {} guests are shown, {single} of them by a right of their own; there may be more",
+        "only {} guests are shown, {single} of them through a per-guest permission; there may be more",
         state.guests.len()
     )
 }
 
-/// The right to ask the agents of machines, where there are machines.
+/// Returns the missing guest agent privilege, if there are any VMs.
 fn agent(rights: &Value, state: &PveState) -> Option<MissingRight> {
     let mut machines = state
         .guests
@@ -105,7 +107,7 @@ fn agent(rights: &Value, state: &PveState) -> Option<MissingRight> {
     Some(MissingRight {
         path: "/vms".into(),
         privilege: Text::from(if old { "VM.Monitor" } else { AGENT[0] }),
-        hides: "addresses of machines are hidden".into(),
+        hides: "VM addresses are hidden".into(),
     })
 }
 

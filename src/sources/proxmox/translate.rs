@@ -1,4 +1,4 @@
-//! From the API's rows to the nouns. Absent numbers stay absent.
+//! Translates API rows to domain types. Missing numbers stay `None`.
 
 use serde_json::Value;
 
@@ -12,7 +12,7 @@ fn text(value: &Value) -> Text {
     value.as_str().unwrap_or_default().into()
 }
 
-/// Numbers come as numbers, as fractions, or as text.
+/// Parses a count, which the API sends as an integer, a float or a string.
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)] // bytes and seconds: never negative, far below 2^53
 fn count(value: &Value) -> Option<u64> {
     value
@@ -98,7 +98,8 @@ fn node(host: &str, row: &Value) -> PveNode {
     }
 }
 
-/// Shared storages have a row for each node; they are one storage, as a node tells that reaches it.
+/// Adds a storage. A shared storage has one row per node; these are merged, preferring the row of a
+/// node that can reach it.
 fn storage(host: &str, row: &Value, into: &mut Vec<PveStorage>) {
     let shared = truthy(&row["shared"]);
     let name = text(&row["storage"]);
@@ -136,7 +137,7 @@ pub(super) fn tasks(host: &str, rows: &Value) -> Vec<PveTask> {
             node: text(&row["node"]),
             kind: text(&row["type"]),
             about: text(&row["id"]),
-            // a node's own list has the token beside the name while it runs
+            // A node's task list appends the token to the user name while the task runs.
             user: row["user"]
                 .as_str()
                 .and_then(|user| user.split('!').next())
@@ -156,7 +157,7 @@ pub(super) fn tasks(host: &str, rows: &Value) -> Vec<PveTask> {
     tasks
 }
 
-/// The newest task that started or stopped a guest.
+/// Returns the newest task that started or stopped a guest.
 pub(super) fn last_change(tasks: &[PveTask], id: u32) -> Option<GuestChange> {
     let id = id.to_string();
     tasks
@@ -169,7 +170,8 @@ pub(super) fn last_change(tasks: &[PveTask], id: u32) -> Option<GuestChange> {
         })
 }
 
-/// Name of the cluster and its quorum. A host by itself has no such row, which is no lack of quorum.
+/// Returns the cluster name and quorum. A standalone host has no such row, which does not mean that
+/// it lacks quorum.
 pub(super) fn cluster(rows: &Value) -> (Text, Option<bool>) {
     let row = rows
         .as_array()
@@ -186,7 +188,7 @@ pub(super) fn cluster(rows: &Value) -> (Text, Option<bool>) {
 #[derive(Clone)]
 pub(super) struct ListedBackup {
     pub backup: Backup,
-    /// `qemu`, `lxc` or `openvz`; `unknown` or empty where the storage does not say.
+    /// `qemu`, `lxc` or `openvz`. `unknown` or empty if the storage does not report it.
     pub subtype: Text,
 }
 
@@ -216,7 +218,8 @@ pub(super) fn backups(storage: &str, rows: &Value) -> Vec<(u32, ListedBackup)> {
         .collect()
 }
 
-/// What a configuration says: plain values, without what is shown elsewhere or is secret.
+/// Returns the scalar values of a guest configuration, except those that are secret or shown
+/// elsewhere.
 pub(super) fn config(rows: &Value) -> Vec<(Text, Text)> {
     let mut all: Vec<(Text, Text)> = rows
         .as_object()
@@ -241,7 +244,7 @@ pub(super) fn config(rows: &Value) -> Vec<(Text, Text)> {
     all
 }
 
-/// How a guest is right now, by its own path: the lists of everything are up to 20 s old.
+/// Updates a guest from its `status/current`, because the cluster-wide lists are up to 20 s old.
 pub(super) fn freshen(guest: &mut Guest, now: &Value) {
     guest.status = run_state(now).into();
     guest.lock = text(&now["lock"]);
@@ -250,7 +253,7 @@ pub(super) fn freshen(guest: &mut Guest, now: &Value) {
     guest.memory = count(&now["mem"]);
 }
 
-/// What `/nodes/N/status` adds to a node's row.
+/// Adds the fields of `/nodes/N/status` to a node.
 pub(super) fn node_status(node: &mut PveNode, status: &Value) {
     node.version = status["pveversion"]
         .as_str()
@@ -267,7 +270,7 @@ pub(super) fn node_status(node: &mut PveNode, status: &Value) {
     node.kernel = text(&status["current-kernel"]["release"]);
 }
 
-/// Addresses of a container, without its loopback.
+/// Returns the addresses of a guest, without loopback and link-local ones.
 pub(super) fn addresses(rows: &Value) -> Vec<Text> {
     let own = rows
         .as_array()
@@ -297,7 +300,7 @@ pub(super) fn addresses(rows: &Value) -> Vec<Text> {
     .collect()
 }
 
-/// Snapshots, without the row that stands for the present.
+/// Returns the snapshots, without the `current` pseudo-snapshot.
 pub(super) fn snapshots(rows: &Value) -> Vec<Snapshot> {
     let mut all: Vec<Snapshot> = rows
         .as_array()
@@ -346,7 +349,7 @@ mod tests {
             ("unknown", None)
         );
         assert_eq!(state.storages.len(), 1);
-        // a node that is off says nothing of a storage that another one reaches
+        // An offline node's row does not override that of a node that can reach the storage.
         assert_eq!(
             (&*state.storages[0].node, state.storages[0].total),
             ("b", Some(100))

@@ -1,4 +1,4 @@
-//! Storage classes and the CSI objects.
+//! Wire types of StorageClasses and CSI objects.
 
 use std::collections::BTreeMap;
 
