@@ -1,4 +1,4 @@
-//! What the cluster knows of an object: answers to the questions of a tree, and whether the object
+//! Answers a decision tree's questions from the cluster's state, and checks whether an object
 //! follows the advice.
 
 use std::collections::BTreeMap;
@@ -9,21 +9,21 @@ use crate::{
     inventory::Inventory,
 };
 
-/// An answer that the cluster gives, and by what.
+/// An answer derived from the cluster, with its reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Known {
     /// The answer.
     pub answer: &'static str,
-    /// Why, in words.
+    /// The reason for the answer.
     pub because: String,
 }
 
 /// Whether an object follows the advice.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// It does.
+    /// Whether the object follows the advice.
     pub follows: bool,
-    /// What it has, and what to do where that is not right.
+    /// Describes the object's current setup, and what to do if that is wrong.
     pub words: String,
 }
 
@@ -41,7 +41,8 @@ fn no(because: impl Into<String>) -> Known {
     }
 }
 
-/// Answers by the question's word; questions of which nothing is known are not in it.
+/// Returns the answers that can be derived from the cluster, by question id. Other questions are
+/// omitted.
 #[must_use]
 pub fn known(
     tree: &Tree,
@@ -74,10 +75,10 @@ fn of_claim(
     let mut found = vec![("existing", existing(inventory, profile, claim))];
     let key = &claim.meta.key;
     if let Some(machine) = inventory.indexes.vmis_by_claim.get(key).first() {
-        found.push(("shared", no("one machine uses it")));
+        found.push(("shared", no("one VM uses it")));
         found.push((
             "migrates",
-            yes(format!("machine {machine} has it as a disk")),
+            yes(format!("VM {machine} uses it as a disk")),
         ));
         return found;
     }
@@ -92,18 +93,18 @@ fn of_claim(
         1 => ("shared", no(format!("only pod {} uses it", first.meta.key))),
         many => ("shared", yes(format!("{many} pods use it"))),
     });
-    found.push(("migrates", no("no machine has it as a disk")));
+    found.push(("migrates", no("no VM uses it as a disk")));
     let images = pods.iter().flat_map(|pod| pod.spec.all_containers());
     let mut images = images.map(|container| &container.image);
     let writes = images.find(|image| is_one_of(image, writers));
     found.push(match writes {
-        Some(image) => ("writes", yes(format!("{image} is known to"))),
-        None => ("writes", no("none of its images is known to")),
+        Some(image) => ("writes", yes(format!("{image} is known to be write-heavy"))),
+        None => ("writes", no("none of its images is known to be write-heavy")),
     });
     found
 }
 
-/// Whether the volume is one that was made by hand for data that was there.
+/// Whether the PV was created manually for existing data.
 fn existing(inventory: &Inventory, profile: &Profile, claim: &Claim) -> Known {
     let volume = inventory.volumes.find("", &claim.volume);
     let library = &profile.media;
@@ -114,23 +115,23 @@ fn existing(inventory: &Inventory, profile: &Profile, claim: &Claim) -> Known {
                 && server == library.server
                 && path.starts_with(&library.path) =>
         {
-            yes(format!("its volume is {server}:{path}, the library"))
+            yes(format!("its PV is {server}:{path}, the media library"))
         }
         (Some(volume), _) if matches!(volume.backend, Backend::Nfs(..)) => {
-            yes("its volume names a share of a server, which no class made")
+            yes("its PV is an NFS export that no StorageClass provisioned")
         }
-        _ => no("its class makes the volume"),
+        _ => no("its StorageClass provisions the PV"),
     }
 }
 
-/// Whether the last part of an image's name holds one of the words.
+/// Whether the last part of an image name contains one of the keywords.
 fn is_one_of(image: &str, words: &[String]) -> bool {
     let name = image.rsplit('/').next().unwrap_or(image);
     let name = name.split([':', '@']).next().unwrap_or(name);
     words.iter().any(|word| name.contains(word.as_str()))
 }
 
-/// The first device of a device plugin that a template asks for.
+/// Returns the first device plugin resource that a pod template requests.
 pub(super) fn device_of(template: &PodSpec) -> Option<&str> {
     let limits = template.all_containers().flat_map(|one| one.limits.iter());
     let mut names = limits.map(|(name, _)| &**name);
@@ -139,20 +140,20 @@ pub(super) fn device_of(template: &PodSpec) -> Option<&str> {
 
 fn device(template: &PodSpec) -> Known {
     match device_of(template) {
-        Some(name) => yes(format!("it asks for {name}")),
-        None => no("it asks for none"),
+        Some(name) => yes(format!("it requests {name}")),
+        None => no("it requests no device"),
     }
 }
 
 fn bandwidth(profile: &Profile, one: &Workload, words: &[String]) -> Known {
     let name = &**one.meta.name();
     if profile.media.apps.iter().any(|app| app == name) {
-        return yes("the profile has it among the media applications");
+        return yes("the profile lists it as a media application");
     }
     let mut images = one.template.containers.iter().map(|one| &one.image);
     match images.find(|image| is_one_of(image, words)) {
-        Some(image) => yes(format!("{image} is known to")),
-        None => no("none of its images is known to"),
+        Some(image) => yes(format!("{image} is known to be network-heavy")),
+        None => no("none of its images is known to be network-heavy"),
     }
 }
 
@@ -183,7 +184,8 @@ fn protocol(service: &Service, web: &[String]) -> Known {
     }
 }
 
-/// Where the volumes of a class are: `shared`, `local`, or `single` for disks that follow one pod.
+/// Classifies the volumes of a StorageClass: `shared`, `local`, or `single` for disks that follow
+/// one pod.
 pub(super) fn class_trait(
     tree: &Tree,
     inventory: &Inventory,
@@ -210,7 +212,7 @@ pub(super) fn class_trait(
     Some(if claims.any(many) { "shared" } else { "single" })
 }
 
-/// Whether an object has what the advice wants.
+/// Checks whether an object follows the advice.
 #[must_use]
 pub fn verdict(
     tree: &Tree,
@@ -241,18 +243,18 @@ fn claim_verdict(
         _ => class_trait(tree, inventory, profile, class.or(default)?)?,
     };
     let place = match found {
-        "static" => "a volume made by hand".to_owned(),
+        "static" => "a static PV".to_owned(),
         _ => format!("{} ({found})", class.or(default)?),
     };
     let follows = found == advice.wants;
     let advice = if follows {
         ""
     } else {
-        ": the class of a claim cannot be changed, so make a new one and copy the data"
+        ": the StorageClass of a PVC cannot be changed, so create a new PVC and copy the data"
     };
     Some(Verdict {
         follows,
-        words: format!("it is on {place}{advice}"),
+        words: format!("it uses {place}{advice}"),
     })
 }
 
@@ -267,21 +269,21 @@ fn workload_verdict(one: &Workload, advice: &Outcome) -> Verdict {
     let prefers = !spec.affinity.node_preferred.is_empty();
     let (follows, words) = if !selector.is_empty() {
         let words = format!(
-            "it demands a blade with {}: without one it stays pending",
+            "it requires a node with {}: without one it stays Pending",
             selector.join(", ")
         );
         (false, words)
     } else if !spec.affinity.node_required.is_empty() {
         (
             false,
-            "it demands certain blades by affinity: prefer them instead".into(),
+            "it has a required node affinity: use a preferred one instead".into(),
         )
     } else if advice.wants == "preferred" && !prefers {
-        (false, "it prefers no blade".into())
+        (false, "it has no preferred node affinity".into())
     } else if prefers {
-        (true, "it prefers certain blades and demands none".into())
+        (true, "it prefers certain nodes and requires none".into())
     } else {
-        (true, "it demands no blade".into())
+        (true, "it requires no specific node".into())
     };
     Verdict { follows, words }
 }
@@ -298,20 +300,20 @@ fn service_verdict(inventory: &Inventory, service: &Service, advice: &Outcome) -
     let (found, words) = match (ingress, route, &*service.kind) {
         (Some(one), ..) => (
             "ingress",
-            format!("Ingress {} leads to it", one.meta.name()),
+            format!("Ingress {} exposes it", one.meta.name()),
         ),
-        (_, _, "LoadBalancer") => ("balancer", "it has an address of its own".into()),
-        (_, Some(route), _) => ("route", format!("Route {} leads to it", route.meta.name())),
-        _ => ("none", "nothing leads to it from outside".into()),
+        (_, _, "LoadBalancer") => ("balancer", "it has its own load balancer address".into()),
+        (_, Some(route), _) => ("route", format!("Route {} exposes it", route.meta.name())),
+        _ => ("none", "it is not exposed outside the cluster".into()),
     };
     Verdict {
-        // most services are for the cluster alone
+        // Most Services are internal to the cluster.
         follows: found == advice.wants || found == "none",
         words,
     }
 }
 
-/// An object by its reference, where a tree can judge it.
+/// Looks up an object, if the tree applies to its kind.
 #[must_use]
 pub fn judged(tree: &Tree, inventory: &Inventory, object: &ObjectRef) -> Option<Object> {
     let can = tree.about.iter().any(|kind| *kind == *object.kind);

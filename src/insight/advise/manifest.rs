@@ -1,12 +1,12 @@
-//! Manifests from templates: names in braces are filled in.
+//! Renders manifests from templates with placeholders in braces.
 
 use std::collections::BTreeMap;
 
-/// What names in braces stand for. One with several values repeats its line for each of them, and one
-/// with none takes its line away.
+/// Placeholder values by name. A placeholder with several values repeats its line for each of them,
+/// and one with no value removes its line.
 pub type Place = BTreeMap<&'static str, Vec<String>>;
 
-/// Fills a template in.
+/// Fills in a template.
 #[must_use]
 pub fn fill(template: &str, places: &Place) -> String {
     let mut out: Vec<String> = Vec::new();
@@ -19,7 +19,7 @@ pub fn fill(template: &str, places: &Place) -> String {
                     .iter()
                     .map(|value| line.replace(&braced(name), value));
                 out.extend(lines);
-                // a key that would head nothing goes too
+                // Also remove a key that would be left without children.
                 if values.is_empty() && out.last().is_some_and(|last| last.ends_with(':')) {
                     out.pop();
                 }

@@ -1,5 +1,5 @@
-//! Advice by decision trees: the questions, answers and results are data (`assets/decisions`), what
-//! the cluster knows of an object answers by itself.
+//! Advice from decision trees. Questions, answers and results are data (`assets/decisions`).
+//! Questions are answered automatically where the cluster's state allows.
 
 mod facts;
 mod manifest;
@@ -11,7 +11,7 @@ pub use manifest::{Place, fill};
 pub use places::{Target, places};
 pub use tree::{Outcome, Question, Step, Tree, TreeError, walk};
 
-/// The trees that come with the program, by the word that asks for them.
+/// The bundled decision trees, by topic.
 pub const BUNDLED: [(&str, &str); 3] = [
     (
         "storage",

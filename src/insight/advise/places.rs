@@ -1,4 +1,5 @@
-//! What the names in a template stand for: of an object what it has, else what the profile says.
+//! Values for template placeholders, taken from the object if possible and otherwise from the
+//! profile.
 
 use super::{Outcome, Place, Tree, facts};
 use crate::{
@@ -6,18 +7,18 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What a manifest is made for.
+/// The object that a manifest is generated for.
 #[derive(Clone, Debug, Default)]
 pub struct Target {
     /// Namespace.
     pub namespace: String,
     /// Name.
     pub name: String,
-    /// The object, where it exists.
+    /// The object, if it exists.
     pub object: Option<Object>,
 }
 
-/// What the names stand for, and a sentence for each that has to be filled in by hand.
+/// Returns the placeholder values, and a note for each one that must be filled in manually.
 #[must_use]
 pub fn places(
     tree: &Tree,
@@ -46,33 +47,33 @@ pub fn places(
     };
     let class = class_with(tree, inventory, profile, &advice.wants);
     let what = format!(
-        "a class with {} volumes; the profile names none",
+        "a StorageClass with {} volumes; the profile names none",
         advice.wants
     );
     put("class", class, "CLASS", &what);
     let share = share(inventory, profile, claim);
     let (server, path) = share.unzip();
     put("server", server, "SERVER", "the file server");
-    put("path", path, "/PATH", "the directory that it exports");
+    put("path", path, "/PATH", "the exported directory");
     let size = claim.map(|claim| claim.requested.max(claim.capacity));
     let size = size.filter(|size| !size.is_zero()).map(amount);
-    put("size", size, "10Gi", "the size that it needs");
+    put("size", size, "10Gi", "the required size");
     let domain = domain(inventory, profile);
     let host = domain.map(|domain| format!("{}.{domain}", target.name));
-    put("host", host, "HOST", "its name in DNS");
+    put("host", host, "HOST", "the DNS name");
     let port = service.and_then(|service| service.ports.first());
     let port = port.map(|port| port.port.to_string());
-    put("port", port, "8080", "the port of the service");
+    put("port", port, "8080", "the port of the Service");
     let device = workload.and_then(|one| facts::device_of(&one.template));
     let what = "the resource that the device plugin offers";
     put("device", device.map(str::to_owned), "DEVICE", what);
     places.extend(of_workload(profile, workload));
     let blades = fast_blades(profile);
     if blades.is_empty() && advice.manifest.contains("{fast-blade}") {
-        open.push("BLADE: the blades with the fastest link; the profile names none".into());
+        open.push("NODE: the nodes with the fastest link; the profile names none".into());
     }
     let blades = if blades.is_empty() {
-        vec!["BLADE".into()]
+        vec!["NODE".into()]
     } else {
         blades
     };
@@ -81,7 +82,7 @@ pub fn places(
     (places, open)
 }
 
-/// A quantity as people write it.
+/// Formats a quantity with the largest binary suffix that divides it.
 fn amount(size: Quantity) -> String {
     let bytes = size.value();
     let units = [(1_i64 << 40, "Ti"), (1 << 30, "Gi"), (1 << 20, "Mi")];
@@ -92,7 +93,8 @@ fn amount(size: Quantity) -> String {
     )
 }
 
-/// A class whose volumes are of this sort: the profile's, else the default one, else any.
+/// Returns a StorageClass with this type of volume: one from the profile, otherwise the default,
+/// otherwise any.
 fn class_with(
     tree: &Tree,
     inventory: &Inventory,
@@ -107,7 +109,7 @@ fn class_with(
     classes.find(|class| fits(class)).map(str::to_owned)
 }
 
-/// The export behind a claim, else the library of the profile.
+/// Returns the NFS export behind a PVC, otherwise the profile's media library.
 fn share(
     inventory: &Inventory,
     profile: &Profile,
@@ -120,7 +122,7 @@ fn share(
     Some((server.to_owned(), path.to_owned()))
 }
 
-/// The domain of the profile, else that of the first Ingress there is.
+/// Returns the profile's domain, otherwise that of the first Ingress.
 fn domain(inventory: &Inventory, profile: &Profile) -> Option<String> {
     let own = Some(&profile.ingress.domain).filter(|domain| !domain.is_empty());
     own.cloned().or_else(|| {
@@ -129,7 +131,7 @@ fn domain(inventory: &Inventory, profile: &Profile) -> Option<String> {
     })
 }
 
-/// Blades with the fastest link, where there are slower ones.
+/// Returns the nodes that have the fastest link in the profile.
 fn fast_blades(profile: &Profile) -> Vec<String> {
     let links = profile.blades.values().map(|blade| blade.link_gbit);
     let fastest = links.max().filter(|gbit| *gbit > 0);
@@ -140,7 +142,8 @@ fn fast_blades(profile: &Profile) -> Vec<String> {
     fast.map(|(name, _)| name.clone()).collect()
 }
 
-/// Kind, container and its resources: its own, else those of the profile's smallest size.
+/// Returns the kind, container name and resources of a workload. Resources default to the profile's
+/// `small` size.
 fn of_workload(profile: &Profile, workload: Option<&Workload>) -> Place {
     let container = workload.and_then(|one| one.template.containers.first());
     let size = profile.sizes.get("small").cloned().unwrap_or_default();
@@ -173,12 +176,12 @@ fn of_workload(profile: &Profile, workload: Option<&Workload>) -> Place {
     ])
 }
 
-/// A text that YAML reads as a text.
+/// Quotes a value so that YAML reads it as a string.
 fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// Annotations of an Ingress, selector and ports of a Service.
+/// Returns the annotations for an Ingress, and the selector and ports of a Service.
 fn of_service(profile: &Profile, service: Option<&Service>, name: &str) -> Place {
     let annotations = profile.ingress.annotations.iter();
     let annotations = annotations.map(|(key, value)| format!("{key}: {}", quoted(value)));

@@ -1,4 +1,4 @@
-//! A decision tree, and the way through it.
+//! Decision trees and their traversal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,18 +8,18 @@ use serde::Deserialize;
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Tree {
-    /// What is decided, in a word or two.
+    /// A short name for the decision.
     pub title: String,
-    /// Kinds of objects that can be judged by it.
+    /// Kinds of object that the tree applies to.
     pub about: Vec<String>,
-    /// The first question.
+    /// Id of the first question.
     pub first: String,
-    /// Words by which something is known: by question, parts of image names or ports.
+    /// Keywords for answering automatically, by question id: parts of image names, or ports.
     #[serde(default)]
     pub known: BTreeMap<String, Vec<String>>,
     /// Questions.
     pub question: Vec<Question>,
-    /// Where the answers lead.
+    /// The possible results.
     pub result: Vec<Outcome>,
 }
 
@@ -27,65 +27,66 @@ pub struct Tree {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Question {
-    /// Its word, as `--answer` names it.
+    /// Its id, as used with `--answer`.
     pub id: String,
-    /// The question.
+    /// The text of the question.
     pub ask: String,
-    /// What is meant by it.
+    /// An explanation of the question.
     pub help: String,
     /// Each answer, and the question or result that it leads to.
     pub answers: Vec<(String, String)>,
 }
 
-/// Where answers lead. Texts hold names in braces, as `{class}`.
+/// A result of the tree. Its texts contain placeholders in braces, such as `{class}`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Outcome {
-    /// Its word.
+    /// Its id.
     pub id: String,
-    /// One line.
+    /// One-line title.
     pub title: String,
-    /// What an object has that follows the advice.
+    /// The property that an object has if it follows the advice.
     #[serde(rename = "trait")]
     pub wants: String,
-    /// Why.
+    /// The reason for the advice.
     pub why: String,
-    /// For what else it is right.
+    /// Other cases that the advice suits.
     pub examples: Vec<String>,
     /// A manifest to commit.
     pub manifest: String,
 }
 
-/// Why a tree cannot be used.
+/// An error in a decision tree.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TreeError {
-    /// No tree at all.
+    /// The text cannot be parsed as a tree.
     #[error("{0}")]
     Form(String),
-    /// An answer leads nowhere.
+    /// An answer refers to an unknown id.
     #[error("`{0}` is neither a question nor a result")]
     Nowhere(String),
-    /// Answers lead in a circle.
-    #[error("`{0}` comes back to itself")]
+    /// The answers form a cycle.
+    #[error("`{0}` is part of a cycle")]
     Circle(String),
 }
 
-/// Where one stands with some answers given.
+/// The position in a tree after some answers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step<'a> {
-    /// This has to be answered next.
+    /// The next question to answer.
     Ask(&'a Question),
-    /// The given answer is none of this question's.
+    /// The given answer is not valid for this question.
     Wrong(&'a Question, &'a str),
-    /// The end.
+    /// The final result.
     End(&'a Outcome),
 }
 
 impl Tree {
-    /// Reads a tree and goes all its ways.
+    /// Parses a tree and validates all its paths.
     ///
     /// # Errors
-    /// When the text is no tree, or a way leads nowhere or in a circle.
+    /// Returns an error if the text is not a valid tree, or a path leads to an unknown id or forms
+    /// a cycle.
     pub fn parse(text: &str) -> Result<Self, TreeError> {
         let tree: Self = toml::from_str(text)
             .map_err(|why| TreeError::Form(why.to_string().trim_end().into()))?;
@@ -108,15 +109,15 @@ impl Tree {
         Ok(())
     }
 
-    /// The question of this word.
+    /// Returns the question with this id.
     #[must_use]
     pub fn question(&self, id: &str) -> Option<&Question> {
         self.question.iter().find(|question| question.id == id)
     }
 }
 
-/// Goes as far as the answers lead (by the question's word); the questions that were answered come
-/// back too.
+/// Follows the answers, keyed by question id, as far as they go. Also returns the questions that
+/// were answered.
 #[must_use]
 pub fn walk<'a>(
     tree: &'a Tree,

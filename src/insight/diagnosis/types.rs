@@ -4,24 +4,26 @@ use serde::{Serialize, Serializer, ser::SerializeStruct};
 
 use crate::domain::{LogKey, ObjectRef, Text};
 
-/// The answer to "what is wrong with this object, why, and what may be done".
+/// The result of diagnosing an object: what is wrong with it, why, and how to fix it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Diagnosis {
-    /// What was asked about.
+    /// The object that was diagnosed.
     #[serde(serialize_with = "reference")]
     pub subject: ObjectRef,
-    /// Its state in a sentence, as `Pending for 14m`.
+    /// A short description of its state, such as `Pending for 14m`.
     pub state: String,
-    /// Something is broken; false for healthy objects and for those that wait as designed.
+    /// Whether something is broken. False for healthy objects and for those that are waiting as
+    /// designed.
     pub fault: bool,
-    /// A workload without a fault that waits for pods which are starting: not broken, and not yet well.
+    /// Whether the subject is a workload with no fault whose pods are still starting: not broken,
+    /// but not yet healthy.
     #[serde(skip)]
     pub on_its_way: bool,
-    /// Causes, the likeliest first.
+    /// Possible causes, most likely first.
     pub causes: Vec<Cause>,
-    /// What was examined, and what came out.
+    /// The checks that were run, and their results.
     pub checks: Vec<Check>,
-    /// Logs that would help and are not at hand.
+    /// Logs that would help but are not fetched yet.
     #[serde(skip)]
     pub wanted: Vec<LogKey>,
 }
@@ -29,29 +31,29 @@ pub struct Diagnosis {
 /// One possible cause.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Cause {
-    /// Its word in the vocabulary of causes.
+    /// Id of the cause.
     pub id: Text,
-    /// One line with the real names.
+    /// One-line title with the actual object names.
     pub title: String,
-    /// From 0 to 1.
+    /// Confidence, from 0 to 1.
     pub confidence: f64,
-    /// What has to be fixed: often not the subject.
+    /// The object to fix, which is often not the subject.
     #[serde(serialize_with = "reference")]
     pub object: ObjectRef,
-    /// Evidence, the strongest first.
+    /// Evidence, strongest first.
     pub evidence: Vec<Evidence>,
-    /// What to do about it.
+    /// The suggested fix.
     pub fix: Fix,
-    /// Why this leads to what is seen.
+    /// Explanation of how the cause produces the symptoms.
     pub why: String,
-    /// Runbook that it comes from.
+    /// Id of the runbook that it comes from.
     pub runbook: Text,
-    /// When this was seen before: the runbook's own record, then lines of PROGRESS.md and the journal.
+    /// Previous occurrences: the runbook's own record, then lines from PROGRESS.md and the journal.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub seen: Vec<String>,
 }
 
-/// Where a piece of evidence was found.
+/// The source of a piece of evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Origin {
@@ -68,34 +70,36 @@ pub enum Origin {
 /// A piece of evidence, quoted as it was found.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Evidence {
-    /// Where it was found.
+    /// The type of source.
     pub from: Origin,
-    /// Which event, field or log, as `Pod media/sonarr-0 FailedMount`.
+    /// The event, field or log, such as `Pod media/sonarr-0 FailedMount`.
     #[serde(rename = "ref")]
     pub reference: String,
-    /// Verbatim. May hold control characters: clean before drawing.
+    /// The verbatim text. It may contain control characters, so sanitize it before display.
     pub quote: String,
-    /// For the cause; else against it.
+    /// Whether it supports the cause. If false, it is counter-evidence.
     pub supports: bool,
     /// The matching phrase in the quote, as byte positions.
     #[serde(skip)]
     pub telling: Option<(usize, usize)>,
-    /// The object it was found at.
+    /// The object on which it was found.
     #[serde(skip)]
     pub object: ObjectRef,
-    /// The log it was found in.
+    /// The log in which it was found.
     #[serde(skip)]
     pub log: Option<LogKey>,
 }
 
 impl Evidence {
-    /// What stands before it where it is shown, so that an objection is never taken for evidence.
+    /// Returns the prefix to display, so that counter-evidence is never mistaken for supporting
+    /// evidence.
     #[must_use]
     pub const fn side(&self) -> &'static str {
-        if self.supports { "" } else { "against it: " }
+        if self.supports { "" } else { "counter-evidence: " }
     }
 
-    /// The quote where it stands alone: a bare `true` or `0` says nothing without its field.
+    /// Returns the quote for display on its own. A bare `true` or `0` is prefixed with its field,
+    /// without which it means nothing.
     #[must_use]
     pub fn alone(&self) -> String {
         let is_bare = self.quote.parse::<bool>().is_ok() || self.quote.parse::<i64>().is_ok();
@@ -106,29 +110,30 @@ impl Evidence {
     }
 }
 
-/// Which way a fix goes first.
+/// The preferred way to apply a fix.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Via {
-    /// By a commit.
+    /// A Git commit.
     #[default]
     Git,
-    /// By a playbook, for what lives outside the cluster.
+    /// An Ansible playbook, for resources outside the cluster.
     Ansible,
-    /// By hand.
+    /// A manual change.
     BreakGlass,
 }
 
-/// What to do.
+/// The suggested fix for a cause.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Fix {
-    /// One line.
+    /// One-line summary.
     pub summary: String,
-    /// Steps with real names; the ones that start with `Break-glass:` change the cluster by hand.
+    /// Steps with the actual object names. Those that start with `Break-glass:` change the cluster
+    /// manually.
     pub steps: Vec<String>,
-    /// Commands that show that it is over.
+    /// Commands that verify the fix.
     pub verify: Vec<String>,
-    /// Which way goes first.
+    /// The preferred way to apply the fix.
     pub via: Via,
 }
 
@@ -136,29 +141,29 @@ pub struct Fix {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CheckResult {
-    /// In order.
+    /// The check passed.
     Pass,
-    /// Not in order.
+    /// The check failed.
     Fail,
-    /// Could not be told.
+    /// The result could not be determined.
     Unknown,
-    /// Was not run.
+    /// The check was not run.
     Skipped,
 }
 
 /// A check that was run, or could not be.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Check {
-    /// What was examined.
+    /// Description of the check.
     pub title: String,
-    /// What came out.
+    /// The result.
     pub result: CheckResult,
-    /// More; why, where it could not be run.
+    /// Details, or the reason that the check could not be run.
     pub detail: String,
 }
 
 impl Check {
-    /// A check.
+    /// Creates a check.
     #[must_use]
     pub fn new(title: impl Into<String>, result: CheckResult, detail: impl Into<String>) -> Self {
         Self {
@@ -170,7 +175,8 @@ impl Check {
 }
 
 impl Cause {
-    /// What a record of the past would speak of, if it was about this.
+    /// Returns the text used to search past records for this cause: its id, title, object and first
+    /// evidence.
     #[must_use]
     pub fn telling(&self) -> String {
         let mut text = format!("{} {} {}", self.id, self.title, self.object);
@@ -183,14 +189,14 @@ impl Cause {
 }
 
 impl Diagnosis {
-    /// The likeliest cause.
+    /// Returns the most likely cause.
     #[must_use]
     pub fn first(&self) -> Option<&Cause> {
         self.causes.first()
     }
 }
 
-/// An object as `{"kind", "namespace", "name"}`.
+/// Serializes an object as `{"kind", "namespace", "name"}`.
 fn reference<S: Serializer>(object: &ObjectRef, serializer: S) -> Result<S::Ok, S::Error> {
     let mut out = serializer.serialize_struct("ObjectRef", 3)?;
     out.serialize_field("kind", &*object.kind)?;

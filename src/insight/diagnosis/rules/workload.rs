@@ -1,4 +1,4 @@
-//! Workloads, Jobs and CronJobs: refused pod creation, and the failures of their pods.
+//! Rules for workloads, Jobs and CronJobs: rejected pod creation and failing pods.
 
 use std::sync::Arc;
 
@@ -17,10 +17,10 @@ use crate::{
     },
 };
 
-/// Pods of one controller that are examined.
+/// Maximum number of pods to examine per controller.
 const MOST_PODS: usize = 4;
 
-/// Examines a workload. Returns whether it fails.
+/// Examines a workload. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let short = workload.ready < workload.desired;
     let name = workload.reference().short();
@@ -38,7 +38,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     for one in workloads::pods_of(cx, workload) {
         match pod_stage::stage(cx, &one) {
             Stage::Well | Stage::Young => continue,
-            // a pod that ended has long been replaced where all that are wanted are ready
+            // If all desired pods are ready, a failed pod has already been replaced.
             Stage::Failed if !short => continue,
             _ => {}
         }
@@ -50,7 +50,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         }
         trouble = true;
     }
-    // the old pods of a rollout are all ready while the new ones are refused
+    // During a rollout the old pods can all be ready while the new ones are rejected.
     if short || workload.is_refused() {
         trouble |= creation(cx, workload);
     }
@@ -65,8 +65,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     trouble | stalled
 }
 
-/// Whether a workload is short of ready pods while they are being started. A StatefulSet makes one
-/// after the other; where there are too few and none starts, nobody makes them.
+/// Whether a workload lacks ready pods only because they are still starting. A StatefulSet creates
+/// one pod at a time; if there are too few and none is starting, nothing is creating them.
 pub(crate) fn is_on_its_way(cx: &Context<'_>, workload: &Workload) -> bool {
     if workload.ready >= workload.desired {
         return false;
@@ -78,7 +78,7 @@ pub(crate) fn is_on_its_way(cx: &Context<'_>, workload: &Workload) -> bool {
     pods.len() >= wanted || pods.iter().any(is_young)
 }
 
-/// Whether a workload has all its pods, of the newest template, and complains of nothing.
+/// Whether all of a workload's pods are ready and up to date, and no condition reports a problem.
 pub(crate) fn is_whole(cx: &Context<'_>, object: &ObjectRef) -> bool {
     let Some(Object::Workload(one)) = cx.inventory().object(object) else {
         return false;
@@ -88,7 +88,7 @@ pub(crate) fn is_whole(cx: &Context<'_>, object: &ObjectRef) -> bool {
     newest && one.ready >= one.desired && !complains
 }
 
-/// What keeps a controller from making pods. Returns whether anything does.
+/// Examines what prevents a controller from creating pods. Returns whether anything does.
 pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let mut hits = refused(cx, workload);
     for set in workloads::replica_sets(cx, workload) {
@@ -97,7 +97,7 @@ pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     if hits > 0 {
         return true;
     }
-    // a refusal in words that no runbook knows is one all the same
+    // Report the rejection even if no runbook matches its message.
     let lacks_pods = workload.current < workload.desired;
     let event =
         || last_refusal(cx, workload.kind.kind().as_str(), &workload.meta).filter(|_| lacks_pods);
@@ -108,9 +108,10 @@ pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     true
 }
 
-/// Matches the runbooks against what one controller says of the pods it may not make.
+/// Matches the runbooks against a controller's events and condition about pods that it cannot
+/// create.
 fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
-    // a controller that has all its pods got past whatever refused them
+    // A controller that has all its pods has recovered from any earlier rejection.
     let pods = cx
         .inventory()
         .pods_owned_by(&workload.meta.uid)
@@ -124,7 +125,7 @@ fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
     told + failure(workload).map_or(0, |signal| cx.match_runbooks(&signal))
 }
 
-/// The condition by which a controller says that it may not make a pod.
+/// Returns the condition in which a controller reports that it cannot create a pod.
 fn failure(workload: &Workload) -> Option<Signal> {
     let conditions = workload.conditions.as_slice();
     let failure = conditions
@@ -138,7 +139,7 @@ fn failure(workload: &Workload) -> Option<Signal> {
     ))
 }
 
-/// The event of a controller's last try to make a pod, if that failed.
+/// Returns the event of a controller's last attempt to create a pod, if that attempt failed.
 fn last_refusal(cx: &Context<'_>, kind: &str, meta: &Meta) -> Option<Signal> {
     let mut events = cx.inventory().events_about(kind, meta).into_iter();
     let last =
@@ -146,7 +147,7 @@ fn last_refusal(cx: &Context<'_>, kind: &str, meta: &Meta) -> Option<Signal> {
     last.warning.then(|| Signal::event(last))
 }
 
-/// Reads the warnings about a controller that came after its last success.
+/// Matches the runbooks against a controller's warnings since it last created a pod.
 fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
     let made = cx
         .inventory()
@@ -160,7 +161,7 @@ fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
     })
 }
 
-/// Examines a Job. Returns whether it fails.
+/// Examines a Job. Returns whether it is failing.
 pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
     let object = job.reference();
     let failed = job
@@ -171,7 +172,7 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
         .cloned();
     if superseded::job(cx.inventory(), job) {
         cx.pass(
-            format!("Job {} was followed by one that completed", job.meta.key),
+            format!("Job {} was superseded by a later Job that completed", job.meta.key),
             "",
         );
         return false;
@@ -224,7 +225,7 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
     trouble || hits > 0
 }
 
-/// Examines a CronJob: its newest run tells how it is. Returns whether it fails.
+/// Examines a CronJob through its newest Job. Returns whether it is failing.
 pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
     let state = if cron.suspended {
         "is suspended"
@@ -261,7 +262,8 @@ pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
     trouble || hits > 0
 }
 
-/// Checks what can be wrong with a workload while its pods are ready. Returns whether it fails.
+/// Checks for problems that a workload can have while its pods are ready. Returns whether it is
+/// failing.
 pub(crate) fn while_ready(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let pods = workloads::pods_of(cx, workload);
     let has_log = |pod: &Pod| {
@@ -271,7 +273,7 @@ pub(crate) fn while_ready(cx: &mut Context<'_>, workload: &Workload) -> bool {
             .next()
             .is_some()
     };
-    // the newest has the current template; of equals, one whose log is at hand
+    // Prefer a pod with the current template, then one whose log is already fetched.
     let newest = pods
         .iter()
         .rev()

@@ -1,4 +1,4 @@
-//! Conditions under which the objects confirm what a pattern proposes.
+//! Conditions on objects that confirm the match of a runbook pattern.
 
 use crate::insight::diagnosis::{Facts, Late};
 
@@ -25,23 +25,23 @@ pub(crate) const FACT_NAMES: [&str; 19] = [
     "class",
 ];
 
-/// The `confirm` table of a runbook: for each fact, an expression that its whole value must match.
+/// The `confirm` table of a runbook: for each fact, a regex that its whole value must match.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Confirmation(Vec<(String, Late)>);
 
-/// What the objects say to a match, from the worst to the best.
+/// The result of checking a match against the objects, ordered from worst to best.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Agreement {
-    /// A fact has another value.
+    /// A fact has a different value.
     Contradicted,
-    /// There is no condition, or a fact is not known.
+    /// There are no conditions, or a fact is unknown.
     Open(Facts),
-    /// Every condition holds. Named groups are in the facts.
+    /// Every condition holds. The facts contain the named capture groups.
     Confirmed(Facts),
 }
 
 impl Confirmation {
-    /// From facts and expressions that were checked.
+    /// Creates a confirmation from pairs of fact name and validated regex.
     pub(crate) fn new(conditions: impl IntoIterator<Item = (String, String)>) -> Self {
         let whole = |(fact, text)| (fact, Late::new(format!("^(?s:{text})$")));
         Self(conditions.into_iter().map(whole).collect())

@@ -1,4 +1,4 @@
-//! Regular expressions that are compiled on first use: there are hundreds, and few are ever needed.
+//! Regular expressions that are compiled on first use. There are hundreds, and few are ever needed.
 
 use std::sync::OnceLock;
 
@@ -7,25 +7,27 @@ use regex_automata::{meta, util::syntax};
 
 use crate::insight::diagnosis::{Facts, runbook::confirm::Confirmation};
 
-/// Bytes that one expression may keep of its automaton. Only lines that passed the prefilter get this far.
+/// Maximum size in bytes of one regex's DFA cache. Only lines that passed the prefilter are
+/// matched.
 const DFA_CACHE: usize = 256 << 10;
 
-/// Where a pattern applies: the topics of its signals, and the conditions on their objects.
+/// The scope of a pattern: the signal topics that it applies to, and the conditions on their
+/// objects.
 ///
-/// Topics are a few ASCII words, so the automaton does without what makes long texts fast, and without
-/// Unicode: a hundredth of the memory.
+/// Topics are a few ASCII words, so the regex is built without Unicode and without the engines that
+/// speed up long texts. That takes a hundredth of the memory.
 #[derive(Clone, Debug)]
 pub struct Topics {
     topics: meta::Regex,
-    /// What the objects have to show for a match to be confirmed.
+    /// Conditions that the objects must meet for a match to be confirmed.
     pub(crate) confirm: Confirmation,
 }
 
 impl Topics {
-    /// From an expression that a topic must meet as a whole.
+    /// Compiles a regex that must match a whole topic.
     ///
     /// # Errors
-    /// Why it is none.
+    /// Returns the error message if the regex is invalid.
     pub fn new(expression: &str) -> Result<Self, String> {
         let whole = format!("^(?:{expression})$");
         regex_syntax::parse(&whole).map_err(|why| why.to_string())?;
@@ -40,24 +42,25 @@ impl Topics {
             .map_err(|why| why.to_string())
     }
 
-    /// Whether a topic is among them.
+    /// Whether a topic matches.
     #[must_use]
     pub fn has(&self, topic: &str) -> bool {
         self.topics.is_match(topic)
     }
 }
 
-/// An expression that is compiled when it is first needed.
+/// A regex that is compiled on first use.
 #[derive(Clone, Debug, Default)]
 pub struct Late {
     text: String,
     compiled: OnceLock<Option<Regex>>,
-    /// The same without Unicode, which on ASCII text matches alike and is a fraction of the size.
+    /// The regex without Unicode support, which matches the same on ASCII text and is a fraction of
+    /// the size.
     ascii: OnceLock<Option<bytes::Regex>>,
 }
 
 impl Late {
-    /// From an expression that was checked.
+    /// Wraps a regex that was already validated.
     #[must_use]
     pub const fn new(text: String) -> Self {
         Self {
@@ -67,7 +70,7 @@ impl Late {
         }
     }
 
-    /// The expression as it is written.
+    /// Returns the source text of the regex.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text
@@ -85,7 +88,7 @@ impl Late {
             .then(|| self.ascii.get_or_init(build).as_ref())?
     }
 
-    /// Whether it matches anywhere in a text.
+    /// Whether the regex matches anywhere in `text`.
     pub(crate) fn is_match(&self, text: &str) -> bool {
         match self.for_ascii(text) {
             Some(regex) => regex.is_match(text.as_bytes()),
@@ -93,7 +96,8 @@ impl Late {
         }
     }
 
-    /// Where it first matches, and its named groups. `name`, `name2`, … are one name in different alternatives.
+    /// Returns the position of the first match and its named groups. `name`, `name2`, … are the
+    /// same name in different alternatives.
     pub(crate) fn find(&self, text: &str) -> Option<((usize, usize), Facts)> {
         let fact = |name: &str, place: std::ops::Range<usize>| {
             let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
@@ -114,7 +118,7 @@ impl Late {
         Some(((whole.start(), whole.end()), facts.collect()))
     }
 
-    /// The compiled expression; none where it is too large.
+    /// Returns the compiled regex, or `None` if it is too large.
     pub fn get(&self) -> Option<&Regex> {
         self.compiled
             .get_or_init(|| Regex::new(&self.text).ok())

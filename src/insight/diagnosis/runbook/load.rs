@@ -1,4 +1,4 @@
-//! Runbooks as text: the files that come with the program, and those of the user.
+//! Parses runbook files, both bundled and user-defined.
 
 use std::{collections::BTreeMap, io::Read};
 
@@ -15,20 +15,20 @@ use crate::insight::diagnosis::{
     },
 };
 
-/// The files that come with the program, one after the other as `build.rs` packed them.
+/// The bundled runbook files, concatenated and compressed by `build.rs`.
 const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/runbooks.toml.gz"));
-/// What they are called together.
+/// The file name reported for the bundled runbooks.
 const OWN: &str = "bundled";
 
-/// Why a runbook file cannot be used: the place and what was expected there.
+/// An error in a runbook file, with its location.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{file}:{line}: {why}")]
 pub struct RunbookError {
-    /// File.
+    /// File name.
     pub file: String,
-    /// Line, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
-    /// What is wrong and what was expected.
+    /// Description of the problem and of what was expected.
     pub why: String,
 }
 
@@ -93,10 +93,10 @@ struct Match {
     confirm: Option<ConfirmTable>,
 }
 
-/// For each fact, the expression that its value must match.
+/// For each fact, the regex that its value must match.
 type ConfirmTable = BTreeMap<String, Spanned<String>>;
 
-/// An expression, or several: one of these has to hold, in upper or lower case.
+/// A regex, or a list of regexes of which one must match, ignoring case.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Words {
@@ -105,7 +105,7 @@ enum Words {
 }
 
 impl Words {
-    /// The whole as one expression.
+    /// Combines the alternatives into one regex.
     fn whole(&self) -> String {
         match self {
             Self::One(text) => text.clone(),
@@ -113,7 +113,7 @@ impl Words {
         }
     }
 
-    /// Whether each of them is an expression, and all together.
+    /// Validates each regex and their combination.
     fn check(&self) -> Result<(), String> {
         if let Self::Any(texts) = self {
             for text in texts {
@@ -124,10 +124,10 @@ impl Words {
     }
 }
 
-/// The runbooks that come with the program.
+/// Returns the bundled runbooks.
 ///
 /// # Errors
-/// None, as far as the tests go.
+/// Returns an error if the bundled files are invalid, which the tests rule out.
 pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
     let mut text = String::new();
     let unpacked = GzDecoder::new(PACKED).read_to_string(&mut text);
@@ -139,10 +139,10 @@ pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
     parse(OWN, &text, true)
 }
 
-/// Reads one file.
+/// Parses one runbook file.
 ///
 /// # Errors
-/// [`RunbookError`] with the line and what was expected there.
+/// Returns a [`RunbookError`] with the line and what was expected there.
 pub fn parse_runbooks(file: &str, text: &str) -> Result<Vec<Runbook>, RunbookError> {
     parse(file, text, false)
 }
@@ -165,7 +165,7 @@ fn parse(file: &str, text: &str, is_own: bool) -> Result<Vec<Runbook>, RunbookEr
         if let Some(before) = first.insert(id.clone(), at) {
             let line = reader.line(before);
             let why =
-                format!("`id`: `{id}` is already there in line {line}: expected a name of its own");
+                format!("`id`: `{id}` is already defined on line {line}: expected a unique id");
             return Err(reader.fault(at, why));
         }
         out.push(reader.runbook(entry)?);
@@ -173,17 +173,18 @@ fn parse(file: &str, text: &str, is_own: bool) -> Result<Vec<Runbook>, RunbookEr
     Ok(out)
 }
 
-/// Whether it is an expression.
+/// Validates a regex.
 fn check(text: &str) -> Result<(), String> {
     regex_syntax::parse(text).map_err(|why| why.to_string())?;
-    // only a counted repetition can make a short text too large; compiling all costs the start
+    // Only a counted repetition can make a short regex too large. Compiling every regex would slow
+    // down startup.
     if text.contains('{') {
         Regex::new(text).map_err(|why| why.to_string())?;
     }
     Ok(())
 }
 
-/// What the topics of signals begin with.
+/// The prefixes of signal topics.
 const FAMILIES: [&str; 12] = [
     "app",
     "condition",
@@ -199,7 +200,7 @@ const FAMILIES: [&str; 12] = [
     "waiting",
 ];
 
-/// Why no signal can be of this topic, where that is plain.
+/// Returns an error message if it is clear that no signal can have this topic.
 fn never_met(topic: &str) -> Option<String> {
     let (family, _) = topic.split_once(':')?;
     let is_word = family.bytes().all(|c| c.is_ascii_lowercase() || c == b'-');
@@ -211,24 +212,24 @@ fn never_met(topic: &str) -> Option<String> {
         (!is_met).then_some((topic, &LOG_TOPICS[..]))?
     };
     Some(format!(
-        "`on`: no sign is called {name}: expected {}",
+        "`on`: unknown topic {name}: expected {}",
         known.join(", ")
     ))
 }
 
-/// A file that is being read.
+/// State for parsing one file.
 struct Reader<'a> {
     file: &'a str,
     text: &'a str,
-    /// It comes with the program: a test has checked its expressions, which takes longer than all else at
-    /// the start.
+    /// Whether the file is bundled. A test validates its regexes, which would otherwise dominate
+    /// startup time.
     is_own: bool,
-    /// Expressions of topics that are compiled already: a file names the same few again and again.
+    /// Cache of compiled topic regexes. A file repeats the same few many times.
     topics: BTreeMap<String, Topics>,
 }
 
 impl Reader<'_> {
-    /// The line of a place, from 1.
+    /// Returns the line number of a byte offset, starting at 1.
     fn line(&self, at: usize) -> usize {
         let before = self.text.get(..at).unwrap_or(self.text);
         before.matches('\n').count() + 1
@@ -250,14 +251,14 @@ impl Reader<'_> {
         )
     }
 
-    /// A confidence, or another one where none is given.
+    /// Validates a confidence, or returns `default` if none is given.
     fn share(&self, value: Option<&Spanned<f64>>, or: f64) -> Result<f64, RunbookError> {
         let Some(value) = value else { return Ok(or) };
         let given = *value.get_ref();
         if (0.0..=1.0).contains(&given) {
             return Ok(given);
         }
-        let why = format!("`confidence`: {given} is no share: expected 0 to 1");
+        let why = format!("`confidence`: {given} is out of range: expected 0 to 1");
         Err(self.fault(value.span().start, why))
     }
 
@@ -288,7 +289,7 @@ impl Reader<'_> {
             if !fact.contains('.') && !confirm::FACT_NAMES.contains(&fact.as_str()) {
                 let known = confirm::FACT_NAMES.join(", ");
                 let why = format!(
-                    "`confirm`: there is no fact `{fact}`: expected a dotted path or one of {known}"
+                    "`confirm`: unknown fact `{fact}`: expected a dotted path or one of {known}"
                 );
                 return Err(self.fault(at, why));
             }
@@ -302,7 +303,7 @@ impl Reader<'_> {
         Ok(Confirmation::new(plain))
     }
 
-    /// A pattern of a runbook that has this confidence and these conditions.
+    /// Builds a pattern. `confidence` and `confirm` are the runbook's defaults.
     fn pattern(
         &mut self,
         one: Match,
@@ -404,7 +405,7 @@ mod tests {
                 9,
                 "volume_type",
             ),
-            (format!("{good}{good}"), 7, "already there"),
+            (format!("{good}{good}"), 7, "already defined"),
             (format!("{good}titel = \"x\"\n"), 6, "titel"),
         ] {
             let error = parse_runbooks("r.toml", &text).unwrap_err();

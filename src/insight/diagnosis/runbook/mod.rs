@@ -1,4 +1,4 @@
-//! Runbooks: rules as data. What to look for, what it means, what to do.
+//! Runbooks: diagnosis rules defined as data, with patterns to match, an explanation and a fix.
 
 pub(crate) mod confirm;
 pub(crate) mod lazy_regex;
@@ -14,64 +14,65 @@ use crate::{
 use confirm::Confirmation;
 use prefilter::Prefilter;
 
-/// Names found on the way (captures of patterns, objects of the graph), by placeholder.
+/// Placeholder values by name, collected from pattern captures and related objects.
 pub type Facts = BTreeMap<String, String>;
 
-/// One runbook.
+/// A runbook: the patterns that identify a cause, and the steps to fix it.
 #[derive(Clone, Debug, Default)]
 pub struct Runbook {
-    /// Its own name; another runbook of the same name replaces it.
+    /// Unique id. A later runbook with the same id replaces this one.
     pub id: Text,
-    /// Word in the vocabulary of causes.
+    /// Id of the cause that it diagnoses.
     pub cause: Text,
-    /// One line with placeholders.
+    /// One-line title with placeholders.
     pub title: String,
-    /// Why this leads to what is seen.
+    /// Explanation of how the cause produces the symptoms.
     pub why: String,
-    /// Kinds it speaks of; empty means all.
+    /// Kinds that it applies to; empty means all.
     pub applies: Vec<Text>,
-    /// Confidence of a hit, from 0 to 1.
+    /// Confidence of a match, from 0 to 1.
     pub confidence: f64,
-    /// What has to be fixed, as `Kind/namespace/name` with placeholders; empty: where the signal was found.
+    /// The object to fix, as `Kind/namespace/name` with placeholders. If empty, the object on which
+    /// the signal was found.
     pub object: String,
-    /// It names a symptom: it yields to a deeper cause.
+    /// Whether it describes a symptom, which ranks below a deeper cause.
     pub symptom: bool,
-    /// What has to change is not among the manifests that the application brings.
+    /// Whether the fix lies outside the Application's manifests.
     pub elsewhere: bool,
-    /// Which way the fix goes first.
+    /// The preferred way to apply the fix.
     pub via: Via,
-    /// Steps by the first way.
+    /// Steps of the preferred fix.
     pub fix: Vec<String>,
-    /// Steps by hand, for when there is no time.
+    /// Manual break-glass steps, for emergencies.
     pub glass: Vec<String>,
-    /// Commands that show that it is over.
+    /// Commands that verify the fix.
     pub verify: Vec<String>,
-    /// Patterns.
+    /// Patterns that identify the cause.
     pub patterns: Vec<Pattern>,
-    /// When it was seen before.
+    /// Previous occurrences.
     pub seen: Vec<String>,
-    /// Where this knowledge comes from.
+    /// The source of this knowledge.
     pub source: String,
-    /// File it was read from.
+    /// The file that it was read from.
     pub file: Text,
 }
 
-/// One pattern of a runbook: every part that is given must hold.
+/// A runbook pattern. Every part that is given must match.
 #[derive(Clone, Debug)]
 pub struct Pattern {
-    /// What kind of signal, as `event:FailedMount`, `waiting:ErrImagePull`, `log`.
+    /// Signal topics, such as `event:FailedMount`, `waiting:ErrImagePull` or `log`.
     pub on: Topics,
-    /// Text of the signal.
+    /// Regex that the signal's text must match.
     pub text: Late,
-    /// Text that must not be there too; may be empty.
+    /// Optional regex that the signal's text must not match.
     pub not: Option<Late>,
     /// Exit codes of the container; empty means any.
     pub exit: Vec<i32>,
-    /// Confidence of a hit here, where it differs.
+    /// Confidence of a match of this pattern; the runbook's unless overridden.
     pub confidence: f64,
 }
 
-/// Topics of log lines, by whose log it is.
+/// Topics of log lines, by the type of program that wrote the log.
 pub const LOG_TOPICS: [&str; 4] = ["log:app", "log:driver", "log:importer", "log:argocd"];
 
 /// All runbooks, ready to be matched against signals.
@@ -79,19 +80,19 @@ pub const LOG_TOPICS: [&str; 4] = ["log:app", "log:driver", "log:importer", "log
 pub struct Runbooks {
     all: Vec<Runbook>,
     by_id: BTreeMap<Text, usize>,
-    /// Runbook and pattern of each expression of the prefilter.
+    /// Runbook index and pattern index of each regex in the prefilter.
     places: Vec<(usize, usize)>,
-    /// Whether it may speak of a line of a log.
+    /// Whether each pattern applies to log lines.
     of_logs: Vec<bool>,
     prefilter: Prefilter,
 }
 
-/// A pattern that holds for a signal.
+/// A pattern that matches a signal.
 #[derive(Clone, Debug)]
 pub struct Hit<'r> {
     /// The runbook.
     pub runbook: &'r Runbook,
-    /// Confidence of that pattern.
+    /// Confidence of the matching pattern.
     pub confidence: f64,
     /// The matching phrase, as byte positions in the text.
     pub telling: (usize, usize),
@@ -100,7 +101,7 @@ pub struct Hit<'r> {
 }
 
 impl Runbooks {
-    /// Puts runbooks together; a later one of the same name replaces an earlier one.
+    /// Builds the set. A later runbook replaces an earlier one with the same id.
     #[must_use]
     pub fn new(runbooks: Vec<Runbook>) -> Self {
         let mut out = Self::default();
@@ -125,18 +126,18 @@ impl Runbooks {
         out
     }
 
-    /// All of them, in order of their files.
+    /// Iterates over all runbooks in file order.
     pub fn iter(&self) -> impl Iterator<Item = &Runbook> {
         self.all.iter()
     }
 
-    /// The runbook of this name.
+    /// Returns the runbook with this id.
     #[must_use]
     pub fn get(&self, id: &str) -> Option<&Runbook> {
         self.by_id.get(id).map(|at| &self.all[*at])
     }
 
-    /// Patterns that match a signal: its topic, its text, and the exit code it came with.
+    /// Returns the patterns that match a signal's topic, text and exit code.
     #[must_use]
     pub fn hits(&self, topic: &str, text: &str, exit: Option<i32>) -> Vec<Hit<'_>> {
         self.proposals(topic, text, exit)
@@ -144,7 +145,7 @@ impl Runbooks {
             .collect()
     }
 
-    /// The same, each with the conditions under which it is confirmed.
+    /// Like [`Self::hits`], but also returns the conditions that confirm each match.
     pub(crate) fn proposals(
         &self,
         topic: &str,
@@ -162,7 +163,7 @@ impl Runbooks {
             })
     }
 
-    /// Whether the text of any pattern for logs matches a line.
+    /// Whether the text of any log pattern matches a line.
     pub(crate) fn matches_log(&self, line: &str) -> bool {
         let mut passing = self
             .prefilter
@@ -177,7 +178,7 @@ impl Runbooks {
         &self.all[runbook].patterns[pattern]
     }
 
-    /// The same for one line of a log.
+    /// Like [`Self::hits`], for one log line.
     #[must_use]
     pub fn log_hits(&self, topic: &str, line: &str, exit: Option<i32>) -> Vec<Hit<'_>> {
         self.prefilter
@@ -211,17 +212,17 @@ impl Runbooks {
     }
 }
 
-/// Fills the placeholders of a line: `{name}`, or `{name|words}` with words for when it is not
-/// known. What is not known and has no such words stays as `<name>`.
+/// Fills in the placeholders of a line: `{name}`, or `{name|fallback}` with text to use if the fact
+/// is unknown. An unknown fact without a fallback becomes `<name>`.
 #[must_use]
 pub fn fill(template: &str, facts: &Facts) -> String {
     fill_known(template, facts).unwrap_or_else(|filled| filled)
 }
 
-/// The same; an error where something was not known.
+/// Like [`fill`], but fails if a fact is unknown.
 ///
 /// # Errors
-/// The line with `<name>` in place of what is not known.
+/// Returns the line with `<name>` in place of each unknown fact.
 pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String> {
     let mut out = String::with_capacity(template.len() + 16);
     let mut rest = template;
@@ -260,8 +261,8 @@ pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
     if known { Ok(out) } else { Err(out) }
 }
 
-/// Fills a title: of a part in brackets, as `[PVC {PVC}|a PVC of {name}]`, the first wording is
-/// taken of which all is known; where there is none the part is left out.
+/// Fills in a title. For a part in brackets, such as `[PVC {claim}|a PVC of {name}]`, uses the
+/// first alternative whose facts are all known. If there is none, the part is omitted.
 #[must_use]
 pub fn fill_title(template: &str, facts: &Facts) -> String {
     let known = |wording: &&str| {

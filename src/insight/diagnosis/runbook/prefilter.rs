@@ -1,6 +1,8 @@
-//! Picks the few patterns that may match a text, with one search for the literals that they require.
+//! Selects the few patterns that may match a text, with one search for the literals that they
+//! require.
 //!
-//! A pattern is compiled only once a text has all the words that it needs, so most never are.
+//! A pattern is compiled only when a text contains all the literals that it needs, so most never
+//! are.
 
 use std::sync::OnceLock;
 
@@ -11,10 +13,11 @@ use regex_syntax::{
 };
 use rustc_hash::FxHashMap;
 
-/// Shorter literals occur in nearly every line.
+/// Minimum length of a literal. Shorter ones occur in nearly every line.
 const SHORTEST: usize = 3;
 
-/// The patterns of all runbooks. The automaton is built at the first text, never before the first frame.
+/// A prefilter over the patterns of all runbooks. The automaton is built on first use, so never
+/// before the first frame is drawn.
 #[derive(Debug, Default)]
 pub(crate) struct Prefilter {
     patterns: Vec<String>,
@@ -48,7 +51,7 @@ impl Prefilter {
         }
     }
 
-    /// The patterns that may match, in their order.
+    /// Returns the indices of the patterns that may match, in order.
     pub(crate) fn passing(&self, text: &str) -> Vec<usize> {
         let Some(built) = self.built.get_or_init(|| Built::new(&self.patterns)) else {
             return (0..self.patterns.len()).collect();
@@ -110,7 +113,8 @@ impl Requirement {
         }
     }
 
-    /// Literals of which every match contains one, as long as they can be, and the length of the shortest.
+    /// Returns a set of literals, as long as possible, of which every match contains one, and the
+    /// length of the shortest.
     fn triggers(&self) -> Option<(usize, Vec<usize>)> {
         match self {
             Self::Nothing => None,
@@ -162,7 +166,7 @@ impl Literals {
                     if byte.is_ascii() {
                         run.push(byte.to_ascii_lowercase());
                     } else {
-                        // the other case of such a letter has other bytes
+                        // The other case of a non-ASCII letter has different bytes.
                         all.extend(self.literal(&mut run));
                     }
                 }
