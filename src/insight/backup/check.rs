@@ -1,4 +1,5 @@
-//! Weighs records, Velero's rules, expiry and the storage location into one answer per PVC.
+//! Combines backup records, Velero's rules, expiry and the storage location into one backup status
+//! per PVC.
 
 use jiff::SignedDuration;
 use serde::Serialize;
@@ -18,17 +19,17 @@ use crate::{
     inventory::Inventory,
 };
 
-/// How sure it is that a PVC's data is in a backup, worst first.
+/// The certainty that a PVC's data is in a backup, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum BackupStatus {
     /// No backup has the data.
     None,
-    /// Something that decides it could not be read or reached.
+    /// Something that the status depends on could not be read or reached.
     Unknown,
-    /// Velero's rules select the data, but the proof could not be read.
+    /// Velero's rules select the data, but the evidence could not be read.
     Likely,
-    /// A finished, unexpired copy of this very PVC is in an available location.
+    /// A finished, unexpired copy of this exact PVC is in an available location.
     Proven,
 }
 
@@ -43,13 +44,13 @@ impl BackupStatus {
     }
 }
 
-/// The answer for one PVC.
+/// The backup status of one PVC, with its evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Coverage {
     pub status: BackupStatus,
     /// The evidence, as a sentence.
     pub reason: String,
-    /// The time and name of the Backup or snapshot that the answer is about.
+    /// The time and name of the Backup or snapshot that the status refers to.
     pub source: Option<(Time, Text)>,
 }
 
@@ -69,7 +70,7 @@ pub(super) type Finding = (BackupStatus, String);
 /// A Backup with its spec parsed.
 pub(super) struct Backup<'a> {
     pub object: &'a Custom,
-    /// Its name as records have it.
+    /// Its name as it appears in the labels of records.
     pub label: String,
     pub filters: Filters,
     policies: Result<VolumePolicies, PolicyError>,
@@ -105,12 +106,13 @@ impl<'a> Backups<'a> {
         }
     }
 
-    /// Whether the data of a PVC is in a backup.
+    /// Checks whether the data of a PVC is in a backup.
     pub fn check(&self, pvc: &Claim) -> Coverage {
         self.check_after(pvc, &|_| false)
     }
 
-    /// The same after a change that deletes the VolumeSnapshots for which `is_deleted` is true.
+    /// Like [`Self::check`], but as if the VolumeSnapshots for which `is_deleted` is true were
+    /// deleted.
     pub fn check_after(&self, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Coverage {
         let backups = self
             .of_namespace(pvc)
@@ -144,7 +146,7 @@ impl<'a> Backups<'a> {
         backups.filter(|backup| backup.filters.includes_namespace(pvc.meta.namespace()))
     }
 
-    /// The answer where no Backup and no snapshot concerns the PVC.
+    /// Returns the coverage of a PVC that no Backup and no snapshot applies to.
     fn without_backups(&self, pvc: &Claim) -> Coverage {
         use BackupStatus::{None, Unknown};
         let namespace = pvc.meta.namespace();
@@ -225,7 +227,7 @@ impl<'a> Backups<'a> {
                     (Some(defect), _) => (BackupStatus::None, defect),
                     (None, _) if is_stale => (
                         BackupStatus::Unknown,
-                        "was ready before the connection broke".into(),
+                        "was ready before the connection was lost".into(),
                     ),
                     (None, None) => (
                         BackupStatus::Unknown,
@@ -284,7 +286,7 @@ impl<'a> Backups<'a> {
         }
     }
 
-    /// What the Backup's own records of this PVC say, if it has any.
+    /// Judges a PVC by the Backup's own records of it, if there are any.
     fn by_records(
         &self,
         backup: &Backup<'_>,
@@ -306,7 +308,7 @@ impl<'a> Backups<'a> {
         findings.max()
     }
 
-    /// What Velero's rules say about a PVC of which the Backup has no record.
+    /// Judges a PVC by Velero's rules, for a Backup that has no record of it.
     fn by_rules(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
         let knows_file_copies = self
             .inventory
@@ -314,7 +316,7 @@ impl<'a> Backups<'a> {
         let by_counts = || snapshots::by_counts(self.inventory, &self.records, backup, pvc);
         let finding = match method(self.inventory, &backup.filters, &backup.policies, pvc) {
             Method::Skipped(reason) => (BackupStatus::None, reason),
-            // whatever the rules chose, a copy would have left a record or a count
+            // Whichever method the rules chose, a copy would have left a record or a count.
             Method::Unknown(reason) => match by_counts() {
                 none @ (BackupStatus::None, _) if knows_file_copies => none,
                 _ => (BackupStatus::Unknown, reason),
@@ -338,13 +340,14 @@ impl<'a> Backups<'a> {
         finding
     }
 
-    /// What keeps a Backup that has the data from being proven, and the best status that is left.
+    /// Returns the reason that a Backup which has the data cannot count as proven, and the best
+    /// status that it can still have.
     fn doubt(&self, backup: &Custom) -> Option<Finding> {
         let is_stale = |kind| matches!(self.inventory.freshness(kind), Freshness::Stale { .. });
         if is_stale(Kind::Backup) || is_stale(Kind::BackupLocation) {
             return Some((
                 BackupStatus::Unknown,
-                "that was before the connection broke".into(),
+                "that was before the connection was lost".into(),
             ));
         }
         let named = backup
@@ -371,7 +374,7 @@ impl<'a> Backups<'a> {
     }
 }
 
-/// Why nothing can be restored from a Backup.
+/// Returns the reason that nothing can be restored from a Backup, if there is one.
 fn unusable(backup: &Custom, now: Time) -> Option<String> {
     match phase(backup) {
         _ if backup.meta.deleting.is_some() => Some("is being deleted".into()),

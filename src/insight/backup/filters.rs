@@ -74,10 +74,10 @@ impl Filters {
                 .any(|selector| selector.matches(labels))
     }
 
-    /// Applies the filters that also hold for a PVC that a selected pod brings along.
+    /// Applies the filters that also hold for a PVC that is included through a selected pod.
     ///
     /// # Errors
-    /// The reason, worded to follow the Backup's name.
+    /// Returns the reason, worded to follow the Backup's name.
     pub fn admits(&self, pvc: &Claim) -> Result<(), &'static str> {
         let created = pvc.meta.created.time();
         if !self.includes_namespace(pvc.meta.namespace()) {
@@ -103,7 +103,7 @@ pub(super) fn is_excluded(meta: &Meta) -> bool {
     meta.labels.is(EXCLUDE_LABEL, "true")
 }
 
-/// A pattern that is no valid glob matches only itself.
+/// Parses a list of globs. An invalid glob matches only itself.
 fn patterns(backup: &Custom, path: &str) -> Vec<Pattern> {
     let texts = backup.list(path).iter().filter_map(Value::as_str);
     let parsed = texts.map(|text| {
@@ -130,7 +130,7 @@ fn includes_resource(backup: &Custom, names: &[&str]) -> bool {
         )
 }
 
-/// A LabelSelector from its JSON.
+/// Parses a LabelSelector from JSON.
 fn selector(json: &Value) -> Selector {
     let text = |value: &Value| Text::from(value.as_str().unwrap_or_default());
     let pairs = json["matchLabels"]

@@ -21,7 +21,7 @@ pub(crate) struct Gaps {
 }
 
 impl Gaps {
-    /// Checks every bound PVC. `None` where the cluster has no Backups, or they were not read.
+    /// Checks every bound PVC. Returns `None` if the cluster has no Backups or they were not read.
     pub fn of(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
         inventory.custom(Kind::Backup.as_str())?;
         let backups = Backups::new(inventory, profile.backup_max_age_days, now);

@@ -1,6 +1,7 @@
-//! Applies Velero's rules to a PVC: does a Backup copy its files, snapshot it, or skip it?
+//! Applies Velero's rules to decide whether a Backup copies a PVC's files, snapshots it, or skips
+//! it.
 //!
-//! The rules are applied to the pods and labels of today, which may differ from those at the time of
+//! The rules are applied to the current pods and labels, which may differ from those at the time of
 //! the Backup. That is why the result is never more than "likely".
 
 use super::{
@@ -46,7 +47,7 @@ pub(super) fn method(
     let pods_are_unread = pods.is_empty() && !inventory.freshness(Kind::Pod).has_rows();
     let unread_pods = || Method::Unknown("depends on the PVC's pods, which were not read".into());
 
-    // a selected pod brings its PVCs along, and since Velero 1.15 a selected PVC brings its pods
+    // A selected pod includes its PVCs, and since Velero 1.15 a selected PVC includes its pods.
     let is_selected = |pod: &&Pod| {
         filters.includes_pods && !is_excluded(&pod.meta) && filters.selects(&pod.meta.labels)
     };
@@ -76,7 +77,8 @@ pub(super) fn method(
             .filter(|pod| asks_for_file_copy(filters, pod, pvc))
             .collect(),
     };
-    // once a pod asks for a file copy Velero takes no snapshot, even if it then skips the copy
+    // Once a pod requests a file system backup, Velero takes no snapshot, even if it then skips the
+    // copy.
     if !file_system_pods.is_empty() {
         return file_system(filters, &file_system_pods, pvc, pv);
     }
@@ -114,7 +116,7 @@ fn volume_names<'a>(pod: &'a Pod, pvc: &'a Claim) -> impl Iterator<Item = &'a st
 }
 
 fn asks_for_file_copy(filters: &Filters, pod: &Pod, pvc: &Claim) -> bool {
-    // Velero splits at commas and does not trim
+    // Velero splits at commas and does not trim.
     let lists = |annotation: &str, volume: &str| {
         let names = pod.meta.annotations.get(annotation);
         names.is_some_and(|names| names.split(',').any(|name| name == volume))
@@ -153,7 +155,7 @@ fn file_system(filters: &Filters, pods: &[&Pod], pvc: &Claim, pv: Option<&Volume
     skipped(&reason)
 }
 
-/// Why the node agent cannot copy a PVC's files through a pod.
+/// Returns the reason that the node agent cannot copy a PVC's files through a pod.
 fn obstacle(pod: &Pod, pvc: &Claim) -> Option<&'static str> {
     let is_mounted = |volume: &str| {
         let mut mounts = pod

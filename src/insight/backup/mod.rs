@@ -1,5 +1,5 @@
-//! Decides whether the data of a PVC is in a backup. The gate, the overview, the details and the policy
-//! checks all ask `Backups::check`. `docs/backups.md` lists the rules.
+//! Decides whether the data of a PVC is in a backup. The gate, the overview, the details and the
+//! policy checks all use `Backups::check`. `docs/backups.md` lists the rules.
 
 mod check;
 mod filters;
@@ -43,13 +43,13 @@ pub fn phase(backup: &Custom) -> &str {
     backup.text("status.phase").unwrap_or_default()
 }
 
-/// When a Backup started.
+/// Returns the time at which a Backup started.
 #[must_use]
 pub fn began(backup: &Custom) -> Option<Time> {
     time(backup, "status.startTimestamp").or(backup.meta.created.time())
 }
 
-/// When a Backup completed.
+/// Returns the time at which a Backup completed.
 #[must_use]
 pub fn ended(backup: &Custom) -> Option<Time> {
     time(backup, "status.completionTimestamp")
@@ -90,7 +90,7 @@ pub fn holds(backup: &Custom, claim: &Claim) -> Result<(), &'static str> {
         return Err("does not select the PVC's labels");
     }
     if !filters.takes_snapshots && !filters.copies_files_by_default {
-        return Err("takes no volumes, only manifests");
+        return Err("backs up only manifests, no volumes");
     }
     Ok(())
 }

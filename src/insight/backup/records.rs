@@ -67,7 +67,7 @@ impl<'a> Record<'a> {
             .map(label_value)
     }
 
-    /// When the data was copied.
+    /// Returns the time at which the data was copied.
     pub fn taken(self) -> Option<Time> {
         let nanos = self
             .object
@@ -98,7 +98,8 @@ impl<'a> Record<'a> {
         }
     }
 
-    /// Why it does not hold the data of this PVC, worded to follow [`Self::title`].
+    /// Returns the reason that the record does not hold this PVC's data, worded to follow
+    /// [`Self::title`].
     pub fn defect(self, pvc: &Claim) -> Option<String> {
         let text = |path| self.object.text(path).unwrap_or_default();
         let is_of_earlier_pvc = match self.pvc_uid() {
@@ -109,7 +110,7 @@ impl<'a> Record<'a> {
                 .is_some_and(|(taken, created)| taken < created),
         };
         if is_of_earlier_pvc {
-            return Some("is of an earlier PVC with the same name".into());
+            return Some("belongs to an earlier PVC with the same name".into());
         }
         if self.object.meta.deleting.is_some() {
             return Some("is being deleted".into());
@@ -158,7 +159,8 @@ impl<'a> Record<'a> {
         })
     }
 
-    /// The PVC by its annotation. Velero sets none for a generic ephemeral volume, so the pod is asked.
+    /// Finds the PVC by its annotation. Velero sets none for a generic ephemeral volume, so that is
+    /// looked up in the pod.
     fn pvc_of_pod_volume(self, inventory: &Inventory) -> Option<Key> {
         let namespace = self.object.text("spec.pod.namespace")?;
         if let Some(name) = self.object.meta.annotations.get("velero.io/pvc-name") {
@@ -224,7 +226,7 @@ impl<'a> Records<'a> {
         self.by_pvc.get(&pvc.meta.key).map_or(&[], Vec::as_slice)
     }
 
-    /// How many records of a kind a Backup has, of whatever PVC.
+    /// Returns the number of records of a kind that a Backup has, for any PVC.
     pub fn count(&self, backup: &str, kind: RecordKind) -> usize {
         let counts = self.per_backup.get(backup);
         counts
@@ -250,7 +252,8 @@ fn pvcs_by_id(inventory: &Inventory) -> HashMap<&str, &Key> {
     by_id
 }
 
-/// A Backup's name as Velero writes it into labels: a long one is cut and ends in part of its hash.
+/// Returns a Backup's name as Velero writes it into labels: a long name is truncated and ends in
+/// part of its hash.
 pub(super) fn label_value(name: &str) -> String {
     const LONGEST: usize = 63;
     const HASH_BYTES: usize = 3;

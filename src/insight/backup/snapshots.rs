@@ -1,4 +1,4 @@
-//! Judges a snapshot that has left no record. Velero removes its VolumeSnapshots after a backup, so
+//! Judges a snapshot that left no record. Velero removes its VolumeSnapshots after a backup, so
 //! often only the counts in the Backup's status remain.
 
 use serde_json::Value;
@@ -14,7 +14,8 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Whether one of the snapshots that a Backup counts can be that of a PVC which its rules select.
+/// Judges whether one of the snapshots counted in a Backup's status can belong to a PVC that its
+/// rules select.
 pub(super) fn by_counts(
     inventory: &Inventory,
     records: &Records<'_>,
@@ -31,7 +32,7 @@ pub(super) fn by_counts(
     let native = counted("volumeSnapshotsCompleted");
     let mut csi = counted("csiVolumeSnapshotsCompleted");
     if phase(backup.object) == "Completed" {
-        // a failed attempt would have made it PartiallyFailed
+        // A failed attempt would have made the Backup PartiallyFailed.
         csi = csi.max(counted("csiVolumeSnapshotsAttempted"));
     }
     if moves_data {
@@ -55,14 +56,14 @@ pub(super) fn by_counts(
         .map(|pv| &pv.backend)
     {
         Some(Backend::Nfs(..) | Backend::Local(_) | Backend::HostPath(_)) => {
-            none("cannot snapshot the PV, which is no CSI volume, and copied none of its files")
+            none("cannot snapshot the PV, which is not a CSI volume, and copied none of its files")
         }
         _ if has_no_counts => likely(
             "selects the PVC, but the Backup object is abridged and does not say what was copied",
         ),
         None => (BackupStatus::Unknown, unread_pv(pvc)),
         Some(Backend::Other) if native == 0 => {
-            none("took only CSI snapshots, and the PV is no CSI volume")
+            none("took only CSI snapshots, and the PV is not a CSI volume")
         }
         Some(Backend::Csi { .. }) if native == 0 && are_all_of_others => {
             none("has snapshots only of other PVCs")

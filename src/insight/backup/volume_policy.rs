@@ -15,7 +15,7 @@ pub(super) enum Action {
     Snapshot,
 }
 
-/// Why a policy cannot be applied. The message follows the Backup's name.
+/// The reason that a policy cannot be applied. The message follows the Backup's name.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(super) enum PolicyError {
     #[error("uses the volume policies in ConfigMap {0}, which was not read")]
@@ -80,7 +80,7 @@ fn matches_all(conditions: &Value, pvc: &Claim, pv: &Volume) -> Result<bool, Pol
     unsupported.map_or(Ok(true), |name| Err(PolicyError::Unsupported(name.clone())))
 }
 
-/// Whether one condition matches; `None` where that cannot be decided.
+/// Whether one condition matches; `None` if that cannot be decided.
 fn matches(name: &str, condition: &Value, pvc: &Claim, pv: &Volume) -> Option<bool> {
     let unset_or = |field: &str, actual: &str| {
         condition[field]
@@ -120,7 +120,7 @@ fn has_pairs(actual: &Labels, wanted: &Value) -> bool {
     let mut pairs = wanted.as_object().into_iter().flatten();
     pairs.all(|(key, value)| match value {
         Value::String(text) => actual.is(key, text),
-        // an unquoted `true` or `1` in the YAML
+        // An unquoted `true` or `1` in the YAML.
         other => actual.is(key, &other.to_string()),
     })
 }

@@ -1,4 +1,4 @@
-//! Sums per blade and over the cluster, by the scheduler's own rule.
+//! Resource totals per node and for the cluster, computed as the scheduler does.
 
 use crate::{
     domain::{Conditions, Freshness, Kind, Node, Profile, Quantity, Text, Thresholds},
@@ -6,33 +6,33 @@ use crate::{
     inventory::{Asked, Inventory},
 };
 
-/// What one resource of a blade is given to.
+/// The allocation of one resource on a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Share {
-    /// What pods may ask for.
+    /// The amount available to pods.
     pub allocatable: Quantity,
-    /// What they ask for.
+    /// The sum of the pods' requests.
     pub requested: Quantity,
-    /// What they are bounded by; pods without a limit add nothing.
+    /// The sum of the pods' limits. Pods without a limit add nothing.
     pub limited: Quantity,
-    /// What they use, where metrics tell.
+    /// The current usage, if metrics are available.
     pub used: Option<Quantity>,
 }
 
 impl Share {
-    /// Requested share of what there is.
+    /// Returns the requests as a fraction of allocatable.
     #[must_use]
     pub fn requested_share(&self) -> Option<f64> {
         self.requested.share_of(self.allocatable)
     }
 
-    /// Used share of what there is.
+    /// Returns the usage as a fraction of allocatable.
     #[must_use]
     pub fn used_share(&self) -> Option<f64> {
         self.used?.share_of(self.allocatable)
     }
 
-    /// What can still be asked for.
+    /// Returns the amount that can still be requested.
     #[must_use]
     pub fn free(&self) -> Quantity {
         self.allocatable.minus(self.requested).max(Quantity::ZERO)
@@ -49,49 +49,49 @@ impl Share {
     }
 }
 
-/// One blade.
+/// The capacity and allocation of one node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Blade {
     /// Node name.
     pub node: Text,
-    /// Short name of the profile, else the node's.
+    /// The short name from the profile, otherwise the node name.
     pub label: String,
-    /// Speed of its workload link in Gbit/s; 0 where not known.
+    /// Speed of its workload link in Gbit/s; 0 if unknown.
     pub link_gbit: u32,
-    /// Takes work.
+    /// Whether the node is Ready.
     pub ready: bool,
-    /// Cordoned.
+    /// Whether the node is cordoned.
     pub cordoned: bool,
     /// CPU in cores.
     pub cpu: Share,
     /// Memory in bytes.
     pub memory: Share,
-    /// Pods that run and pods it may run.
+    /// The current and the maximum number of pods.
     pub pods: (usize, i64),
-    /// Pods without a memory limit.
+    /// Number of pods without a memory limit.
     pub unbounded: usize,
-    /// The worse of CPU and memory.
+    /// The worse of the CPU and memory levels.
     pub level: Level,
 }
 
-/// The whole cluster.
+/// The capacity and allocation of the whole cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Cluster {
     /// CPU in cores.
     pub cpu: Share,
     /// Memory in bytes.
     pub memory: Share,
-    /// Blades that are ready, and all.
+    /// The number of ready nodes and the total number of nodes.
     pub ready: (usize, usize),
-    /// Pods that run and pods it may run.
+    /// The current and the maximum number of pods.
     pub pods: (usize, i64),
-    /// The worse of CPU and memory.
+    /// The worse of the CPU and memory levels.
     pub level: Level,
-    /// Whether the pods were all known when this was computed.
+    /// Whether all pods were known when this was computed.
     pub complete: bool,
 }
 
-/// All blades by name.
+/// Returns the capacity of every node, ordered by name.
 #[must_use]
 pub fn blades(inventory: &Inventory, profile: &Profile) -> Vec<Blade> {
     inventory
@@ -101,7 +101,7 @@ pub fn blades(inventory: &Inventory, profile: &Profile) -> Vec<Blade> {
         .collect()
 }
 
-/// One blade.
+/// Returns the capacity of one node.
 #[must_use]
 pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> Blade {
     let name = node.meta.name();
@@ -142,7 +142,8 @@ pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> Blade {
 }
 
 impl Blade {
-    /// Why its free capacity does not count. A node without a Ready condition, as in a manifest, counts.
+    /// Returns the reason that the node's free capacity does not count. A node without a Ready
+    /// condition, as in a manifest, counts.
     pub(crate) fn why_unavailable(&self, inventory: &Inventory) -> Option<&'static str> {
         let node = inventory.nodes.find("", &self.node);
         let reports =
@@ -154,7 +155,7 @@ impl Blade {
         }
     }
 
-    /// As `86 % cpu, 71 % memory requested`.
+    /// Describes the requests, as in `86 % cpu, 71 % memory requested`.
     #[must_use]
     pub fn asked_words(&self) -> String {
         let percent = |share: Option<f64>| share.unwrap_or_default() * 100.0;
@@ -170,8 +171,8 @@ impl Blade {
         self.level = level(&self.cpu, &self.memory, bounds);
     }
 
-    /// The blade as it is with so many pods more, each of which asks for this and is bounded by that.
-    /// A negative count takes pods away.
+    /// Returns the capacity with `count` more pods, each with the requests and limits in `each`. A
+    /// negative count removes pods.
     pub(super) fn with(&self, count: isize, each: &Asked, thresholds: &Thresholds) -> Self {
         let mut more = self.clone();
         let times = i64::try_from(count).unwrap_or(i64::MAX);
@@ -188,14 +189,14 @@ impl Blade {
     }
 }
 
-/// The worse of the two, by the shares that call for a look and that are critical.
+/// Returns the worse of the CPU and memory levels, given the warning and critical thresholds.
 fn level(cpu: &Share, memory: &Share, (warning, critical): (f64, f64)) -> Level {
     let of = |one: &Share| Level::of(one.requested_share(), warning, critical);
     of(cpu).max(of(memory))
 }
 
-/// Sums over the nodes. A node that is cordoned or not ready has no free capacity: of what it could
-/// allocate, only what its pods request is counted.
+/// Returns the totals over all nodes. A node that is cordoned or not ready has no free capacity:
+/// only the requested part of its allocatable resources is counted.
 #[must_use]
 pub fn cluster(inventory: &Inventory, profile: &Profile, blades: &[Blade]) -> Cluster {
     let mut sum = Cluster {

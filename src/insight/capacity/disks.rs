@@ -1,4 +1,4 @@
-//! Room for volumes that live on certain blades only.
+//! Storage capacity for volumes that are local to certain nodes.
 
 use std::cell::RefCell;
 
@@ -8,11 +8,11 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What a class has left for volumes on each part of the cluster, where its driver tells.
+/// The remaining capacity of a StorageClass in each topology segment, if its driver reports it.
 pub(super) struct Disks<'a> {
     size: Quantity,
     class: &'a str,
-    /// Which capacity object, and what is left of it.
+    /// Each CSIStorageCapacity object and its remaining capacity.
     left: RefCell<Vec<(&'a Key, Quantity)>>,
     inventory: &'a Inventory,
 }
@@ -35,7 +35,7 @@ impl<'a> Disks<'a> {
         }
     }
 
-    /// The capacity object that serves a blade: which of them.
+    /// Returns the index of the CSIStorageCapacity that serves a node.
     fn serving(&self, node: &Node) -> Option<usize> {
         self.left.borrow().iter().position(|(key, _)| {
             let one = self.inventory.storage_capacities.get(key);
@@ -43,7 +43,7 @@ impl<'a> Disks<'a> {
         })
     }
 
-    /// Why a volume cannot be made for a blade.
+    /// Returns the reason that a volume cannot be provisioned for a node.
     pub(super) fn refusal(&self, node: &Node) -> Option<Refusal> {
         if self.left.borrow().is_empty() {
             return None;
@@ -52,7 +52,7 @@ impl<'a> Disks<'a> {
         (room.unwrap_or_default() < self.size).then(|| Refusal::Storage(self.class.into()))
     }
 
-    /// Takes the room of one volume.
+    /// Reserves the capacity for one volume.
     pub(super) fn take(&self, node: &Node) {
         if let Some(at) = self.serving(node) {
             let mut left = self.left.borrow_mut();

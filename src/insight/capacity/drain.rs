@@ -1,4 +1,5 @@
-//! Losing a blade, simulated: where its pods would go, and what would not fit anywhere.
+//! Simulates the loss of a node: which nodes its pods would move to, and which could not be
+//! scheduled.
 
 use std::collections::BTreeMap;
 
@@ -12,41 +13,44 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What the loss of a blade would mean.
+/// The result of losing a node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Loss {
-    /// The blade.
+    /// The lost node.
     pub node: Text,
-    /// Pods that get another node, with it. In a survey the node is empty for a pod that is not sure to get one.
+    /// Pods that are rescheduled, with their new node. In a scan, the node name is empty for a pod
+    /// that is not certain to be scheduled.
     pub moves: Vec<(Key, Text)>,
-    /// Pods that do not.
+    /// Pods that cannot be rescheduled.
     pub stranded: Vec<Stranded>,
-    /// Pods of DaemonSets, mirror and finished pods: they belong to the blade and need no place.
+    /// Number of DaemonSet, mirror and finished pods, which belong to the node and are not
+    /// rescheduled.
     pub bound_to_node: usize,
 }
 
-/// A pod that fits nowhere else.
+/// A pod that cannot be scheduled on any other node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stranded {
-    /// Pod.
+    /// The pod.
     pub pod: Key,
-    /// It carries a virtual machine.
+    /// Whether it runs a VM.
     pub machine: bool,
-    /// Why, shortest true reason.
+    /// The shortest accurate reason.
     pub why: String,
 }
 
-/// Clusters of more blades are not tried blade by blade: there one is not missed.
+/// Largest cluster for which the loss of each node is simulated. In a larger one, losing a single
+/// node does not matter.
 const MOST_BLADES: usize = 32;
 
-/// Whether the loss of a single blade is a question at all.
+/// Whether the cluster has a size at which the loss of a single node is worth simulating.
 #[must_use]
 pub fn is_small(inventory: &Inventory) -> bool {
     (2..=MOST_BLADES).contains(&inventory.nodes.len())
 }
 
 impl Loss {
-    /// How many pods of a survey's loss are not sure to get a node.
+    /// Returns the number of pods in a scan's loss that are not certain to be scheduled.
     pub(crate) fn tight_pods(&self) -> usize {
         self.moves
             .iter()
@@ -54,8 +58,8 @@ impl Loss {
             .count()
     }
 
-    /// What fits nowhere, in words, as `2 VMs, 1 pod (node affinity of PV vol-1)`; empty
-    /// where all finds a place.
+    /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (node affinity of PV
+    /// vol-1)`. Empty if all can be.
     #[must_use]
     pub fn words(&self) -> String {
         let machines = self.stranded.iter().filter(|one| one.machine).count();
@@ -75,7 +79,8 @@ impl Loss {
         match reasons.into_iter().max_by_key(|(_, count)| *count) {
             Some((why, _)) => {
                 let why = why.strip_prefix("not enough ").unwrap_or(why);
-                // `node selector or required affinity`: the first reason is enough on a narrow screen
+                // In `node selector or required affinity`, the first reason is enough for a narrow
+                // screen.
                 let why = why.split(" or ").next().unwrap_or(why);
                 format!("{} ({why})", counts.join(", "))
             }
@@ -91,8 +96,8 @@ pub fn lose(inventory: &Inventory, node: &str) -> Loss {
     likely_loss(Simulation::new(&Snapshot::new(inventory)), node)
 }
 
-/// The same with the largest pods first and without preferences. Where the two differ, the result depends on
-/// the order.
+/// Like [`lose`], but with the largest pods first and without preferences. If the two results
+/// differ, the outcome depends on the order.
 #[must_use]
 pub fn lose_at_best(inventory: &Inventory, node: &str) -> Loss {
     let snapshot = Snapshot::new(inventory);
@@ -106,10 +111,10 @@ fn likely_loss(start: Simulation<'_, '_>, node: &str) -> Loss {
         .loss
 }
 
-/// The node that a single pod would move to while all others stay where they are.
+/// Returns the node that a single pod would move to while all others stay where they are.
 ///
 /// # Errors
-/// Why no other node takes it.
+/// Returns the reason that no other node accepts it.
 pub fn elsewhere(inventory: &Inventory, pod: &Pod) -> Result<Text, String> {
     let snapshot = Snapshot::new(inventory);
     let mut simulation = Simulation::new(&snapshot);
@@ -132,21 +137,22 @@ pub fn elsewhere(inventory: &Inventory, pod: &Pod) -> Result<Text, String> {
     }
 }
 
-/// The loss of each node in turn, where that is a question at all. While pods are still coming in nothing can be said.
+/// Simulates the loss of each node in turn. Empty unless [`is_small`] holds and all pods have been
+/// loaded.
 #[must_use]
 pub fn losses(inventory: &Inventory) -> Vec<Loss> {
     for_each_node(inventory, likely_loss)
 }
 
-/// The same for all orders.
+/// Like [`losses`], but considers all scheduling orders.
 pub(crate) fn loss_forecasts(inventory: &Inventory) -> Vec<Forecast> {
     for_each_node(inventory, |start, node| {
         Scenario::loss(start, node).forecast()
     })
 }
 
-/// The forecasts in the form of [`Loss`], which has no field for a verdict: a pod that is not sure to get a
-/// node moves to one without a name, and a loss that could not be checked is left out.
+/// Converts the forecasts to [`Loss`], which has no field for a verdict: a pod that is not certain
+/// to be scheduled gets an empty node name, and a loss that could not be checked is omitted.
 pub(crate) fn survey_losses(inventory: &Inventory) -> Vec<Loss> {
     let forecasts = loss_forecasts(inventory).into_iter();
     let checked = forecasts.filter(|forecast| forecast.verdict() != Verdict::Unknown);

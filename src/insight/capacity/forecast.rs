@@ -1,4 +1,5 @@
-//! Whether pods that are evicted, migrated or added get a node: in every order, in some, or in none.
+//! Forecasts whether evicted, migrated or added pods can be scheduled: in every order, in some, or
+//! in none.
 
 use std::{cmp::Reverse, collections::BTreeSet, ptr, sync::Arc};
 
@@ -16,12 +17,12 @@ use crate::{
     inventory::Inventory,
 };
 
-/// The answer to "does it fit".
+/// Whether the pods fit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Verdict {
     /// Every pod gets a node, in any order and without preemption.
     Fits,
-    /// It fits as far as it was checked, but something that applies could not be.
+    /// The pods fit as far as was checked, but a relevant constraint could not be checked.
     Unknown,
     /// Every pod gets a node in some order, or by preemption.
     Tight,
@@ -48,19 +49,19 @@ pub(crate) struct Preemption {
     pub node: Text,
 }
 
-/// What the scheduler would do with some new pods.
+/// The predicted result of scheduling some new pods.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Forecast {
     /// The result of one order. It includes the victims of preemption.
     pub loss: Loss,
-    /// Pods whose fate depends on the order, each with the reason.
+    /// Pods whose placement depends on the order, each with the reason.
     pub tight: Vec<(Key, String)>,
     pub preemptions: Vec<Preemption>,
-    /// What applies to these pods and could not be checked.
+    /// Constraints that apply to these pods and could not be checked.
     pub unchecked: Vec<String>,
 }
 
-/// What becomes of one pod.
+/// The predicted placement of one pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Placement<'a> {
     On(&'a Text),
@@ -87,7 +88,7 @@ impl Forecast {
         found.map(|(_, node)| node)
     }
 
-    /// `None` for a pod that needs no node.
+    /// Returns a pod's placement, or `None` if it needs no node.
     pub(crate) fn placement(&self, pod: &Key) -> Option<Placement<'_>> {
         let tight = self.tight.iter().find(|(key, _)| key == pod);
         let stranded = || {
@@ -101,28 +102,29 @@ impl Forecast {
             .or_else(|| self.target(pod).map(Placement::On))
     }
 
-    /// A preemption in a sentence, with what becomes of its victim.
+    /// Describes a preemption and what happens to its victim.
     pub(crate) fn describe(&self, preemption: &Preemption) -> String {
         let Preemption { victim, by, node } = preemption;
         let fate = match self.target(victim) {
             Some(target) => format!("moves to {target}"),
-            None => "gets no other node".into(),
+            None => "cannot be rescheduled".into(),
         };
         format!("{by} preempts {victim} on {node}, which {fate}")
     }
 }
 
-/// The order in which the pods come to the scheduler.
+/// The order in which the pods reach the scheduler.
 #[derive(Clone, Copy)]
 pub(super) enum Order {
-    /// By priority, as the scheduler's queue has it; VMs last, because their migrations start later.
+    /// By priority, as in the scheduler's queue. VMs come last, because their migrations start
+    /// later.
     Likely,
     LargestFirst,
     SmallestFirst,
     FewestNodesFirst,
 }
 
-/// The orders that are tried where the likely one leaves a pod Pending.
+/// The orders to try if the likely one leaves a pod Pending.
 const ALTERNATIVES: [(Order, Scoring); 5] = [
     (Order::LargestFirst, Scoring::Spread),
     (Order::LargestFirst, Scoring::Pack),
@@ -135,7 +137,7 @@ const ALTERNATIVES: [(Order, Scoring); 5] = [
 pub(super) struct Scenario<'s, 'a> {
     start: Simulation<'s, 'a>,
     incoming: Vec<Incoming<'a>>,
-    /// The node that is lost, and its pods that need no other.
+    /// The lost node, and the number of its pods that are not rescheduled.
     node: Text,
     bound_to_node: usize,
 }
@@ -182,7 +184,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
 
     fn evict(&mut self, pod: &'a Pod) {
         let snapshot = self.start.snapshot;
-        // a ReplicaSet does not wait for a terminating pod before it replaces it
+        // A ReplicaSet does not wait for a terminating pod before it replaces it.
         let is_replaced = pod.meta.deleting.is_some()
             && pod
                 .meta
@@ -260,7 +262,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
             |pod: &Pod| incoming.contains(&ptr::from_ref(pod)) || preemptor(pod).is_some();
         let mut moves = Vec::new();
         for (new, node) in end.placed().iter().filter(|(new, _)| is_moved(new.pod)) {
-            // a VM that must be shut down for it starts again there, so the room stays taken
+            // A VM that has to be shut down restarts on that node, so the capacity stays reserved.
             match migration_blocker(inventory, new.pod) {
                 Some(reason) => strand(new.pod, format!("cannot migrate: {reason}")),
                 None => {
@@ -296,7 +298,8 @@ impl<'s, 'a> Scenario<'s, 'a> {
         Loss { moves, ..loss }
     }
 
-    /// Plays the likely order, then others where that fails, and tries to prove the result for all orders.
+    /// Simulates the likely order, then others if that fails, and tries to prove the result for all
+    /// orders.
     pub(super) fn forecast(&self) -> Forecast {
         let mut outcome = self.play(Order::Likely, Scoring::Preferred);
         let mut tight = Vec::new();
@@ -307,7 +310,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
                 .iter()
                 .filter(|pod| !better.strands(&pod.pod));
             let reason = |stranded: &Stranded| {
-                format!("it is placed in some orders only ({})", stranded.why)
+                format!("it is scheduled only in some orders ({})", stranded.why)
             };
             tight.extend(saved.map(|stranded| (stranded.pod.clone(), reason(stranded))));
             if better.loss.stranded.is_empty() {
@@ -383,7 +386,7 @@ pub(crate) fn migrates(inventory: &Inventory, pod: &Pod) -> bool {
             .is_some_and(|vmi| migrates_on_eviction(vmi))
 }
 
-/// Why the VM in a pod cannot be live migrated.
+/// Returns the reason that the VM in a pod cannot be live migrated.
 fn migration_blocker(inventory: &Inventory, pod: &Pod) -> Option<String> {
     let vmi = pod
         .meta
@@ -394,15 +397,15 @@ fn migration_blocker(inventory: &Inventory, pod: &Pod) -> Option<String> {
 }
 
 impl Forecast {
-    /// No more new replicas than this are simulated.
+    /// Maximum number of new replicas to simulate.
     pub(crate) const MOST_REPLICAS: usize = 1000;
 
-    /// A node is lost, and all its pods need another one.
+    /// Forecasts the loss of a node, whose pods all need another one.
     pub(crate) fn of_loss(inventory: &Inventory, node: &str) -> Self {
         Scenario::loss(Simulation::new(&Snapshot::new(inventory)), node).forecast()
     }
 
-    /// Some nodes are drained together.
+    /// Forecasts draining several nodes together.
     pub(crate) fn of_drain<'n>(
         inventory: &Inventory,
         nodes: impl IntoIterator<Item = &'n str>,
@@ -413,7 +416,7 @@ impl Forecast {
         scenario.without_bare_pods().forecast()
     }
 
-    /// Some pods are evicted or deleted. Their replacements may come back to the same nodes.
+    /// Forecasts evicting or deleting pods. Their replacements may return to the same nodes.
     pub(crate) fn of_replacements<'a>(
         inventory: &'a Inventory,
         pods: impl IntoIterator<Item = &'a Pod>,
@@ -424,7 +427,7 @@ impl Forecast {
         scenario.without_bare_pods().forecast()
     }
 
-    /// The VMs in some virt-launcher pods are live migrated.
+    /// Forecasts the live migration of the VMs in some virt-launcher pods.
     pub(crate) fn of_migrations<'a>(
         inventory: &'a Inventory,
         launchers: impl IntoIterator<Item = &'a Pod>,
@@ -439,7 +442,8 @@ impl Forecast {
         scenario.forecast()
     }
 
-    /// A workload gets `count` more replicas, which all have the workload's key here.
+    /// Forecasts adding `count` replicas to a workload. All of them have the workload's key in the
+    /// result.
     pub(crate) fn of_scale_up(inventory: &Inventory, workload: &Workload, count: usize) -> Self {
         let replica = replica_of(inventory, workload);
         let snapshot = Snapshot::new(inventory);
@@ -460,8 +464,8 @@ impl Forecast {
     }
 }
 
-/// A new pod of a workload. A running one shows what admission adds to the template: priority, default
-/// requests, sidecars, overhead, the labels of its revision.
+/// Builds a new pod for a workload. A running pod shows what admission adds to the template:
+/// priority, default requests, sidecars, overhead and the labels of its revision.
 fn replica_of(inventory: &Inventory, workload: &Workload) -> Pod {
     let is_rolled_out = workload.observed_generation >= workload.meta.generation
         && workload.current > 0
@@ -479,7 +483,7 @@ fn replica_of(inventory: &Inventory, workload: &Workload) -> Pod {
         Some(newest) => {
             replica.meta.labels = newest.meta.labels.clone();
             replica.meta.owners = newest.meta.owners.clone();
-            // a StatefulSet's pod has PVCs of its own
+            // A StatefulSet's pod has its own PVCs.
             let volumes = workload.template.volumes.clone();
             replica.spec = Arc::new(PodSpec {
                 volumes,

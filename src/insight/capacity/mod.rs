@@ -1,4 +1,4 @@
-//! Capacity per blade and cluster: what is there, asked for, bounded and used.
+//! Capacity per node and for the cluster: allocatable resources, requests, limits and usage.
 
 mod blade;
 mod disks;

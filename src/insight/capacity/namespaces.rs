@@ -1,4 +1,4 @@
-//! What the pods of each namespace ask for and use.
+//! Requests and usage per namespace.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::{
     inventory::{Asked, Inventory},
 };
 
-/// What a namespace takes of the cluster.
+/// The resources that a namespace takes up in the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NamespaceUse {
     /// Its name.
@@ -19,11 +19,11 @@ pub struct NamespaceUse {
     pub memory: Share,
     /// Pods that have a node and have not finished.
     pub pods: usize,
-    /// Those of them without a memory limit.
+    /// Number of those pods that have no memory limit.
     pub unbounded: usize,
 }
 
-/// All namespaces with pods that hold resources, the one that asks for the most memory first.
+/// Returns all namespaces whose pods hold resources, largest memory request first.
 #[must_use]
 pub fn namespaces(inventory: &Inventory) -> Vec<NamespaceUse> {
     let mut sums: BTreeMap<&Text, (Asked, Option<[Quantity; 2]>)> = BTreeMap::new();
