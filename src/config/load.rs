@@ -1,21 +1,21 @@
-//! Reading the configuration file, with errors that point at the spot.
+//! Loads the configuration file. Errors include the line and column.
 
 use std::path::{Path, PathBuf};
 
 use super::Config;
 
-/// Why a configuration cannot be used.
+/// An error in loading the configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// File not readable.
+    /// The file cannot be read.
     #[error("{path}: {why}")]
     Read {
         /// File.
         path: PathBuf,
-        /// System's words.
+        /// The I/O error.
         why: std::io::Error,
     },
-    /// Contents not right.
+    /// The contents are invalid.
     #[error("{path}:{line}:{column}: {field}{why}", field = if field.is_empty() { String::new() } else { format!("field `{field}`: ") })]
     Value {
         /// File.
@@ -24,17 +24,17 @@ pub enum ConfigError {
         line: usize,
         /// Column in characters, from 1.
         column: usize,
-        /// Field, where the line names one.
+        /// Field name; empty if the line has none.
         field: String,
-        /// What is wrong and what was expected.
+        /// The problem and the expected value.
         why: String,
     },
 }
 
-/// Reads a file; a missing one at the default place is an empty configuration.
+/// Loads a configuration file. A missing file at the default path gives the default configuration.
 ///
 /// # Errors
-/// When the file cannot be read (or is missing though it was `named`), or its contents are wrong.
+/// When the file cannot be read, is missing although it was `named` explicitly, or is invalid.
 pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
     match std::fs::read_to_string(path) {
         Ok(text) => parse(path, &text),
@@ -46,10 +46,10 @@ pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
     }
 }
 
-/// Reads the text of a configuration file.
+/// Parses the text of a configuration file.
 ///
 /// # Errors
-/// When it is no TOML, or a field is unknown, of the wrong type, or contradicts another.
+/// When it is not valid TOML, or a field is unknown, has the wrong type, or contradicts another.
 pub fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
     let config: Config = toml::from_str(text).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
@@ -62,17 +62,17 @@ pub fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
     Ok(config)
 }
 
-/// The reader of a configuration knows the types of TOML, not those of this program.
+/// Replaces Rust type names in a serde error with TOML terms, which the user knows.
 fn in_toml_terms(message: &str) -> String {
     if let Some((before, _)) = message.split_once("expected struct ") {
         return format!("{before}expected a table");
     }
     message
         .replace("expected u16", "expected a whole number up to 65535")
-        .replace("expected a sequence", "expected a list, as [\"a\", \"b\"]")
+        .replace("expected a sequence", "expected a list, such as [\"a\", \"b\"]")
 }
 
-/// An error at the first place in the text where something stands.
+/// Returns an error located at the first occurrence of `needle` in `text`.
 #[must_use]
 pub fn error_at(path: &Path, text: &str, needle: &str, why: String) -> ConfigError {
     spot(path, text, text.find(needle).unwrap_or(0), why)
@@ -95,7 +95,7 @@ fn spot(path: &Path, text: &str, at: usize, why: String) -> ConfigError {
     }
 }
 
-/// The name before the `=` of a line, or of the table it opens.
+/// Returns the key of a line, or the name of the table that it opens.
 fn field_of(line: &str) -> String {
     let line = line.trim();
     if line.starts_with('[') {

@@ -1,18 +1,19 @@
-//! Where files are.
+//! Locations of the configuration and state files.
 
 use std::path::{Path, PathBuf};
 
-/// The folders of the program, by the XDG rules.
+/// The program's directories, following the XDG specification.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Paths {
-    /// Configuration folder.
+    /// Configuration directory.
     pub config: PathBuf,
-    /// State folder: journal and log.
+    /// State directory, for the journal and the log.
     pub state: PathBuf,
 }
 
 impl Paths {
-    /// The user's folders; below the current folder where there is no home at all.
+    /// Returns the user's directories, or `.redbutton` in the current directory if there is no home
+    /// directory.
     #[must_use]
     pub fn of_user() -> Self {
         directories::ProjectDirs::from("", "", "redbutton").map_or_else(
@@ -55,7 +56,7 @@ impl Paths {
     }
 }
 
-/// A path with a leading `~/` put in place of the home folder.
+/// Expands a leading `~/` to the home directory.
 #[must_use]
 pub fn expand(path: &Path) -> PathBuf {
     match (path.strip_prefix("~"), directories::BaseDirs::new()) {

@@ -15,21 +15,21 @@ const BUNDLED: [(&str, &str); 2] = [
     ),
 ];
 
-/// Why a profile cannot be used.
+/// An error in loading a profile.
 #[derive(Debug, thiserror::Error)]
 pub enum ProfileError {
-    /// Neither bundled nor a file.
+    /// The name is neither a bundled profile nor a file.
     #[error("no profile `{0}`: expected neutral, seed-lab, or the path of a TOML file")]
     Unknown(String),
-    /// File not readable.
+    /// The file cannot be read.
     #[error("{path}: {why}")]
     Read {
         /// File.
         path: PathBuf,
-        /// System's words.
+        /// The I/O error.
         why: std::io::Error,
     },
-    /// Contents not right.
+    /// The contents are invalid.
     #[error("{path}: {why}")]
     Value {
         /// File.
@@ -44,10 +44,10 @@ pub fn bundled_profiles() -> impl Iterator<Item = &'static str> {
     BUNDLED.iter().map(|(name, _)| *name)
 }
 
-/// The profile of this name or file.
+/// Loads a profile by name or path.
 ///
 /// # Errors
-/// When there is no such profile, or its file is unreadable or wrong.
+/// When there is no such profile, or its file is unreadable or invalid.
 pub fn profile(name: &str) -> Result<Profile, ProfileError> {
     if let Some((_, text)) = BUNDLED.iter().find(|(bundled, _)| *bundled == name) {
         return parse(Path::new(name), text);

@@ -1,4 +1,5 @@
-//! The configuration file, field by field. Everything has a default; an empty file is valid.
+//! Schema of the configuration file. Every top-level field has a default, so an empty file is
+//! valid.
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
@@ -13,15 +14,17 @@ use super::{Day, HttpUrl, Seconds, SecretRef};
 pub struct Config {
     /// Profile: `neutral`, `seed-lab`, or the path of a file.
     pub profile: String,
-    /// Theme: `auto`, `dark`, `light`, `either`, `high-contrast`, `colour-blind`, or the name of a file in the themes folder.
+    /// Theme: `auto`, `dark`, `light`, `either`, `high-contrast`, `colour-blind`, or the name of a
+    /// file in the themes directory.
     pub theme: String,
-    /// Takes the mouse (scrolling and clicks); the terminal's own selection then needs Shift.
+    /// Captures the mouse for scrolling and clicks. Selecting text in the terminal then needs
+    /// Shift.
     pub mouse: bool,
-    /// Refuses every change, whatever is asked for in the program.
+    /// Refuses all changes. Cannot be overridden in the program.
     pub read_only: bool,
     /// Kubernetes.
     pub kube: KubeConfig,
-    /// Settings for single contexts.
+    /// Per-context settings.
     pub context: Vec<ContextConfig>,
     /// Argo CD instances.
     pub argocd: Vec<ArgoConfig>,
@@ -35,7 +38,7 @@ pub struct Config {
     pub tiers: BTreeMap<String, String>,
     /// Journal, approved commands and PROGRESS.md.
     pub journal: JournalConfig,
-    /// Keys, by action: `"quit" = "ctrl-q"`.
+    /// Key bindings, by action: `"quit" = "ctrl-q"`.
     pub keys: BTreeMap<String, String>,
     /// Rules of `redbutton policy`. Their thresholds and switches are in the profile.
     pub policy: PolicyConfig,
@@ -66,11 +69,11 @@ impl Default for Config {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct KubeConfig {
-    /// Namespaces to try where listing over the whole cluster is not allowed.
+    /// Namespaces to try if listing cluster-wide is forbidden.
     pub namespaces: Vec<String>,
     /// Does not read usage from metrics.k8s.io.
     pub no_metrics: bool,
-    /// Does not read volume fill from the kubelets.
+    /// Does not read volume usage from the kubelets.
     pub no_kubelet_stats: bool,
 }
 
@@ -78,9 +81,9 @@ pub struct KubeConfig {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ContextConfig {
-    /// Its name in the kubeconfig.
+    /// Context name in the kubeconfig.
     pub name: String,
-    /// Refuses every change in this context.
+    /// Refuses all changes in this context.
     #[serde(default)]
     pub read_only: bool,
     /// Profile for this context only.
@@ -92,7 +95,7 @@ pub struct ContextConfig {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ArgoConfig {
-    /// Name on the screen.
+    /// Display name.
     pub name: String,
     /// Address.
     pub url: HttpUrl,
@@ -105,10 +108,10 @@ pub struct ArgoConfig {
     /// Password of the user.
     #[serde(default)]
     pub password: Option<SecretRef>,
-    /// Configuration file of the argocd command, whose token is used.
+    /// Configuration file of the argocd CLI, from which the token is read.
     #[serde(default)]
     pub cli_config: Option<PathBuf>,
-    /// Context in that file; its current one where nothing is said.
+    /// Context in that file. Defaults to its current context.
     #[serde(default)]
     pub cli_context: Option<String>,
     /// PEM file of a certificate authority.
@@ -123,17 +126,17 @@ pub struct ArgoConfig {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ProxmoxConfig {
-    /// Name on the screen.
+    /// Display name.
     pub name: String,
-    /// Address, as https://pve.example.com:8006.
+    /// Address, such as https://pve.example.com:8006.
     pub url: HttpUrl,
-    /// Token, as `user@realm!name`, with `token`.
+    /// Token ID in the form `user@realm!name`, used with `token`.
     #[serde(default)]
     pub token_id: Option<String>,
     /// Secret of the token.
     #[serde(default)]
     pub token: Option<SecretRef>,
-    /// User, as `user@realm`, with `password`.
+    /// User in the form `user@realm`, used with `password`.
     #[serde(default)]
     pub username: Option<String>,
     /// Password of the user.
@@ -151,22 +154,22 @@ pub struct ProxmoxConfig {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ProbeConfig {
-    /// Name on the screen.
+    /// Display name.
     pub name: String,
     /// Host name or address.
     pub host: String,
     /// TCP port.
     pub port: u16,
-    /// Reads how long the server's certificate is still valid.
+    /// Reads the expiry date of the server's certificate.
     #[serde(default)]
     pub tls: bool,
-    /// It is a name server: it is asked for this name, over UDP.
+    /// Treats the endpoint as a DNS server and queries it for this name over UDP.
     #[serde(default)]
     pub dns: Option<String>,
     /// Time between two probes.
     #[serde(default = "probe_interval")]
     pub interval: Seconds,
-    /// Time after which one counts as failed.
+    /// Time after which a probe counts as failed.
     #[serde(default = "probe_timeout")]
     pub timeout: Seconds,
 }
@@ -186,7 +189,7 @@ pub struct GlassConfig {
     /// How long the glass stays open, in minutes (1 to 240).
     #[schemars(range(min = 1, max = 240))]
     pub minutes: u16,
-    /// Seconds that a batch or a loss of data has to wait before it can be confirmed (3 to 60).
+    /// Seconds to wait before a batch or an action that loses data can be confirmed (3 to 60).
     #[schemars(range(min = 3, max = 60))]
     pub cool_down_seconds: u16,
 }
@@ -204,11 +207,11 @@ impl Default for GlassConfig {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct JournalConfig {
-    /// Folder of the journal; the XDG state folder where nothing is said.
+    /// Directory of the journal. Defaults to the XDG state directory.
     pub dir: Option<PathBuf>,
     /// PROGRESS.md to append to.
     pub progress: Option<PathBuf>,
-    /// Approved command registry; `approved.txt` in the configuration folder where nothing is said.
+    /// Approved command registry. Defaults to `approved.txt` in the configuration directory.
     pub approved: Option<PathBuf>,
 }
 
@@ -216,26 +219,26 @@ pub struct JournalConfig {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct PolicyConfig {
-    /// Findings that are accepted for a time.
+    /// Temporarily suppressed findings.
     pub suppress: Vec<SuppressConfig>,
 }
 
-/// Findings that are accepted for a time.
+/// A temporary suppression of findings.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct SuppressConfig {
-    /// Rule, as `default-service-account`; `*` stands for any text.
+    /// Rule ID, such as `default-service-account`; `*` matches any text.
     pub id: String,
-    /// Objects, as `Deployment/media/plex` or `*/media/*`; `*` stands for any text in each part.
+    /// Objects, such as `Deployment/media/plex` or `*/media/*`; `*` matches any text within a part.
     pub object: String,
-    /// Why they are accepted.
+    /// Reason for the suppression.
     pub reason: String,
-    /// The last day on which they are, as `2026-12-31`. After it they are findings again.
+    /// Last day of the suppression, such as `2026-12-31`. After it the findings are reported again.
     pub until: Day,
 }
 
 impl Config {
-    /// The first contradiction: a text to look for in the file, and what is wrong.
+    /// Returns the first validation error, as the text to locate in the file and the message.
     pub(super) fn contradiction(&self) -> Option<(String, String)> {
         if !(1..=240).contains(&self.glass.minutes) {
             return Some((
@@ -268,7 +271,7 @@ impl Config {
             if argo.username.is_some() != argo.password.is_some() {
                 return Some((
                     format!("\"{}\"", argo.name),
-                    "username and password go together".into(),
+                    "username and password must be set together".into(),
                 ));
             }
         }
@@ -279,15 +282,15 @@ impl Config {
             .or_else(|| self.no_reason())
     }
 
-    /// A suppression that says nothing of why.
+    /// Finds a suppression without a reason.
     fn no_reason(&self) -> Option<(String, String)> {
         let mut all = self.policy.suppress.iter();
         let bad = all.find(|one| one.reason.trim().is_empty())?;
-        let why = "a suppression needs a reason: whoever reads it later must know why".to_owned();
+        let why = "a suppression needs a reason, so that later readers know why it exists".to_owned();
         Some((format!("\"{}\"", bad.id), why))
     }
 
-    /// A Proxmox VE that is logged in to in no way, or in two.
+    /// Finds a Proxmox VE entry that does not have exactly one complete login method.
     fn bad_login(&self) -> Option<(String, String)> {
         let bad = self.proxmox.iter().find(|pve| {
             let token = (pve.token_id.is_some(), pve.token.is_some());
@@ -334,7 +337,7 @@ impl Config {
         let bad = ids.find(|id| !is_good(id))?;
         Some((
             format!("\"{bad}\""),
-            format!("`{bad}` is no token: expected user@realm!name, such as redbutton@pve!console"),
+            format!("`{bad}` is not a token ID: expected user@realm!name, such as redbutton@pve!console"),
         ))
     }
 
@@ -351,7 +354,7 @@ impl Config {
             Some((
                 format!("\"{}\"", twice[0]),
                 format!(
-                    "the name `{}` stands twice: names of one kind must differ",
+                    "the name `{}` is used twice: names must be unique within a section",
                     twice[0]
                 ),
             ))

@@ -1,4 +1,4 @@
-//! References to secrets. A secret itself never stands in the configuration.
+//! References to secrets. The configuration never contains a secret itself.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -6,10 +6,11 @@ use schemars::JsonSchema;
 use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 
-/// How long a command may take to print a secret (a locked vault asks and waits).
+/// Maximum time for a command to print a secret. A locked vault may prompt and wait for input.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Where a secret is: exactly one of an environment variable, a file, or a command that prints it.
+/// The location of a secret: exactly one of an environment variable, a file, or a command that
+/// prints it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(try_from = "Written", into = "RawSecretRef")]
 #[schemars(with = "RawSecretRef")]
@@ -31,16 +32,17 @@ struct RawSecretRef {
     /// File with mode 0600 or stricter.
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<PathBuf>,
-    /// Command that prints the secret, as ["bw", "get", "password", "NAME"].
+    /// Command that prints the secret, such as ["bw", "get", "password", "NAME"].
     #[serde(skip_serializing_if = "Option::is_none")]
     command: Option<Vec<String>>,
 }
 
-/// What stands in a file. Whatever else it is may be the secret itself, and is not repeated in the error.
+/// A secret reference as written in the file. Any other value may be the secret itself, so the
+/// error does not echo it.
 #[derive(Deserialize)]
 #[serde(
     untagged,
-    expecting = "expected { env = \"NAME\" }, { file = \"PATH\" } or { command = [\"PROGRAM\", \"ARGUMENT\"] }; a secret itself never stands here"
+    expecting = "expected { env = \"NAME\" }, { file = \"PATH\" } or { command = [\"PROGRAM\", \"ARGUMENT\"] }; do not put the secret itself here"
 )]
 enum Written {
     Reference(RawSecretRef),
@@ -51,7 +53,7 @@ impl TryFrom<Written> for SecretRef {
 
     fn try_from(Written::Reference(raw): Written) -> Result<Self, Self::Error> {
         const EXPECTED: &str =
-            "expected exactly one of env, file or command, as { env = \"ARGOCD_TOKEN\" }";
+            "expected exactly one of env, file or command, such as { env = \"ARGOCD_TOKEN\" }";
         match (raw.env, raw.file, raw.command) {
             (Some(name), None, None) if !name.is_empty() => Ok(Self::Env(name)),
             (None, Some(path), None) => Ok(Self::File(path)),
@@ -80,21 +82,21 @@ impl From<SecretRef> for RawSecretRef {
     }
 }
 
-/// Why a secret could not be had. Never holds the secret.
+/// An error in resolving a secret. It never contains the secret.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretError {
-    /// Variable not set.
+    /// The variable is not set.
     #[error("environment variable {0} is not set")]
     Unset(String),
-    /// File not readable.
+    /// The file cannot be read.
     #[error("{path}: {why}")]
     File {
         /// File.
         path: PathBuf,
-        /// System's words.
+        /// The I/O error.
         why: std::io::Error,
     },
-    /// Others may read the file.
+    /// The file is accessible to other users.
     #[error("{path} has mode {mode:03o}: others can read it; run `chmod 600 {path}`")]
     Mode {
         /// File.
@@ -102,16 +104,16 @@ pub enum SecretError {
         /// Its mode.
         mode: u32,
     },
-    /// Command failed.
+    /// The command failed.
     #[error("command `{program}` {why}")]
     Command {
         /// Program, without its arguments.
         program: String,
-        /// What went wrong.
+        /// Description of the failure.
         why: String,
     },
-    /// Nothing there.
-    #[error("{0} gave an empty secret")]
+    /// The secret is empty.
+    #[error("{0} returned an empty secret")]
     Empty(String),
 }
 
@@ -120,7 +122,7 @@ impl SecretRef {
     ///
     /// # Errors
     /// When the variable is not set, the file is unreadable or readable by others, the command
-    /// fails or takes longer than a minute, or what came is empty.
+    /// fails or takes longer than a minute, or the secret is empty.
     pub async fn resolve(&self) -> Result<SecretString, SecretError> {
         let text = match self {
             Self::Env(name) => std::env::var(name).map_err(|_| SecretError::Unset(name.clone()))?,
@@ -134,7 +136,7 @@ impl SecretRef {
         Ok(SecretString::from(line.to_owned()))
     }
 
-    /// Where it is, in words that can be shown.
+    /// Describes the location of the secret. The text is safe to display.
     #[must_use]
     pub fn place(&self) -> String {
         match self {
@@ -179,15 +181,15 @@ async fn run(words: &[String]) -> Result<String, SecretError> {
         .await
         .map_err(|_| {
             fail(format!(
-                "gave nothing within {} s",
+                "timed out after {} s",
                 COMMAND_TIMEOUT.as_secs()
             ))
         })?
         .map_err(|why| fail(format!("cannot be run: {why}")))?;
     if !output.status.success() {
-        return Err(fail(format!("ended with {}", output.status)));
+        return Err(fail(format!("failed with {}", output.status)));
     }
-    String::from_utf8(output.stdout).map_err(|_| fail("printed something that is no text".into()))
+    String::from_utf8(output.stdout).map_err(|_| fail("printed output that is not valid UTF-8".into()))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Values with a form of their own, so that an error points at the value itself.
+//! Value types that are validated during deserialization, so that errors point at the value itself.
 
 use std::{borrow::Cow, time::Duration};
 
@@ -31,7 +31,7 @@ impl<'de> Deserialize<'de> for HttpUrl {
         }
         if !url.username().is_empty() || url.password().is_some() {
             return Err(D::Error::custom(
-                "an address holds no user name or password: use the fields made for them",
+                "an address must not contain a user name or password: use the separate fields for them",
             ));
         }
         Ok(Self(url))
@@ -54,7 +54,7 @@ impl schemars::JsonSchema for HttpUrl {
     }
 }
 
-/// A length of time, written as `15s`, `2m` or `1h`.
+/// A duration, written as `15s`, `2m` or `1h`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seconds(pub Duration);
 
@@ -63,7 +63,7 @@ impl<'de> Deserialize<'de> for Seconds {
         let text = String::deserialize(deserializer)?;
         humantime::parse_duration(&text).map(Self).map_err(|why| {
             D::Error::custom(format!(
-                "{why}; expected a length of time such as 15s, 2m or 1h"
+                "{why}; expected a duration such as 15s, 2m or 1h"
             ))
         })
     }
@@ -85,7 +85,7 @@ impl schemars::JsonSchema for Seconds {
     }
 }
 
-/// A day, written as `2026-12-31`.
+/// A date, written as `2026-12-31`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Day(pub jiff::civil::Date);
 
@@ -95,7 +95,7 @@ impl<'de> Deserialize<'de> for Day {
         let day = text.parse().map(Self);
         day.map_err(|_| {
             D::Error::custom(format!(
-                "`{text}` is no day: expected one such as 2026-12-31"
+                "`{text}` is not a date: expected YYYY-MM-DD, such as 2026-12-31"
             ))
         })
     }

@@ -1,4 +1,4 @@
-//! The inventory and how updates change it.
+//! The inventory, and the application of updates to it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,9 +12,9 @@ use super::{
 };
 use crate::domain::*;
 
-/// Everything that is known, from all sources.
+/// All objects and state from all sources.
 #[derive(Clone, Debug, Default)]
-#[allow(missing_docs)] // a table for each noun of its name
+#[allow(missing_docs)] // each table is named after its kind
 pub struct Inventory {
     pub nodes: Table<Node>,
     pub pods: Table<Pod>,
@@ -48,27 +48,28 @@ pub struct Inventory {
     pub migrations: Table<Migration>,
     pub data_volumes: Table<DataVolume>,
     pub apps: Table<App>,
-    /// Argo CD named applications in its last list; it tells of each by itself.
+    /// Whether the last list from Argo CD contained applications. Each one arrives in a separate
+    /// update.
     pub apps_named: bool,
-    /// Custom kinds by their word, as `LVMCluster`.
+    /// Custom objects by kind name, such as `LVMCluster`.
     pub customs: BTreeMap<Text, Table<Custom>>,
-    /// Ways back.
+    /// Reverse indexes.
     pub indexes: Indexes,
     /// Usage of nodes by name.
     pub node_usage: Arc<BTreeMap<Text, NodeUsage>>,
-    /// Usage of pods, in order of their keys.
+    /// Usage of pods, sorted by key.
     pub pod_usage: Arc<Vec<PodUsage>>,
-    /// Fill of claims.
+    /// File system usage of PVCs.
     pub volume_usage: Arc<BTreeMap<Key, VolumeUsage>>,
     /// Disks of nodes by name.
     pub node_disks: Arc<BTreeMap<Text, NodeDisk>>,
-    /// Rows of the pod table while the pods stream in.
+    /// Server-side pod table rows, shown while the pods are loading.
     pub pod_rows: Arc<Vec<PodRow>>,
     /// Proxmox VE installations by name.
     pub proxmox: Arc<BTreeMap<Text, Arc<PveState>>>,
     /// Probes.
     pub probes: Arc<Vec<ProbeState>>,
-    /// What the cluster is.
+    /// The identity of the cluster and the user.
     pub identity: Arc<Identity>,
     /// State of each source.
     pub sources: Arc<BTreeMap<SourceId, SourceStatus>>,
@@ -80,33 +81,34 @@ pub struct Inventory {
 }
 
 impl Inventory {
-    /// An inventory that knows nothing.
+    /// Creates an empty inventory.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Grows with every change that can be seen: what was computed from one version holds as long
-    /// as it stands still. That a source was heard of again is no change.
+    /// Returns a counter that grows with every visible change. A result computed from one version
+    /// stays valid until the version changes. Renewed contact with a source is not a change.
     #[must_use]
     pub const fn version(&self) -> u64 {
         self.version
     }
 
-    /// The same, but of what there is and how it is doing: it stands still while only amounts in
-    /// use change.
+    /// Like [`Self::version`], but counts only changes to objects and their status, not changes of
+    /// usage.
     #[must_use]
     pub const fn facts(&self) -> u64 {
         self.facts
     }
 
-    /// Grows while only amounts in use change.
+    /// Returns a counter that grows when only usage changes.
     #[must_use]
     pub const fn amounts(&self) -> u64 {
         self.version - self.facts - self.repeats
     }
 
-    /// Grows with facts and amounts. It stands still while only the counts of recurring events grow.
+    /// Returns a counter that grows with changes to objects and usage, but not when an event merely
+    /// recurs.
     pub(crate) const fn substance(&self) -> u64 {
         self.version - self.repeats
     }
@@ -123,7 +125,7 @@ impl Inventory {
         self.customs.get(kind)
     }
 
-    /// Takes in what a source sent.
+    /// Applies an update from a source.
     pub fn apply(&mut self, update: Update) {
         match news(self, &update) {
             News::None => {}
@@ -150,7 +152,7 @@ impl Inventory {
                 keys,
             } => self.keep_listed(kind, namespace.as_deref(), keys),
             Update::AppsListed { instance, keys } => self.keep_apps(&instance, keys),
-            // rows that come after the pods themselves are late: nobody looks at them
+            // Table rows are not needed once the pods themselves have loaded.
             Update::PodRows(_) if self.freshness(Kind::Pod).is_complete() => {}
             Update::PodRows(rows) => self.pod_rows = Arc::new(rows),
             Update::NodeUsage(usage) => {
@@ -174,7 +176,7 @@ impl Inventory {
         }
     }
 
-    /// Usage under the pods' own keys, so that their names are held once.
+    /// Sorts usage rows and makes them share the pods' keys, so that each name is stored once.
     fn usage_by_pod(&self, mut usage: Vec<PodUsage>) -> Vec<PodUsage> {
         usage.sort_unstable_by(|a, b| a.pod.cmp(&b.pod));
         let mut keys = self.pods.keys().peekable();
@@ -212,7 +214,7 @@ impl Inventory {
         }
     }
 
-    /// Puts one object in.
+    /// Inserts or replaces an object.
     pub fn put(&mut self, object: Object) {
         if !self.is_repeat(&object) {
             self.changes.of(&object);

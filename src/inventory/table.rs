@@ -1,19 +1,19 @@
-//! All objects of one kind, in order of namespace and name.
+//! All objects of one kind, sorted by namespace and name.
 
 use std::{cmp::Ordering, sync::Arc};
 
 use crate::domain::{HasMeta, Key};
 
-/// So many objects are in one part at the most; one that grows beyond is halved.
+/// Maximum number of objects in a part. A part that grows beyond this is split in half.
 const PART: usize = 128;
 
 type Part<T> = Arc<Vec<Arc<T>>>;
 
-/// Objects of one kind. Cloning is cheap: the table is shared until one side changes it, and then
-/// only the part that holds the changed object is copied. Keys are those of the objects themselves.
+/// Objects of one kind, keyed by their own metadata. Cloning is cheap: clones share the data, and a
+/// change copies only the part that contains the changed object.
 #[derive(Clone, Debug)]
 pub struct Table<T> {
-    /// Sorted, and none of them empty.
+    /// Sorted. No part is empty.
     parts: Arc<Vec<Part<T>>>,
     len: usize,
 }
@@ -34,7 +34,7 @@ impl<T> Table<T> {
     }
 }
 
-/// Where an object is, or where it would be put.
+/// The position of an object, or the position at which it would be inserted.
 struct Place {
     part: usize,
     at: usize,
@@ -43,7 +43,7 @@ struct Place {
 
 fn compare<T: HasMeta>(object: &T, namespace: &str, name: &str) -> Ordering {
     let key = &object.meta().key;
-    // the objects of one source share the strings of their namespaces
+    // Objects from one source share their namespace strings.
     let shared = std::ptr::eq(&*key.namespace, namespace);
     if shared {
         key.name.as_str().cmp(name)
@@ -53,7 +53,7 @@ fn compare<T: HasMeta>(object: &T, namespace: &str, name: &str) -> Ordering {
 }
 
 impl<T: HasMeta> Table<T> {
-    /// Puts an object in; gives back the one it replaces.
+    /// Inserts an object and returns the one it replaces.
     pub fn put(&mut self, object: Arc<T>) -> Option<Arc<T>> {
         let key = &object.meta().key;
         let place = self.place(&key.namespace, &key.name);
@@ -64,7 +64,7 @@ impl<T: HasMeta> Table<T> {
         }
         self.len += 1;
         if place.part == parts.len() || (place.at == PART && place.part + 1 == parts.len()) {
-            // lists come in order: full parts are left behind full
+            // Lists arrive sorted, so start a new part and leave the last one full.
             parts.push(Arc::new(vec![object]));
             return None;
         }
@@ -78,7 +78,7 @@ impl<T: HasMeta> Table<T> {
         None
     }
 
-    /// Takes an object out.
+    /// Removes and returns an object.
     pub fn remove(&mut self, key: &Key) -> Option<Arc<T>> {
         let place = self.place(&key.namespace, &key.name);
         if !place.there {
@@ -94,13 +94,13 @@ impl<T: HasMeta> Table<T> {
         Some(object)
     }
 
-    /// The object of this key.
+    /// Returns the object with the given key.
     #[must_use]
     pub fn get(&self, key: &Key) -> Option<&Arc<T>> {
         self.find(&key.namespace, &key.name)
     }
 
-    /// The object of this namespace and name.
+    /// Returns the object with the given namespace and name.
     #[must_use]
     pub fn find(&self, namespace: &str, name: &str) -> Option<&Arc<T>> {
         let place = self.place(namespace, name);
@@ -108,7 +108,7 @@ impl<T: HasMeta> Table<T> {
     }
 
     fn place(&self, namespace: &str, name: &str) -> Place {
-        // the first part whose last object is not before it; the last part takes what comes after all
+        // Find the first part whose last object is not less than the key, or else the last part.
         let part = self.parts.partition_point(|part| {
             part.last()
                 .is_some_and(|last| compare(&**last, namespace, name) == Ordering::Less)
@@ -124,12 +124,12 @@ impl<T: HasMeta> Table<T> {
         }
     }
 
-    /// All objects by namespace and name.
+    /// Iterates over all objects, sorted by namespace and name.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<T>> {
         self.parts.iter().flat_map(|part| part.iter())
     }
 
-    /// The objects of one namespace by name.
+    /// Iterates over the objects of one namespace, sorted by name.
     pub fn in_namespace<'a>(&'a self, namespace: &'a str) -> impl Iterator<Item = &'a Arc<T>> {
         let from = self.place(namespace, "");
         self.parts[from.part.min(self.parts.len())..]
@@ -144,13 +144,13 @@ impl<T: HasMeta> Table<T> {
         self.iter().map(|object| &object.meta().key)
     }
 
-    /// How many there are.
+    /// Returns the number of objects.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether there is none.
+    /// Whether the table is empty.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.len == 0

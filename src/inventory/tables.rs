@@ -1,10 +1,10 @@
-//! Which table holds the objects of a kind.
+//! Maps each kind to its table.
 
 use super::{Inventory, Table};
 use crate::domain::{HasMeta, Key, Kind, Object, ObjectRef, Workload, WorkloadKind};
 
-/// Builds all that treats the tables alike from one list of them. Four kinds are workloads, and a kind that
-/// is not in the list is among the custom ones.
+/// Generates the methods that work on all tables from one list. Four kinds are workloads; kinds
+/// that are not listed are stored as custom objects.
 macro_rules! tables {
     (
         nouns { $( $kind:ident => $table:ident; )* }
@@ -40,7 +40,7 @@ macro_rules! tables {
                 }
             }
 
-            /// Puts an object into its table; the indexes know nothing of it.
+            /// Inserts an object into its table without updating the indexes.
             pub(super) fn put_plain(&mut self, object: Object) {
                 match object {
                     $( Object::$kind(one) => drop(self.$table.put(one)), )*
@@ -54,7 +54,7 @@ macro_rules! tables {
                 }
             }
 
-            /// Takes an object out of its table; the indexes still have it.
+            /// Removes an object from its table without updating the indexes.
             pub(super) fn take(&mut self, kind: Kind, key: &Key) -> Option<Object> {
                 match kind {
                     $( Kind::$kind => self.$table.remove(key).map(Object::$kind), )*

@@ -1,4 +1,4 @@
-//! What sources send.
+//! Updates that sources send to the inventory.
 
 use std::sync::Arc;
 
@@ -11,40 +11,43 @@ use crate::domain::{
 /// A change of one object.
 #[derive(Clone, Debug)]
 pub enum Change {
-    /// It is so now.
+    /// The object was added or modified.
     Put(Object),
-    /// It is gone.
+    /// The object was deleted.
     Gone(Kind, Key),
-    /// A custom object of this kind's word is gone (dumps know kinds that are not followed live).
+    /// A custom object of the named kind was deleted. Dumps can contain kinds that are not watched
+    /// live.
     GoneCustom(Text, Key),
 }
 
-/// A message of a source to the owner of the inventory.
+/// A message from a source to the owner of the inventory.
 #[derive(Clone, Debug)]
 pub enum Update {
     /// State of a source.
     Source(SourceId, SourceStatus),
-    /// What the cluster is.
+    /// The identity of the cluster and the user.
     Identity(Identity),
     /// Freshness of a kind.
     Freshness(Kind, Freshness),
     /// Objects that changed.
     Changes(Vec<Change>),
-    /// A list is complete: objects of the kind that are not named are gone. With a namespace, only
-    /// those of that namespace; with an Argo CD instance, only its own.
+    /// A list is complete: objects of the kind that are not in `keys` have been deleted. With a
+    /// namespace, this applies only to that namespace. Applications from an Argo CD API are not
+    /// affected.
     Listed {
         /// Kind.
         kind: Kind,
         /// Namespace, or all.
         namespace: Option<Text>,
-        /// Keys there are.
+        /// Keys of the existing objects.
         keys: Vec<Key>,
     },
-    /// All applications of an Argo CD instance: those not named are gone.
+    /// The complete list of an Argo CD instance's applications. Those not in `keys` have been
+    /// deleted.
     AppsListed {
         /// Instance.
         instance: Text,
-        /// Keys there are.
+        /// Keys of the existing applications.
         keys: Vec<Key>,
     },
     /// Rows of the pod table as the server prints them.
@@ -53,11 +56,11 @@ pub enum Update {
     NodeUsage(Vec<NodeUsage>),
     /// Usage of all pods.
     PodUsage(Vec<PodUsage>),
-    /// Fill of volumes and disks of one node.
+    /// Volume and disk usage of one node.
     NodeFill {
         /// Disks of the node itself.
         disk: NodeDisk,
-        /// Claims mounted there.
+        /// PVCs mounted on the node.
         volumes: Vec<VolumeUsage>,
     },
     /// A Proxmox VE installation.

@@ -1,7 +1,8 @@
-//! The audit log: one JSON object a line, each holding the hash of the one before it.
+//! The audit log: one JSON object per line, each containing the hash of the previous one.
 //!
-//! An entry is written and synced before the call it speaks of; the outcome follows as an entry of
-//! its own. Several consoles may write at once: every write holds the file's lock.
+//! An entry is written and synced before the API call that it describes; the outcome follows as a
+//! separate entry. Several consoles can write concurrently, because every write holds the file
+//! lock.
 
 use std::{
     collections::BTreeSet,
@@ -16,63 +17,63 @@ use sha2::{Digest, Sha256};
 use super::under_way::UnderWay;
 use crate::domain::{Time, masked};
 
-/// What kind of entry.
+/// The type of a journal entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum EntryKind {
-    /// Something is about to be done.
+    /// An action is about to run.
     Intent,
-    /// What became of it.
+    /// The result of an action.
     Outcome,
     /// The glass was broken or closed.
     Glass,
-    /// A line by hand.
+    /// A note added by the user.
     Note,
 }
 
-/// What an entry says. Empty fields are left out of the file.
+/// The contents of a journal entry. Empty fields are omitted from the file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
-    /// What kind.
+    /// Entry type.
     pub kind: EntryKind,
-    /// Joins an outcome to its intent.
+    /// Links an outcome to its intent.
     pub id: String,
-    /// When, RFC 3339.
+    /// Timestamp in RFC 3339 format.
     pub at: String,
-    /// Who.
+    /// The user.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub who: String,
     /// Context or host.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub context: String,
-    /// Why.
+    /// The reason given.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
-    /// The command a user would have typed.
+    /// The equivalent command line.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub command: String,
     /// Objects with their UIDs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objects: Vec<String>,
-    /// Impact as it was shown.
+    /// The impact as shown to the user.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub plan: Vec<String>,
-    /// What the dry run said.
+    /// The result of the dry run.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub dry_run: String,
-    /// What was typed to go on without a backup.
+    /// The text that the user typed to proceed without a backup.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub overridden: String,
-    /// `done`, `failed`, `waiting`, `unknown` or `stopped`, and the server's words.
+    /// `done`, `failed`, `waiting`, `unknown` or `stopped`, followed by the server's message.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub result: String,
-    /// How long it took, milliseconds.
+    /// Duration in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<u64>,
 }
 
 impl Record {
-    /// When it was written, as people read it; what cannot be read is told as it is.
+    /// Formats the timestamp for display. A value that cannot be parsed is returned unchanged.
     #[must_use]
     pub fn moment(&self) -> String {
         self.at.parse::<Time>().map_or_else(
@@ -81,7 +82,7 @@ impl Record {
         )
     }
 
-    /// An entry of a kind at a time, everything else empty.
+    /// Creates an entry with a type, an ID and a timestamp. All other fields are empty.
     #[must_use]
     pub fn new(kind: EntryKind, id: &str, at: &str) -> Self {
         Self {
@@ -111,19 +112,19 @@ struct Chained {
     hash: String,
 }
 
-/// Hash that the first entry follows.
+/// The previous hash of the first entry.
 const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
-/// What a check of the file found.
+/// The result of verifying the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verified {
-    /// Sound entries.
+    /// Number of intact entries.
     pub entries: usize,
-    /// Lines that are not as they were written, from 1, and why.
+    /// Damaged or altered lines: line number (from 1) and reason.
     pub faults: Vec<(usize, String)>,
-    /// Intents without an outcome that nobody carries out any more.
+    /// Intents that have no outcome and that no process is running any more.
     pub open: Vec<Record>,
-    /// Those that a program carries out now.
+    /// Intents that a process is running now.
     pub under_way: Vec<Record>,
 }
 
@@ -134,7 +135,7 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// The log in a folder.
+    /// Returns the journal in the given directory.
     #[must_use]
     pub fn in_folder(folder: &Path) -> Self {
         Self {
@@ -142,16 +143,16 @@ impl Journal {
         }
     }
 
-    /// Its file.
+    /// Returns the path of the journal file.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Appends an entry and has it on the disk before it returns. Secrets in its command are masked.
+    /// Appends an entry and syncs it to disk before returning. Secrets in its command are masked.
     ///
     /// # Errors
-    /// When the file cannot be opened, locked or written: then nothing may be done either.
+    /// When the file cannot be opened, locked or written. The action must not run in that case.
     pub fn append(&self, record: &Record) -> io::Result<()> {
         if let Some(folder) = self.path.parent() {
             std::fs::create_dir_all(folder)?;
@@ -170,38 +171,38 @@ impl Journal {
         };
         let hash = hash_of(&prev, &record)?;
         let line = serde_json::to_string(&Chained { prev, record, hash })?;
-        // a line torn by a crash is ended, so that this one stands alone
+        // Terminate a line left incomplete by a crash, so that this entry gets its own line.
         let start = if torn { "\n" } else { "" };
         file.write_all(format!("{start}{line}\n").as_bytes())?;
         file.sync_data()?;
         if prev_is_first {
-            // the name of a new file is on the disk only once its folder is
+            // A new file's directory entry is durable only after the directory is synced.
             File::open(self.path.parent().unwrap_or(Path::new(".")))?.sync_all()?;
         }
         file.unlock()
     }
 
-    /// Appends an intent, which counts as under way until its outcome is there or the program ends,
-    /// however it ends.
+    /// Appends an intent. It counts as in flight until its outcome is written or the process exits
+    /// for any reason.
     ///
     /// # Errors
-    /// As [`Journal::append`]: then nothing may be done either.
+    /// As for [`Journal::append`]. The action must not run in that case.
     pub fn begin(&self, intent: &Record) -> io::Result<UnderWay> {
         let held = UnderWay::hold(self.clone(), &intent.id)?;
         self.append(intent)?;
         Ok(held)
     }
 
-    /// Whether a program carries out the intent of this number now.
+    /// Whether a process is currently running the intent with this ID.
     #[must_use]
     pub fn is_under_way(&self, id: &str) -> bool {
         UnderWay::is_held(self, id)
     }
 
-    /// The intents that a program carries out now.
+    /// Returns the intents that a process is currently running.
     ///
     /// # Errors
-    /// As [`Journal::entries`].
+    /// As for [`Journal::entries`].
     pub fn under_way(&self) -> io::Result<Vec<Record>> {
         let mut open = self.entries()?;
         let is_outcome = |one: &Record| one.kind == EntryKind::Outcome;
@@ -216,10 +217,10 @@ impl Journal {
         Ok(open)
     }
 
-    /// All entries that can be read, oldest first.
+    /// Returns all entries that can be parsed, oldest first.
     ///
     /// # Errors
-    /// When the file is there and cannot be read.
+    /// When the file exists but cannot be read.
     pub fn entries(&self) -> io::Result<Vec<Record>> {
         let lines = self.text()?;
         Ok(lines
@@ -237,10 +238,10 @@ impl Journal {
         }
     }
 
-    /// Checks the chain, line by line.
+    /// Verifies the hash chain line by line.
     ///
     /// # Errors
-    /// When the file is there and cannot be read.
+    /// When the file exists but cannot be read.
     pub fn verify(&self) -> io::Result<Verified> {
         let mut out = Verified::default();
         let mut prev = GENESIS.to_owned();
@@ -251,13 +252,13 @@ impl Journal {
             }
             let Ok(chained) = serde_json::from_str::<Chained>(line) else {
                 out.faults
-                    .push((at + 1, "the line is torn or no entry".into()));
+                    .push((at + 1, "the line is truncated or is not a journal entry".into()));
                 continue;
             };
             if chained.prev != prev {
                 out.faults.push((
                     at + 1,
-                    "an entry before it was changed, removed or put in".into(),
+                    "an entry before it was changed, removed or inserted".into(),
                 ));
             }
             if hash_of(&chained.prev, &chained.record)? == chained.hash {
@@ -286,7 +287,7 @@ fn hash_of(prev: &str, record: &Record) -> io::Result<String> {
     Ok(hex::encode(hasher.finalize()))
 }
 
-/// Hash of the last sound line, and whether the file ends in a torn one.
+/// Returns the hash of the last parsable line, and whether the file ends in an incomplete line.
 fn last_hash(file: &mut File) -> io::Result<(String, bool)> {
     let length = file.seek(SeekFrom::End(0))?;
     let mut window: u64 = 64 * 1024;

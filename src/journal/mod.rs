@@ -1,4 +1,4 @@
-//! Audit log, approved commands, PROGRESS.md scribe, search in past incidents.
+//! The audit log, approved commands, the PROGRESS.md writer, and search in past incidents.
 
 mod audit;
 mod past;

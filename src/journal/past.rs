@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use super::{EntryKind, Journal, Record};
 use crate::domain::Time;
 
-/// So many lines are told of one trouble, the newest first.
+/// Maximum number of matches returned for one problem, newest first.
 const MOST: usize = 3;
-/// Weight of words in common from which a line is told.
+/// Minimum total weight of shared keywords for a line to match.
 const ENOUGH: usize = 4;
 
-/// What was done and seen before, oldest first.
+/// A searchable history of past actions and incidents, oldest first.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
     lines: Vec<Line>,
@@ -22,13 +22,13 @@ struct Line {
     entry: usize,
     text: String,
     words: BTreeSet<String>,
-    /// The last moment at which it may have been; `None` where that cannot be read.
+    /// The latest possible time of the entry; `None` if its date cannot be parsed.
     at: Option<Time>,
 }
 
 impl Past {
-    /// From the text of PROGRESS.md and the entries of the journal. Entries that only opened the
-    /// glass or began something tell nothing that their outcome does not.
+    /// Builds the history from the text of PROGRESS.md and the journal entries. Glass and intent
+    /// entries are skipped, because they add nothing to the outcomes.
     #[must_use]
     pub fn new(progress: &str, entries: &[Record]) -> Self {
         let outcomes = entries
@@ -55,8 +55,8 @@ impl Past {
         Self { lines }
     }
 
-    /// Reads the journal and, where the configuration names one, PROGRESS.md. What cannot be read
-    /// is no past: the file's own commands say why.
+    /// Reads the journal and, if configured, PROGRESS.md. An unreadable file counts as empty; the
+    /// subcommands for that file report the error.
     #[must_use]
     pub fn read(progress: Option<&std::path::Path>, journal: &Journal) -> Self {
         let text = progress
@@ -122,7 +122,8 @@ fn progress_entries(progress: &str) -> Vec<(Vec<String>, Option<Time>)> {
     entries
 }
 
-/// Names, addresses and codes tell more than common words do.
+/// Returns the weight of a keyword. Names, addresses and codes are more specific than ordinary
+/// words.
 fn weight(word: &str) -> usize {
     if word.bytes().any(|byte| byte.is_ascii_digit()) || word.contains(['-', '.']) {
         3
@@ -131,7 +132,7 @@ fn weight(word: &str) -> usize {
     }
 }
 
-/// Words of a text that can tell something: in lower case, without those that every line has.
+/// Returns the keywords of a text in lower case, without dates and short or common words.
 fn words(text: &str) -> impl Iterator<Item = String> {
     const COMMON: [&str; 18] = [
         "with",
@@ -192,7 +193,7 @@ mod tests {
         let begun = time("2025-12-31T08:00:00Z");
         assert!(
             past.like(trouble, begun).is_empty(),
-            "what was written on the day it began may be about this very trouble"
+            "an entry from the day the problem started may describe the problem itself"
         );
     }
 
