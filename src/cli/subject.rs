@@ -1,4 +1,4 @@
-//! The object that a user means, who may name it without its namespace.
+//! Resolves an object named on the command line, possibly without its namespace.
 
 use super::{Ctx, Exit, Scene, commands::runbooks, gather::kube_gone};
 use crate::{
@@ -8,12 +8,13 @@ use crate::{
     sources::kube::FetchError,
 };
 
-/// Finds the object that a user means. Of several of one name it is the first that is in trouble.
+/// Finds the object that the user named. If several have that name, returns the first unhealthy
+/// one.
 ///
 /// # Errors
-/// After the reason was printed: [`Exit::Usage`] where the kind is unknown, [`Exit::Unreadable`] where
-/// there is no such object, [`Exit::Config`] where the runbooks that tell which is in trouble cannot be
-/// read.
+/// After the reason was printed: [`Exit::Usage`] if the kind is unknown, [`Exit::Unreadable`] if
+/// there is no such object, [`Exit::Config`] if the runbooks needed to find the unhealthy one
+/// cannot be read.
 pub async fn find(ctx: &Ctx, scene: &mut Scene, typed: &Subject) -> Result<ObjectRef, Exit> {
     let namespace = ctx.globals.namespace.as_deref();
     let kinds = scene.inventory.kinds_called(&typed.kind);
@@ -52,7 +53,7 @@ pub async fn find(ctx: &Ctx, scene: &mut Scene, typed: &Subject) -> Result<Objec
     };
     found.into_iter().nth(at).ok_or_else(|| {
         complain!(
-            "redbutton: no {} named {} is known here",
+            "redbutton: no {} named {} was found",
             likeliest,
             typed.name
         );
@@ -60,7 +61,7 @@ pub async fn find(ctx: &Ctx, scene: &mut Scene, typed: &Subject) -> Result<Objec
     })
 }
 
-/// Says that a word names no kind, unless the kinds could not be read.
+/// Reports an unknown kind, or that the kinds could not be read.
 fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
     let inventory = &scene.inventory;
     let is_discovered = inventory
@@ -69,8 +70,8 @@ fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
     if ctx.globals.dump.is_none() && (kube_gone(inventory) || !is_discovered) {
         let why = scene
             .unread(&[])
-            .unwrap_or_else(|| "discovery did not answer".into());
-        complain!("redbutton: cannot tell which kind `{word}` is: {why}");
+            .unwrap_or_else(|| "API discovery did not respond".into());
+        complain!("redbutton: cannot resolve kind `{word}`: {why}");
         return Exit::Unreadable;
     }
     let place = if ctx.globals.dump.is_some() {
@@ -79,9 +80,9 @@ fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
         "cluster"
     };
     complain!(
-        "redbutton: this {place} has no kind `{word}`: expected a kind, its plural or its short name, as pvc, deploy, app, vm or deployments.apps, or lxc, qemu, storage or pve-node of Proxmox VE"
+        "redbutton: this {place} has no kind `{word}`: expected a kind, its plural or its short name, such as pvc, deploy, app, vm or deployments.apps, or for Proxmox VE lxc, qemu, storage or pve-node"
     );
-    // a word in the form of a kind has always meant an object that is not known
+    // a capitalised word is taken as a kind, so it gets the exit code of a missing object
     if word.starts_with(char::is_uppercase) {
         Exit::Unreadable
     } else {
@@ -89,7 +90,7 @@ fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
     }
 }
 
-/// Reads the subject from the cluster, where not all objects of its kind are known.
+/// Fetches the subject from the cluster if its kind has not been fully listed.
 async fn fetch(
     scene: &mut Scene,
     subject: &Subject,
@@ -108,7 +109,7 @@ async fn fetch(
     let namespaces = match subject.namespace.as_deref().or(namespace) {
         _ if !kind.namespaced => vec![String::new()],
         Some(namespace) => vec![namespace.to_owned()],
-        // who may not list it everywhere may still get it in the context's namespace
+        // a user who cannot list it in all namespaces may still get it in the context's namespace
         None => reader
             .namespaces_with(&kind, &subject.name)
             .await
@@ -122,7 +123,8 @@ async fn fetch(
     Ok(())
 }
 
-/// The objects that a user may mean: that of the namespace, else all of that name.
+/// Returns the candidates for a subject: the object in the given namespace, otherwise all objects
+/// with that name.
 fn named(inventory: &Inventory, subject: &Subject, namespace: Option<&str>) -> Vec<ObjectRef> {
     let at = |namespace: &str| {
         let object = ObjectRef::new(&subject.kind, namespace, &subject.name);
@@ -135,7 +137,7 @@ fn named(inventory: &Inventory, subject: &Subject, namespace: Option<&str>) -> V
     if subject.namespace.is_some() {
         return Vec::new();
     }
-    // guests, storages and hosts of Proxmox VE live in its installations as others do in namespaces
+    // for Proxmox VE guests, storages and hosts, the installation takes the place of the namespace
     let places = inventory.proxmox.keys().cloned();
     let mut namespaces = inventory.namespaces_in_use();
     let others = inventory
@@ -151,11 +153,11 @@ fn is_known(inventory: &Inventory, object: &ObjectRef) -> bool {
     let (namespace, name) = (&object.key.namespace, &object.key.name);
     inventory.object(object).is_some()
         || inventory.has_of_proxmox(object)
-        // a machine that does not run has no instance
+        // a VM that is not running has no VMI
         || &*object.kind == "VirtualMachineInstance" && inventory.vms.find(namespace, name).is_some()
 }
 
-/// The place of the first that is in trouble, or of the first where all are well.
+/// Returns the index of the first unhealthy object, or 0 if all are healthy.
 fn sick(case: &Case<'_>, found: &[ObjectRef]) -> usize {
     let in_trouble = |one: &ObjectRef| diagnose(case, one).is_some_and(|answer| answer.fault);
     found.iter().position(in_trouble).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! A child process that sees the cluster which the console shows.
+//! Builds child processes that use the same kubeconfig context as the console.
 
 use std::{io, path::PathBuf};
 
@@ -11,11 +11,12 @@ use crate::{
     sources::kube::{KubeSettings, Pointer, pointer},
 };
 
-/// What a child is to see: a context, or with none the one that is asked for or current.
+/// Returns the kubeconfig context for a child process: `context` if given, otherwise the selected
+/// or current one.
 ///
 /// # Errors
-/// Why it cannot see it; nothing may be run then. A kubeconfig that is broken altogether is for the
-/// tools to complain about that read it.
+/// If a named context cannot be resolved; nothing may be run then. Without a named context, a
+/// broken kubeconfig is left for the tools that read it to report.
 pub fn sees(ctx: &Ctx, context: Option<&str>) -> io::Result<Option<Pointer>> {
     let mut settings: KubeSettings = kube_settings(ctx);
     if let Some(context) = context {
@@ -27,10 +28,11 @@ pub fn sees(ctx: &Ctx, context: Option<&str>) -> io::Result<Option<Pointer>> {
     }
 }
 
-/// The command of a line as it was judged: through a shell only where the line has shell syntax.
+/// Builds the command for a line exactly as it was classified. A shell is used only if the line has
+/// shell syntax.
 ///
 /// # Errors
-/// When the line cannot be taken apart, or the context cannot be handed over.
+/// If the line cannot be parsed, or the context cannot be passed to the child.
 pub fn command(
     line: &str,
     needs_shell: bool,
@@ -45,7 +47,7 @@ pub fn command(
     };
     let words = words.unwrap_or_default();
     let Some((program, rest)) = words.split_first() else {
-        return Err(io::Error::other("the line cannot be taken apart"));
+        return Err(io::Error::other("the command line cannot be parsed"));
     };
     let mut command = Command::new(program);
     command.args(rest);
@@ -53,7 +55,7 @@ pub fn command(
     Ok(command)
 }
 
-/// Verbs that `oc` has from `kubectl`.
+/// Subcommands that `oc` shares with `kubectl`.
 const SHARED: [&str; 22] = [
     "annotate",
     "api-resources",
@@ -79,19 +81,19 @@ const SHARED: [&str; 22] = [
     "wait",
 ];
 
-/// Whether a tool is in a folder of PATH.
+/// Whether a tool is in a directory of PATH.
 fn is_installed(tool: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|folder| folder.join(tool).is_file())
 }
 
-/// Why a command could not be started, in words: mostly its tool is not there.
+/// Describes why a command could not be started, usually because its tool is not installed.
 pub fn unstarted(line: &str, why: &io::Error) -> String {
     unstarted_among(line, why, &is_installed)
 }
 
-/// Why a command could not be started, said before it is asked for: its tool is not here. A line for a shell
-/// may begin with a word of the shell's own.
+/// Returns the reason why a command would fail to start, for use before asking for confirmation:
+/// its tool or manifest is missing. Not for shell lines, which may start with a shell built-in.
 pub fn missing(line: &str) -> Option<String> {
     let words = shlex::split(line)?;
     let tool = words.first().filter(|tool| !tool.contains('/'))?;
@@ -101,7 +103,7 @@ pub fn missing(line: &str) -> Option<String> {
     missing_manifest(&words)
 }
 
-/// A file that is to be applied or deleted, and is not there.
+/// Returns a message if a manifest file named in the command does not exist.
 fn missing_manifest(words: &[String]) -> Option<String> {
     const READ: [&str; 5] = ["apply", "create", "delete", "diff", "replace"];
     let (tool, verb) = (words.first()?, words.get(1)?);
@@ -119,7 +121,7 @@ fn missing_manifest(words: &[String]) -> Option<String> {
         let is_missing =
             |one: &&str| *one != "-" && !one.contains("://") && !std::path::Path::new(one).exists();
         if let Some(one) = files.find(is_missing) {
-            return Some(format!("there is no file {one}"));
+            return Some(format!("file not found: {one}"));
         }
     }
     None
@@ -131,16 +133,16 @@ fn unstarted_among(line: &str, why: &io::Error, is_there: &dyn Fn(&str) -> bool)
     let Some(tool) = tool.filter(|_| why.kind() == io::ErrorKind::NotFound) else {
         return format!("cannot be started: {why}");
     };
-    let missing = format!("{tool} is not installed here (not found in PATH)");
+    let missing = format!("{tool} is not installed (not found in PATH)");
     let shares = words.get(1).is_some_and(|verb| SHARED.contains(&&**verb));
     if tool == "oc" && shares && is_there("kubectl") {
-        return format!("{missing}: kubectl does the same");
+        return format!("{missing}: use kubectl instead");
     }
     missing
 }
 
-/// Every tool that reads a kubeconfig gets the context, also behind a pipe or inside a script: of several
-/// files the first one that names a context, or the current one, counts.
+/// Sets `KUBECONFIG` so that every tool gets the context, even in a pipeline or script. With
+/// several files, the first one that defines a context or sets the current context wins.
 fn point(command: &mut Command, ctx: &Ctx, sees: Option<&Pointer>) -> io::Result<()> {
     let given = ctx.globals.kubeconfig.clone().map(PathBuf::into_os_string);
     let Some(pointer) = sees else {
@@ -165,7 +167,8 @@ fn point(command: &mut Command, ctx: &Ctx, sees: Option<&Pointer>) -> io::Result
 fn pointing_file(pointer: &Pointer, ctx: &Ctx) -> io::Result<PathBuf> {
     std::fs::create_dir_all(&ctx.paths.state)?;
     let text = serde_json::to_string(&pointer.kubeconfig)?;
-    // two consoles may look at two contexts; what says the same is one file, however often it is used
+    // named by content hash: consoles on different contexts get different files, and identical
+    // content shares one
     let mark = hex::encode(&Sha256::digest(&text)[..8]);
     let path = ctx.paths.state.join(format!("context-{mark}.kubeconfig"));
     if !std::fs::read_to_string(&path).is_ok_and(|now| now == text) {
@@ -195,10 +198,10 @@ contexts:
     fn a_tool_that_is_not_there_is_named_and_so_is_one_that_does_the_same() {
         let none = io::Error::from(io::ErrorKind::NotFound);
         let said = |line: &str, there: bool| unstarted_among(line, &none, &|_| there);
-        let missing = "oc is not installed here (not found in PATH)";
+        let missing = "oc is not installed (not found in PATH)";
         assert_eq!(said("oc get pods", false), missing);
         assert_eq!(said("oc adm top nodes", true), missing);
-        let same = format!("{missing}: kubectl does the same");
+        let same = format!("{missing}: use kubectl instead");
         assert_eq!(said("oc get pods -A", true), same);
         let denied = io::Error::from(io::ErrorKind::PermissionDenied);
         let words = unstarted_among("helm list", &denied, &|_| false);
@@ -208,7 +211,7 @@ contexts:
     #[test]
     fn a_manifest_that_is_not_there_is_named_before_anything_is_asked() {
         let said = |line: &str| missing_manifest(&shlex::split(line).unwrap());
-        let missing = Some("there is no file /nowhere/x.yaml".to_owned());
+        let missing = Some("file not found: /nowhere/x.yaml".to_owned());
         assert_eq!(said("kubectl apply -f /nowhere/x.yaml"), missing);
         assert_eq!(said("oc delete --filename=/nowhere/x.yaml"), missing);
         for line in [
@@ -220,7 +223,7 @@ contexts:
         }
     }
 
-    /// What kubectl would read of the files that a command is given.
+    /// Returns the merged kubeconfig that kubectl would read for a command.
     fn seen(command: &Command) -> kube::config::Kubeconfig {
         let mut variables = command.as_std().get_envs();
         let files = variables.find(|(name, _)| *name == "KUBECONFIG");
@@ -250,7 +253,7 @@ contexts:
         let seen = seen(&command);
         assert_eq!(seen.current_context.as_deref(), Some("lab"));
         let lab = seen.contexts.iter().find(|one| one.name == "lab").unwrap();
-        // what is read for the question is read there too
+        // the child uses the same namespace as the confirmation did
         let namespace = lab.context.as_ref().unwrap().namespace.as_deref();
         assert_eq!(namespace, Some("media"));
     }
@@ -271,7 +274,7 @@ contexts:
         };
         for words in [
             ["grep", "b  c", "it's", "#a", "$HOME;*"].as_slice(),
-            // the name of a tool, and not `reboot` in other letters
+            // a literal program name, not an escaped `reboot`
             &["re\\boot"],
         ] {
             assert_eq!(run(words), words);

@@ -1,4 +1,4 @@
-//! The state of the screen.
+//! The state of the UI.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -32,14 +32,14 @@ use crate::{
     redbutton::{Glass, ReadOnly, Rules},
 };
 
-/// How the program was opened.
+/// The data source that the console was started with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Opening {
-    /// On a cluster.
+    /// A live cluster.
     Live,
-    /// On the files of a dump: nothing changes any more.
+    /// A dump, whose data never changes.
     Dump,
-    /// There is nothing to look at; why.
+    /// No data source, with the reason.
     Nothing(String),
 }
 
@@ -52,10 +52,11 @@ pub(super) const PANES: [View; 6] = [
     View::Machines,
     View::Guests,
 ];
-/// Seconds after which what is derived is made anew without a change: time alone makes troubles.
+/// Seconds after which derived data is recomputed even without a change, because some symptoms
+/// depend only on elapsed time.
 const DERIVE_AFTER: i64 = 10;
 
-/// The state of the screen. It owns the inventory; the view only reads.
+/// The state of the UI. It owns the inventory; the view only reads it.
 pub struct App {
     pub(super) inventory: Inventory,
     pub(super) profile: Profile,
@@ -66,46 +67,46 @@ pub struct App {
     pub(super) stack: Vec<Screen>,
     pub(super) pane: usize,
     pub(super) cursors: [usize; PANES.len()],
-    /// Where panes were drawn last, for the mouse.
+    /// The areas of the panes in the last frame, for mouse input.
     pub(super) panes: Vec<Place>,
     pub(super) namespace: Option<String>,
     pub(super) input: Option<Input>,
-    /// Commands that were typed, oldest first.
+    /// Command-bar history, oldest first.
     pub(super) history: Vec<String>,
-    /// A list to choose from, in front of the screen.
+    /// The open picker, drawn over the screen.
     pub(super) picker: Option<Picker>,
     /// Contexts of the kubeconfig.
     pub(super) contexts: Vec<String>,
     pub(super) notice: Option<(String, Time)>,
-    /// The help stands in front of the screen, from this line on.
+    /// The scroll offset of the help overlay, if it is open.
     pub(super) help: Option<usize>,
     last_id: u64,
     pub(super) derived: Derived,
-    /// What was done from here, as the journal tells it.
+    /// Changes recorded in the journal, for the timeline.
     pub(super) deeds: Vec<TimedChange>,
-    /// What stands in front of the screen.
+    /// The open dialog.
     pub(super) modal: Option<Modal>,
-    /// What was confirmed and is under way, or ended just now.
+    /// Confirmed changes that are in progress or have just finished.
     pub(super) tray: Tray,
     pub(super) notes: NoteQueue,
-    /// The glass in front of the button.
+    /// The state of the glass.
     pub(super) glass: Glass,
-    /// Commands that run without a question.
+    /// Commands that run without confirmation.
     pub(super) registry: Registry,
-    /// How hard changes are to confirm.
+    /// The confirmation rules for changes.
     pub(super) rules: Rules,
-    /// There is a PROGRESS.md to append to.
+    /// Whether a PROGRESS.md is configured.
     pub(super) scribes: bool,
     /// Minutes that a broken glass stays open.
     pub(super) glass_minutes: u16,
     pub(super) surveys: Surveys,
-    /// What the rules found, while that is looked at.
+    /// The policy findings, while they are shown.
     pub(super) judged: Option<Judged>,
-    /// What they are being held against.
+    /// The scope of the policy check that is running.
     pub(super) judging: Option<Of>,
-    /// How tables that were left were sorted: by which column, and whether from the end.
+    /// The sort order of closed tables: the column, and whether it is reversed.
     pub(super) orders: BTreeMap<View, (Option<&'static str>, bool)>,
-    /// Tables show the details of the row under the cursor beside them, where there is room.
+    /// Whether tables show the details of the selected row in a side panel, if there is room.
     pub(super) side: bool,
     /// Rows that fit on the screen, for paging; set by the view's layout of the last frame.
     pub(super) page: usize,
@@ -119,18 +120,19 @@ pub(super) enum Screen {
     Guide(Box<Guide>),
 }
 
-/// What is computed from the inventory now and then.
+/// Data that is periodically computed from the inventory.
 #[derive(Default)]
 pub(super) struct Derived {
     pub blades: Vec<capacity::Blade>,
     pub cluster: capacity::Cluster,
     pub troubles: Vec<Trouble>,
-    /// What changed, while a timeline is looked at, and what it was made of.
+    /// The entries of the open timeline. `changes_of` holds the inputs that they were computed
+    /// from.
     pub changes: Vec<Arc<TimedChange>>,
     changes_of: Option<(u64, Vec<ObjectRef>)>,
-    /// Grows each time it is made.
+    /// Incremented on each update.
     made: u64,
-    /// Storage classes with what hangs on them.
+    /// StorageClasses and their usage.
     pub classes: Vec<capacity::ClassUse>,
     /// The PVCs without a proven backup.
     pub backups: CachedGaps,
@@ -139,7 +141,7 @@ pub(super) struct Derived {
 }
 
 impl App {
-    /// A screen that knows nothing yet.
+    /// Creates the state with an empty inventory.
     #[must_use]
     pub fn new(profile: Profile, theme: Theme, keys: Keymap, opening: Opening, now: Time) -> Self {
         Self {
@@ -180,7 +182,7 @@ impl App {
         }
     }
 
-    /// Puts in an inventory that is complete already: that of a dump.
+    /// Sets a complete inventory, such as that of a dump.
     #[must_use]
     pub fn with_inventory(mut self, inventory: Inventory) -> Self {
         self.inventory = inventory;
@@ -194,34 +196,34 @@ impl App {
         self
     }
 
-    /// Puts in the contexts that there are to choose from.
+    /// Sets the contexts that the user can switch to.
     #[must_use]
     pub fn with_contexts(mut self, contexts: Vec<String>) -> Self {
         self.contexts = contexts;
         self
     }
 
-    /// Begins with the tables of one namespace.
+    /// Sets the namespace that tables are initially limited to.
     #[must_use]
     pub fn with_namespace(mut self, namespace: Option<String>) -> Self {
         self.namespace = namespace;
         self
     }
 
-    /// A new number for a log, a command or a change, under which its messages come back.
+    /// Returns a new ID for a log, command or change. Its messages carry this ID.
     pub(super) fn next_id(&mut self) -> u64 {
         self.last_id += 1;
         self.last_id
     }
 
-    /// Puts in the list of approved commands.
+    /// Sets the list of approved commands.
     #[must_use]
     pub fn with_registry(mut self, registry: Registry) -> Self {
         self.registry = registry;
         self
     }
 
-    /// Puts in the glass, and how long it stays open once it is broken.
+    /// Sets the glass, and the minutes that it stays open once it is broken.
     #[must_use]
     pub fn with_glass(mut self, glass: Glass, minutes: u16) -> Self {
         self.glass = glass;
@@ -229,7 +231,7 @@ impl App {
         self
     }
 
-    /// Puts in how hard changes are to confirm, and whether what was reached can be noted.
+    /// Sets the confirmation rules, and whether a PROGRESS.md is available for notes.
     #[must_use]
     pub fn with_rules(mut self, rules: Rules, scribes: bool) -> Self {
         self.rules = rules;
@@ -237,19 +239,20 @@ impl App {
         self
     }
 
-    /// Whether something stands in front of the screen that leaves it no keys and no clicks.
+    /// Whether an overlay is open that takes all keys and clicks.
     pub(super) const fn is_covered(&self) -> bool {
         self.modal.is_some() || self.picker.is_some() || self.help.is_some()
     }
 
-    /// Takes away what is drawn above a question: a list, the help, a line that is being typed.
+    /// Closes everything that would be drawn over a dialog: the picker, the help and the input
+    /// line.
     pub(super) fn uncover(&mut self) {
         self.picker = None;
         self.help = None;
         self.input = None;
     }
 
-    /// Whether this namespace is in view.
+    /// Whether a namespace passes the namespace filter.
     pub(super) fn looks_at(&self, namespace: &str) -> bool {
         is_in(self.namespace.as_deref(), namespace)
     }
@@ -258,18 +261,18 @@ impl App {
         self.notice = Some((text.into(), self.now));
     }
 
-    /// Version of the inventory on the screen.
+    /// Returns the version of the inventory.
     pub(super) const fn version(&self) -> u64 {
         self.inventory.version()
     }
 
-    /// Computes anew what depends on the inventory, where it changed.
+    /// Recomputes the data that depends on the inventory, if it changed.
     pub fn derive(&mut self) {
         self.sum_up();
         self.refill();
     }
 
-    /// Whether nothing was summed up yet.
+    /// Whether nothing has been derived yet.
     pub(super) const fn is_blank(&self) -> bool {
         self.derived.version.is_none()
     }
@@ -293,9 +296,10 @@ impl App {
         }
     }
 
-    /// Takes the rows over that changed; sums and troubles stay as they were last derived.
+    /// Updates the changed rows of the open table. Totals and symptoms stay as they were last
+    /// derived.
     pub fn refill(&mut self) {
-        // taken out for as long as it looks at the rest
+        // popped temporarily, so that it can be updated while the rest of `self` is borrowed
         let Some(mut screen) = self.stack.pop() else {
             return;
         };
@@ -309,7 +313,7 @@ impl App {
         self.stack.push(screen);
     }
 
-    /// Tells anew what changed, where anything did.
+    /// Recomputes the timeline if the inventory or the scope changed.
     fn retell(&mut self, scope: &[ObjectRef]) {
         let of = (self.inventory.version(), scope.to_vec());
         if self.derived.changes_of.as_ref() == Some(&of) {
@@ -320,33 +324,33 @@ impl App {
             [] => tell(None),
             some => some.iter().flat_map(|one| tell(Some(one))).collect(),
         };
-        // what both have to do with is told once
+        // a change that concerns several objects is listed once
         told.sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
         told.dedup();
         self.derived.changes = told.into_iter().map(Arc::new).collect();
         self.derived.changes_of = Some(of);
     }
 
-    /// Takes in what was done from here.
+    /// Stores the changes read from the journal.
     pub(super) fn take_deeds(&mut self, deeds: Vec<TimedChange>) {
         self.deeds = deeds;
         self.derived.changes_of = None;
         self.derived.made += 1;
     }
 
-    /// Takes in what a survey found.
+    /// Stores the result of a scan.
     pub(super) fn take_survey(&mut self, found: Survey) {
         self.surveys.found = Some(found);
         self.derived.made += 1;
     }
 
-    /// Takes in what the rules found.
+    /// Stores the policy findings.
     pub(super) fn take_findings(&mut self, judged: Judged) {
         self.judged = Some(judged);
         self.derived.made += 1;
     }
 
-    /// What tables are made of.
+    /// Returns the data that tables are built from.
     pub(super) fn source(&self) -> Source<'_> {
         let survey = self.surveys.found.as_ref();
         Source {

@@ -1,4 +1,4 @@
-//! The line that is typed into: a filter, a search, or a command with completion and history.
+//! The input line: a filter, a search, or a command with completion and history.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::{
@@ -25,18 +25,19 @@ use crate::{
     },
 };
 
-/// Commands that are remembered.
+/// Maximum number of commands in the history.
 const HISTORY: usize = 100;
-/// Commands of the bar that are no table.
+/// Command-bar words that do not open a table.
 const COMMANDS: [&str; 5] = ["ns", "ctx", "journal", "help", "quit"];
 
-/// A line that is being typed.
+/// The state of the input line.
 pub(crate) struct Input {
     pub kind: InputKind,
     pub text: String,
-    /// Which of the completions stands in the line, and what was typed before it did.
+    /// The index of the completion shown in the line, and the text typed before completing.
     completed: Option<(usize, String)>,
-    /// Which line of the history stands there, counted from the newest, and what was typed before it did.
+    /// The index of the history entry shown in the line, counted from the newest, and the text
+    /// typed before recalling it.
     recalled: Option<(usize, String)>,
 }
 
@@ -47,10 +48,10 @@ pub(crate) enum InputKind {
     Search,
 }
 
-/// Begins a line.
+/// Opens the input line.
 pub(crate) fn begin(app: &mut App, kind: InputKind) {
     let text = match (kind, app.stack.last()) {
-        // a filter is changed rather than typed anew
+        // start from the current filter so that it can be edited
         (InputKind::Filter, Some(Screen::Table(table))) => table.filter.text.clone(),
         _ => String::new(),
     };
@@ -62,7 +63,7 @@ pub(crate) fn begin(app: &mut App, kind: InputKind) {
     });
 }
 
-/// Begins the filter of a table, or the search of a text.
+/// Opens the filter of a table, or the search of a text view.
 pub(crate) fn begin_filter(app: &mut App) {
     match app.stack.last() {
         Some(Screen::Text(_)) => begin(app, InputKind::Search),
@@ -75,7 +76,7 @@ pub(crate) fn begin_filter(app: &mut App) {
     }
 }
 
-/// A key while a line is typed.
+/// Handles a key while the input line is open.
 pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     let Some(input) = &mut app.input else {
         return Vec::new();
@@ -115,7 +116,8 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Pasted text only ever lands in a line that is being typed, without its newlines.
+/// Appends pasted text to the input line, without control characters. Ignored if the line is not
+/// open.
 pub(crate) fn paste(app: &mut App, text: &str) {
     if let Some(input) = &mut app.input {
         let harmless = text.chars().filter(|c| !c.is_control());
@@ -124,7 +126,7 @@ pub(crate) fn paste(app: &mut App, text: &str) {
     }
 }
 
-/// The line was changed by hand: filters and searches follow at once.
+/// Handles an edit of the line. Filters and searches are applied immediately.
 fn typed_on(app: &mut App) {
     let page = app.page;
     let Some(input) = &mut app.input else { return };
@@ -162,7 +164,7 @@ fn finish(app: &mut App) -> Vec<Effect> {
         InputKind::Filter => set_filter(app, &input.text),
         InputKind::Search => {
             if let Some(Screen::Text(view)) = app.stack.last_mut()
-                // what was typed is found already; enter leaves it there
+                // the search already ran while typing; Enter keeps the current match
                 && view.searched() != input.text.to_lowercase()
             {
                 view.search(&input.text, page);
@@ -188,7 +190,7 @@ fn remember(app: &mut App, line: &str) {
     }
 }
 
-/// Puts an older or a newer command into the line.
+/// Puts an older or newer history entry into the line.
 fn recall(app: &mut App, older: bool) {
     let Some(input) = app
         .input
@@ -241,7 +243,7 @@ fn complete(app: &mut App, forwards: bool) {
     }
 }
 
-/// The lines that what is typed may become.
+/// Returns the completions for the typed text.
 fn completions(app: &App, typed: &str) -> Vec<String> {
     let kind = app.input.as_ref().map(|input| input.kind);
     if kind != Some(InputKind::Command) {
@@ -269,7 +271,8 @@ fn completions(app: &App, typed: &str) -> Vec<String> {
     }
 }
 
-/// Words that begin a command: tables first, then kinds without a table of their own.
+/// Returns the command-bar words: tables first, then commands, then kinds without a table of their
+/// own.
 fn words() -> impl Iterator<Item = &'static str> {
     let kinds = Kind::ALL
         .iter()
@@ -278,7 +281,7 @@ fn words() -> impl Iterator<Item = &'static str> {
     View::words().chain(COMMANDS).chain(kinds)
 }
 
-/// Does what a line of the command bar says.
+/// Runs a command-bar line.
 fn command(app: &mut App, line: &str) -> Vec<Effect> {
     let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
     let rest = rest.trim();
@@ -308,31 +311,31 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
                 }
             }
             None => app.say(format!(
-                "`{word}` is no table and no command; ? shows what there is"
+                "unknown table or command `{word}`; press ? for help"
             )),
         },
     }
     Vec::new()
 }
 
-/// Keeps tables to a namespace that is typed. One that is not there is none; where they may not all be
-/// listed, it may be there all the same.
+/// Limits tables to a typed namespace. An unknown namespace is rejected, unless the list of
+/// namespaces is incomplete and it may still exist.
 fn named_namespace(app: &mut App, name: &str) {
     let is_known = picker::namespace_names(app).iter().any(|one| one == name);
     let are_all_known = app.inventory.freshness(Kind::Namespace).is_complete();
     if !is_known && are_all_known {
         let key = app.keys.key(Act::Namespace).to_owned();
         return app.say(format!(
-            "there is no namespace {name}; {key} shows those that there are"
+            "namespace {name} not found; press {key} to list namespaces"
         ));
     }
     set_namespace(app, Some(name.to_owned()));
     if !is_known {
-        app.say(format!("only namespace {name}, of which nothing is known"));
+        app.say(format!("showing only namespace {name}, for which there is no data"));
     }
 }
 
-/// Draws the line over the last one of the screen, and above it what it may become.
+/// Draws the input line over the last row of the screen, with its completions above it.
 pub(crate) fn draw(frame: &mut Frame<'_>, last: Rect, app: &App) {
     let Some(input) = &app.input else { return };
     let is_command = input.kind == InputKind::Command;
@@ -359,7 +362,7 @@ fn draw_completions(frame: &mut Frame<'_>, line: Rect, app: &App, input: &Input)
     let room = usize::from(line.width).saturating_sub(2);
     let mut spans = vec![Span::raw(" ")];
     let mut used = 0;
-    // the one that stands in the line is always among those that are seen
+    // start at the selected completion so that it is always visible
     for (nth, text) in found.iter().enumerate().skip(at.unwrap_or(0)) {
         let word = clean(text.rsplit(' ').next().unwrap_or(text)).into_owned();
         used += width(&word) + 2;

@@ -1,4 +1,4 @@
-//! What stands there where there is nothing to look at.
+//! The screen shown when there is no data source.
 
 use ratatui::{
     Frame,
@@ -13,16 +13,16 @@ use crate::tui::{
     widgets::{centred, panel},
 };
 
-/// What can be typed, and what comes of it.
+/// Suggested commands and their descriptions.
 const WAYS: [(&str, &str); 4] = [
-    ("redbutton --demo", "a simulated lab; nothing is needed"),
+    ("redbutton --demo", "a simulated lab; no setup needed"),
     (
         "redbutton --kubeconfig FILE",
         "your own cluster (or set KUBECONFIG)",
     ),
     (
         "redbutton --dump PATH",
-        "a must-gather, or files of `oc get`",
+        "a must-gather, or `oc get` output",
     ),
     (
         "redbutton config init",
@@ -30,7 +30,7 @@ const WAYS: [(&str, &str); 4] = [
     ),
 ];
 
-/// Draws it.
+/// Draws the empty state.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, why: &str) {
     let theme = &app.theme;
     let place = centred(area, 84, 16);
@@ -39,10 +39,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, why: &str) {
     let inner = panel(frame, place, theme, "redbutton", "", true);
     let mut lines = vec![
         Line::raw(""),
-        Line::styled("There is nothing to look at yet.", theme.text()),
+        Line::styled("No cluster is connected.", theme.text()),
         Line::styled(clean(why).into_owned(), theme.dim()),
         Line::raw(""),
-        Line::styled("Four ways on:", theme.accent()),
+        Line::styled("To get started:", theme.accent()),
         Line::raw(""),
     ];
     lines.extend(WAYS.map(|(command, what)| {

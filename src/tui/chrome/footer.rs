@@ -1,4 +1,4 @@
-//! The line at the bottom: what was said, and the next keys.
+//! The footer: notices and key hints.
 
 use ratatui::{
     Frame,
@@ -15,13 +15,13 @@ use crate::tui::{
     theme::Theme,
 };
 
-/// Lines that a notice may take.
+/// Maximum number of lines for a notice.
 const MOST_LINES: usize = 6;
-/// Seconds that it stays.
+/// Seconds that a notice stays visible.
 const STAYS: i64 = 8;
 
-/// Draws the next keys, or in their place what was said. What stands in front of the screen keeps its
-/// keys: there it is said above them.
+/// Draws the key hints, or a notice in their place. An overlay keeps its key hints, and the notice
+/// is drawn above them.
 pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let said = said(app, area.width);
     let in_front = key_hints::in_front(app);
@@ -44,18 +44,18 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
     frame.render_widget(keys(&app.theme, &next, usize::from(area.width)), area);
 }
 
-/// Lines above the keys that a modal leaves to what was said.
+/// Returns the number of lines above the key hints that a modal must leave free for the notice.
 pub(crate) fn kept(app: &App, width: u16) -> u16 {
     u16::try_from(said(app, width).len()).unwrap_or_default()
 }
 
-/// What was said, as long as that is not old.
+/// Returns the notice, unless it has expired.
 fn notice(app: &App) -> Option<&str> {
     let (words, at) = app.notice.as_ref()?;
     (app.now.duration_since(*at).as_secs() < STAYS).then_some(words)
 }
 
-/// The same on as many lines as it takes.
+/// Returns the notice wrapped to `width`.
 fn said(app: &App, width: u16) -> Vec<Line<'static>> {
     let width = usize::from(width).saturating_sub(2);
     let lines = notice(app).map(|words| wrap_within(&clean(words), width, MOST_LINES));
@@ -65,7 +65,7 @@ fn said(app: &App, width: u16) -> Vec<Line<'static>> {
         .collect()
 }
 
-/// Draws lines of which the last one stands on this one; gives back where they are.
+/// Draws lines so that the last one is on the row `last`. Returns the area that they cover.
 pub(super) fn upwards(
     frame: &mut Frame<'_>,
     last: Rect,
@@ -86,15 +86,15 @@ pub(super) fn upwards(
     place
 }
 
-/// A key, and what it does.
+/// A key and its description.
 pub(crate) type Key<'a> = (&'a str, String);
 
-/// The next keys, as many as there is room for; the last one, which leads out or shows them all, always.
+/// Renders as many key hints as fit. The last one, which exits or opens the help, is always shown.
 fn keys(theme: &Theme, hints: &[Key<'_>], room: usize) -> Line<'static> {
     let Some((last, others)) = hints.split_last() else {
         return Line::default();
     };
-    // in `1-6 zoom` the word goes on with the key
+    // in `1-6 zoom` the label continues the key, so there is no gap
     let gap = |word: &str| if word.starts_with('-') { "" } else { " " };
     let cells = |(key, word): &Key<'_>| width(key) + gap(word).len() + width(word);
     let mut left = room.saturating_sub(1 + cells(last));

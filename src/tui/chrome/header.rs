@@ -1,4 +1,4 @@
-//! The two lines at the top: where, who, how fresh, how well, and the glass.
+//! The two header lines: context, user, source status, health counts and the glass.
 
 use std::sync::Arc;
 
@@ -20,18 +20,18 @@ use crate::{
     },
 };
 
-/// Seconds after which it is said how long ago a live source was heard of: longer than any waits
-/// between two looks, or the words would come and go.
+/// Seconds of silence after which the age of a live source is shown. Longer than any poll interval,
+/// so that the age does not flicker.
 const QUIET_AFTER: i64 = 120;
-/// Cells of the program's name.
+/// Width of the program's name.
 const NAME: usize = 11;
-/// Cells for the namespaces that are all one may see.
+/// Maximum width of the namespace indicator.
 const MOST_PLACE: usize = 30;
 
 pub(crate) fn header(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let width = usize::from(area.width);
     let least = identity(app).last().map_or(0, |text| cells(text));
-    // the sources yield their words before the cluster yields its name
+    // shorten the source status before the context name
     let right = [sources(app, true), sources(app, false)]
         .into_iter()
         .find(|spans| taken(spans) + NAME + least < width)
@@ -62,7 +62,8 @@ fn taken(spans: &[Span<'_>]) -> usize {
     spans.iter().map(|span| cells(&span.content)).sum()
 }
 
-/// Where and who, the fullest words first: what matters least goes first.
+/// Returns variants of the context, version and user text, longest first. The least important part
+/// is dropped first.
 fn identity(app: &App) -> Vec<String> {
     let identity = &app.inventory.identity;
     let given = |text: &str, words: String| (!text.is_empty()).then_some(words);
@@ -91,7 +92,7 @@ fn identity(app: &App) -> Vec<String> {
     out
 }
 
-/// How each source is doing; without words beside what is well where room is short.
+/// Renders the status of each source. Without `ages`, live sources show no age, to save space.
 fn sources(app: &App, ages: bool) -> Vec<Span<'static>> {
     let theme = &app.theme;
     let ago = |at: Time| format!(" {}", age(Some(at), app.now));
@@ -132,7 +133,7 @@ fn sources(app: &App, ages: bool) -> Vec<Span<'static>> {
     spans
 }
 
-/// The sources that are told: of several of one word, the one that is worst.
+/// Returns the sources to show. Of several sources of one type, only the worst is shown.
 fn told(app: &App) -> Vec<(&SourceId, &SourceStatus)> {
     let mut out: Vec<(&SourceId, &SourceStatus)> = Vec::new();
     for (id, status) in app.inventory.sources.iter() {
@@ -157,7 +158,7 @@ fn clock(app: &App) -> Span<'static> {
 fn health_line(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let (lock, lock_style) = lock(app);
     let room = usize::from(area.width).saturating_sub(cells(&lock) + 2);
-    // what does not fit is left out from the right, and so are the long words before that
+    // if space is short, use the short labels first, then drop parts from the right
     let long = parts(app, true);
     let length = |parts: &[Part]| parts.iter().map(|(text, _)| cells(text) + 3).sum::<usize>();
     let parts = if length(&long) <= room {
@@ -185,7 +186,7 @@ fn health_line(frame: &mut Frame<'_>, area: Rect, app: &App) {
 
 type Part = (String, Style);
 
-/// The glass, and whether anything can be changed at all.
+/// Renders the state of the glass, or the read-only indicator.
 fn lock(app: &App) -> Part {
     let theme = &app.theme;
     match app.glass.open_for(&app.inventory.identity.context, app.now) {
@@ -199,7 +200,7 @@ fn lock(app: &App) -> Part {
     }
 }
 
-/// What is wrong, and how much of what there is works; what works in full is dim.
+/// Returns the incident counts and the health counts. Counts without a problem are dimmed.
 fn parts(app: &App, long: bool) -> Vec<Part> {
     let theme = &app.theme;
     let inventory = &app.inventory;
@@ -236,7 +237,7 @@ fn parts(app: &App, long: bool) -> Vec<Part> {
     parts
 }
 
-/// How many of each kind are well.
+/// Returns the healthy and total counts for each kind.
 fn shares(app: &App, long: bool) -> Vec<Part> {
     let (theme, inventory) = (&app.theme, &app.inventory);
     let claims = inventory.claims.iter();
@@ -254,8 +255,8 @@ fn shares(app: &App, long: bool) -> Vec<Part> {
     let guests = guests.filter(|guest| !guest.template);
     let guests = guests.map(|guest| &*guest.status == "running");
     let counts = [
-        (app.derived.cluster.ready, "blades", " ready"),
-        (good(claims), "claims", " bound"),
+        (app.derived.cluster.ready, "nodes", " ready"),
+        (good(claims), "PVCs", " bound"),
         (good(apps.map(is_well)), "apps", " healthy"),
         (good(machines), "VMs", ""),
         (good(guests), "guests", ""),
@@ -273,7 +274,7 @@ fn shares(app: &App, long: bool) -> Vec<Part> {
     there.map(part).collect()
 }
 
-/// How many are well, and how many there are.
+/// Returns the number of healthy items and the total.
 fn good(each: impl Iterator<Item = bool>) -> (usize, usize) {
     each.fold((0, 0), |(good, all), is_good| {
         (good + usize::from(is_good), all + 1)

@@ -1,4 +1,4 @@
-//! The help, made from the keymap.
+//! The help overlay, generated from the keymap.
 
 use ratatui::{
     Frame,
@@ -17,14 +17,15 @@ use crate::tui::{
     widgets::{centred, panel},
 };
 
-/// Cells of a key.
+/// Width of a key label.
 const KEY: usize = 12;
-/// Cells of a column of keys.
+/// Width of a column of keys.
 const COLUMN: u16 = 39;
-/// Most columns.
+/// Maximum number of columns.
 const COLUMNS: u16 = 3;
 
-/// Where the help begins after a key, if it stays: it can be scrolled, and everything else closes it.
+/// Returns the scroll offset of the help after a key, or `None` if the key closes it. Every key
+/// that does not scroll closes it.
 pub(crate) fn turned(from: usize, act: Act, page: usize) -> Option<usize> {
     match act {
         Act::Up => Some(from.saturating_sub(1)),
@@ -37,7 +38,8 @@ pub(crate) fn turned(from: usize, act: Act, page: usize) -> Option<usize> {
     }
 }
 
-/// Draws the help over the screen, from a line on; gives back from which, where that was too far.
+/// Draws the help over the screen, scrolled to line `from`. Returns the offset clamped to the
+/// content.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, from: usize) -> usize {
     let columns = ((area.width.saturating_sub(2)) / COLUMN).clamp(1, COLUMNS);
     let cells = COLUMN.min(area.width.saturating_sub(2));
@@ -61,7 +63,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, from: usize) ->
     from
 }
 
-/// Lays lines out in columns, each of which is read downwards. No heading ends one.
+/// Lays lines out in columns that are read downwards. A column never ends with a heading.
 fn side_by_side(mut lines: Vec<Line<'static>>, columns: u16, cells: usize) -> Vec<Line<'static>> {
     let columns = usize::from(columns);
     let rows = (lines.len() + columns - 1).div_ceil(columns).max(1);
@@ -81,44 +83,44 @@ fn side_by_side(mut lines: Vec<Line<'static>>, columns: u16, cells: usize) -> Ve
     out
 }
 
-/// Keys that belong together, and what they do.
+/// Related keys that share one entry, with its description.
 const GROUPS: [(&[&str], &str); 9] = [
     (
         &["pane-1", "pane-2", "pane-3", "pane-4", "pane-5", "pane-6"],
-        "a pane as a table",
+        "zoom into a pane",
     ),
     (&["next-pane", "previous-pane"], "next, previous pane"),
     (&["up", "down"], "up, down"),
-    (&["page-up", "page-down"], "a page up, down"),
-    (&["top", "bottom"], "to the top, the end"),
+    (&["page-up", "page-down"], "page up, down"),
+    (&["top", "bottom"], "top, bottom"),
     (&["left", "right"], "left, right"),
     (&["sort", "reverse"], "sort by next, reverse"),
     (&["search-next", "search-previous"], "next, previous match"),
-    (&["timeline", "policy"], "changes; broken rules"),
+    (&["timeline", "policy"], "timeline, policy"),
 ];
 
-/// What keys mean in the guided view.
+/// Descriptions of the keys in the guided view.
 const GUIDE: [(Act, &str); 10] = [
     (Act::NextPane, "evidence and fix, or the checks"),
-    (Act::Down, "the next cause"),
-    (Act::Up, "the cause before"),
+    (Act::Down, "next cause"),
+    (Act::Up, "previous cause"),
     (Act::Right, "scroll"),
     (Act::Container, "copy the next command"),
     (Act::Order, "go to what it blocks"),
-    (Act::Logs, "the log with the proof"),
+    (Act::Logs, "log with the evidence"),
     (Act::Timeline, "what changed, and when"),
-    (Act::Change, "what can be done to the cause"),
+    (Act::Change, "actions on the cause"),
     (Act::WhatIf, "what if: would it fit?"),
 ];
 
-/// What a key does.
+/// One entry of the help.
 struct Entry {
     keys: String,
     what: &'static str,
     group: Option<usize>,
 }
 
-/// The keys with their meaning, those of the screen that is looked at first.
+/// Returns the keys with their descriptions, those of the current screen first.
 fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
     let of = |place| entries(app, |one| one.place == place);
     let everywhere = |without: &[(Act, &str)]| {
@@ -126,7 +128,7 @@ fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
         entries(app, |one| one.place == Place::Everywhere && !is_told(one))
     };
     let lists = ("In panes, tables and details", of(Place::Lists));
-    let texts = ("In logs and other texts", of(Place::Texts));
+    let texts = ("In logs and text views", of(Place::Texts));
     let sections = match place(app) {
         Place::Guide => vec![
             ("In the guided view", in_guide(app)),
@@ -154,7 +156,7 @@ fn in_guide(app: &App) -> Vec<Entry> {
     told.filter(|entry| !entry.keys.is_empty()).collect()
 }
 
-/// Keys of the table; those that belong together in one entry.
+/// Returns the entries for the bindings that `include` accepts. Related keys share one entry.
 fn entries(app: &App, is_meant: impl Fn(&Binding) -> bool) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
     for binding in app.keys.help().filter(|one| is_meant(one)) {
@@ -174,7 +176,7 @@ fn entries(app: &App, is_meant: impl Fn(&Binding) -> bool) -> Vec<Entry> {
     entries
 }
 
-/// A key and its meaning, on as many lines as it takes.
+/// Renders a key and its description, wrapped to `cells`.
 fn drawn(app: &App, entry: &Entry, cells: usize) -> Vec<Line<'static>> {
     let head = KEY.max(width(&entry.keys) + 1);
     let mut key = Some(Span::styled(
@@ -192,12 +194,12 @@ fn drawn(app: &App, entry: &Entry, cells: usize) -> Vec<Line<'static>> {
     .collect()
 }
 
-/// A key in the few cells that there are.
+/// Abbreviates a key name to fit its column.
 fn short(key: &str) -> String {
     key.replace("page", "pg").replace("shift-", "S-")
 }
 
-/// What is typed rather than pressed.
+/// Renders the notes on filter and command syntax.
 fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
     let words: Vec<&str> = View::words().collect();
     let notes = [
@@ -208,11 +210,11 @@ fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
         ),
         (
             ":",
-            "approved commands run unasked; with `redbutton run`, changes too run without the glass".to_owned(),
+            "approved commands need no confirmation; with `redbutton run`, changes need no glass".to_owned(),
         ),
         (
             ":",
-            format!("{}; any kind by its plural, as :routes", words.join(" ")),
+            format!("{}; any kind by its plural, e.g. :routes", words.join(" ")),
         ),
     ];
     let rule = format!(" {}", "─".repeat(width));

@@ -1,4 +1,4 @@
-//! The next keys of each screen, and which of them do anything for what is looked at.
+//! The key hints of each screen, filtered to the keys that apply to the selected object.
 
 use crate::{
     domain::{Kind, ObjectRef},
@@ -15,10 +15,10 @@ use crate::{
     },
 };
 
-/// A key and what it does, in a word.
+/// A key and its short label.
 pub(crate) type Hint = (Act, &'static str);
 
-/// What one does next, most wanted first; the last one is always shown.
+/// Returns the hints for the current screen, most useful first. The last one is always shown.
 pub(crate) fn hints(app: &App) -> Vec<Hint> {
     let all = of_screen(app.stack.last()).iter().copied();
     match app.stack.last() {
@@ -31,7 +31,7 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
             let object = table.object();
             all.filter(|(act, _)| match (act, &object) {
                 (Act::Side, _) => table.has_room,
-                // incidents and the symptoms that they were found from share a key
+                // one key toggles between incidents and their symptoms
                 (Act::Pane(2), _) => matches!(table.view, View::Incidents | View::Symptoms),
                 (_, None) => !needs_object(*act),
                 (_, Some(object)) => works(app, *act, object),
@@ -77,12 +77,12 @@ const fn needs_object(act: Act) -> bool {
     )
 }
 
-/// Whether a key does anything for an object.
+/// Whether a key has an effect on an object.
 fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
     match act {
         Act::Yaml => Kind::parse(&object.kind).is_some(),
         Act::Logs => has_log(app, object),
-        // rows are marked to be changed together
+        // marking rows is only useful for changing them together
         Act::Change | Act::Mark => can_change(app, object),
         Act::Diagnose | Act::Timeline => !matches!(&*object.kind, "task" | "probe"),
         _ => true,
@@ -166,7 +166,7 @@ const OUTPUT: &[Hint] = &[
     (Act::SearchNext, "next"),
     (Act::Wrap, "wrap"),
     (Act::Save, "save"),
-    (Act::Back, "end it and go back"),
+    (Act::Back, "stop and go back"),
 ];
 const TEXT: &[Hint] = &[
     (Act::Filter, "search"),
@@ -176,7 +176,7 @@ const TEXT: &[Hint] = &[
     (Act::Back, "back"),
 ];
 const FINDINGS: &[Hint] = &[
-    (Act::Open, "why, and the patch"),
+    (Act::Open, "details and patch"),
     (Act::Copy, "copy patch"),
     (Act::Filter, "filter"),
     (Act::Sort, "sort"),

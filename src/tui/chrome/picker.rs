@@ -1,4 +1,4 @@
-//! A short list to choose from, narrowed by typing: namespaces, contexts, columns, containers.
+//! A list to choose from, filtered by typing: namespaces, contexts, columns, containers.
 
 use std::collections::BTreeMap;
 
@@ -34,24 +34,24 @@ pub(crate) struct Picker {
     title: &'static str,
     what: What,
     choices: Vec<Choice>,
-    /// What was typed to see fewer.
+    /// The filter text.
     text: String,
     cursor: usize,
 }
 
-/// What is chosen.
+/// The type of item that a picker selects.
 #[derive(Clone, Copy)]
 enum What {
     Namespace,
     Context,
     Column,
     Container,
-    /// One of the objects that an incident holds up.
+    /// One of the objects that an incident blocks.
     Held,
 }
 
 struct Choice {
-    /// `None` chooses all, or the table's own order.
+    /// `None` selects all namespaces, or the table's default order.
     value: Option<String>,
     label: String,
     note: String,
@@ -76,7 +76,7 @@ impl Choice {
 }
 
 impl Picker {
-    /// A picker whose cursor stands on a value.
+    /// Creates a picker with the cursor on `value`.
     fn on(title: &'static str, what: What, choices: Vec<Choice>, value: Option<&str>) -> Self {
         let cursor = choices
             .iter()
@@ -99,7 +99,7 @@ impl Picker {
     }
 }
 
-/// Namespaces with the number of their pods.
+/// Returns the namespaces with their number of pods.
 fn namespaces_with_pods(app: &App) -> BTreeMap<Text, usize> {
     let inventory = &app.inventory;
     let named = inventory.namespaces.keys().map(|key| key.name.clone());
@@ -107,20 +107,20 @@ fn namespaces_with_pods(app: &App) -> BTreeMap<Text, usize> {
     for key in inventory.pods.keys() {
         *found.entry(key.namespace.clone()).or_default() += 1;
     }
-    // who may not list namespaces or pods still sees those of what he may list
+    // a user who cannot list namespaces or pods still sees the namespaces of PVCs and applications
     for key in inventory.claims.keys().chain(inventory.apps.keys()) {
         found.entry(key.namespace.clone()).or_default();
     }
     found
 }
 
-/// Names of the namespaces that anything is known of.
+/// Returns the names of all known namespaces.
 pub(super) fn namespace_names(app: &App) -> Vec<String> {
     let names = namespaces_with_pods(app);
     names.keys().map(|name| name.to_string()).collect()
 }
 
-/// Asks for the namespace that tables are kept to.
+/// Opens the picker for the namespace that tables are limited to.
 pub(crate) fn namespaces(app: &mut App) {
     let all = Choice::none("all namespaces", counted(app.inventory.pods.len(), "pod"));
     let found = namespaces_with_pods(app);
@@ -128,7 +128,7 @@ pub(crate) fn namespaces(app: &mut App) {
         .iter()
         .map(|(name, pods)| Choice::new(name, counted(*pods, "pod")));
     let choices = std::iter::once(all).chain(each).collect();
-    // all, where it is kept to one; else that of the row under the cursor
+    // preselect "all" if a namespace is set, otherwise the namespace of the selected row
     let row = current(app).map(|object| object.key.namespace.to_string());
     let here = row.filter(|name| app.namespace.is_none() && !name.is_empty());
     app.picker = Some(Picker::on(
@@ -139,10 +139,10 @@ pub(crate) fn namespaces(app: &mut App) {
     ));
 }
 
-/// Asks for a context of the kubeconfig.
+/// Opens the picker for a kubeconfig context.
 pub(crate) fn contexts(app: &mut App) {
     if app.contexts.is_empty() {
-        return app.say("there is no kubeconfig with contexts");
+        return app.say("no kubeconfig contexts are available");
     }
     let now = app.inventory.identity.context.to_string();
     let note = |name: &String| if *name == now { "in use" } else { "" };
@@ -151,13 +151,13 @@ pub(crate) fn contexts(app: &mut App) {
     app.picker = Some(Picker::on("Context", What::Context, choices, Some(&now)));
 }
 
-/// Goes to another context, which takes a moment.
+/// Requests a switch to another context, which takes a moment.
 pub(super) fn go_to_context(app: &mut App, name: String) -> Vec<Effect> {
-    app.say(format!("going to context {name}"));
+    app.say(format!("switching to context {name}"));
     vec![Effect::SwitchContext(name)]
 }
 
-/// Asks for the column that a table is sorted by.
+/// Opens the picker for a table's sort column.
 pub(crate) fn columns(app: &mut App) {
     let Some(Screen::Table(table)) = app.stack.last() else {
         return;
@@ -167,7 +167,7 @@ pub(crate) fn columns(app: &mut App) {
         (true, false) => "↑, again: ↓",
         _ => "",
     };
-    let own = Choice::none("the table's own order", "");
+    let own = Choice::none("default order", "");
     let each = table
         .columns()
         .into_iter()
@@ -176,21 +176,21 @@ pub(crate) fn columns(app: &mut App) {
     app.picker = Some(Picker::on("Sort by", What::Column, choices, table.sort));
 }
 
-/// Asks which of the objects is gone to that the incident of the guided view holds up.
+/// Opens the picker for the objects that the guided view's incident blocks.
 pub(crate) fn held_up(app: &mut App) {
     let held = affected::held_up(app);
     if held.is_empty() {
-        return app.say("it holds nothing up");
+        return app.say("this incident blocks nothing");
     }
     let choices = held.into_iter().map(|object| {
         let (state, _) = state_at(&app.inventory, object).unwrap_or_default();
         Choice::new(&object.short(), state)
     });
     let choices = choices.collect();
-    app.picker = Some(Picker::on("Holds up", What::Held, choices, None));
+    app.picker = Some(Picker::on("Blocks", What::Held, choices, None));
 }
 
-/// Asks for the container whose log is read.
+/// Opens the picker for the container whose log is shown.
 pub(crate) fn containers(app: &mut App) {
     let Some(Screen::Text(view)) = app.stack.last() else {
         return;
@@ -224,7 +224,7 @@ pub(crate) fn containers(app: &mut App) {
     app.picker = Some(Picker::on("Container", What::Container, choices, now));
 }
 
-/// A key while a list is open.
+/// Handles a key while a picker is open.
 pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     let Some(picker) = &mut app.picker else {
         return Vec::new();
@@ -299,7 +299,7 @@ fn choose(app: &mut App) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Draws the list over the screen.
+/// Draws the picker over the screen.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(picker) = &app.picker else { return };
     let shown = picker.shown();
@@ -309,7 +309,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let wide = u16::try_from(labels + notes + 6).unwrap_or(u16::MAX);
     let high = u16::try_from(picker.choices.len() + 3).unwrap_or(u16::MAX);
     let place = centred(area, wide, high.min(area.height * 3 / 4));
-    // a list stands a little above the middle
+    // place the picker a little above the middle
     let y = area.y + (area.height - place.height) / 3;
     let place = Rect { y, ..place };
     frame.render_widget(Clear, place);
