@@ -1,4 +1,4 @@
-//! What happens to the screen, and what the screen asks for.
+//! The messages that the UI receives and the effects that it requests.
 
 use std::time::Duration;
 
@@ -12,188 +12,187 @@ use crate::{
     redbutton::{Confirmed, DryRun, Glass, Outcome, Plan, Settled, command::Cleared},
 };
 
-/// Something happened.
+/// An event for the UI to handle.
 #[derive(Debug)]
 pub enum Msg {
-    /// A key.
+    /// A key was pressed.
     Key(KeyEvent),
     /// Text was pasted.
     Paste(String),
-    /// The wheel: lines, down is positive.
+    /// The mouse wheel scrolled by this many lines; down is positive.
     Scroll(i16),
-    /// A click on the cell of this column and line.
+    /// A click at this column and row.
     Click(u16, u16),
-    /// The terminal has another size.
+    /// The terminal was resized.
     Resize,
-    /// No key came for a moment.
+    /// The keyboard has been idle for a moment.
     Quiet,
-    /// Time went on.
+    /// The clock advanced.
     Tick(Time),
-    /// A source sent something.
+    /// A source sent an update.
     Update(Box<Update>),
-    /// The YAML of an object, or what the journal tells; or why there is none.
+    /// The YAML of an object or the text of the journal, or an error.
     Yaml(ObjectRef, Result<String, String>),
-    /// What Argo CD tells of an application, or why it does not.
+    /// The details of an Argo CD application, or an error.
     AppDetails(ObjectRef, Result<Box<AppDetails>, String>),
-    /// A part of a log that was asked for under this number.
+    /// A chunk of the log with this request id.
     LogPart(u64, String),
-    /// The end of that log, and why where it was no plain end.
+    /// The end of the log with this request id, with a reason if it did not end normally.
     LogEnd(u64, Option<String>),
-    /// What a survey of everything found, and the diagnosis of the object that was asked for;
-    /// how long that took.
+    /// The result of a full scan, including the requested diagnoses, and its duration.
     Surveyed(Box<Survey>, Duration),
-    /// What the rules found, in the namespace that was asked for or in all.
+    /// The result of the policy checks, and the namespace if they were limited to one.
     Judged(Box<Judgement>, Option<String>),
-    /// What the server said to the dry run of a plan.
+    /// The server's response to the dry run of a plan.
     Preflighted(Box<Plan>, DryRun),
-    /// How far the confirmed plan of this number is.
+    /// Progress of the confirmed plan with this id.
     Progress(u64, String),
-    /// What became of the confirmed plan or the recorded command of this number, or why nothing was done.
+    /// The outcome of the confirmed plan or recorded command with this id, or the reason why
+    /// nothing was done.
     Outcome(u64, Result<Outcome, String>),
-    /// What was done from here, as the journal tells it.
+    /// The actions taken with this program, read from the journal.
     Deeds(Vec<TimedChange>),
-    /// What a second look at unsettled changes showed.
+    /// The results of rechecking interrupted changes.
     Settled(Vec<Settled>),
-    /// A typed command can be run: its tool is there.
+    /// The tool of a typed command was found, so the command can run.
     ToolFound(String),
-    /// A word to the user.
+    /// A notice to show to the user.
     Notice(String),
-    /// The sources begin anew on another context. Of what was asked for before, only the outcome of
-    /// changes still comes.
+    /// The sources have restarted on another context. Of the earlier requests, only the outcomes of
+    /// changes are still delivered.
     Fresh(Box<Fresh>),
 }
 
-/// Another context, and what holds there.
+/// The context that was switched to, and its settings.
 #[derive(Debug)]
 pub struct Fresh {
-    /// Its name.
+    /// Name of the context.
     pub context: String,
-    /// Profile.
+    /// Profile of the context.
     pub profile: Profile,
-    /// The glass in front of the button.
+    /// The glass that guards changes.
     pub glass: Glass,
-    /// Commands that run without a question.
+    /// Commands that run without confirmation.
     pub registry: Registry,
-    /// Changes that were begun there and whose outcome was never recorded.
+    /// Changes that were started in this context and whose outcome was never recorded.
     pub unsettled: Vec<Record>,
 }
 
-/// Something the screen wants done.
+/// A side effect that the UI requests.
 #[derive(Debug)]
 pub enum Effect {
-    /// End the program.
+    /// Quit the program.
     Quit,
     /// Read the YAML of an object.
     FetchYaml(ObjectRef),
-    /// Ask an Argo CD instance for the tree and the differences of an application.
+    /// Fetch the resource tree and the diff of an application from an Argo CD instance.
     FetchAppDetails {
         /// The application.
         object: ObjectRef,
-        /// The instance that it was read from.
+        /// The instance that the application was read from.
         instance: Text,
-        /// Its project.
+        /// The project of the application.
         project: Text,
     },
-    /// Read a log; parts come back under the number.
+    /// Read a container log. Chunks are delivered under `id`.
     FetchLog {
-        /// Number.
+        /// Request id.
         id: u64,
         /// Pod.
         pod: ObjectRef,
         /// Container.
         container: String,
-        /// Of the container before.
+        /// Whether to read the log of the previous container instance.
         previous: bool,
-        /// Go on as it grows.
+        /// Whether to keep streaming as the log grows.
         follow: bool,
-        /// With timestamps.
+        /// Whether to include timestamps.
         timestamps: bool,
     },
-    /// Read the log of a task of Proxmox VE; parts come back under the number.
+    /// Read the log of a Proxmox VE task. Chunks are delivered under `id`.
     FetchTaskLog {
-        /// Number.
+        /// Request id.
         id: u64,
-        /// The installation, and the task's name.
+        /// The installation and the name of the task.
         task: ObjectRef,
     },
-    /// Survey everything as it is now, and look into these objects too.
+    /// Scan the inventory for incidents.
     Survey {
-        /// What is known.
+        /// The inventory to scan.
         inventory: Box<Inventory>,
-        /// Objects that are looked into though nothing points at them.
+        /// Additional objects to diagnose, even if they show no symptom.
         also: Vec<ObjectRef>,
-        /// The time.
+        /// The current time.
         now: Time,
     },
-    /// Hold the rules of the house against everything as it is now.
+    /// Run the policy checks on the inventory.
     Judge {
-        /// What is known.
+        /// The inventory to check.
         inventory: Box<Inventory>,
-        /// The one namespace that is looked at.
+        /// The namespace to limit the checks to.
         namespace: Option<String>,
-        /// The time.
+        /// The current time.
         now: Time,
     },
-    /// Read what was done from here.
+    /// Read from the journal the actions taken with this program.
     ReadDeeds,
-    /// Read the journal's records in full; the text comes back as that of an object.
+    /// Read the full journal records. The text is delivered as [`Msg::Yaml`].
     ReadJournal {
-        /// What stands for the journal.
+        /// The pseudo object that represents the journal.
         about: ObjectRef,
-        /// Only what was begun at this time.
+        /// Limits the records to the change that started at this time.
         of: Option<Time>,
     },
-    /// Try a plan dry.
+    /// Run the dry run of a plan.
     Preflight(Box<Plan>),
-    /// Do what was confirmed.
+    /// Execute a confirmed plan.
     Execute {
-        /// Its number; progress and outcome come back under it.
+        /// The id under which progress and outcome are delivered.
         id: u64,
         /// The confirmed plan.
         confirmed: Box<Confirmed>,
-        /// Who.
+        /// The user who confirmed the plan.
         who: String,
     },
-    /// Go no further with the confirmed plan of this number, nor wait for its end.
+    /// Stop the confirmed plan with this id, and stop waiting for it to finish.
     StopChange(u64),
-    /// Find the tool of a typed command before anything is asked about it.
+    /// Look up the tool of a typed command before asking for confirmation.
     FindTool(String),
-    /// Run a command that was cleared; its output comes back as a log under the number.
+    /// Run a command that passed the safety checks. Its output is delivered as a log under `id`.
     Run {
-        /// Number.
+        /// Request id.
         id: u64,
         /// The command.
         cleared: Box<Cleared>,
-        /// Who.
+        /// The user who runs the command.
         who: String,
     },
-    /// Write a pattern into the list of approved commands.
+    /// Add a pattern to the list of approved commands.
     Learn {
         /// The pattern.
         pattern: String,
-        /// On what occasion.
+        /// Why the pattern was added.
         why: String,
     },
-    /// Look again at changes whose outcome was never recorded, and record what is there.
+    /// Recheck changes whose outcome was never recorded, and record the state found.
     Settle(Vec<Record>),
     /// Append an entry to PROGRESS.md.
     Note {
-        /// What was reached.
+        /// What was done.
         task: String,
         /// How and why.
         description: String,
     },
-    /// Write into the journal.
+    /// Write a record to the journal.
     Record(Box<Record>),
-    /// Stop the log or the command of this number: nobody sees it any more.
+    /// Stop the log or command with this id, because it is no longer displayed.
     StopLog(u64),
-    /// Put text into the clipboard.
+    /// Copy text to the clipboard.
     Copy(String),
-    /// Write text to a file of this name in the current folder.
+    /// Write text to a file with this name in the current directory.
     Save(String, String),
-    /// Go to another context of the kubeconfig.
+    /// Switch to another context of the kubeconfig.
     SwitchContext(String),
-    /// The screen is on the context that it was told of: all that it asked for before this was about the
-    /// one before.
+    /// Acknowledge a context switch. All earlier effects refer to the previous context.
     Arrived,
 }

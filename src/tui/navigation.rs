@@ -1,4 +1,4 @@
-//! Moving about: the cursor, panes, in and back, and the mouse.
+//! Navigation: the cursor, panes, opening and closing screens, and the mouse.
 
 use super::{
     app::{App, PANES, Screen},
@@ -16,8 +16,8 @@ use super::{
 };
 use crate::domain::ObjectRef;
 
-/// Goes back: out of a filter, or of the screen. On the overview, from where nothing leads back, what came
-/// of changes is taken as read.
+/// Clears the filter or closes the current screen. On the overview, which cannot be closed,
+/// dismisses the outcomes of finished changes.
 pub(super) fn back(app: &mut App) {
     if let Some(Screen::Table(table)) = app.stack.last_mut()
         && !table.filter.text.is_empty()
@@ -32,7 +32,7 @@ pub(super) fn back(app: &mut App) {
     }
 }
 
-/// The order of a table that is left is that of the next one of its kind.
+/// Saves the sort order of a table that is being closed, for the next table of its kind.
 fn remember(app: &mut App, screen: &Screen) {
     if let Screen::Table(table) = screen {
         app.orders.insert(table.view, (table.sort, table.reverse));
@@ -73,8 +73,8 @@ pub(super) fn turn(app: &mut App, by: usize) {
     }
 }
 
-/// Fills the screen with the table of a pane. From the incidents the same key goes on to the symptoms
-/// that they were found from, and back.
+/// Shows the table of a pane full screen. Pressing the key again switches between the incidents and
+/// the symptoms that they were derived from.
 pub(super) fn zoom(app: &mut App, pane: usize) {
     let is_open =
         |view| matches!(app.stack.last(), Some(Screen::Table(table)) if table.view == view);
@@ -83,7 +83,7 @@ pub(super) fn zoom(app: &mut App, pane: usize) {
         view => view,
     };
     app.pane = pane;
-    // a command ends with its screen
+    // keep the screens of running commands: closing one would stop its command
     let screens = std::mem::take(&mut app.stack).into_iter();
     let (running, left): (Vec<_>, Vec<_>) = screens.partition(command::is_running);
     app.stack = running;
@@ -103,7 +103,7 @@ pub(super) fn open_view(app: &mut App, view: View) {
 
 pub(super) fn sideways(app: &mut App, right: bool) {
     match app.stack.last_mut() {
-        // wrapped lines have nothing beside the screen
+        // wrapped lines never need horizontal scrolling
         Some(Screen::Text(view)) if view.wrap => {}
         Some(Screen::Text(view)) => {
             view.sideways = if right {
@@ -124,7 +124,7 @@ pub(super) fn sideways(app: &mut App, right: bool) {
     }
 }
 
-/// The object under the cursor.
+/// Returns the object under the cursor.
 pub(super) fn current(app: &App) -> Option<ObjectRef> {
     match app.stack.last() {
         None => overview::selected(app),
@@ -148,7 +148,8 @@ pub(super) fn current(app: &App) -> Option<ObjectRef> {
     }
 }
 
-/// Goes into what is under the cursor: an incident is explained, a task shows its log, a deed its record.
+/// Opens the item under the cursor: the diagnosis of an incident, the log of a task, or the journal
+/// record of an action.
 pub(super) fn open(app: &mut App) -> Vec<Effect> {
     let is_incident = match app.stack.last() {
         None => PANES[app.pane] == View::Incidents && app.surveys.found.is_some(),
@@ -171,7 +172,7 @@ pub(super) fn open(app: &mut App) -> Vec<Effect> {
     }
 }
 
-/// Goes into an object or a namespace, or from a pane without objects to its table.
+/// Opens the selected object or namespace, or the table of a pane that has no objects.
 fn go_into(app: &mut App) {
     let Some(object) = current(app) else {
         if app.stack.is_empty() {
@@ -198,7 +199,7 @@ fn go_into(app: &mut App) {
     }
 }
 
-/// A click on a line of the overview.
+/// Handles a click on the overview.
 fn click_pane(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
     let mut panes = app.panes.iter();
     let Some(clicked) = panes.find(|place| place.area.contains((x, y).into())) else {
@@ -217,8 +218,8 @@ fn click_pane(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Goes to the pane or row that was clicked on; a click on the selected row opens it, one on a head
-/// sorts by it.
+/// Selects the clicked pane or row. A click on the selected row opens it, and a click on a column
+/// header sorts by that column.
 pub(super) fn click(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
     let table = match app.stack.last_mut() {
         Some(Screen::Table(table)) => table,

@@ -1,4 +1,4 @@
-//! Argo CD applications: those that need a look, then the rest as a number.
+//! The Argo CD pane: applications that need attention, then a count of the healthy ones.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
     let by_api = apps.iter().filter(|one| one.via == AppVia::Api).count();
     let via = match (by_api, apps.len()) {
         (_, 0) => String::new(),
-        (0, _) => " · by Kubernetes".into(),
+        (0, _) => " · Kubernetes".into(),
         (some, all) if some == all => " · API".into(),
         (some, _) => format!(" · {some} by API"),
     };
@@ -69,7 +69,8 @@ pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
     }
 }
 
-/// How fresh the applications are: as the worst of the configured instances, else as their objects.
+/// Returns the freshness of the applications: that of the worst configured instance or, if there is
+/// none, that of the `Application` objects.
 pub(in crate::tui) fn freshness(inventory: &Inventory) -> Freshness {
     let by_kube = inventory.freshness(Kind::App);
     let are_awaited = inventory.apps.is_empty() && inventory.apps_named;
@@ -111,7 +112,7 @@ pub(in crate::tui) fn freshness(inventory: &Inventory) -> Freshness {
         .unwrap_or_else(|| by_kube.clone())
 }
 
-/// Its name; where there are several instances of Argo CD, with the one that it is of.
+/// Returns the name of an application, prefixed with its Argo CD instance if there are several.
 fn called(app: &App, one: &Application) -> String {
     let several = app
         .inventory
@@ -155,7 +156,7 @@ fn line(app: &App, one: &Application, widths: [usize; 3], width: u16) -> PaneLin
     PaneLine::about(line, object)
 }
 
-/// Why an application needs a look: what of it is ill, or what came of its sync.
+/// Explains why an application needs attention: the result of its sync, or its unhealthy resource.
 fn tail(app: &App, one: &Application, object: &ObjectRef) -> String {
     let operation = one.operation.as_ref();
     if one.error().is_some() || operation_word(one) != "-" {
@@ -186,7 +187,7 @@ fn tail(app: &App, one: &Application, object: &ObjectRef) -> String {
     }
 }
 
-/// `ComparisonError` as `comparison error`.
+/// Converts `ComparisonError` to `comparison error`.
 fn in_words(kind: &str) -> String {
     let mut words = String::new();
     for c in kind.chars() {
@@ -198,8 +199,8 @@ fn in_words(kind: &str) -> String {
     words
 }
 
-/// The part that makes an application ill: by its own health, by the message of Argo CD, or by the
-/// workload that is not ready.
+/// Finds the resource that makes an application unhealthy: by resource health, by Argo CD's health
+/// message, or by a workload that is not ready.
 fn ill_part(app: &App, one: &Application) -> Option<String> {
     if matches!(one.true_health(), Health::Healthy | Health::Unknown) {
         return None;

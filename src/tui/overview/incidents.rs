@@ -1,4 +1,4 @@
-//! What is wrong, worst first.
+//! The incidents pane, most severe first.
 
 use ratatui::text::{Line, Span};
 
@@ -18,12 +18,13 @@ use crate::{
     },
 };
 
-/// Lines that a title may take.
+/// Maximum number of lines for a title.
 const TITLE_LINES: usize = 2;
-/// Cells before the words of a line.
+/// Width of the indent before the text of a line.
 const INDENT: usize = 3;
 
-/// The pane with so many of the incidents; a roomy one tells of each what to do about it.
+/// Builds the pane with at most `limit` incidents. With `show_fixes`, each also shows the first
+/// step of its fix.
 pub(super) fn pane(app: &App, width: u16, most: usize, roomy: bool) -> Pane {
     let width = usize::from(width);
     let (count, mut lines) = match &app.surveys.found {
@@ -52,26 +53,27 @@ pub(super) fn pane(app: &App, width: u16, most: usize, roomy: bool) -> Pane {
     }
 }
 
-/// The incidents of the namespace that is looked at, or all.
+/// Returns the incidents in the selected namespace, or all incidents if none is selected.
 fn incidents<'a>(app: &'a App, survey: &'a Survey) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
     all.filter(|one| concerns(one, app.namespace.as_deref()))
 }
 
-/// The same of what the cluster itself says.
+/// Returns the symptoms that the cluster reports in the selected namespace.
 fn troubles(app: &App) -> impl Iterator<Item = &Trouble> {
     let all = app.derived.troubles.iter();
     all.filter(|one| app.looks_at(place(&one.object)))
 }
 
-/// How many are broken and how many need a look, for a title.
+/// Formats the number of critical incidents and warnings for a title.
 pub(in crate::tui) fn counted(app: &App) -> Option<String> {
     let (broken, warnings) = counts(app)?;
     let word = if warnings == 1 { "warning" } else { "warnings" };
     Some(format!(" · {broken} broken · {warnings} {word}"))
 }
 
-/// How many are broken, and how many need a look; `None` where nothing is known that could be wrong.
+/// Counts the critical incidents and the warnings. Returns `None` if there is no data to count from
+/// yet.
 pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
     let (broken, all) = match &app.surveys.found {
         Some(survey) => {
@@ -79,7 +81,7 @@ pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
             let broken = all().filter(|one| one.severity == Severity::Critical);
             (broken.count(), all().count())
         }
-        // signs are no incidents yet: what is one trouble would be counted many times
+        // symptoms are not yet grouped into incidents: one problem would be counted many times
         None if !app.inventory.pods.is_empty() => return None,
         None => {
             let broken = troubles(app).filter(|one| one.level == Level::Critical);
@@ -87,9 +89,9 @@ pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
         }
     };
     let seen = match app.inventory.freshness(Kind::Pod) {
-        // the first few say nothing of the rest
+        // the pods loaded so far say nothing about the rest
         Freshness::Loading(..) => false,
-        // nothing wrong is a word for after the first look
+        // report zero problems only after the first scan
         freshness => {
             freshness.has_rows() && (app.surveys.found.is_some() || app.inventory.pods.is_empty())
         }
@@ -97,7 +99,7 @@ pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
     (all > 0 || seen).then_some((broken, all - broken))
 }
 
-/// The first of them, for where there is one line.
+/// Renders the most severe incident, for the one-line summary.
 fn worst(app: &App) -> Vec<Span<'static>> {
     let survey = app.surveys.found.as_ref();
     let Some(first) = survey.and_then(|survey| incidents(app, survey).next()) else {
@@ -110,7 +112,7 @@ fn worst(app: &App) -> Vec<Span<'static>> {
     ]
 }
 
-/// What was over just now.
+/// Renders the most recently resolved incident.
 fn closed(app: &App, width: usize) -> Option<Line<'static>> {
     let first = app.surveys.closed.first()?;
     let more = match app.surveys.closed.len() - 1 {
@@ -129,7 +131,7 @@ fn closed(app: &App, width: usize) -> Option<Line<'static>> {
     Some(spread(left, right, width))
 }
 
-/// The incidents, each with what it blocks.
+/// Renders the incidents, each with the objects that it blocks.
 fn surveyed(
     app: &App,
     survey: &Survey,
@@ -154,7 +156,7 @@ fn surveyed(
     lines
 }
 
-/// A title on as many lines as it takes, with how long it has been so.
+/// Renders a wrapped title and the age of the problem.
 fn title(
     app: &App,
     level: Level,
@@ -170,7 +172,7 @@ fn title(
     let title = clean(title);
     let mut pieces = wrap(&title, room);
     if pieces.len() > TITLE_LINES {
-        // the end of it is cut where the line ends
+        // join the rest into the last line, which is truncated when drawn
         let rest = pieces.split_off(TITLE_LINES - 1).join(" ");
         pieces.push(rest);
     }
@@ -200,12 +202,13 @@ fn title(
         .collect()
 }
 
-/// The second line: what an incident blocks, or its evidence; and its cause with the certainty.
+/// Renders the second line: what an incident blocks, or else its evidence, and its cause with the
+/// certainty.
 fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Line<'static> {
     let held = one.holds_up_words();
     let whose = whose(survey, one);
     let left = match (held.as_str(), &one.evidence) {
-        // a single word proves nothing to a reader
+        // a single word of evidence tells the reader nothing
         ("", evidence) if !evidence.contains(' ') => String::new(),
         ("", evidence) => format!("{whose}{}", clean(evidence)),
         (held, _) => format!("blocks {held}"),
@@ -225,7 +228,8 @@ fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Line<'sta
     spread(left, vec![Span::styled(label, dim)], width)
 }
 
-/// The object of the cluster that the evidence of an incident is about, where that is not its own.
+/// Returns the name of the Kubernetes object that an incident's evidence is about, as a prefix.
+/// Empty if that is the incident's own object.
 fn whose(survey: &Survey, one: &Incident) -> String {
     let cause = survey
         .diagnoses
@@ -243,7 +247,7 @@ fn whose(survey: &Survey, one: &Incident) -> String {
     })
 }
 
-/// The first step of the fix.
+/// Renders the first step of the fix.
 fn remedy(app: &App, survey: &Survey, one: &Incident, width: usize) -> Option<Line<'static>> {
     let fix = &survey.diagnoses.get(&one.subject)?.first()?.fix;
     let text = format!("{}→ {}", " ".repeat(INDENT + 2), clean(&fix.summary));
@@ -251,7 +255,7 @@ fn remedy(app: &App, survey: &Survey, one: &Incident, width: usize) -> Option<Li
     (!fix.summary.is_empty()).then(|| spread(left, Vec::new(), width))
 }
 
-/// What the cluster itself says, until the first survey is through.
+/// Renders the symptoms that the cluster reports, until the first scan finishes.
 fn unsurveyed(app: &App, (width, most): (usize, usize)) -> Vec<PaneLine> {
     let mut lines = Vec::new();
     for one in troubles(app).take(most) {
@@ -266,7 +270,7 @@ fn unsurveyed(app: &App, (width, most): (usize, usize)) -> Vec<PaneLine> {
     lines
 }
 
-/// The text of an empty pane. It claims "no incidents" only if the pods were read.
+/// Returns the text of an empty pane. It says "no incidents" only if the pods were read.
 fn empty(app: &App) -> String {
     match app.inventory.freshness(Kind::Pod) {
         Freshness::Live(_) => "● No incidents in the objects checked.".into(),

@@ -1,4 +1,4 @@
-//! Where the panes stand: side by side where there is room, each as high as what it has to tell.
+//! Layout of the overview: panes stand side by side if there is room, each as tall as its content.
 
 use ratatui::{
     Frame,
@@ -12,20 +12,20 @@ use crate::tui::{
     text::{fit, pad, width as cells, wrap},
 };
 
-/// From this width on, two columns.
+/// Minimum width for two columns.
 const TWO: u16 = 110;
-/// From this width on, three.
+/// Minimum width for three columns.
 const THREE: u16 = 170;
-/// Below this height the panes are stacked whatever the width.
+/// Below this height the panes are stacked, whatever the width.
 const TALL: u16 = 24;
-/// A pane with its border is no lower than this.
+/// Minimum height of a pane, including its border.
 const LEAST: u16 = 4;
 
-/// Where each pane stands.
+/// The position of each pane.
 type Places = Vec<Place>;
 
-/// Draws all panes; on narrow screens the focused one is large and the others are lines. Gives back
-/// where each stands.
+/// Draws all panes and returns their positions. On a narrow screen, the focused pane is large and
+/// the others get one line each.
 pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> Places {
     if area.width < TWO || area.height < TALL {
         return stacked(frame, area, app);
@@ -50,7 +50,7 @@ pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> 
     } else if let [left, right] = places[..] {
         let mut first = told(&[0, 2, 4], &left);
         let mut second = told(&[INCIDENTS, 3], &right);
-        // the last pane stands where more room is left for it
+        // put the last pane in the column with more room left
         let spare = |panes: &[(usize, Pane)], width: u16| {
             let needs = panes.iter().map(|(_, pane)| need(pane, width));
             area.height.saturating_sub(needs.sum())
@@ -66,12 +66,12 @@ pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> 
     drawn
 }
 
-/// Cells of a line in a pane: there is air before the border on its right.
+/// Returns the text width of a pane, which leaves one cell of padding before the right border.
 const fn inside(area: &Rect) -> u16 {
     area.width.saturating_sub(3)
 }
 
-/// Panes below each other, each as high as it needs.
+/// Draws panes in a column, each as tall as it needs.
 fn column(frame: &mut Frame<'_>, area: Rect, app: &App, mut panes: Vec<(usize, Pane)>) -> Places {
     let need = |pane: &Pane| need(pane, area.width);
     let needed: u16 = panes.iter().map(|(_, pane)| need(pane)).sum();
@@ -87,7 +87,7 @@ fn column(frame: &mut Frame<'_>, area: Rect, app: &App, mut panes: Vec<(usize, P
         .map(|(number, pane)| Need {
             rows: need(pane),
             spare: u16::try_from(pane.spare).unwrap_or(u16::MAX),
-            // what is wrong may take twice the room of anything else
+            // incidents may take twice the space of any other pane
             weight: if *number == INCIDENTS { 2 } else { 1 },
         })
         .collect();
@@ -101,7 +101,7 @@ fn column(frame: &mut Frame<'_>, area: Rect, app: &App, mut panes: Vec<(usize, P
     drawn
 }
 
-/// Rows that a pane would like to have.
+/// Returns the preferred height of a pane.
 fn need(pane: &Pane, width: u16) -> u16 {
     let lines = match pane.lines.len() - pane.spare {
         0 => wrap(&pane.empty, usize::from(width).saturating_sub(4)).len(),
@@ -111,17 +111,17 @@ fn need(pane: &Pane, width: u16) -> u16 {
     u16::try_from(lines).unwrap_or(u16::MAX - 2) + 2
 }
 
-/// What a pane asks for.
+/// The height that a pane requests.
 struct Need {
-    /// Rows with its border.
+    /// Preferred rows, including the border.
     rows: u16,
-    /// Rows that it can fill beyond that.
+    /// Additional rows that the pane can fill.
     spare: u16,
     weight: u16,
 }
 
-/// Shares rows out by need: who needs little gets it, the others share the rest by their weight. What
-/// is left over goes to those who can fill it, and then to the last one.
+/// Distributes the rows. Small requests are met in full and the other panes share the rest by
+/// weight. Leftover rows go to panes that can fill them, and then to the last pane.
 fn heights(needs: &[Need], room: u16) -> Vec<u16> {
     let mut given: Vec<u16> = needs.iter().map(|need| LEAST.min(need.rows)).collect();
     let mut left = room.saturating_sub(given.iter().sum());
@@ -143,7 +143,7 @@ fn heights(needs: &[Need], room: u16) -> Vec<u16> {
     given
 }
 
-/// The focused pane, and a line for each of the others.
+/// Draws the focused pane, and one line for each of the others.
 fn stacked(frame: &mut Frame<'_>, area: Rect, app: &App) -> Places {
     let others = u16::try_from(PANES.len() - 1).unwrap_or(5);
     let height = area
@@ -172,7 +172,7 @@ fn stacked(frame: &mut Frame<'_>, area: Rect, app: &App) -> Places {
     drawn
 }
 
-/// A pane in one line: its title, and how it is.
+/// Renders a pane as one line: its title and status.
 fn brief(app: &App, number: usize, width: u16) -> Line<'static> {
     const TITLE: usize = 30;
     let pane = pane(app, number, width, 0);

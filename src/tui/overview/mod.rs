@@ -30,22 +30,22 @@ use crate::{
     insight::capacity::Level,
 };
 
-/// What a pane shows: a title, a mark for its freshness, lines with the objects they are about.
+/// The content of a pane: a title, a freshness marker, and lines linked to objects.
 pub(super) struct Pane {
     pub title: String,
     pub mark: String,
-    /// All of it in a few words, for screens that have one line for it.
+    /// A short summary, for layouts that give the pane only one line.
     pub brief: Vec<Span<'static>>,
     pub lines: Vec<PaneLine>,
-    /// So many lines at the end are there for room that nobody else needs.
+    /// Number of trailing lines that are shown only if no other pane needs the space.
     pub spare: usize,
-    /// Objects beyond these lines, where no more lines were asked for.
+    /// Number of objects left out because of the line limit.
     pub more: usize,
-    /// Stands in place of lines where there are none.
+    /// Text shown when there are no lines.
     pub empty: String,
 }
 
-/// One line, and where Enter goes from it.
+/// One line, and the object that Enter opens from it.
 pub(super) struct PaneLine {
     pub line: Line<'static>,
     pub object: Option<ObjectRef>,
@@ -64,11 +64,11 @@ impl PaneLine {
     }
 }
 
-/// The pane of the incidents.
+/// Index of the incidents pane.
 const INCIDENTS: usize = 1;
 
-/// The pane of this number (from 0), laid out for so many cells. Of long lists so many objects are
-/// enough: what nobody sees is not laid out.
+/// Builds the pane with this zero-based index for `width` cells. Long lists stop at `limit`
+/// objects, so that invisible lines are not laid out.
 pub(super) fn pane(app: &App, number: usize, width: u16, most: usize) -> Pane {
     match number {
         0 => nodes::pane(app, width, most),
@@ -80,18 +80,18 @@ pub(super) fn pane(app: &App, number: usize, width: u16, most: usize) -> Pane {
     }
 }
 
-/// The objects of a pane that can be selected.
+/// Returns the selectable objects of a pane.
 pub(super) fn objects(app: &App, number: usize) -> Vec<ObjectRef> {
     first_objects(app, number, usize::MAX)
 }
 
-/// So many of them at least, where there are so many.
+/// Returns at least the first `limit` selectable objects, if the pane has that many.
 fn first_objects(app: &App, number: usize, most: usize) -> Vec<ObjectRef> {
     let lines = pane(app, number, 80, most).lines.into_iter();
     lines.filter_map(|line| line.object).collect()
 }
 
-/// The object under the cursor of the overview.
+/// Returns the object under the cursor of the overview.
 pub(super) fn selected(app: &App) -> Option<ObjectRef> {
     let cursor = app.cursors[app.pane];
     let mut objects = first_objects(app, app.pane, cursor + 1);
@@ -99,18 +99,18 @@ pub(super) fn selected(app: &App) -> Option<ObjectRef> {
     objects.pop()
 }
 
-/// Where a pane was drawn.
+/// The position at which a pane was drawn.
 pub(super) struct Place {
-    /// Its number, from 0.
+    /// Zero-based index of the pane.
     pub number: usize,
-    /// With its border.
+    /// Area of the pane, including its border.
     pub area: Rect,
-    /// For each line on the screen from the first one on, which of the pane's objects it is about.
+    /// For each visible line, the index of the object that it belongs to.
     rows: Vec<Option<usize>>,
 }
 
 impl Place {
-    /// The object whose line is in this row of the screen: the nth of the pane.
+    /// Returns the index of the object at screen row `y`.
     pub(super) fn object_at(&self, y: u16) -> Option<usize> {
         let row = y.checked_sub(self.area.y + 1)?;
         self.rows.get(usize::from(row)).copied().flatten()
@@ -153,7 +153,7 @@ fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane
             height: 1,
             ..inner
         };
-        // there is air before the border
+        // leave one cell of padding before the border
         let text = Rect {
             width: row.width.saturating_sub(1),
             ..row
@@ -170,15 +170,15 @@ fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane
     place
 }
 
-/// Objects below the lines that are seen: what can be gone to is counted, not the lines that it takes.
+/// Counts the objects below the visible lines. An object counts once, however many lines it takes.
 fn hidden(pane: &Pane, seen: usize) -> usize {
     let needed = pane.lines.len() - pane.spare;
     let below = pane.lines.iter().take(needed).skip(seen);
     below.filter(|line| line.object.is_some()).count() + pane.more
 }
 
-/// Of the lines that are seen, the objects that they are about: what stands below an object's first
-/// line is about it too.
+/// Returns the object index of each visible line. Continuation lines belong to the object above
+/// them.
 fn rows(pane: &Pane, offset: usize, visible: usize) -> Vec<Option<usize>> {
     let objects = pane
         .lines
@@ -192,7 +192,7 @@ fn rows(pane: &Pane, offset: usize, visible: usize) -> Vec<Option<usize>> {
     objects.skip(offset).take(visible).collect()
 }
 
-/// The line on which the cursor is: that of the nth object.
+/// Returns the line of the object under the cursor.
 fn selected_line(pane: &Pane, cursor: usize) -> Option<usize> {
     let with_objects: Vec<usize> = pane
         .lines
@@ -205,12 +205,12 @@ fn selected_line(pane: &Pane, cursor: usize) -> Option<usize> {
     with_objects.get(cursor.min(last)).copied()
 }
 
-/// Objects of a pane that are enough to fill so many lines around its cursor.
+/// Returns how many objects are needed to fill `height` lines around the cursor of a pane.
 fn enough(app: &App, number: usize, height: u16) -> usize {
     app.cursors[number] + usize::from(height)
 }
 
-/// A title with what was counted, where there was anything to count.
+/// Appends a count to a title if the data has been loaded.
 fn titled(name: &str, freshness: &Freshness, count: &str) -> String {
     if freshness.has_rows() {
         format!("{name} · {count}")
@@ -219,7 +219,7 @@ fn titled(name: &str, freshness: &Freshness, count: &str) -> String {
     }
 }
 
-/// How wide a column is that holds these texts, within bounds.
+/// Returns the width of a column that holds these texts, clamped to `min..=max`.
 fn column<T: AsRef<str>>(texts: impl Iterator<Item = T>, least: usize, most: usize) -> usize {
     texts
         .map(|text| cells(text.as_ref()))
@@ -228,7 +228,8 @@ fn column<T: AsRef<str>>(texts: impl Iterator<Item = T>, least: usize, most: usi
         .clamp(least, most)
 }
 
-/// Words on the left and on the right of a line; where both do not fit, the last on the left is cut.
+/// Aligns `left` and `right` on one line. If both do not fit, the last span on the left is
+/// truncated.
 pub(super) fn spread(
     mut left: Vec<Span<'static>>,
     right: Vec<Span<'static>>,
@@ -252,8 +253,8 @@ pub(super) fn spread(
     Line::from(left)
 }
 
-/// As many of the words as there is room for, none of them cut; where one does not fit, what stands
-/// before its colon may.
+/// Joins as many items as fit, without truncating any. An item that does not fit may be shortened
+/// to the part before its colon.
 fn whole(words: impl Iterator<Item = String>, room: usize) -> String {
     let mut out = String::new();
     for word in words {
@@ -271,7 +272,7 @@ fn whole(words: impl Iterator<Item = String>, room: usize) -> String {
     out
 }
 
-/// How many are how well, as `✖ 2  ▲ 1  ● 17  ○ 3`; what is nought is left out.
+/// Counts objects by level, as in `✖ 2  ▲ 1  ● 17  ○ 3`. Zero counts are omitted.
 fn tally(theme: &Theme, levels: impl Iterator<Item = Level>) -> Vec<Span<'static>> {
     let mut counts = [0_usize; 4];
     for level in levels {
@@ -297,15 +298,15 @@ mod tests {
     #[test]
     fn words_are_whole_or_not_there() {
         let words = |room| {
-            let words = ["can't move: a disk is not shared", "no agent", "10.128.1.9"];
+            let words = ["not migratable: a disk is not shared", "no agent", "10.128.1.9"];
             whole(words.into_iter().map(str::to_owned), room)
         };
         assert_eq!(
             words(60),
-            "can't move: a disk is not shared  no agent  10.128.1.9"
+            "not migratable: a disk is not shared  no agent  10.128.1.9"
         );
-        assert_eq!(words(42), "can't move: a disk is not shared  no agent");
-        assert_eq!(words(24), "can't move");
+        assert_eq!(words(46), "not migratable: a disk is not shared  no agent");
+        assert_eq!(words(24), "not migratable");
         assert_eq!(words(9), "");
     }
 }

@@ -1,4 +1,4 @@
-//! Blades: what is asked for and used of each, and what the loss of one would mean.
+//! The nodes pane: the requests and usage of each node, and the effect of losing one.
 
 use ratatui::text::{Line, Span};
 
@@ -13,12 +13,12 @@ use crate::{
     },
 };
 
-/// Cells of the pods' column, as ` 48/250`.
+/// Width of the pods column, as in ` 48/250`.
 const PODS: usize = 8;
-/// From this width on there is room for the words beside a blade.
+/// Minimum pane width for the status text beside a node.
 const WORDY: u16 = 84;
 
-/// The widths that all lines share.
+/// Column widths shared by all lines.
 struct Columns {
     names: usize,
     bar: u16,
@@ -30,7 +30,7 @@ impl Columns {
         let blades = &app.derived.blades;
         let names = column(blades.iter().map(|blade| blade.label.as_str()), 5, 16);
         let words = if width >= WORDY { 16 } else { 0 };
-        // symbol 3, link 5, two shares of 6 with a gap between them
+        // symbol 3, link speed 5, two percentages of 6 with a gap between them
         let fixed = names + 3 + 5 + 2 * 6 + 1 + PODS + words.max(1);
         let room = usize::from(width).saturating_sub(fixed) / 2;
         Self {
@@ -56,13 +56,13 @@ pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
     }
     lines.extend(loss(app, width));
     Pane {
-        title: titled("Blades", freshness, &blades.len().to_string()),
+        title: titled("Nodes", freshness, &blades.len().to_string()),
         mark: fresh_mark(freshness, app.now),
         brief: brief(app),
         lines,
         spare: 0,
         more: blades.len().saturating_sub(most),
-        empty: fresh_message(freshness, "blades", app.now),
+        empty: fresh_message(freshness, "nodes", app.now),
     }
 }
 
@@ -74,7 +74,7 @@ fn brief(app: &App) -> Vec<Span<'static>> {
     );
     if !app.derived.blades.is_empty() {
         let words = format!(
-            "cpu {}  memory {} asked for",
+            "cpu {}  memory {} requested",
             percent(cluster.cpu.requested_share()).trim(),
             percent(cluster.memory.requested_share()).trim()
         );
@@ -83,7 +83,7 @@ fn brief(app: &App) -> Vec<Span<'static>> {
     spans
 }
 
-/// How a blade is doing, and why where it is not well.
+/// Returns the level of a node and, if it is not healthy, the reason.
 fn standing(app: &App, blade: &Blade) -> (Level, String) {
     let node = app.inventory.nodes.find("", &blade.node);
     let ailment = node.and_then(|node| node.ailments().next());
@@ -99,8 +99,8 @@ fn standing(app: &App, blade: &Blade) -> (Level, String) {
         (false, ..) => (Level::Critical, "not ready".into()),
         (_, _, Some(one)) => (Level::Warning, one.kind.to_string()),
         (_, true, _) => (Level::Warning, "cordoned".into()),
-        _ if over(&blade.memory) => (Level::Warning, "memory asked for".into()),
-        _ if over(&blade.cpu) => (Level::Warning, "cpu asked for".into()),
+        _ if over(&blade.memory) => (Level::Warning, "mem requests".into()),
+        _ if over(&blade.cpu) => (Level::Warning, "cpu requests".into()),
         _ => (Level::Ok, String::new()),
     }
 }
@@ -109,8 +109,8 @@ fn head(app: &App, columns: &Columns) -> Line<'static> {
     let measured = app.derived.cluster.cpu.used.is_some();
     let wide = columns.bar >= 12;
     let legend = match (wide, measured) {
-        (true, true) => "cpu  ▓ used ▒ asked",
-        (true, false) => "cpu  asked for",
+        (true, true) => "cpu  ▓ used ▒ req.",
+        (true, false) => "cpu  requested",
         _ => "cpu",
     };
     let text = format!(
@@ -141,7 +141,7 @@ fn line(app: &App, blade: &Blade, columns: &Columns) -> PaneLine {
     spans.extend(share(app, &blade.memory, columns.bar));
     let (pods, most) = blade.pods;
     let full = Level::of(ratio(pods, most), 0.9, 0.95);
-    // where there is no room for the words beside it, what keeps pods away is said in place of them
+    // without room for the status text, a reason that blocks scheduling replaces the pod count
     let instead = columns.words == 0 && matches!(why.as_str(), "not ready" | "cordoned");
     if instead {
         spans.push(Span::styled(pad(&why, PODS + 1, true), theme.level(level)));
@@ -154,12 +154,12 @@ fn line(app: &App, blade: &Blade, columns: &Columns) -> PaneLine {
     PaneLine::about(Line::from(spans), ObjectRef::new("Node", "", &blade.node))
 }
 
-#[allow(clippy::cast_precision_loss)] // a share
+#[allow(clippy::cast_precision_loss)] // only a ratio
 fn ratio(part: usize, all: i64) -> Option<f64> {
     (all > 0).then(|| part as f64 / all as f64)
 }
 
-/// A bar and its share in figures.
+/// Renders a bar and its percentage.
 fn share(app: &App, share: &Share, cells: u16) -> Vec<Span<'static>> {
     let bounds = &app.profile.thresholds;
     let asked = share.requested_share();
@@ -204,7 +204,7 @@ fn sum(app: &App, width: u16) -> Line<'static> {
     )
 }
 
-/// The blade whose loss hurts most.
+/// Renders the node whose loss would have the greatest impact.
 fn loss(app: &App, width: u16) -> Option<PaneLine> {
     let losses = &app.surveys.found.as_ref()?.losses;
     let worst = losses
@@ -239,7 +239,7 @@ fn loss(app: &App, width: u16) -> Option<PaneLine> {
         )
     } else {
         (
-            " ● any one blade may be lost: all that moves fits on the others".into(),
+            " ● any one node can fail: all movable pods fit on the others".into(),
             app.theme.dim(),
         )
     };

@@ -1,4 +1,4 @@
-//! Proxmox VE: hosts and guests of all installations.
+//! The Proxmox VE pane: hosts and guests of all installations.
 
 use ratatui::text::{Line, Span};
 
@@ -15,13 +15,13 @@ use crate::{
     },
 };
 
-/// From this width on, there is room for what guests are made of.
+/// Minimum pane width for showing the cores and memory of guests.
 const ROOMY: u16 = 62;
-/// Cells of a share of a host without its bar, as `cpu   30%`.
+/// Width of a host's usage figure without its bar, as in `cpu   30%`.
 const SHARE: usize = 9;
-/// Cells after each.
+/// Gap after each usage figure.
 const GAP: usize = 2;
-/// A shorter bar says nothing.
+/// Minimum width of a useful bar.
 const LEAST_BAR: usize = 4;
 
 pub(super) fn pane(app: &App, width: u16) -> Pane {
@@ -71,7 +71,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
     }
 }
 
-/// The hosts, each with those of its storages that need a look.
+/// Renders the hosts, each followed by its storages that need attention.
 fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
     let states = app.inventory.proxmox.values();
     states
@@ -84,7 +84,7 @@ fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
         .collect()
 }
 
-/// A host: what of it is in use.
+/// Renders a host and its resource usage.
 fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLine {
     let theme = &app.theme;
     let version = if node.version.is_empty() {
@@ -105,7 +105,7 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
         spans.push(Span::styled(node.status.to_string(), theme.level(level)));
         return PaneLine::about(Line::from(spans), object);
     }
-    // figures are never cut: bars go first, then the version
+    // never truncate the figures: drop the bars first, then the version
     let taken = text_width(&name) + 5 + 2 * SHARE + GAP;
     let left = usize::from(width).saturating_sub(taken);
     let version = format!("{}  ", fit(version, 10));
@@ -130,7 +130,7 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
     PaneLine::about(Line::from(spans), object)
 }
 
-/// What of a host is in use, with a bar of so many cells.
+/// Renders the usage of one host resource, with a bar `cells` wide.
 fn share(app: &App, word: &str, share: Option<f64>, cells: usize) -> Vec<Span<'static>> {
     let (theme, bounds) = (&app.theme, &app.profile.thresholds);
     let cells = u16::try_from(cells).unwrap_or_default();
@@ -144,7 +144,7 @@ fn share(app: &App, word: &str, share: Option<f64>, cells: usize) -> Vec<Span<'s
     spans
 }
 
-/// A storage, where it is nearly full or away.
+/// Renders a storage if it is nearly full or unreachable.
 fn storage_line(app: &App, one: &PveStorage, width: u16) -> Option<PaneLine> {
     let (share, level) = storage_fill(&app.profile, one);
     if level == Level::Ok {
@@ -152,7 +152,7 @@ fn storage_line(app: &App, one: &PveStorage, width: u16) -> Option<PaneLine> {
     }
     let (symbol, style) = app.theme.symbol(level);
     let words = match (one.active, share) {
-        (Some(false), _) => "cannot be reached".to_owned(),
+        (Some(false), _) => "unreachable".to_owned(),
         (_, Some(share)) => format!("{:.0} % full", share * 100.0),
         _ => String::new(),
     };
@@ -168,7 +168,7 @@ fn storage_line(app: &App, one: &PveStorage, width: u16) -> Option<PaneLine> {
     ])))
 }
 
-/// A word for the title, and what stands in place of guests where there are none.
+/// Returns the marker for the title, and the text to show if there are no guests.
 fn state(app: &App) -> (String, String) {
     let Some(mark) = source_status::mark(app, source_status::proxmox) else {
         let none = "No Proxmox VE is configured. `redbutton config init` shows how.";
@@ -177,13 +177,13 @@ fn state(app: &App) -> (String, String) {
     let message = match mark.chars().next() {
         None => "No guests.",
         Some('◌') => "◌ Waiting for Proxmox VE.",
-        // what is the matter stands above
+        // the error is already shown above
         Some(_) => "",
     };
     (mark, message.into())
 }
 
-/// The name of an installation before what is in it, where there are several.
+/// Prefixes a name with its installation if there are several installations.
 fn place(app: &App, host: &str, name: &str) -> String {
     if app.inventory.proxmox.len() > 1 && host != name {
         format!("{host}/{name}")
@@ -206,7 +206,7 @@ fn line(
     let cores = guest
         .cores
         .map_or_else(|| "-".into(), |cores| format!("{cores:.0}c"));
-    // where there is little room, where a guest is found matters more than what it is made of
+    // in a narrow pane, the address of a guest matters more than its size
     let made_of = if width < ROOMY {
         String::new()
     } else {
@@ -244,7 +244,7 @@ fn line(
     )
 }
 
-/// Where a guest is found and for how long it runs; or since when it does not.
+/// Returns the address and uptime of a running guest, or when and why a guest stopped.
 fn tail(app: &App, guest: &Guest, room: usize) -> String {
     let address = guest
         .addresses
@@ -271,7 +271,7 @@ fn tail(app: &App, guest: &Guest, room: usize) -> String {
                 task_words(&change.task),
                 age(change.at, app.now)
             );
-            // who did it is told whole or not at all
+            // show the user in full or not at all
             let whole = format!("{when} by {}", change.user);
             if text_width(&whole) <= room {
                 whole

@@ -1,5 +1,5 @@
-//! What is the matter with the sources of a pane: in their own words, with what to do, and how old
-//! the rows are.
+//! Problems with the sources of a pane: the source's own error message, what to do, and the age of
+//! the data.
 
 use ratatui::text::Line;
 
@@ -14,15 +14,15 @@ use crate::{
     },
 };
 
-/// Rows that one matter may take.
+/// Maximum number of rows for one problem.
 const ROWS: usize = 5;
-/// The same for what stands above everything else.
+/// Maximum number of rows for a problem in the banner at the top of the screen.
 const ROWS_ABOVE: usize = 2;
 
-/// Which sources are meant: gives the name of those.
+/// Selects one type of source: returns the name of a matching source.
 pub(in crate::tui) type Of = fn(&SourceId) -> Option<&Text>;
 
-/// Instances of Argo CD.
+/// Selects Argo CD instances.
 pub(in crate::tui) const fn argo(id: &SourceId) -> Option<&Text> {
     match id {
         SourceId::Argo(name) => Some(name),
@@ -30,7 +30,7 @@ pub(in crate::tui) const fn argo(id: &SourceId) -> Option<&Text> {
     }
 }
 
-/// Installations of Proxmox VE.
+/// Selects Proxmox VE installations.
 pub(in crate::tui) const fn proxmox(id: &SourceId) -> Option<&Text> {
     match id {
         SourceId::Proxmox(name) => Some(name),
@@ -38,7 +38,7 @@ pub(in crate::tui) const fn proxmox(id: &SourceId) -> Option<&Text> {
     }
 }
 
-/// The sources beside Kubernetes that the rows of a table come from.
+/// Returns the sources other than Kubernetes that the rows of a table come from.
 pub(in crate::tui) const fn of_view(view: View) -> Option<Of> {
     match view {
         View::Apps => Some(argo),
@@ -47,8 +47,8 @@ pub(in crate::tui) const fn of_view(view: View) -> Option<Of> {
     }
 }
 
-/// Why the rows of the cluster are old or missing, for all panes and tables at once. Where there are no
-/// rows of anything, each pane says it in their place.
+/// Renders a banner for all panes and tables that explains why cluster data is stale or missing. If
+/// no source has delivered data, each pane shows the reason instead.
 pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
     let sources = &app.inventory.sources;
     let status = sources.get(&SourceId::Kube);
@@ -62,8 +62,8 @@ pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
         .collect()
 }
 
-/// A word for a title: how the worst of them is doing, empty where all is well. Nothing where none is
-/// configured.
+/// Returns the title marker for the source in the worst state. It is empty if all sources are
+/// healthy, and `None` if none is configured.
 pub(in crate::tui) fn mark(app: &App, of: Of) -> Option<String> {
     let all = app.inventory.sources.iter();
     let (_, status) = all
@@ -71,7 +71,7 @@ pub(in crate::tui) fn mark(app: &App, of: Of) -> Option<String> {
         .max_by_key(|(_, status)| status.state.weight())?;
     Some(match &status.state {
         SourceState::Live(_) => String::new(),
-        SourceState::Limited { .. } => "⊘ not all".into(),
+        SourceState::Limited { .. } => "⊘ partial".into(),
         SourceState::Connecting => "◌ connecting".into(),
         SourceState::Stale { since, .. } => format!("? stale {}", age(Some(*since), app.now)),
         SourceState::Unreachable { .. } => "? unreachable".into(),
@@ -79,7 +79,7 @@ pub(in crate::tui) fn mark(app: &App, of: Of) -> Option<String> {
     })
 }
 
-/// What is the matter, laid out for so many cells.
+/// Renders the problems of the matching sources for `width` cells.
 pub(in crate::tui) fn lines(app: &App, of: Of, width: u16) -> Vec<Line<'static>> {
     let mut out = Vec::new();
     for (id, status) in app.inventory.sources.iter() {
@@ -93,7 +93,7 @@ pub(in crate::tui) fn lines(app: &App, of: Of, width: u16) -> Vec<Line<'static>>
     out
 }
 
-/// One matter, on so many rows at the most.
+/// Renders one problem on at most `max_rows` rows.
 fn laid_out(app: &App, symbol: &str, words: &str, width: u16, most: usize) -> Vec<Line<'static>> {
     let room = usize::from(width).saturating_sub(4);
     let rows = wrap_within(&clean(words), room, most);
@@ -104,13 +104,13 @@ fn laid_out(app: &App, symbol: &str, words: &str, width: u16, most: usize) -> Ve
     rows.into_iter().enumerate().map(row).collect()
 }
 
-/// The same as lines of a pane.
+/// Like [`lines`], but returns pane lines.
 pub(super) fn pane_lines(app: &App, of: Of, width: u16) -> Vec<PaneLine> {
     let lines = lines(app, of, width);
     lines.into_iter().map(PaneLine::plain).collect()
 }
 
-/// A symbol and words for each thing that is the matter with a source.
+/// Returns a symbol and a message for each problem of a source.
 fn matters(
     name: &str,
     status: &SourceStatus,
@@ -118,12 +118,12 @@ fn matters(
     now: Time,
 ) -> Vec<(&'static str, String)> {
     let old = status.heard.map_or_else(String::new, |heard| {
-        format!(" (rows of {} ago)", age(Some(heard), now))
+        format!(" (data from {} ago)", age(Some(heard), now))
     });
     let next = |retry: &Option<Time>| {
         retry.map_or_else(String::new, |at| match at.duration_since(now).as_secs() {
-            left if left > 0 => format!("; next try in {left} s"),
-            _ => "; trying again".into(),
+            left if left > 0 => format!("; retry in {left} s"),
+            _ => "; retrying".into(),
         })
     };
     match &status.state {
@@ -132,7 +132,7 @@ fn matters(
             vec![("?", format!("{name}{old}: {why}{}", next(retry)))]
         }
         SourceState::Unreachable { why, retry } => {
-            vec![("?", format!("{name} not reached: {why}{}", next(retry)))]
+            vec![("?", format!("{name} unreachable: {why}{}", next(retry)))]
         }
         SourceState::Refused { why, advice } => {
             vec![("⊘", format!("{name}{old}: {why} → {advice}"))]
@@ -144,9 +144,10 @@ fn matters(
     }
 }
 
-/// What a Proxmox VE that answers does not tell: rights that are missing, and what it could not read.
+/// Lists what a reachable Proxmox VE does not report: missing privileges, and data that could not
+/// be read.
 fn limits(name: &str, state: &PveState) -> Vec<(&'static str, String)> {
-    // what is granted together is told together
+    // privileges that one grant provides are listed together
     let mut grants: Vec<(String, Vec<&MissingRight>)> = Vec::new();
     for right in &state.missing {
         let grant = right.grant();
@@ -162,7 +163,7 @@ fn limits(name: &str, state: &PveState) -> Vec<(&'static str, String)> {
         };
         let lacks = listed(|one| format!("{} on {}", one.privilege, one.path), ", ");
         let hides = listed(|one| one.hides.to_string(), "; ");
-        ("⊘", format!("{name}: {hides} → {grant} (no {lacks})"))
+        ("⊘", format!("{name}: {hides} → {grant} (missing {lacks})"))
     });
     let gaps = state.gaps.iter().map(|gap| ("?", format!("{name}: {gap}")));
     rights.chain(gaps).collect()
@@ -192,7 +193,7 @@ mod tests {
         };
         assert_eq!(
             said(state, None),
-            ["prox (rows of 3m ago): no answer in time; next try in 8 s"]
+            ["prox (data from 3m ago): no answer in time; retry in 8 s"]
         );
         assert!(said(SourceState::Live(Time::UNIX_EPOCH), None).is_empty());
     }
@@ -219,7 +220,7 @@ mod tests {
         let words = said(limited, Some(&told));
         assert_eq!(
             words[0],
-            "prox: no guest is shown; the host's load is hidden → grant the role PVEAuditor on / to the user and to its token (no VM.Audit on /vms, Sys.Audit on /nodes)"
+            "prox: no guest is shown; the host's load is hidden → grant the role PVEAuditor on / to the user and to its token (missing VM.Audit on /vms, Sys.Audit on /nodes)"
         );
         assert_eq!(words[1], "prox: wow-prox2 is offline");
     }

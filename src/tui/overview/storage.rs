@@ -1,4 +1,4 @@
-//! Storage: classes with what hangs on them, claims that are stuck or full, backups.
+//! The storage pane: usage by `StorageClass`, PVCs that are stuck or full, and backups.
 
 use ratatui::{style::Style, text::Span};
 
@@ -14,9 +14,9 @@ use crate::{
     },
 };
 
-/// Cells of a bar.
+/// Width of a bar.
 const BAR: u16 = 10;
-/// Claims that are listed though all is well with them.
+/// Number of the fullest PVCs that are listed even if they are healthy.
 const FULLEST: usize = 3;
 
 pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
@@ -61,11 +61,11 @@ pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
         lines,
         spare,
         more: 0,
-        empty: fresh_message(freshness, "claims", app.now),
+        empty: fresh_message(freshness, "PVCs", app.now),
     }
 }
 
-/// The widths that all lines of classes share.
+/// Column widths shared by all `StorageClass` lines.
 struct Columns {
     names: usize,
     modes: usize,
@@ -74,7 +74,8 @@ struct Columns {
 }
 
 impl Columns {
-    /// A narrow pane has a short bar or none, then no modes: what is wrong has its room first.
+    /// A narrow pane first shortens or drops the bar, then drops the access modes, so that problems
+    /// stay visible.
     fn new(classes: &[ClassUse], width: usize) -> Self {
         let names = column(classes.iter().map(|one| &*one.class), 6, 20) + 1;
         let bars = classes.iter().any(|one| one.fill.is_some());
@@ -99,7 +100,7 @@ impl Columns {
     }
 }
 
-/// What of a class is not bound.
+/// Formats the number of unbound PVCs of a `StorageClass`.
 fn pending(class: &ClassUse) -> String {
     match class.unbound {
         0 => String::new(),
@@ -141,18 +142,18 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
             let text = pad(&text, columns.amount, true);
             left.push(Span::styled(text, theme.level(level)));
         }
-        // how much there is nobody says
+        // the total capacity is not reported
         None => {
             let cells = usize::from(columns.bar) + columns.amount;
-            let text = format!("{} given", bytes(class.given));
+            let text = format!("{} bound", bytes(class.given));
             left.push(Span::styled(pad(&text, cells, true), theme.dim()));
         }
     }
-    // what is wrong comes first: a narrow pane leaves the rest out
+    // problems come first: a narrow pane drops the rest
     left.push(Span::styled(pending(class), theme.warning()));
     let claims = match class.claims {
-        1 => "1 claim".to_owned(),
-        many => format!("{many} claims"),
+        1 => "1 PVC".to_owned(),
+        many => format!("{many} PVCs"),
     };
     let taken: usize = left.iter().map(|span| cells(&span.content)).sum();
     let words = std::iter::once(claims).chain(traits(app, &class.class));
@@ -166,7 +167,7 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
     )
 }
 
-/// What sets a class apart.
+/// Returns the labels that distinguish a `StorageClass`.
 fn traits(app: &App, class: &str) -> impl Iterator<Item = String> {
     let facts = app.profile.storage.get(class);
     let default = app.inventory.default_class();
@@ -181,7 +182,7 @@ fn traits(app: &App, class: &str) -> impl Iterator<Item = String> {
     .map(|(_, word)| word.to_owned())
 }
 
-/// Claims that are not bound and should be.
+/// Returns the PVCs that should be bound but are not.
 fn stuck(app: &App) -> impl Iterator<Item = &Claim> {
     app.inventory
         .claims
@@ -195,7 +196,7 @@ fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
     let theme = &app.theme;
     let object = Kind::Claim.at(&claim.meta.key);
     let (symbol, style) = theme.symbol(claim_level(&app.inventory, claim));
-    let class = claim.class_name().map_or("default class", |class| class);
+    let class = claim.class_name().map_or("default StorageClass", |class| class);
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(format!("{} ", claim.meta.key), theme.text()),
@@ -217,7 +218,7 @@ fn aged(app: &App, since: Option<Time>, style: Style) -> Vec<Span<'static>> {
     })
 }
 
-/// The fullest claims, those over the threshold or else the three fullest, and the others.
+/// Splits the PVCs into the fullest (all above the threshold, and at least three) and the rest.
 fn by_fill(app: &App) -> (Vec<&VolumeUsage>, Vec<&VolumeUsage>) {
     let bounds = &app.profile.thresholds;
     let share = |usage: &VolumeUsage| usage.share().unwrap_or_default();
@@ -258,7 +259,7 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
     PaneLine::about(spread(left, right, width), Kind::Claim.at(&usage.claim))
 }
 
-/// The newest backup, and how many PVCs have none or no proven one.
+/// Renders the newest backup, and the number of PVCs with no backup or only an unproven one.
 fn backups(app: &App, width: usize) -> Option<PaneLine> {
     let theme = &app.theme;
     let backups = app.inventory.custom("Backup")?;
@@ -290,7 +291,7 @@ fn backups(app: &App, width: usize) -> Option<PaneLine> {
     };
     let (symbol, style) = theme.symbol(level);
     let ago = at.map_or_else(String::new, |at| format!("{} ago", age(Some(at), app.now)));
-    // the age of a backup says that it was completed
+    // the age of a backup already implies that it completed
     let words = match phase {
         "Completed" => ago,
         phase => format!("{phase} {ago}"),

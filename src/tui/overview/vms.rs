@@ -1,4 +1,4 @@
-//! Virtual machines of KubeVirt.
+//! The pane of KubeVirt VMs.
 
 use ratatui::text::{Line, Span};
 
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// A machine, where it runs, and how it is doing.
+/// A VM with its node and status.
 struct Machine<'a> {
     vm: &'a Vm,
     vmi: Option<&'a Vmi>,
@@ -83,7 +83,7 @@ fn machine<'a>(app: &'a App, vm: &'a Vm) -> Machine<'a> {
     }
 }
 
-/// What is to be known of a machine, what needs a look first.
+/// Returns the notes on a VM, warnings first, and whether there is any warning.
 fn notes(vmi: Option<&Vmi>) -> (Vec<String>, bool) {
     let Some(vmi) = vmi else {
         return (Vec::new(), false);
@@ -91,15 +91,15 @@ fn notes(vmi: Option<&Vmi>) -> (Vec<String>, bool) {
     let conditions = vmi.conditions.as_slice();
     let mut notes = Vec::new();
     if let Some(state) = vmi.migration.as_ref().filter(|state| !state.completed) {
-        notes.push(format!("moves to {}", state.target));
+        notes.push(format!("migrating to {}", state.target));
     }
     if conditions.fails("LiveMigratable") {
         let why = conditions
             .condition("LiveMigratable")
             .map(|one| &*one.reason);
         notes.push(match why.and_then(immobile) {
-            Some(why) => format!("can't move: {why}"),
-            None => "can't move".into(),
+            Some(why) => format!("not migratable: {why}"),
+            None => "not migratable".into(),
         });
     }
     if !conditions.holds("AgentConnected") {
@@ -113,15 +113,15 @@ fn notes(vmi: Option<&Vmi>) -> (Vec<String>, bool) {
     (notes, bad)
 }
 
-/// KubeVirt's reasons in words.
+/// Translates a reason of KubeVirt's `LiveMigratable` condition.
 fn immobile(reason: &str) -> Option<&'static str> {
     Some(match reason {
         "DisksNotLiveMigratable" => "a disk is not shared",
         "InterfaceNotLiveMigratable" => "network binding",
-        "HostDeviceNotLiveMigratable" => "a device of its node",
+        "HostDeviceNotLiveMigratable" => "a host device",
         "HotplugNotLiveMigratable" => "a hotplugged disk",
         "VirtIOFSNotLiveMigratable" => "virtiofs",
-        "CPUModeLiveMigratable" | "CPUModeNotLiveMigratable" => "CPU of its node",
+        "CPUModeLiveMigratable" | "CPUModeNotLiveMigratable" => "host CPU mode",
         "SEVNotLiveMigratable" | "SecureExecutionNotLiveMigratable" => "encrypted memory",
         _ => return None,
     })
