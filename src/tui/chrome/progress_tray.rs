@@ -1,4 +1,5 @@
-//! The tray: changes that are under way, and for a while what became of them. It blocks nothing.
+//! The progress tray: shows changes in progress and, for a while, their outcomes. It never blocks
+//! input.
 
 use ratatui::{
     Frame,
@@ -18,18 +19,18 @@ use crate::{
     },
 };
 
-/// Seconds that an outcome stays; what went wrong stays longer.
+/// Seconds that an outcome stays visible: after a success, and after a failure.
 const STAYS: (i64, i64) = (20, 90);
-/// Lines that an outcome may take.
+/// Maximum number of lines for an outcome.
 const LINES: usize = 3;
-/// Changes that are shown at once, the newest of them.
+/// Maximum number of changes shown at once; the newest are shown.
 const MOST: usize = 3;
 
-/// Cells of the mark before a change and of the time behind it.
+/// Width reserved for the symbol before a change and the elapsed time after it.
 const CLOCK: usize = 12;
-/// Cells that a command keeps beside a long word on how far it is.
+/// Minimum width of a command next to a long progress message.
 const SHORTEST: usize = 12;
-/// The same where the words take two lines.
+/// Minimum width of the command, and of the message, when they take two lines.
 const LEGIBLE: usize = 30;
 
 /// One change.
@@ -38,14 +39,14 @@ struct Deed {
     what: String,
     began: Time,
     state: State,
-    /// It was asked to go no further.
+    /// Whether a stop was requested.
     halted: bool,
 }
 
 enum State {
-    /// How far it is.
+    /// In progress, with the latest progress message.
     Going(String),
-    /// When and how it ended.
+    /// Finished, with the time and the outcome.
     Ended(Time, Result<Outcome, String>),
 }
 
@@ -68,14 +69,14 @@ impl Deed {
     }
 }
 
-/// The changes of this screen.
+/// The changes started from this console.
 #[derive(Default)]
 pub(crate) struct Tray {
     deeds: Vec<Deed>,
 }
 
 impl Tray {
-    /// Takes in a plan that was just confirmed.
+    /// Adds a plan that was just confirmed.
     pub(crate) fn begin(&mut self, id: u64, plan: &Plan, now: Time) {
         let first = plan.commands.first().map_or("", String::as_str);
         let what = match plan.commands.len() {
@@ -91,8 +92,8 @@ impl Tray {
         });
     }
 
-    /// Has the newest change that is under way go no further; nothing where there is none, or where it is
-    /// being stopped already.
+    /// Requests a stop of the newest running change. Returns `None` if there is none, or if it is
+    /// already stopping.
     pub(crate) fn halt(&mut self) -> Option<Effect> {
         let id = self.to_halt()?;
         let mut deeds = self.deeds.iter_mut();
@@ -100,25 +101,25 @@ impl Tray {
         Some(Effect::StopChange(id))
     }
 
-    /// The change that would be stopped now.
+    /// Returns the ID of the change that `halt` would stop.
     fn to_halt(&self) -> Option<u64> {
         let newest = self.deeds.iter().rfind(|deed| deed.is_going());
         newest.filter(|deed| !deed.halted).map(|deed| deed.id)
     }
 
-    /// Changes that are under way.
+    /// Returns the number of changes in progress.
     pub(crate) fn going(&self) -> usize {
         self.deeds.iter().filter(|deed| deed.is_going()).count()
     }
 
-    /// How far it is.
+    /// Updates the progress message of a change.
     pub(crate) fn progress(&mut self, id: u64, words: String) {
         if let Some(State::Going(held)) = self.state(id) {
             *held = words;
         }
     }
 
-    /// What became of it.
+    /// Records the outcome of a change.
     pub(crate) fn ended(&mut self, id: u64, outcome: Result<Outcome, String>, now: Time) {
         let Some(deed) = self.deeds.iter_mut().find(|deed| deed.id == id) else {
             return;
@@ -131,17 +132,17 @@ impl Tray {
         Some(&mut deed.state)
     }
 
-    /// Forgets all outcomes.
+    /// Removes all finished changes.
     pub(crate) fn dismiss(&mut self) {
         self.deeds.retain(Deed::is_going);
     }
 
-    /// Forgets outcomes that stood there long enough.
+    /// Removes the outcomes that have expired.
     pub(crate) fn sweep(&mut self, now: Time) {
         self.deeds.retain(|deed| !deed.is_old(now));
     }
 
-    /// The changes that are shown, oldest first, and last those that are under way.
+    /// Returns the changes to show, oldest first, with the running ones last.
     fn shown(&self) -> Vec<&Deed> {
         let mut deeds: Vec<&Deed> = self.deeds.iter().collect();
         deeds.sort_by_key(|deed| deed.is_going());
@@ -149,41 +150,41 @@ impl Tray {
     }
 }
 
-/// What a key does for a change, behind its words; empty where there is no such key.
+/// Returns the key hint that follows a change's text, or an empty string if no key applies.
 fn hint(app: &App, deed: &Deed) -> String {
     let hint = |act: Act, what: &str| match app.keys.key(act) {
         "" => String::new(),
         key => format!(" · {key} {what}"),
     };
     if deed.halted && deed.is_going() {
-        " · is being stopped".into()
+        " · stopping".into()
     } else if app.tray.to_halt() == Some(deed.id) {
         hint(Act::Halt, "stops it")
     } else if app.scribes && app.notes.offers(deed.id) {
-        hint(Act::Note, "notes it in PROGRESS.md")
+        hint(Act::Note, "adds it to PROGRESS.md")
     } else {
         String::new()
     }
 }
 
-/// The words of a change, in lines that fit beside its mark.
+/// Returns the text of a change, wrapped to fit next to its symbol.
 fn said(app: &App, deed: &Deed, room: usize) -> Vec<String> {
     let hint = hint(app, deed);
     let text = match &deed.state {
         State::Going(words) if words.is_empty() => format!("{}{hint}", deed.what),
-        // how far it is says more than the end of its command
+        // the progress message matters more than the end of the command
         State::Going(words) => {
             let left = room.saturating_sub(CLOCK + width(words) + 3);
             // with a second line there is room for both
             let least = if left < SHORTEST { LEGIBLE } else { SHORTEST };
             let what = fit(&deed.what, left.max(least));
-            // of many words the end goes, not the hint
+            // truncate a long message, never the hint
             let both = (LINES - 1) * room.saturating_sub(CLOCK + SHORTEST);
             let most = both.saturating_sub(width(&what) + width(&hint));
             format!("{what} · {}{hint}", fit(words, most.max(LEGIBLE)))
         }
         State::Ended(_, Ok(outcome)) => {
-            // of a long command the end goes, not the hint
+            // truncate a long command, never the hint
             let least = width(&outcome.words()) + width(&hint) + 3;
             let left = (LINES * room.saturating_sub(4)).saturating_sub(least);
             let what = fit(&deed.what, left.max(SHORTEST));
@@ -200,7 +201,7 @@ fn said(app: &App, deed: &Deed, room: usize) -> Vec<String> {
     wrap_within(&text, room.saturating_sub(beside), most)
 }
 
-/// The lines that it takes on this area.
+/// Returns the number of lines that the tray needs in `area`.
 pub(crate) fn height(area: Rect, app: &App) -> u16 {
     let room = usize::from(area.width);
     let deeds = app.tray.shown().into_iter();
@@ -208,7 +209,8 @@ pub(crate) fn height(area: Rect, app: &App) -> u16 {
     u16::try_from(lines).unwrap_or(0).min(area.height / 4)
 }
 
-/// Draws it above the last line. Where room is short the oldest yields its last lines first.
+/// Draws the tray above the footer. If space is short, the oldest change loses its last lines
+/// first.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let room = usize::from(area.width);
     let shown = app.tray.shown().into_iter();
@@ -223,7 +225,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     frame.render_widget(Paragraph::new(told.concat()), area);
 }
 
-/// A change with its mark and, while it is under way, for how long it is.
+/// Renders a change with its symbol and, while it is running, the elapsed time.
 fn lines(app: &App, deed: &Deed, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let (mark, style) = match &deed.state {

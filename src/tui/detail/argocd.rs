@@ -1,4 +1,5 @@
-//! An application: how it stands, its tree, where it differs from Git, its windows and its past.
+//! Details of an Argo CD application: status, resource tree, differences from Git, sync windows and
+//! history.
 
 use std::collections::BTreeSet;
 
@@ -15,29 +16,29 @@ use crate::{
     tui::{modal::argocd_forms::past_words, table::kinds::health_word, text::age},
 };
 
-/// Events that are listed.
+/// Maximum number of events listed.
 const EVENTS: usize = 20;
-/// Differences of more lines than this are folded away at first.
+/// Differences with more lines than this start folded.
 const LONG: usize = 40;
-/// Lines of one difference that are shown: a definition of 300 kB is for Git.
+/// Maximum number of lines shown of one difference. A 300 kB CRD is better read in Git.
 const LONGEST: usize = 500;
 
-/// What is known of an application beyond its status.
+/// The state of the request for an application's details.
 #[derive(Debug, Default)]
 pub(crate) enum Details {
-    /// Nobody asked yet.
+    /// Not requested yet.
     #[default]
     NotAsked,
-    /// Asked for, as it stood then.
+    /// Requested while the application was in this state.
     Waiting(Standing),
-    /// The answer, or why there is none, and how the application stood when it was asked for.
+    /// The state of the application at the time of the request, and the response or error.
     Answered(Standing, Result<Box<AppDetails>, String>),
 }
 
-/// What changes when the details do.
+/// The parts of an application's status that change when its details do.
 pub(crate) type Standing = (SyncStatus, Health, Option<Phase>, String);
 
-/// How an application stands.
+/// Returns the status key of an application.
 pub(crate) fn standing(app: &App) -> Standing {
     (
         app.sync,
@@ -48,7 +49,7 @@ pub(crate) fn standing(app: &App) -> Standing {
 }
 
 impl Details {
-    /// Whether they have to be asked for (again).
+    /// Whether the details must be requested, for the first time or again.
     pub(crate) fn are_wanted(&self, now: &Standing) -> bool {
         match self {
             Self::NotAsked => true,
@@ -57,7 +58,7 @@ impl Details {
         }
     }
 
-    /// They are asked for; an answer that is there stays until the next one comes.
+    /// Marks the details as requested. An earlier response is kept until the next one arrives.
     pub(crate) fn wait(&mut self, now: Standing) {
         match self {
             Self::Answered(then, Ok(_)) => *then = now,
@@ -65,7 +66,7 @@ impl Details {
         }
     }
 
-    /// Takes in an answer.
+    /// Stores a response.
     pub(crate) fn answer(&mut self, answer: Result<Box<AppDetails>, String>) {
         let then = match std::mem::take(self) {
             Self::Waiting(then) | Self::Answered(then, _) => then,
@@ -76,7 +77,7 @@ impl Details {
 }
 
 impl Lines<'_> {
-    /// Everything about an application.
+    /// Adds the details of an application.
     pub(crate) fn app(&mut self, app: &App, details: &Details, toggled: &Toggled, wide: bool) {
         self.app_status(app);
         match details {
@@ -85,11 +86,11 @@ impl Lines<'_> {
                 self.app_resources(app);
             }
             Details::NotAsked | Details::Waiting(_) => {
-                self.note("◌ Asking Argo CD for the tree and the diff.", Level::Ok);
+                self.note("◌ Loading the tree and the diff from Argo CD.", Level::Ok);
                 self.app_resources(app);
             }
             Details::Answered(_, Err(why)) => {
-                self.note(format!("Argo CD does not tell more: {why}"), Level::Warning);
+                self.note(format!("Cannot load details from Argo CD: {why}"), Level::Warning);
                 self.app_resources(app);
             }
             Details::Answered(_, Ok(details)) => self.app_details(details, toggled, wide),
@@ -121,7 +122,7 @@ impl Lines<'_> {
                 Level::Warning
             };
             let since = condition.since.time().map_or_else(String::new, |at| {
-                format!(" (since {})", age(Some(at), self.now))
+                format!(" (for {})", age(Some(at), self.now))
             });
             self.field_at(
                 &condition.kind,
@@ -131,7 +132,7 @@ impl Lines<'_> {
         }
         self.operation(app);
         self.sources(app);
-        self.field("goes to", format!("{} {}", app.server, app.namespace));
+        self.field("target", format!("{} {}", app.server, app.namespace));
         for url in &app.urls {
             self.field("address", &**url);
         }
@@ -139,18 +140,18 @@ impl Lines<'_> {
             format!(
                 "{}{}",
                 if auto.prune { ", prunes" } else { "" },
-                if auto.self_heal { ", heals itself" } else { "" }
+                if auto.self_heal { ", self-heals" } else { "" }
             )
         };
         let auto = match (app.auto_sync, app.resting_sync) {
             (Some(auto), _) => format!("automatic{}", set(auto)),
-            (None, Some(auto)) => format!("by hand; automatic is switched off{}", set(auto)),
-            (None, None) => "by hand".to_owned(),
+            (None, Some(auto)) => format!("manual; auto-sync is disabled{}", set(auto)),
+            (None, None) => "manual".to_owned(),
         };
         self.field("syncs", auto);
     }
 
-    /// Where an application comes from, each part by itself so that it can be copied.
+    /// Adds the sources of an application, one field per part so that each can be copied.
     pub(crate) fn sources(&mut self, app: &App) {
         for source in &app.sources {
             self.field("repository", &*source.repo);
@@ -165,15 +166,15 @@ impl Lines<'_> {
         let is_other = !in_git.is_empty() && there != in_git;
         self.field("revision", there);
         if is_other {
-            self.field("Git has", in_git);
+            self.field("in Git", in_git);
         }
     }
 
-    /// The operation, what it is at, and what went wrong in it.
+    /// Adds the operation, its progress and its failures.
     fn operation(&mut self, app: &App) {
         let Some(operation) = &app.operation else {
             if app.operation_filed {
-                self.field_at("operation", "filed, not begun", Level::Warning);
+                self.field_at("operation", "requested, not started", Level::Warning);
             }
             return;
         };
@@ -192,11 +193,11 @@ impl Lines<'_> {
         );
         let runs = operation.finished.is_none();
         let who = match (operation.automated, &*operation.by) {
-            (true, _) => "by itself",
-            (false, "") => "by hand",
+            (true, _) => "automatic",
+            (false, "") => "manual",
             (false, name) => name,
         };
-        let dry = if operation.dry_run { ", a dry run" } else { "" };
+        let dry = if operation.dry_run { ", dry run" } else { "" };
         let when = match (operation.started, operation.finished) {
             (Some(at), None) => format!("for {}", age(Some(at), self.now)),
             (_, ended) => format!("{} ago", age(ended, self.now)),
@@ -204,27 +205,27 @@ impl Lines<'_> {
         let done = operation.results.len();
         let tries = match operation.retries {
             0 => String::new(),
-            many => format!(", try {}", many + 1),
+            many => format!(", attempt {}", many + 1),
         };
         let so_far = if runs && done > 0 {
             format!(", {done} objects so far")
         } else {
             String::new()
         };
-        let verb = if runs { "runs" } else { "ended" };
+        let verb = if runs { "running" } else { "ended" };
         self.field(verb, format!("{when}, {who}{dry}{tries}{so_far}"));
         let heals = self.inventory.self_heals(app);
         if heals > 2 {
             self.field_at(
                 "self-heal",
-                format!("×{heals} of the same revision: somebody else changes it back"),
+                format!("×{heals} of the same revision: something else keeps changing it back"),
                 Level::Warning,
             );
         }
         self.failures(app, operation);
     }
 
-    /// What an operation could not do, and which of its hooks failed.
+    /// Adds the resources that an operation failed to sync, and its failed hooks.
     fn failures(&mut self, app: &App, operation: &Operation) {
         let is_bad = |result: &&SyncResult| {
             !matches!(&*result.status, "Synced" | "Pruned" | "")
@@ -302,8 +303,8 @@ impl Lines<'_> {
     fn sync_windows(&mut self, windows: &SyncWindows) {
         if !windows.can_sync {
             self.field_at(
-                "by hand",
-                "a sync is refused now by a window",
+                "manual",
+                "a sync window blocks manual syncs now",
                 Level::Warning,
             );
         }
@@ -313,8 +314,8 @@ impl Lines<'_> {
                 one.kind,
                 one.schedule,
                 one.duration,
-                if one.active { ", open now" } else { "" },
-                if one.manual { ", by hand allowed" } else { "" }
+                if one.active { ", active now" } else { "" },
+                if one.manual { ", manual sync allowed" } else { "" }
             );
             let holds = one.active && &*one.kind == "deny";
             let level = if holds { Level::Warning } else { Level::Ok };
@@ -356,7 +357,7 @@ impl Lines<'_> {
     fn app_history(&mut self, app: &App) {
         self.head(format!("History · {}", app.history.len()));
         for (nth, past) in app.history.iter().rev().take(10).enumerate() {
-            let now = if nth == 0 { "there now, " } else { "" };
+            let now = if nth == 0 { "current, " } else { "" };
             self.out.push(DetailLine::Past(
                 past.id,
                 format!("{:>4} ago", age(past.at, self.now)),
@@ -366,7 +367,7 @@ impl Lines<'_> {
     }
 }
 
-/// A message, or nothing where others have said it already.
+/// Returns `message`, or an empty string if one of the messages in `shown` already contains it.
 fn news<'m>(message: &'m str, mut said: impl Iterator<Item = &'m str>) -> &'m str {
     let core = message.trim_end_matches('.');
     if said.any(|one| one.contains(core)) {

@@ -1,4 +1,4 @@
-//! The tree of an application and its differences from Git, as lines.
+//! Renders the resource tree of an application and its differences from Git.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use crate::{
     insight::capacity::Level,
 };
 
-/// Lines of a diff in two columns: what stands against what.
+/// Arranges the lines of a diff in two columns, pairing live lines with their replacements.
 pub(crate) fn side_by_side(lines: &[DiffLine]) -> Vec<DetailLine> {
     let mut out = Vec::new();
     let mut rest = lines.iter().peekable();
@@ -47,7 +47,7 @@ pub(crate) fn side_by_side(lines: &[DiffLine]) -> Vec<DetailLine> {
     out
 }
 
-/// The tree without what is folded away: at first, the parts in which all is well.
+/// Renders the tree without its folded branches. Healthy branches start folded.
 pub(super) fn tree_lines(
     tree: &[TreeNode],
     toggled: &Toggled,

@@ -1,4 +1,4 @@
-//! What is told of each kind of object beyond what all have.
+//! Details specific to pods, nodes and workloads.
 
 use super::{DetailLine, Lines};
 use crate::{
@@ -24,7 +24,7 @@ impl Lines<'_> {
         self.field("QoS class", &*pod.qos);
         if let Some(usage) = self.inventory.usage_of(&pod.meta.key) {
             self.field(
-                "uses",
+                "usage",
                 format!(
                     "cpu {}m, memory {}",
                     usage.cpu().milli(),
@@ -33,17 +33,17 @@ impl Lines<'_> {
             );
         }
         if let Some(node) = &pod.node {
-            self.link("blade", "Node", "", node);
+            self.link("node", "Node", "", node);
         }
-        // the pod of a machine is the machine's business
+        // a virt-launcher pod links to its VM
         if let Some(machine) = pod.meta.labels.get("vm.kubevirt.io/name") {
-            self.link("machine", "VirtualMachine", namespace, machine);
+            self.link("VM", "VirtualMachine", namespace, machine);
         }
         self.head("Containers");
         for status in pod.all_statuses() {
             self.container(pod, status);
         }
-        // before a pod has a node nothing is told of its containers but what they are to be
+        // an unscheduled pod has no container statuses, only specs
         let specs = pod.spec.all_containers();
         for spec in specs.filter(|one| pod.status_of(&one.name).is_none()) {
             self.field(&spec.name, "not started");
@@ -51,7 +51,7 @@ impl Lines<'_> {
         }
         let claims: Vec<Text> = pod.spec.claims().cloned().collect();
         if !claims.is_empty() {
-            self.head("Claims");
+            self.head("PVCs");
         }
         for claim in claims {
             self.link("mounts", "PersistentVolumeClaim", namespace, &claim);
@@ -87,7 +87,7 @@ impl Lines<'_> {
                 };
                 (
                     format!(
-                        "ended {} ago: {} exit code {}",
+                        "terminated {} ago: {} exit code {}",
                         age(end.finished, self.now),
                         end.reason,
                         end.exit_code
@@ -95,12 +95,12 @@ impl Lines<'_> {
                     level,
                 )
             }
-            ContainerState::Unknown => ("not said".into(), Level::Ok),
+            ContainerState::Unknown => ("unknown".into(), Level::Ok),
         };
         self.field_at(&status.name, state, level);
         if let Some(last) = &status.last {
             let text = format!(
-                "before: {} exit code {}, {} ago, {} restarts {}",
+                "previous: {} exit code {}, {} ago, {} restarts {}",
                 last.reason,
                 last.exit_code,
                 age(last.finished, self.now),
@@ -114,7 +114,7 @@ impl Lines<'_> {
         }
     }
 
-    /// The image of a container, and what it asks for.
+    /// Adds a container's image, requests and limits.
     fn made_of(&mut self, spec: &Container) {
         let told = |word: &str, list: &ResourceList| {
             let each = list.iter().map(|(name, quantity)| match &**name {
@@ -134,7 +134,7 @@ impl Lines<'_> {
     }
 
     pub(crate) fn node(&mut self, node: &Node) {
-        self.head("Machine");
+        self.head("Node");
         self.field("roles", node.roles().join(", "));
         self.field("address", &*node.address);
         self.field(
@@ -173,7 +173,7 @@ impl Lines<'_> {
         }
     }
 
-    /// Whether the other blades would take its pods, and which ones they would not.
+    /// Adds whether the node's pods fit on the other nodes, and lists those that do not.
     fn if_lost(&mut self, node: &Node) {
         if !is_small(self.inventory) {
             return;
@@ -184,7 +184,7 @@ impl Lines<'_> {
         let (level, words) = match forecast.verdict() {
             Verdict::Fits => (
                 Level::Ok,
-                format!("the others take all {all} pods that move"),
+                format!("all {all} pods to reschedule fit on other nodes"),
             ),
             Verdict::Unknown => (
                 Level::Off,
@@ -199,14 +199,14 @@ impl Lines<'_> {
             ),
             Verdict::No => (
                 Level::Warning,
-                format!("no place for {} of {all} pods", loss.stranded.len()),
+                format!("{} of {all} pods cannot be scheduled", loss.stranded.len()),
             ),
         };
-        self.field_at("if it is lost", words, level);
+        self.field_at("if lost", words, level);
         let stranded = loss
             .stranded
             .iter()
-            .map(|one| ("no place", &one.pod, one.why.clone()));
+            .map(|one| ("no node", &one.pod, one.why.clone()));
         let tight = forecast
             .tight
             .iter()
@@ -228,7 +228,7 @@ impl Lines<'_> {
         }
     }
 
-    /// What of a node is used and asked for.
+    /// Adds the used and requested CPU and memory of a node.
     fn node_shares(&mut self, node: &Node) {
         let pods = || {
             self.inventory
@@ -254,7 +254,7 @@ impl Lines<'_> {
                 format!("{} used, ", words(used[at], cpu))
             });
             let asked = words(asked[at], cpu);
-            format!("{used}{asked} asked for, of {}", words(all, cpu))
+            format!("{used}{asked} requested of {}", words(all, cpu))
         };
         let (cpu, memory) = (
             share(true, node.allocatable.cpu()),

@@ -1,4 +1,4 @@
-//! What is told of jobs, and of what bounds and shields others: quotas, budgets, policies.
+//! Details of Jobs, CronJobs, quotas, PDBs and NetworkPolicies.
 
 use super::Lines;
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
     tui::{table::kinds::amount, text::age},
 };
 
-/// Jobs of a CronJob that are named.
+/// Maximum number of Jobs listed for a CronJob.
 const JOBS: usize = 10;
 
 impl Lines<'_> {
@@ -35,7 +35,7 @@ impl Lines<'_> {
         let (ran, done) = (one.last_scheduled, one.last_success);
         let (ran, done) = (ran.map(|_| ago(ran)), done.map(|_| ago(done)));
         self.field("last run", ran.unwrap_or_else(|| "never".into()));
-        self.field("last done", done.unwrap_or_else(|| "never".into()));
+        self.field("succeeded", done.unwrap_or_else(|| "never".into()));
         for container in one.template.all_containers() {
             self.field(&container.name, &*container.image);
         }
@@ -74,13 +74,13 @@ impl Lines<'_> {
             Level::Warning
         };
         self.field_at(
-            "may go",
+            "can evict",
             format!("{} of {} pods", one.allowed, one.expected),
             level,
         );
         self.field(
             "healthy",
-            format!("{}, {} have to stay", one.healthy, one.desired),
+            format!("{}, {} required", one.healthy, one.desired),
         );
         self.pods_of(&one.selector, one.meta.namespace());
     }
@@ -93,10 +93,10 @@ impl Lines<'_> {
             }
             let peers = one.peers.iter().filter(|peer| peer.inbound == inbound);
             let words = match peers.count() {
-                // all or nobody: the manifest tells
-                0 => "no peer is named".into(),
-                1 => "1 peer is named".into(),
-                many => format!("{many} peers are named"),
+                // this may mean all or none; only the manifest shows which
+                0 => "no peers listed".into(),
+                1 => "1 peer listed".into(),
+                many => format!("{many} peers listed"),
             };
             self.field(&kind.to_lowercase(), words);
         }

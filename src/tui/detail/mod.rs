@@ -1,4 +1,4 @@
-//! One object: its state, conditions, events and what it is tied to.
+//! The detail screen of one object: its state, conditions, events and related objects.
 
 pub(super) mod argocd;
 mod argocd_tree;
@@ -25,57 +25,57 @@ use argocd::Details;
 /// The screen of one object.
 pub(super) struct Detail {
     pub object: ObjectRef,
-    /// What of it breaks a rule, where that is looked at and not the whole object.
+    /// The policy finding to show instead of the whole object.
     pub finding: Option<Arc<Finding>>,
     pub cursor: usize,
     pub offset: usize,
-    /// What Argo CD tells of an application.
+    /// Details from the Argo CD API, for an application.
     pub details: Details,
-    /// What was folded or opened by hand.
+    /// Branches that the user folded or unfolded.
     pub toggled: Toggled,
-    /// There is room for two manifests side by side.
+    /// Whether there is room for two manifests side by side.
     pub wide: bool,
 }
 
-/// A section in which lines can be folded away below an object.
+/// A section in which the lines below an object can be folded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Part {
-    /// What the object made.
+    /// The resource tree.
     Tree,
-    /// Where it differs from Git.
+    /// The differences from Git.
     Difference,
 }
 
-/// Objects that were folded or opened by hand.
+/// Objects that the user folded or unfolded.
 pub(super) type Toggled = BTreeSet<(Part, ObjectRef)>;
 
 /// A line of the screen.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum DetailLine {
-    /// Head of a section.
+    /// The heading of a section.
     Head(String),
     /// Name and value.
     Field(String, String, Level),
     /// A sentence below its field.
     Note(String, Level),
-    /// Another object that Enter goes to: its role here, and its state.
+    /// A link that Enter follows: the other object's role, reference and state.
     Link(String, ObjectRef, String, Level),
-    /// An object with what can be folded away below it.
+    /// An object with foldable lines below it.
     Tree {
         /// Section.
         part: Part,
-        /// Steps below the root.
+        /// Depth below the root.
         depth: usize,
         /// The object.
         object: ObjectRef,
-        /// How many are below it, and whether they are folded away.
+        /// The number of lines below it, and whether they are folded.
         below: Option<(usize, bool)>,
-        /// How it is doing.
+        /// Its status.
         note: String,
-        /// How bad that is.
+        /// The severity of that status.
         level: Level,
     },
-    /// A past deployment of an application, which can be rolled back to: its number and words.
+    /// A past deployment that the application can be rolled back to: its ID, age and description.
     Past(i64, String, String),
     /// A line of a patch.
     Code(String),
@@ -86,7 +86,7 @@ pub(super) enum DetailLine {
 }
 
 impl DetailLine {
-    /// Where Enter goes from here.
+    /// Returns the object that Enter opens from this line.
     pub(super) const fn link(&self) -> Option<&ObjectRef> {
         match self {
             Self::Link(_, object, ..) | Self::Tree { object, .. } => Some(object),
@@ -94,7 +94,7 @@ impl DetailLine {
         }
     }
 
-    /// What is copied of it: a value, or the name of the object that it leads to.
+    /// Returns the text to copy: a value, or the name of the linked object.
     pub(super) fn copied(&self) -> Option<String> {
         match self {
             Self::Field(_, value, _) | Self::Note(value, _) => Some(value.clone()),
@@ -125,7 +125,7 @@ impl Detail {
         }
     }
 
-    /// What is looked at, for the title.
+    /// Returns the title of the screen.
     pub(super) fn title(&self) -> String {
         match &self.finding {
             Some(finding) => finding.object.short(),
@@ -133,10 +133,10 @@ impl Detail {
         }
     }
 
-    /// Folds the branch under the cursor or around it, or opens it.
+    /// Folds or unfolds the branch at the cursor, or the branch that contains it.
     pub(super) fn fold(&mut self, inventory: &Inventory, profile: &Profile, now: Time) {
         let lines = self.lines(inventory, profile, now);
-        // what is around a line stands above it, and less deep
+        // the enclosing branch is above the line and has a smaller depth
         let inside = match lines.get(self.cursor) {
             Some(DetailLine::Tree { depth, below, .. }) => depth + usize::from(below.is_some()),
             Some(DetailLine::Diff(_) | DetailLine::Pair(..)) => usize::MAX,
@@ -162,7 +162,7 @@ impl Detail {
         }
     }
 
-    /// Its lines, from what is known now.
+    /// Builds the lines from the current inventory.
     pub(super) fn lines(
         &self,
         inventory: &Inventory,
@@ -190,13 +190,13 @@ impl Detail {
             None if &*self.object.kind == "pve-node" => lines.pve_node(&self.object),
             None if &*self.object.kind == "storage" => lines.pve_storage(&self.object),
             None if &*self.object.kind == "probe" => lines.probe(&self.object),
-            None => lines.note("It is not known (any more).", Level::Warning),
+            None => lines.note("Not found. It may have been deleted.", Level::Warning),
         }
         lines.out
     }
 }
 
-/// Lines in the making.
+/// Builder for the lines of a detail screen.
 pub(super) struct Lines<'a> {
     pub(super) out: Vec<DetailLine>,
     pub(super) inventory: &'a Inventory,
@@ -233,7 +233,7 @@ impl Lines<'_> {
         }
         let object = ObjectRef::new(kind, namespace, name);
         let known = state_at(self.inventory, &object);
-        let (state, level) = known.unwrap_or_else(|| ("not known".into(), Level::Warning));
+        let (state, level) = known.unwrap_or_else(|| ("unknown".into(), Level::Warning));
         self.out
             .push(DetailLine::Link(role.into(), object, state, level));
     }
@@ -254,7 +254,7 @@ impl Lines<'_> {
                 self.field("phase", format!("{} {}", one.phase, one.progress));
                 self.field("source", &*one.source);
                 self.link(
-                    "claim",
+                    "PVC",
                     "PersistentVolumeClaim",
                     &meta.key.namespace,
                     &one.claim,
@@ -291,7 +291,7 @@ impl Lines<'_> {
             self.field_at(
                 "deleting",
                 format!(
-                    "since {}; held by {}",
+                    "for {}; blocked by {}",
                     age(Some(since), self.now),
                     meta.finalizers.join(", ")
                 ),
@@ -318,7 +318,7 @@ impl Lines<'_> {
             .map(|(key, value)| format!("{key}={value}"))
             .collect();
         self.field("labels", labels.join("  "));
-        // Argo CD itself tells those of its applications
+        // the events of an application come from the Argo CD API instead
         let told = matches!(object, Object::App(app) if self.inventory.can_ask_about(app));
         let events: Vec<std::sync::Arc<Event>> = self
             .inventory
@@ -336,7 +336,7 @@ impl Lines<'_> {
         }
     }
 
-    /// What happened, when it did last and how often.
+    /// Adds an event with its age and count.
     pub(super) fn event(
         &mut self,
         at: Option<Time>,

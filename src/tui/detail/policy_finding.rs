@@ -1,4 +1,4 @@
-//! One finding: why it matters, what shows it, the patch that mends it, and whose object it is.
+//! Details of a policy finding: its reason, evidence, owner and patch.
 
 use super::{DetailLine, Lines};
 use crate::insight::{
@@ -6,7 +6,7 @@ use crate::insight::{
     policy::{Finding, Severity},
 };
 
-/// How bad a finding is on the screen.
+/// Returns the display level of a finding.
 pub(crate) const fn finding_level(finding: &Finding) -> Level {
     match (finding.severity, &finding.suppressed) {
         (_, Some(_)) | (Severity::Low, _) => Level::Ok,
@@ -29,12 +29,12 @@ impl Lines<'_> {
             let words = format!("until {}: {}", accepted.until, accepted.reason);
             self.field("accepted", words);
         }
-        self.head("Shown by");
+        self.head("Evidence");
         for one in &finding.evidence {
             self.field("where", &*one.at);
-            self.field("there", &*one.quote);
+            self.field("found", &*one.quote);
         }
-        self.head("Where it belongs");
+        self.head("Ownership");
         let object = &finding.object;
         self.link("object", &object.kind, &object.namespace, &object.name);
         if let Some(container) = &object.container {

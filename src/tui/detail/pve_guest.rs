@@ -1,5 +1,4 @@
-//! A guest of Proxmox VE: how it stands, what it is made of, what can be gone back to, and what was
-//! done to it.
+//! Details of a Proxmox VE guest: status, snapshots, backups, configuration and tasks.
 
 use super::{DetailLine, Lines};
 use crate::{
@@ -8,12 +7,12 @@ use crate::{
     tui::text::{age, bytes, seconds},
 };
 
-/// Tasks that are listed.
+/// Maximum number of tasks listed.
 const TASKS: usize = 20;
-/// Backups that are listed.
+/// Maximum number of backups listed.
 const BACKUPS: usize = 8;
 
-/// A kind of task in words, as they tell what was done to a guest.
+/// Describes a task type in the past tense, as something done to a guest.
 pub(crate) fn task_words(kind: &str) -> &str {
     let deed = match kind {
         "qmigrate" => Some("migrate"),
@@ -29,10 +28,10 @@ pub(crate) fn task_words(kind: &str) -> &str {
         "snapshot" => "snapshot taken",
         "rollback" => "rolled back",
         "delsnapshot" => "snapshot deleted",
-        "migrate" => "moved",
-        "clone" => "copied",
+        "migrate" => "migrated",
+        "clone" => "cloned",
         "restore" => "restored",
-        "create" => "made",
+        "create" => "created",
         "destroy" => "destroyed",
         "dump" => "backed up",
         "config" => "changed",
@@ -41,7 +40,7 @@ pub(crate) fn task_words(kind: &str) -> &str {
     }
 }
 
-/// A task as a line that leads to its log; with the guest where it is not clear.
+/// Renders a task as a link to its log. With `with_guest`, the line also names the guest.
 pub(super) fn task_line(task: &PveTask, now: Time, with_guest: bool) -> DetailLine {
     let level = match task.failed() {
         true => Level::Critical,
@@ -78,21 +77,21 @@ pub(super) fn task_line(task: &PveTask, now: Time, with_guest: bool) -> DetailLi
 }
 
 impl Lines<'_> {
-    /// Everything about a guest.
+    /// Adds the details of a guest.
     pub(crate) fn guest(&mut self, object: &ObjectRef) {
         let inventory = self.inventory;
         let (Some(guest), Some(state)) = (
             inventory.guest(object),
             inventory.proxmox.get(&object.key.namespace),
         ) else {
-            return self.note("It is not known (any more).", Level::Warning);
+            return self.note("Not found. It may have been deleted.", Level::Warning);
         };
         self.guest_status(guest);
         self.snapshots(guest);
         self.backups(guest);
         self.head("Configuration");
         if guest.config.is_empty() {
-            self.note("It could not be read.", Level::Warning);
+            self.note("The configuration could not be read.", Level::Warning);
         }
         for (name, value) in &guest.config {
             self.field(name, &**value);
@@ -112,7 +111,7 @@ impl Lines<'_> {
         let host = ObjectRef::new("pve-node", &guest.host, &guest.node);
         let state = self.inventory.proxmox.get(&guest.host);
         let node = state.and_then(|state| state.nodes.iter().find(|one| one.name == guest.node));
-        let status = node.map_or("not known", |node| &node.status);
+        let status = node.map_or("unknown", |node| &node.status);
         let level = if status == "online" {
             Level::Ok
         } else {
@@ -122,7 +121,7 @@ impl Lines<'_> {
         self.out.push(link);
         if let Some(up) = guest.uptime.filter(|seconds| *seconds > 0) {
             let since = Time::from_second(self.now.as_second() - i64::try_from(up).unwrap_or(0));
-            self.field("runs for", age(since.ok(), self.now));
+            self.field("uptime", age(since.ok(), self.now));
         }
         if let (Some(cores), Some(cpu)) = (guest.cores, guest.cpu) {
             self.field("cpu", format!("{:.0} % of {cores} cores", cpu * 100.0));
@@ -131,7 +130,7 @@ impl Lines<'_> {
             "memory",
             format!("{} of {}", amount(guest.memory), amount(guest.memory_max)),
         );
-        // what a machine has written is known to nobody but itself
+        // Proxmox VE does not know the disk usage inside a VM
         let disk = match guest.disk {
             Some(used) => format!("{} of {}", bytes(used), amount(guest.disk_max)),
             None => amount(guest.disk_max),
@@ -140,20 +139,20 @@ impl Lines<'_> {
         let addresses = match &guest.addresses {
             Some(all) if all.is_empty() => "none".into(),
             Some(all) => all.join("  "),
-            None if &*guest.status != "running" => "none while it does not run".into(),
+            None if &*guest.status != "running" => "none while not running".into(),
             None => "not readable".into(),
         };
         self.field("addresses", addresses);
         match guest.onboot {
             Some(true) => self.field("starts", "with its host"),
-            Some(false) => self.field("starts", "by hand"),
+            Some(false) => self.field("starts", "manually"),
             None => {}
         }
         self.field("tags", guest.tags.join("  "));
         self.field_at("lock", &*guest.lock, Level::Warning);
         self.field("managed by HA", &*guest.ha);
         if guest.protected {
-            self.field("protection", "may not be removed");
+            self.field("protection", "cannot be removed");
         }
         if let Some(change) = &guest.last_change {
             self.field(
@@ -193,7 +192,7 @@ impl Lines<'_> {
             GuestBackup::Unknown => {
                 self.head("Backups");
                 self.note(
-                    "They cannot all be read, so their age is not known.",
+                    "Not all backups can be read, so their age is unknown.",
                     Level::Warning,
                 );
             }

@@ -1,4 +1,4 @@
-//! A host of Proxmox VE: how it stands, what it stores on, who lives there and what was done there.
+//! Details of a Proxmox VE host: status, storages, guests and tasks.
 
 use super::{DetailLine, Lines, pve_guest::task_line};
 use crate::{
@@ -7,11 +7,11 @@ use crate::{
     tui::text::{age, bytes},
 };
 
-/// Tasks that are listed.
+/// Maximum number of tasks listed.
 const TASKS: usize = 15;
 
 impl Lines<'_> {
-    /// Everything about a host of Proxmox VE.
+    /// Adds the details of a Proxmox VE host.
     pub(super) fn pve_node(&mut self, object: &ObjectRef) {
         let inventory = self.inventory;
         let state = inventory.proxmox.get(&object.key.namespace);
@@ -21,7 +21,7 @@ impl Lines<'_> {
             Some((state, node))
         });
         let Some((state, node)) = found else {
-            return self.note("It is not known (any more).", Level::Warning);
+            return self.note("Not found. It may have been deleted.", Level::Warning);
         };
         self.node_status(state, node);
         self.storages_of(state, node);
@@ -49,7 +49,7 @@ impl Lines<'_> {
             Some(true) => self.field("quorum", "yes"),
             Some(false) => self.field_at(
                 "quorum",
-                "none: nothing can be changed until it is there again",
+                "none: nothing can be changed until quorum is restored",
                 Level::Critical,
             ),
             None => {}
@@ -75,7 +75,7 @@ impl Lines<'_> {
         self.field("root disk", of(node.root));
         if let Some(up) = node.uptime.filter(|seconds| *seconds > 0) {
             let since = Time::from_second(self.now.as_second() - i64::try_from(up).unwrap_or(0));
-            self.field("runs for", age(since.ok(), self.now));
+            self.field("uptime", age(since.ok(), self.now));
         }
     }
 
@@ -88,7 +88,7 @@ impl Lines<'_> {
         self.head(format!("Storages · {}", own.len()));
         for one in own {
             let fill = one.used.zip(one.total).map_or_else(
-                || "its fill is not known".to_owned(),
+                || "usage unknown".to_owned(),
                 |(used, total)| format!("{} of {}", bytes(used), bytes(total)),
             );
             let shared = if one.shared { ", shared" } else { "" };

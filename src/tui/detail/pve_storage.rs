@@ -1,4 +1,4 @@
-//! What else has a row of its own: a storage of Proxmox VE with what lies on it, and a probed endpoint.
+//! Details of a Proxmox VE storage and its content, and of a probed endpoint.
 
 use super::{DetailLine, Lines};
 use crate::{
@@ -10,16 +10,16 @@ use crate::{
     },
 };
 
-/// Past results that are listed.
+/// Maximum number of probe results listed.
 const RESULTS: usize = 20;
-/// Backups that are listed.
+/// Maximum number of backups listed.
 const BACKUPS: usize = 20;
 
 impl Lines<'_> {
-    /// Everything about a storage, on each host that has one of this name.
+    /// Adds the details of a storage, for each host that has one with this name.
     pub(super) fn pve_storage(&mut self, object: &ObjectRef) {
         let Some(state) = self.inventory.proxmox.get(&object.key.namespace) else {
-            return self.note("It is not known (any more).", Level::Warning);
+            return self.note("Not found. It may have been deleted.", Level::Warning);
         };
         let name = &*object.key.name;
         let own: Vec<&PveStorage> = state
@@ -28,7 +28,7 @@ impl Lines<'_> {
             .filter(|one| &*one.name == name)
             .collect();
         if own.is_empty() {
-            return self.note("It is not known (any more).", Level::Warning);
+            return self.note("Not found. It may have been deleted.", Level::Warning);
         }
         for one in own {
             self.storage_status(one);
@@ -50,10 +50,10 @@ impl Lines<'_> {
         }
         self.field("type", &*one.kind);
         self.field("shared", if one.shared { "by all hosts" } else { "no" });
-        self.field("holds", one.content.join("  "));
+        self.field("content", one.content.join("  "));
     }
 
-    /// Disks of guests, as their configurations name them.
+    /// Adds the guests whose configuration has disks on this storage.
     fn disks_on(&mut self, state: &PveState, storage: &str) {
         let start = format!("{storage}:");
         let disks = |guest: &Guest| -> Vec<String> {
@@ -105,16 +105,16 @@ impl Lines<'_> {
         }
     }
 
-    /// Everything about a probed endpoint.
+    /// Adds the details of a probed endpoint.
     pub(super) fn probe(&mut self, object: &ObjectRef) {
         let inventory = self.inventory;
         let mut all = inventory.probes.iter();
         let Some(one) = all.find(|one| one.name == object.key.name) else {
-            return self.note("It is not known (any more).", Level::Warning);
+            return self.note("Not found. It may have been deleted.", Level::Warning);
         };
         self.head("Status");
         self.field("target", &*one.target);
-        self.field("past", probe_past(one));
+        self.field("history", probe_past(one));
         if let Some(until) = one.certificate_until {
             let date = until.strftime("%Y-%m-%d").to_string();
             self.field("certificate", format!("valid until {date}"));

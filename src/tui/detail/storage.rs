@@ -1,4 +1,4 @@
-//! Details of what data stands on: claims, volumes and classes.
+//! Details of PVCs, PVs and StorageClasses.
 
 use super::Lines;
 use crate::{
@@ -20,7 +20,7 @@ impl Lines<'_> {
         let level = claim_level(self.inventory, claim);
         self.field_at("phase", claim_word(claim), level);
         self.field(
-            "asks",
+            "request",
             format!(
                 "{} {} {}",
                 size(claim.requested),
@@ -29,13 +29,13 @@ impl Lines<'_> {
             ),
         );
         if !claim.capacity.is_zero() {
-            self.field("has", size(claim.capacity));
+            self.field("capacity", size(claim.capacity));
         }
         if let Some(usage) = self.inventory.volume_usage.get(&claim.meta.key) {
             let share = usage.share().unwrap_or_default();
             let level = Level::of(Some(share), 0.8, 0.9);
             self.field_at(
-                "full",
+                "used",
                 format!(
                     "{:.0} % ({} of {})",
                     share * 100.0,
@@ -49,7 +49,7 @@ impl Lines<'_> {
             Some(class) => self.link("class", "StorageClass", "", class),
             None => self.field("class", "(default)"),
         }
-        self.link("volume", "PersistentVolume", "", &claim.volume);
+        self.link("PV", "PersistentVolume", "", &claim.volume);
         self.field("provisioner", claim.provisioner().map_or("", |name| name));
         let pods: Vec<Key> = self
             .inventory
@@ -60,7 +60,7 @@ impl Lines<'_> {
         self.head(format!("Used by · {}", pods.len() + machines.len()));
         for machine in machines {
             self.link(
-                "machine",
+                "VM",
                 "VirtualMachineInstance",
                 &machine.namespace,
                 &machine.name,
@@ -73,7 +73,7 @@ impl Lines<'_> {
         self.conditions(&claim.conditions);
     }
 
-    /// Whether the PVC's data is in a backup, and the evidence.
+    /// Adds whether the PVC's data is in a backup, with the evidence.
     fn last_backup(&mut self, claim: &Claim) {
         if claim.volume.is_empty() {
             return;
@@ -88,12 +88,12 @@ impl Lines<'_> {
     }
 
     pub(crate) fn class(&mut self, class: &StorageClass) {
-        self.head("Class");
+        self.head("StorageClass");
         self.field("provisioner", &*class.provisioner);
-        self.field("binds", &*class.binding);
+        self.field("binding", &*class.binding);
         self.field("reclaim", &*class.reclaim);
-        self.field("may grow", if class.expandable { "yes" } else { "no" });
-        self.field("mounts with", class.mount_options.join(" "));
+        self.field("expandable", if class.expandable { "yes" } else { "no" });
+        self.field("mount opts", class.mount_options.join(" "));
         for (name, value) in class.parameters.iter() {
             self.field(name, &**value);
         }
@@ -102,9 +102,9 @@ impl Lines<'_> {
             .indexes
             .claims_by_class
             .get(&**class.meta.name());
-        self.head(format!("Claims · {}", keys.len()));
+        self.head(format!("PVCs · {}", keys.len()));
         for key in keys {
-            self.link("claim", "PersistentVolumeClaim", &key.namespace, &key.name);
+            self.link("PVC", "PersistentVolumeClaim", &key.namespace, &key.name);
         }
     }
 
@@ -120,7 +120,7 @@ impl Lines<'_> {
         self.link("class", "StorageClass", "", &volume.class);
         if let Some((claim, _)) = &volume.claim {
             self.link(
-                "claim",
+                "PVC",
                 "PersistentVolumeClaim",
                 &claim.namespace,
                 &claim.name,

@@ -1,4 +1,4 @@
-//! Drawing the details of an object: in one column, or in two where there is room.
+//! Draws the details of an object in one column, or in two if there is room.
 
 use ratatui::{
     Frame,
@@ -19,22 +19,22 @@ use crate::{
     },
 };
 
-/// From this width on, the sections stand in two columns.
+/// Minimum width for two columns of sections.
 const TWO: u16 = 150;
-/// From this width on, a column can hold two manifests side by side.
+/// Minimum column width for two manifests side by side.
 const PAIRS: u16 = 90;
-/// Rows that a value may take.
+/// Maximum number of rows for a value.
 const VALUE_ROWS: usize = 6;
 
-/// A row on the screen, and the line that it belongs to.
+/// The index of a detail line, and one of its screen rows.
 type Row = (usize, Line<'static>);
 
-/// Draws the details that fill the screen; the line under the cursor stays in sight.
+/// Draws the details full-screen, keeping the selected line visible.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail) {
     draw_in(frame, area, app, detail, true);
 }
 
-/// Draws the details beside a table: nothing in them is selected.
+/// Draws the details next to a table, without a selection.
 pub(crate) fn draw_side(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail) {
     draw_in(frame, area, app, detail, false);
 }
@@ -77,7 +77,8 @@ fn draw_in(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail, fo
     );
 }
 
-/// The head of the section with which the right column begins: both columns are as even as can be.
+/// Returns the index of the heading that starts the right column, chosen so that the columns are as
+/// even as possible.
 fn fold(lines: &[DetailLine], height: impl Fn(std::ops::Range<usize>) -> usize) -> usize {
     let heads = lines
         .iter()
@@ -89,8 +90,8 @@ fn fold(lines: &[DetailLine], height: impl Fn(std::ops::Range<usize>) -> usize) 
         .unwrap_or(lines.len())
 }
 
-/// Draws rows; those of the column with the cursor are scrolled to it. Only with the focus the line
-/// under it is marked.
+/// Draws the rows of a column, scrolled to the cursor if it is in this column. The selected line is
+/// highlighted only with `focus`.
 fn scrolled(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -149,7 +150,7 @@ fn rows(
     let names = names.max().unwrap_or(8).clamp(8, (width / 3).clamp(8, 34));
     let mut rows = Vec::new();
     for (at, line) in range.zip(shown) {
-        // sections are set apart by an empty row, which belongs to the section above it
+        // an empty row separates sections; it belongs to the section above
         if matches!(line, DetailLine::Head(_)) && !rows.is_empty() {
             rows.push((usize::MAX, Line::raw("")));
         }
@@ -170,7 +171,7 @@ fn value_style(theme: &Theme, level: Level) -> Style {
     }
 }
 
-/// A name, and its value on as many rows as it takes.
+/// Renders a label and its value, wrapping the value.
 fn named(name: Span<'static>, value: &str, style: Style, room: usize) -> Vec<Line<'static>> {
     let indent = cells(&name.content);
     let mut name = Some(name);
@@ -240,7 +241,7 @@ fn drawn(theme: &Theme, line: &DetailLine, names: usize, width: usize) -> Vec<Li
     }]
 }
 
-/// Another object and how it is doing.
+/// Renders a link to another object, with its state.
 fn link(
     theme: &Theme,
     label: Span<'static>,
@@ -259,7 +260,7 @@ fn link(
         };
         format!("  {symbol} {}", fit(state, most))
     };
-    // what a task is called says nothing to people
+    // a task's UPID means nothing to the user
     let name = if crate::tui::pager::logs::is_task(object) {
         "log".to_owned()
     } else {
@@ -280,7 +281,7 @@ fn link(
     ])
 }
 
-/// A node of a tree, with what is folded away below it.
+/// Renders a tree node, with the number of lines folded below it.
 fn tree(
     theme: &Theme,
     depth: usize,
@@ -297,7 +298,7 @@ fn tree(
     };
     let indent = " ".repeat(3 + 2 * depth.min(12));
     let room = width.saturating_sub(indent.len() + 6);
-    // a long note leaves the name two thirds, a short one all that it does not need
+    // the name gets two thirds of the room next to a long note, and the rest next to a short one
     let for_note = cells(note).min(room / 3);
     let name_room = room.saturating_sub(for_note + cells(&more));
     let name = fit_middle(name, name_room) + &more;
@@ -315,8 +316,8 @@ fn tree(
     ])
 }
 
-/// A line of a manifest on as many rows as it takes, each as far in as its first: what differs may
-/// stand at its end.
+/// Wraps a manifest line, keeping its indentation on every row, because the difference may be at
+/// its end.
 fn manifest_line(text: &str, room: usize) -> Vec<String> {
     let text = clean(text);
     let bare = text.trim_start_matches(' ');
@@ -328,7 +329,7 @@ fn manifest_line(text: &str, room: usize) -> Vec<String> {
         .collect()
 }
 
-/// A line of a diff in two columns.
+/// Renders a line of a diff in two columns.
 fn pair(
     theme: &Theme,
     left: Option<&Text>,
