@@ -1,5 +1,6 @@
-//! TLS to back ends with certificates of their own: system roots, a CA file, or a pinned fingerprint.
-//! What is not trusted is never used; its fingerprint is shown, so that it can be pinned.
+//! TLS for backends with their own certificates. Trusts the system roots, a CA file or a pinned
+//! fingerprint. An untrusted certificate is never accepted, but its fingerprint is shown so that it
+//! can be pinned.
 
 use std::{
     path::Path,
@@ -17,50 +18,50 @@ use rustls::{
 };
 use sha2::{Digest, Sha256};
 
-/// Why there is no TLS.
+/// An error while setting up TLS.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    /// CA file wrong.
+    /// The CA file is unreadable or invalid: its path and the reason.
     #[error("{0}: {1}")]
     CaFile(String, String),
-    /// No root is known.
+    /// The system has no root certificates.
     #[error("no trusted certificate authority was found on this machine")]
     NoRoots,
-    /// Not a fingerprint.
-    #[error("`{0}` is no SHA-256 fingerprint: expected 32 pairs of hexadecimal digits")]
+    /// The configured fingerprint is invalid.
+    #[error("`{0}` is not a SHA-256 fingerprint: expected 32 pairs of hexadecimal digits")]
     Fingerprint(String),
-    /// The library refuses.
+    /// The TLS library rejected the configuration.
     #[error("{0}")]
     Library(String),
 }
 
-/// What was wrong with a certificate that was not trusted, for the user to look at.
+/// Records why the last certificate was rejected, so that it can be shown to the user.
 #[derive(Clone, Debug, Default)]
 pub struct Untrusted(Arc<Mutex<Option<String>>>);
 
 impl Untrusted {
-    /// Why the last one was not trusted, and its fingerprint as `A1:0B:…`.
+    /// Returns the reason why the last certificate was rejected, with its fingerprint as `A1:0B:…`.
     #[must_use]
     pub fn words(&self) -> Option<String> {
         self.0.lock().ok()?.clone()
     }
 }
 
-/// Why a certificate does not count.
+/// Describes why a certificate was rejected.
 fn reason(why: &Error, is_pinned: bool) -> &'static str {
     match why {
-        _ if is_pinned => "is not the pinned one",
+        _ if is_pinned => "does not match the pinned fingerprint",
         Error::InvalidCertificate(
             CertificateError::Expired | CertificateError::ExpiredContext { .. },
         ) => "has expired",
         Error::InvalidCertificate(
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-        ) => "is not made for this address",
+        ) => "is not valid for this address",
         _ => "is not trusted",
     }
 }
 
-/// A fingerprint as it is shown: upper case with colons.
+/// Returns the SHA-256 fingerprint of a certificate, in upper case with colons.
 #[must_use]
 pub fn fingerprint_of(certificate: &[u8]) -> String {
     let pairs: Vec<String> = Sha256::digest(certificate)
@@ -91,14 +92,15 @@ impl ServerCertVerifier for Verifier {
         let result = match (&self.pinned, &self.usual) {
             (Some(pinned), _) if *pinned == found => Ok(ServerCertVerified::assertion()),
             (Some(_), _) | (None, None) => Err(Error::General(
-                "the certificate is not the pinned one".into(),
+                "the certificate does not match the pinned fingerprint".into(),
             )),
             (None, Some(usual)) => {
                 usual.verify_server_cert(end_entity, intermediates, name, ocsp, now)
             }
         };
         if let Ok(mut held) = self.untrusted.0.lock() {
-            // one that was not trusted before says nothing of what fails later
+            // Clear the record on success, so that an old rejection is not blamed for a later
+            // failure.
             *held = result.as_ref().err().map(|why| {
                 let what = reason(why, self.pinned.is_some());
                 format!("the certificate {what}; its SHA-256 fingerprint is {found}")
@@ -142,10 +144,11 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
-/// A client configuration, and where the fingerprint of an untrusted certificate shows up.
+/// Builds a client configuration, and a handle that reports the fingerprint of a rejected
+/// certificate.
 ///
 /// # Errors
-/// [`TlsError`].
+/// See [`TlsError`].
 pub fn client_config(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
@@ -206,12 +209,12 @@ fn roots(ca_file: Option<&Path>) -> Result<RootCertStore, TlsError> {
             .filter(|one| roots.add(one.clone()).is_ok())
             .count();
         if added == 0 {
-            return Err(fail("holds no certificate in PEM form".into()));
+            return Err(fail("contains no PEM certificate".into()));
         }
         return Ok(roots);
     }
     for one in rustls_native_certs::load_native_certs().certs {
-        // one bad certificate in the system's store is no reason to trust none
+        // Skip an invalid certificate in the system store and still trust the others.
         drop(roots.add(one));
     }
     if roots.is_empty() {

@@ -1,4 +1,4 @@
-//! How rules read logs and indexes. Each access is noted among the inputs of the diagnosis.
+//! Gives rules access to logs and indexes. Each access is recorded as an input of the diagnosis.
 
 use std::sync::Arc;
 
@@ -11,41 +11,41 @@ use crate::{
 };
 
 impl Context<'_> {
-    /// Notes that the result depends on the objects of a namespace.
+    /// Records that the result depends on the objects of a namespace.
     pub fn depends_on(&self, namespace: &str) {
         self.inputs.borrow_mut().add_namespace(namespace);
     }
 
-    /// Notes that the result depends on objects anywhere in the cluster.
+    /// Records that the result depends on objects anywhere in the cluster.
     pub fn depends_on_cluster(&self) {
         self.inputs.borrow_mut().add_cluster();
     }
 
-    /// Seconds since a time.
+    /// Returns the seconds elapsed since a time.
     pub fn age(&self, since: Time) -> i64 {
         let age = self.case.now.duration_since(since).as_secs();
         self.inputs.borrow_mut().add_age(age);
         age
     }
 
-    /// The index of a namespace.
+    /// Returns the index of a namespace.
     pub fn index(&self, namespace: &str) -> Arc<NamespaceIndex> {
         self.depends_on(namespace);
         self.memo.namespace(self.inventory(), namespace)
     }
 
-    /// The Service that has an IP address.
+    /// Returns the Service that has this IP address.
     pub fn service_at(&self, address: &str) -> Option<Arc<Service>> {
         self.memo.service_at(self.inventory(), address)
     }
 
-    /// The digest of a log, if it is at hand.
+    /// Returns the digest of a log, if the log was fetched.
     pub fn digest(&self, key: &LogKey) -> Option<Arc<Digest>> {
         self.depends_on(&key.namespace);
         self.memo.digest(&self.case, key)
     }
 
-    /// The error lines of all logs at hand, by the names in them.
+    /// Returns the error lines of all fetched logs, indexed by the names that they mention.
     pub fn mentions(&self) -> Arc<Mentions> {
         self.memo.mentions(&self.case)
     }
@@ -62,7 +62,7 @@ impl Context<'_> {
         }
     }
 
-    /// Whether the objects come from files, which may hold only some namespaces.
+    /// Whether the objects come from a dump, which may contain only some namespaces.
     pub fn is_dump(&self) -> bool {
         self.inventory().is_dump()
     }

@@ -8,7 +8,7 @@ impl Context<'_> {
         self.check(title, true, detail);
     }
 
-    /// Records a check that failed. The title says what is wrong, not what was expected.
+    /// Records a check that failed. The title states the problem, not the expectation.
     pub fn fail(&mut self, title: impl Into<String>, detail: impl Into<String>) {
         self.check(title, false, detail);
     }

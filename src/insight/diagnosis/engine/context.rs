@@ -18,34 +18,35 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Deeper than this no chain of real objects goes: pod, PVC, provisioner, its own pod, its secret.
+/// Maximum depth of a chain of objects. No real chain is longer: pod, PVC, provisioner, its pod,
+/// its Secret.
 const DEEPEST: usize = 6;
-/// An event this much older than a newer one of its reason is over, seconds: longer than the
-/// longest back-off between two tries.
+/// An event that is this many seconds older than a newer one with the same reason is superseded.
+/// This exceeds the longest backoff between retries.
 const OVER: i64 = 1200;
 /// The confidence of a note.
 const NOTE: f64 = 0.25;
 
 /// The diagnosis of one subject.
 pub(crate) struct Context<'a> {
-    /// What it is made from.
+    /// The input of the diagnosis.
     pub case: Case<'a>,
     /// Causes found so far.
     pub findings: Vec<Finding>,
     /// Checks that were run.
     pub checks: Vec<Check>,
-    /// Logs that would help.
+    /// Logs that the diagnosis needs but that were not fetched yet.
     pub wanted: Vec<LogKey>,
     /// Work that is shared with other diagnoses.
     pub memo: Arc<Memo>,
-    /// What was read.
+    /// The inputs that were read, for cache invalidation.
     pub inputs: RefCell<Inputs>,
     depth: usize,
     seen: BTreeSet<ObjectRef>,
 }
 
 impl<'a> Context<'a> {
-    /// A diagnosis that shares work with others.
+    /// Creates a diagnosis that shares `memo` with others.
     pub fn new(case: Case<'a>, memo: &Arc<Memo>) -> Self {
         Self {
             case,
@@ -59,12 +60,12 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// What is known.
+    /// Returns the inventory.
     pub const fn inventory(&self) -> &'a Inventory {
         self.case.inventory
     }
 
-    /// Goes one object deeper, once for each object. Returns whether anything new was found there.
+    /// Runs `examine` one level deeper, at most once per object. Returns whether it added findings.
     pub fn descend(&mut self, object: &ObjectRef, cx: impl FnOnce(&mut Self)) -> bool {
         if self.depth >= DEEPEST || !self.seen.insert(object.clone()) {
             return false;
@@ -82,12 +83,12 @@ impl<'a> Context<'a> {
         self.seen.contains(object)
     }
 
-    /// What was examined.
+    /// Returns the objects that were examined.
     pub fn seen(&self) -> impl Iterator<Item = &ObjectRef> {
         self.seen.iter()
     }
 
-    /// The PVCs that were examined and wait for a volume.
+    /// Returns the examined PVCs that are still pending.
     pub fn pending_claims(&self) -> impl Iterator<Item = &'a Claim> {
         let claims = &self.inventory().claims;
         let seen = self.seen().filter(|one| *one.kind == *Kind::Claim.as_str());
@@ -96,13 +97,13 @@ impl<'a> Context<'a> {
             .filter(|one| &*one.phase == "Pending")
     }
 
-    /// Marks an object as looked at.
+    /// Marks an object as examined.
     pub fn visit(&mut self, object: &ObjectRef) {
         self.seen.insert(object.clone());
     }
 
-    /// Matches a signal against the runbooks, and keeps what the objects do not contradict. Returns how many
-    /// findings that gave.
+    /// Matches a signal against the runbooks and keeps the matches that the objects do not
+    /// contradict. Returns the number of resulting findings.
     pub fn match_runbooks(&mut self, signal: &Signal) -> usize {
         let runbooks = self.case.runbooks;
         let whole = format!("{}{}", signal.text, signal.rest);
@@ -159,7 +160,8 @@ impl<'a> Context<'a> {
         count
     }
 
-    /// Reports a cause, or only notes it where the objects cannot tell whether it is a fault. Returns `fault`.
+    /// Reports a cause, or only records a note if the objects do not show that it is a fault.
+    /// Returns `fault`.
     pub fn report_or_note(
         &mut self,
         fault: bool,
@@ -183,7 +185,7 @@ impl<'a> Context<'a> {
         fault
     }
 
-    /// A cause that the graph shows, worded by the runbook of the same name.
+    /// Reports a cause found in the object graph. The runbook of the same name provides its text.
     pub fn report(
         &mut self,
         cause: &str,
@@ -219,7 +221,7 @@ impl<'a> Context<'a> {
         });
     }
 
-    /// Adds a finding to one of the same cause and object, where there is one.
+    /// Adds a finding, merging it into an existing one with the same cause and object.
     pub fn add(&mut self, finding: Finding) {
         let same = self
             .findings
@@ -268,8 +270,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Whether a real cause was found since there were `before` findings. Then the shallower cause
-    /// counts less, and its evidence leads to the deeper ones.
+    /// Returns whether a root cause was found after the first `before` findings. If so, lowers the
+    /// confidence of the `shallow` cause and adds its evidence to the deeper causes.
     pub fn demote_if_deeper(&mut self, shallow: &str, before: usize) -> bool {
         let deeper: Vec<Text> = self.findings[before.min(self.findings.len())..]
             .iter()
@@ -296,14 +298,15 @@ impl<'a> Context<'a> {
         true
     }
 
-    /// A cause that rests on what could not be seen is no surer than this.
+    /// Limits the confidence of a cause, for example because it rests on data that could not be
+    /// read.
     pub fn cap_confidence(&mut self, cause: &str, most: f64) {
         for found in self.findings.iter_mut().filter(|one| *one.cause == *cause) {
             found.confidence = found.confidence.min(most);
         }
     }
 
-    /// The same of a cause that was found at one object.
+    /// Like `cap_confidence`, but only for findings on one object.
     pub fn cap_confidence_at(&mut self, object: &ObjectRef, cause: &str, most: f64) {
         let there = self.findings.iter_mut().filter(|one| one.object == *object);
         for found in there.filter(|one| *one.cause == *cause) {
@@ -311,21 +314,22 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Whether something that is no mere symptom was found with at least this confidence.
+    /// Whether a cause that is neither a symptom nor a note was found with at least this
+    /// confidence.
     pub fn knows(&self, least: f64) -> bool {
         self.findings
             .iter()
             .any(|found| !found.symptom && !found.is_note && found.confidence >= least)
     }
 
-    /// Whether a cause of this name, or of this beginning, was found with some confidence.
+    /// Whether a cause whose id starts with `cause` was found with a confidence of at least 0.5.
     pub fn blames(&self, cause: &str) -> bool {
         self.findings
             .iter()
             .any(|found| found.cause.starts_with(cause) && found.confidence >= 0.5)
     }
 
-    /// Notes a check.
+    /// Records a check.
     pub fn check(&mut self, title: impl Into<String>, good: bool, detail: impl Into<String>) {
         let result = if good {
             CheckResult::Pass
@@ -335,12 +339,12 @@ impl<'a> Context<'a> {
         self.note(Check::new(title, result, detail));
     }
 
-    /// Notes a check that could not be run.
+    /// Records a check that could not be run.
     pub fn unknown(&mut self, title: impl Into<String>, why: impl Into<String>) {
         self.note(Check::new(title, CheckResult::Unknown, why));
     }
 
-    /// Notes a check that would say nothing here.
+    /// Records a check that does not apply here.
     pub fn skip(&mut self, title: &str, why: &str) {
         self.note(Check::new(title, CheckResult::Skipped, why));
     }
@@ -351,8 +355,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Whether objects of a kind could be read at all; notes a check where not. What was never
-    /// read must not be called missing.
+    /// Whether objects of a kind could be read. If not, records an unknown check: objects that were
+    /// never read must not be reported as missing.
     pub fn readable(&mut self, kind: Kind) -> bool {
         match self.inventory().freshness(kind) {
             Freshness::Live(_) | Freshness::Stale { .. } | Freshness::Partial(..) => true,
@@ -373,18 +377,18 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Names that placeholders may use for an object.
+    /// Returns the placeholder values for an object.
     pub fn names(&self, object: &ObjectRef) -> Facts {
         placeholders::of(&self.case, object)
     }
 
-    /// Events about an object, oldest first.
+    /// Returns the events about an object, oldest first.
     pub fn events<T: HasMeta>(&self, kind: &str, object: &T) -> Vec<&'a std::sync::Arc<Event>> {
         self.inventory().events_about(kind, object.meta())
     }
 
-    /// Reads the warnings about an object that are chosen, the newest first. What was said under the
-    /// same reason well before a newer word that tells a cause is over.
+    /// Matches the selected events about an object against the runbooks, newest first. Skips an
+    /// event that is much older than a matched event with the same reason.
     pub fn read_events(
         &mut self,
         kind: &str,
@@ -414,7 +418,7 @@ impl<'a> Context<'a> {
     }
 }
 
-/// Reasons of failures, and of the success that ends them.
+/// Pairs of a failure reason and the success reason that resolves it.
 const ENDED_BY: [(&str, &str); 6] = [
     ("FailedAttachVolume", "SuccessfulAttachVolume"),
     ("ProvisioningFailed", "ProvisioningSucceeded"),
@@ -424,7 +428,8 @@ const ENDED_BY: [(&str, &str); 6] = [
     ("FailedCreatePodSandBox", "Started"),
 ];
 
-/// Whether a later success, of the same volume where one is named, took back what an event says.
+/// Whether a later success event resolved a failure event. If the failure names a volume, the
+/// success must name it too.
 pub(crate) fn is_ended(event: &Event, events: &[&std::sync::Arc<Event>]) -> bool {
     let Some((_, success)) = ENDED_BY.iter().find(|(bad, _)| *event.reason == **bad) else {
         return false;
@@ -440,7 +445,7 @@ pub(crate) fn is_ended(event: &Event, events: &[&std::sync::Arc<Event>]) -> bool
     })
 }
 
-/// `Kind/namespace/name` with its placeholders filled; `None` where one is not known.
+/// Fills the placeholders of a `Kind/namespace/name` template. Returns `None` if one is unknown.
 fn named_object(template: &str, facts: &Facts) -> Option<ObjectRef> {
     if template.is_empty() {
         return None;
@@ -455,7 +460,7 @@ fn named_object(template: &str, facts: &Facts) -> Option<ObjectRef> {
     }
 }
 
-/// A time span as people say it: `14m`, `3h`, `2d`.
+/// Formats a duration in its short form: `14m`, `3h`, `2d`.
 pub(crate) fn span(seconds: i64) -> String {
     match seconds {
         ..60 => format!("{}s", seconds.max(0)),

@@ -1,4 +1,4 @@
-//! The values of the facts that a runbook's `confirm` table names, at the object of a signal.
+//! Evaluates the facts in a runbook's `confirm` table for the object of a signal.
 
 use serde_json::Value;
 
@@ -15,8 +15,8 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What the objects say to a match. Of several volumes the one that agrees best counts, and its names are
-/// added to the facts.
+/// Checks whether the objects confirm a match. If there are several volumes, uses the one that
+/// agrees best and adds its names to the facts.
 pub(crate) fn agreement(
     inventory: &Inventory,
     signal: &Signal,
@@ -97,7 +97,7 @@ fn of_pod(pod: &Pod, signal: &Signal, fact: &str) -> Option<String> {
     })
 }
 
-/// The container that a signal is about, else the first that is not ready.
+/// Returns the container that a signal refers to, or else the first one that is not ready.
 fn container_of<'p>(pod: &'p Pod, signal: &Signal) -> Option<&'p Container> {
     let of_log = signal.log.as_ref().map(|key| &*key.container);
     let named = signal.facts.get("container").map(String::as_str).or(of_log);
@@ -112,7 +112,8 @@ fn container_of<'p>(pod: &'p Pod, signal: &Signal) -> Option<&'p Container> {
     }
 }
 
-/// The facts of the volume that a signal names, else of each persistent volume of its object.
+/// Returns the facts of the volume that a signal names, or else of each persistent volume of its
+/// object.
 fn volumes_of(inventory: &Inventory, object: &Object, signal: &Signal) -> Vec<Facts> {
     let pod = match object {
         Object::Claim(claim) => return vec![of_claim(inventory, &claim.meta.key)],
@@ -147,7 +148,7 @@ fn volumes_of(inventory: &Inventory, object: &Object, signal: &Signal) -> Vec<Fa
     if all.iter().any(is_named) {
         all.retain(is_named);
     }
-    // a driver's log and the events of a volume that is not known speak of some other volume
+    // A driver's log, and an event that names an unknown volume, refer to some other volume.
     let is_own = signal.topic != "log:driver" && !signal.text.contains("volume \"");
     match (all.is_empty(), is_own) {
         (true, true) => vec![typed("none")],
@@ -203,7 +204,7 @@ fn volume_type(volume: &Volume) -> Option<&'static str> {
             fs,
             ..
         } => {
-            // Longhorn serves ReadWriteMany volumes over NFS, whatever their own file system
+            // Longhorn serves ReadWriteMany volumes over NFS, whatever their own file system is.
             if driver.contains("longhorn")
                 && volume.modes.iter().any(|mode| mode == "ReadWriteMany")
             {
@@ -217,7 +218,7 @@ fn volume_type(volume: &Volume) -> Option<&'static str> {
     }
 }
 
-/// The type of volume that the name of a driver or a file system stands for.
+/// Infers the volume type from the name of a driver or file system.
 fn type_by_words(text: &str) -> Option<&'static str> {
     const TYPES: [(&str, &[&str]); 5] = [
         ("nfs", &["nfs", "efs."]),

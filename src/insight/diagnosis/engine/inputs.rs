@@ -1,4 +1,4 @@
-//! What a diagnosis read, so that it can be kept until that changes.
+//! Tracks the inputs of a diagnosis, so that its result can be cached until they change.
 
 use std::collections::BTreeSet;
 
@@ -7,20 +7,22 @@ use crate::{
     insight::diagnosis::Case,
 };
 
-/// No result is kept longer, in seconds: a rule may have looked for something that was not there yet.
+/// Maximum lifetime of a cached result, in seconds. A rule may have searched for an object that did
+/// not exist yet.
 const LONGEST: i64 = 300;
-/// Nor is any made again sooner for the passing of time alone.
+/// Minimum lifetime of a cached result whose inputs have not changed, in seconds.
 const SHORTEST: i64 = 10;
-/// With more pods than this, changes outside the namespaces that a diagnosis read are noticed after a delay…
+/// In a cluster with more pods than this, changes outside the namespaces that a diagnosis read are
+/// noticed after a delay.
 const LARGE: i64 = 1000;
-/// …of one second for so many pods.
+/// That delay is one second for this many pods.
 const PODS_A_SECOND: i64 = 50;
 
 /// The inputs of one or several diagnoses.
 #[derive(Clone, Debug)]
 pub(crate) struct Inputs {
     namespaces: BTreeSet<Text>,
-    /// Objects anywhere, or usage, were read.
+    /// Whether cluster-wide objects or usage data were read.
     cluster: bool,
     /// Seconds after which time alone may change the result.
     lifetime: i64,
@@ -47,8 +49,8 @@ impl Inputs {
         self.cluster = true;
     }
 
-    /// Notes that a rule compared an age with a threshold. The result is kept for a quarter of that age, so
-    /// that is how late a threshold can be noticed.
+    /// Records that a rule compared an age with a threshold. The result is cached for a quarter of
+    /// that age, which bounds how late a crossed threshold is noticed.
     pub(crate) fn add_age(&mut self, seconds: i64) {
         self.lifetime = self.lifetime.min((seconds / 4).max(SHORTEST));
     }
@@ -66,7 +68,7 @@ impl Inputs {
         self.cluster
     }
 
-    /// Their present state.
+    /// Captures the current state of the inputs.
     pub(crate) fn stamp(self, case: &Case<'_>) -> Stamp {
         Stamp {
             local: self.local_version(case),
@@ -86,7 +88,7 @@ impl Inputs {
     }
 }
 
-/// The state that inputs had when a result was made from them.
+/// The state of the inputs when a result was computed.
 #[derive(Debug)]
 pub(crate) struct Stamp {
     inputs: Inputs,
@@ -96,10 +98,11 @@ pub(crate) struct Stamp {
 }
 
 impl Stamp {
-    /// Whether the result still holds. `is_fault` says that it reports one.
+    /// Whether the cached result is still valid. `is_fault` is whether the result reports a fault.
     pub(crate) fn is_current(&self, case: &Case<'_>, is_fault: bool) -> bool {
         let age = case.now.duration_since(self.at).as_secs();
-        // a large cluster always changes somewhere, and a known fault's ages are always young
+        // Delay recomputation: a large cluster always changes somewhere, and a known fault always
+        // has recent timestamps.
         let pods = i64::try_from(case.inventory.pods.len()).unwrap_or(i64::MAX);
         let settling = if pods > LARGE {
             (pods / PODS_A_SECOND).min(LONGEST)

@@ -1,4 +1,5 @@
-//! Work that the diagnoses of one survey share: log digests, and indexes that are built on first use.
+//! Caches shared by the diagnoses of one scan: log digests, and indexes that are built on first
+//! use.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -19,13 +20,13 @@ use crate::{
 
 type ServicesByAddress = FxHashMap<Text, Arc<Service>>;
 
-/// Shared work. Digests stay valid for as long as their log does; the indexes belong to one state of the
-/// inventory, and [`Memo::next_survey`] drops them.
+/// The shared caches. A digest stays valid while its log is unchanged. The indexes belong to one
+/// state of the inventory, and [`Memo::next_scan`] drops them.
 #[derive(Debug, Default)]
 pub(crate) struct Memo {
     digests: Mutex<FxHashMap<LogKey, (u64, Arc<Digest>)>>,
     namespaces: Mutex<FxHashMap<Text, Arc<NamespaceIndex>>>,
-    /// Results of searches through all objects, by what was searched for.
+    /// Results of searches through all objects, keyed by the search term.
     pods_named: Mutex<FxHashMap<String, Vec<Arc<Pod>>>>,
     provisioners: Mutex<FxHashMap<String, Vec<Arc<Workload>>>>,
     failing: Mutex<Option<Arc<[Arc<Custom>]>>>,
@@ -38,7 +39,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Memo {
-    /// The digest of a log that is at hand.
+    /// Returns the digest of a fetched log.
     pub(crate) fn digest(&self, case: &Case<'_>, key: &LogKey) -> Option<Arc<Digest>> {
         let (text, hash) = case.logs.hashed(key)?;
         let mut digests = locked(&self.digests);
@@ -50,7 +51,7 @@ impl Memo {
         Some(digest)
     }
 
-    /// The index of a namespace.
+    /// Returns the index of a namespace.
     pub(crate) fn namespace(&self, inventory: &Inventory, namespace: &str) -> Arc<NamespaceIndex> {
         let mut namespaces = locked(&self.namespaces);
         if let Some(index) = namespaces.get(namespace) {
@@ -61,7 +62,7 @@ impl Memo {
         index
     }
 
-    /// The Service that has an address, as its cluster IP or from its load balancer.
+    /// Returns the Service with this cluster IP or load balancer address.
     pub(crate) fn service_at(&self, inventory: &Inventory, address: &str) -> Option<Arc<Service>> {
         let mut addresses = locked(&self.addresses);
         let index = addresses.get_or_insert_with(|| {
@@ -74,7 +75,7 @@ impl Memo {
         index.get(address).cloned()
     }
 
-    /// The pods that have not ended and have a word in their name.
+    /// Returns the unfinished pods whose name contains `part`.
     pub(crate) fn pods_named(&self, inventory: &Inventory, word: &str) -> Vec<Arc<Pod>> {
         let mut searches = locked(&self.pods_named);
         let found = searches.entry(word.to_owned()).or_insert_with(|| {
@@ -88,7 +89,7 @@ impl Memo {
         found.clone()
     }
 
-    /// The workloads that provision the volumes of a driver; `search` finds them the first time.
+    /// Returns the workloads that provision the volumes of a driver. Calls `search` on first use.
     pub(crate) fn provisioners(
         &self,
         driver: &str,
@@ -100,7 +101,7 @@ impl Memo {
             .clone()
     }
 
-    /// The custom resources whose status reports a problem.
+    /// Returns the custom resources whose status reports a problem.
     pub(crate) fn failing_resources(&self, case: &Case<'_>) -> Arc<[Arc<Custom>]> {
         let mut failing = locked(&self.failing);
         let found = failing.get_or_insert_with(|| {
@@ -119,7 +120,7 @@ impl Memo {
         found.clone()
     }
 
-    /// The names in the error lines of all logs at hand.
+    /// Returns the names mentioned in the error lines of all fetched logs.
     pub(crate) fn mentions(&self, case: &Case<'_>) -> Arc<Mentions> {
         let version = case.logs.fingerprint();
         let mut mentions = locked(&self.mentions);
@@ -135,7 +136,7 @@ impl Memo {
         index
     }
 
-    /// Drops the indexes of the inventory, and the digests of logs that are gone.
+    /// Drops the inventory indexes, and the digests of logs that were removed.
     pub(crate) fn next_survey(&self, logs: &LogBook) {
         locked(&self.namespaces).clear();
         *locked(&self.addresses) = None;

@@ -1,4 +1,4 @@
-//! The state of one diagnosis and how its findings are ranked. Knows no rule.
+//! The state of one diagnosis and the ranking of its findings. Independent of any specific rule.
 
 pub(crate) mod access;
 mod checks;

@@ -17,11 +17,11 @@ type Label = (Text, Text);
 pub(crate) struct NamespaceIndex {
     pods: FxHashMap<Label, Vec<Arc<Pod>>>,
     workloads: FxHashMap<Label, Vec<Arc<Workload>>>,
-    /// Each Service under the pair of its selector that the fewest others have.
+    /// Each Service, keyed by the least common label of its selector.
     services: FxHashMap<Label, Vec<Arc<Service>>>,
     replica_sets: FxHashMap<Text, Vec<Arc<Workload>>>,
     slices: FxHashMap<Text, Vec<Arc<EndpointSlice>>>,
-    /// The workloads whose templates have an address, by the first label of its host.
+    /// The workloads whose templates contain an address, keyed by the first DNS label of its host.
     clients: OnceLock<FxHashMap<String, Vec<Arc<Workload>>>>,
     all_workloads: Vec<Arc<Workload>>,
     /// Services that have a selector and select no ready pod.
@@ -44,7 +44,7 @@ fn under<'a, T>(index: &'a FxHashMap<Label, Vec<T>>, (key, value): (&Text, &Text
         .map_or(&[], Vec::as_slice)
 }
 
-/// The objects that have the rarest pair of a selector.
+/// Returns the objects that have the least common label of a selector.
 fn rarest<'a, T>(index: &'a FxHashMap<Label, Vec<T>>, selector: &Labels) -> &'a [T] {
     let lists = selector.iter().map(|pair| under(index, pair));
     lists.min_by_key(|list| list.len()).unwrap_or_default()
@@ -116,13 +116,13 @@ impl NamespaceIndex {
         index
     }
 
-    /// The pods that the selector of one of the namespace's Services selects, by name.
+    /// Returns the pods that match the selector of one of the namespace's Services, sorted by name.
     pub(crate) fn pods<'a>(&'a self, selector: &'a Labels) -> impl Iterator<Item = &'a Arc<Pod>> {
         let candidates = rarest(&self.pods, selector).iter();
         candidates.filter(|pod| pod.meta.labels.contains(selector))
     }
 
-    /// The workloads whose pods a selector selects.
+    /// Returns the workloads whose pods match a selector.
     pub(crate) fn workloads<'a>(
         &'a self,
         selector: &'a Labels,
@@ -131,12 +131,12 @@ impl NamespaceIndex {
         candidates.filter(|one| one.template_labels.contains(selector))
     }
 
-    /// Deployments, StatefulSets and DaemonSets.
+    /// Returns all Deployments, StatefulSets and DaemonSets.
     pub(crate) fn all_workloads(&self) -> &[Arc<Workload>] {
         &self.all_workloads
     }
 
-    /// The Services that select pods with these labels.
+    /// Returns the Services that select pods with these labels.
     pub(crate) fn services<'a>(
         &'a self,
         labels: &'a Labels,
@@ -145,7 +145,7 @@ impl NamespaceIndex {
         candidates.filter(|service| labels.contains(&service.selector))
     }
 
-    /// The Services that have a selector and no ready pod.
+    /// Returns the Services that have a selector and no ready pod.
     pub(crate) fn silent_services(&self) -> &[Arc<Service>] {
         self.silent.get_or_init(|| {
             let is_silent = |service: &&Arc<Service>| {
@@ -160,17 +160,17 @@ impl NamespaceIndex {
         })
     }
 
-    /// The ReplicaSets of a Deployment.
+    /// Returns the ReplicaSets of a Deployment.
     pub(crate) fn replica_sets(&self, deployment: &str) -> &[Arc<Workload>] {
         self.replica_sets.get(deployment).map_or(&[], Vec::as_slice)
     }
 
-    /// The EndpointSlices of a Service.
+    /// Returns the EndpointSlices of a Service.
     pub(crate) fn slices(&self, service: &str) -> &[Arc<EndpointSlice>] {
         self.slices.get(service).map_or(&[], Vec::as_slice)
     }
 
-    /// The workloads whose environment or arguments have the address of a Service.
+    /// Returns the workloads whose environment or arguments contain the address of a Service.
     pub(crate) fn clients(&self, service: &str) -> &[Arc<Workload>] {
         let clients = self.clients.get_or_init(|| {
             let mut clients: FxHashMap<String, Vec<Arc<Workload>>> = FxHashMap::default();

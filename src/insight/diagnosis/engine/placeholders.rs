@@ -1,4 +1,4 @@
-//! Placeholders for a runbook's text and commands, from an object and the profile.
+//! Computes placeholder values for a runbook's text and commands, from an object and the profile.
 
 use std::{net::Ipv4Addr, sync::LazyLock};
 
@@ -9,7 +9,7 @@ use crate::{
     insight::diagnosis::{Case, Facts},
 };
 
-/// An object as a command names it: `deploy web -n media`, `node w1`.
+/// Formats an object as command arguments: `deploy web -n media`, `node w1`.
 pub(crate) fn target(object: &ObjectRef) -> String {
     let kind = Kind::parse(&object.kind).map_or_else(
         || object.kind.to_lowercase(),
@@ -22,7 +22,7 @@ pub(crate) fn target(object: &ObjectRef) -> String {
     }
 }
 
-/// All that is known of an object by name.
+/// Returns all placeholder values for an object.
 pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
     let inventory = case.inventory;
     let mut facts = Facts::from([
@@ -31,7 +31,7 @@ pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
         ("object".into(), object.short()),
         ("target".into(), target(object)),
     ]);
-    // a command for nowhere in particular would be one with a gap
+    // Leave `ns` unset for a cluster-scoped object, or commands would contain an empty argument.
     if !object.key.namespace.is_empty() {
         facts.insert("ns".into(), object.key.namespace.to_string());
     }
@@ -54,7 +54,7 @@ pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
             facts.insert("node".into(), object.key.name.to_string());
             facts.insert("each".into(), object.key.name.to_string());
         }
-        // the state of a node's volume groups is named after the node
+        // This object has the same name as its node.
         "LVMVolumeGroupNodeStatus" => {
             facts.insert("node".into(), object.key.name.to_string());
         }
@@ -66,7 +66,7 @@ pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
         facts.insert("app".into(), app.meta.key.name.to_string());
         if !app.path().is_empty() {
             facts.insert("path".into(), app.path().to_owned());
-            // an application has a path of its own, which its signals put in the place of that
+            // Signals of an application overwrite `path` with its own path, so keep a copy.
             facts.insert("declared".into(), app.path().to_owned());
         }
     }
@@ -90,7 +90,7 @@ fn of_pod(case: &Case<'_>, pod: &Pod, facts: &mut Facts) {
     if let Some(vm) = pod.meta.labels.get("vm.kubevirt.io/name") {
         facts.insert("vm".into(), vm.to_string());
     }
-    // a static pod is owned by its node, which is no workload
+    // A static pod is owned by its node, which is not a workload.
     if let Some(top) = case
         .inventory
         .top_owner(&pod.meta)
@@ -133,7 +133,7 @@ fn of_claim(case: &Case<'_>, claim: &Claim, facts: &mut Facts) {
     }
 }
 
-/// The server of the first NFS volume that a pod mounts.
+/// Returns the server of the first NFS volume that a pod mounts.
 fn nfs_server(case: &Case<'_>, pod: &Pod) -> Option<String> {
     let inventory = case.inventory;
     let inline = pod
@@ -158,7 +158,8 @@ fn nfs_server(case: &Case<'_>, pod: &Pod) -> Option<String> {
     })
 }
 
-/// What the profile knows by name, so that a fix can say it.
+/// Returns the placeholder values from the profile, so that a fix can name the actual network or
+/// StorageClass.
 fn of_lab(profile: &Profile) -> Facts {
     let network = profile.networks.get("storage").map_or_else(
         || "the storage network".to_owned(),
@@ -169,8 +170,8 @@ fn of_lab(profile: &Profile) -> Facts {
         .iter()
         .find(|(_, class)| class.shared)
         .map_or_else(
-            || "a ReadWriteMany class".to_owned(),
-            |(name, _)| format!("the shared class {name}"),
+            || "a ReadWriteMany StorageClass".to_owned(),
+            |(name, _)| format!("the shared StorageClass {name}"),
         );
     Facts::from([
         ("storage_network".into(), network),
@@ -178,7 +179,7 @@ fn of_lab(profile: &Profile) -> Facts {
     ])
 }
 
-/// The first environment variable that a text names: capitals with an underscore between them.
+/// Returns the first environment variable name in a text: upper case with at least one underscore.
 pub(crate) fn variable(text: &str) -> Option<String> {
     static VARIABLE: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b").ok());
@@ -186,7 +187,7 @@ pub(crate) fn variable(text: &str) -> Option<String> {
     Some(found.as_str().to_owned())
 }
 
-/// The first address of a host in a text.
+/// Returns the first IPv4 address in a text.
 pub(crate) fn address(text: &str) -> Option<Ipv4Addr> {
     static ADDRESS: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"\b\d{1,3}(?:\.\d{1,3}){3}\b").ok());

@@ -11,18 +11,19 @@ use crate::{
     },
 };
 
-/// A symptom counts only so much once something deeper is known.
+/// The confidence of a symptom is multiplied by this factor once a deeper cause is known.
 const SYMPTOM_SHARE: f64 = 0.45;
-/// Causes that an answer names at the most.
+/// Maximum number of causes in a diagnosis.
 const MOST: usize = 6;
-/// A pattern that the objects do not confirm stays just above this, and so below "confirmed".
+/// The confidence of a pattern match that the objects do not confirm is compressed to just above
+/// this, which is below `CONFIRMED`.
 const UNCONFIRMED: f64 = 0.85;
-/// More evidence of the same kind does not lift a cause to this.
+/// Additional evidence alone never raises a cause to this confidence.
 const CONFIRMED: f64 = 0.9;
-/// Characters of a title; what it quotes is whole in the evidence.
+/// Maximum length of a title, in characters. The evidence contains the full quote.
 const LONGEST_TITLE: usize = 240;
 
-/// Orders findings about a subject and words them.
+/// Ranks the findings about a subject and renders them as causes.
 pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding>) -> Vec<Cause> {
     let mut findings = merged_across_kinds(findings);
     if findings.iter().any(|found| !found.is_note) {
@@ -35,7 +36,7 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         if found.symptom && deeper_known {
             found.confidence *= SYMPTOM_SHARE;
         }
-        // several independent signals of one cause make it likelier, never certain
+        // Several independent signals make a cause more likely, but never certain.
         let signs = found.evidence.iter().filter(|one| one.supports).count();
         let more = signs.saturating_sub(1).min(3);
         let is_below = found.confidence < CONFIRMED;
@@ -64,7 +65,7 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         found.cause != "app-error-unknown"
             || !explained.contains(&case.inventory.workload_of(&found.object))
     });
-    // replicas fail alike
+    // Replicas fail in the same way, so report each cause once per workload.
     let mut told = BTreeSet::new();
     findings.retain(|found| {
         told.insert((
@@ -76,7 +77,7 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
     let mut ceiling = 1.0_f64;
     for found in &mut findings {
         if !found.confirmed && found.confidence > UNCONFIRMED {
-            // the order among unconfirmed causes stays as it is
+            // This preserves the order of unconfirmed causes.
             found.confidence =
                 ((UNCONFIRMED + (found.confidence - UNCONFIRMED) * 0.25) * 100.0).round() / 100.0;
         }
@@ -93,8 +94,8 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
         .collect()
 }
 
-/// A PVC's event repeats what the log of its provisioner says: the same cause, told of objects of
-/// different kinds, is one, and stands where it was found deepest and surest.
+/// Merges findings of the same cause on objects of different kinds, such as a PVC event that
+/// repeats its provisioner's log. Keeps the deepest one, then the most confident.
 fn merged_across_kinds(findings: Vec<Finding>) -> Vec<Finding> {
     let mut out: Vec<Finding> = Vec::with_capacity(findings.len());
     for found in findings {
@@ -151,8 +152,8 @@ fn cause(case: &Case<'_>, found: Finding) -> Cause {
     }
 }
 
-/// Evidence without what a log says twice: of a line and the same line with more around it the longer
-/// one is kept, in the place of the first.
+/// Removes duplicate log evidence. If one quote contains another, keeps the longer one at the
+/// position of the first.
 pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
     let mut out: Vec<Evidence> = Vec::with_capacity(all.len());
     for mut one in all {
@@ -183,14 +184,15 @@ pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
     out
 }
 
-/// Whether a line says the same as another one at another time.
+/// Whether two lines differ only in their digits, such as a timestamp.
 fn is_again(held: &str, line: &str) -> bool {
     let bare = |text: &str| -> String { text.chars().filter(|c| !c.is_ascii_digit()).collect() };
     held.len() == line.len() && bare(held) == bare(line)
 }
 
-/// What a title may speak of. A pod is spoken of by the workload that made it, for its own name says
-/// nothing a day later; an address that the evidence names, with the network of the profile it is in.
+/// Returns the placeholder values for a title. A pod is named by its workload, because the pod name
+/// means nothing a day later. An address in the evidence is added with the profile network that
+/// contains it.
 fn spoken(case: &Case<'_>, found: &Finding) -> Facts {
     let mut spoken = found.facts.clone();
     if let Some(workload) = found.facts.get("workload")
@@ -217,7 +219,8 @@ fn spoken(case: &Case<'_>, found: &Finding) -> Facts {
     spoken
 }
 
-/// Many charts call every container `app` or `main`: a title says whose it is.
+/// Prefixes the container name with its workload, because many charts name every container `app` or
+/// `main`.
 fn with_whose_container(mut spoken: Facts) -> Facts {
     if let (Some(workload), Some(container)) = (spoken.get("workload"), spoken.get("container"))
         && !workload.contains(container)
@@ -228,7 +231,7 @@ fn with_whose_container(mut spoken: Facts) -> Facts {
     spoken
 }
 
-/// Whether a block as `10.0.0.0/8` has an address.
+/// Whether a CIDR block such as `10.0.0.0/8` contains an address.
 fn contains(block: &str, address: Ipv4Addr) -> bool {
     let parsed = block.split_once('/').and_then(|(network, bits)| {
         let (network, bits): (Ipv4Addr, u32) = (network.parse().ok()?, bits.parse().ok()?);
@@ -238,7 +241,8 @@ fn contains(block: &str, address: Ipv4Addr) -> bool {
     parsed.is_some_and(|(network, address)| network == address)
 }
 
-/// What to change is said of the workload, as in the title; commands name the object itself.
+/// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
+/// itself.
 fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
     let mut steps = known_lines(&runbook.fix, spoken);
     let is_specific = !steps.is_empty();
@@ -271,10 +275,10 @@ fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
     }
 }
 
-/// A title in one line of bounded length that says which namespace it is about.
+/// Collapses a title to one line of limited length and prefixes it with the namespace.
 fn with_namespace(title: String, object: &ObjectRef) -> String {
     let mut title = title.split_whitespace().collect::<Vec<_>>().join(" ");
-    // a chain of errors ends in its cause, so it is the middle that goes
+    // A chain of errors ends with its cause, so cut the middle.
     let from = title
         .char_indices()
         .nth(LONGEST_TITLE / 2)
@@ -295,7 +299,7 @@ fn with_namespace(title: String, object: &ObjectRef) -> String {
     }
 }
 
-/// The lines whose placeholders are all known: a command with a gap helps nobody.
+/// Renders the lines whose placeholders are all known, because an incomplete command is useless.
 fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
     templates
         .iter()
@@ -303,7 +307,8 @@ fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
         .collect()
 }
 
-/// A pod is only the victim: what has to change is its workload, or the resource that an operator made it for.
+/// Returns the object to fix. For a pod, that is its workload or the operator resource that owns
+/// it.
 fn object_to_change(case: &Case<'_>, found: &Finding, runbook: &Runbook) -> ObjectRef {
     let inventory = case.inventory;
     let pod = inventory

@@ -1,37 +1,37 @@
-//! Signals: texts that runbooks are matched against, each with the place where it was found.
+//! Signals: texts that runbooks are matched against, each with its source.
 
 use crate::{
     domain::{Event, LogKey, ObjectRef, Pod, Text},
     insight::diagnosis::{Evidence, Facts, Hit, Origin, logs::digest::Entry},
 };
 
-/// A piece of text that may tell a cause.
+/// A piece of text that may indicate a cause.
 #[derive(Clone, Debug)]
 pub(crate) struct Signal {
-    /// What kind of signal, as `event:FailedMount`.
+    /// The type of signal, such as `event:FailedMount`.
     pub topic: String,
     /// The text itself, verbatim.
     pub text: String,
-    /// Exit code of the container it came with.
+    /// Exit code of the container that produced it.
     pub exit: Option<i32>,
-    /// What stands below a line of a log and belongs to it.
+    /// Continuation lines that belong to a log line.
     pub rest: String,
-    /// How much it counts, from 0 to 1.
+    /// Weight of the signal, from 0 to 1.
     pub weight: f64,
-    /// The object it was found at.
+    /// The object on which it was found.
     pub object: ObjectRef,
-    /// Event, log or field.
+    /// Whether it comes from an event, a log or a field.
     pub origin: Origin,
-    /// Which one, in words.
+    /// A human-readable reference to that event, log or field.
     pub reference: String,
-    /// The log, where it is one.
+    /// The log, if the signal is a log line.
     pub log: Option<LogKey>,
-    /// Names that are known at this place.
+    /// Placeholder values that are known at the source.
     pub facts: Facts,
 }
 
 impl Signal {
-    /// An event.
+    /// Creates a signal from an event.
     pub fn event(event: &Event) -> Self {
         let object = event.subject();
         Self {
@@ -48,7 +48,7 @@ impl Signal {
         }
     }
 
-    /// A field of an object: its topic, its path and its value.
+    /// Creates a signal from a field of an object, given its topic, path and value.
     pub fn field(
         object: &ObjectRef,
         topic: impl Into<String>,
@@ -69,7 +69,7 @@ impl Signal {
         }
     }
 
-    /// A line of a log.
+    /// Creates a signal from a log line.
     pub fn line(pod: &ObjectRef, topic: &str, key: &LogKey, line: &str, exit: Option<i32>) -> Self {
         let previous = if key.previous { " (previous)" } else { "" };
         Self {
@@ -89,7 +89,7 @@ impl Signal {
         }
     }
 
-    /// A line of a log's digest.
+    /// Creates a signal from an entry of a log digest.
     pub fn entry(topic: &str, key: &LogKey, entry: &Entry, exit: Option<i32>) -> Self {
         let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
         Self {
@@ -98,19 +98,19 @@ impl Signal {
         }
     }
 
-    /// The same signal with an exit code.
+    /// Sets the exit code.
     pub const fn with_exit(mut self, exit: i32) -> Self {
         self.exit = Some(exit);
         self
     }
 
-    /// The same signal with a name that is known here.
+    /// Adds a placeholder value.
     pub fn with(mut self, name: &str, value: impl Into<String>) -> Self {
         self.facts.insert(name.into(), value.into());
         self
     }
 
-    /// As evidence, without a matching phrase.
+    /// Converts to evidence without a highlighted phrase.
     pub fn evidence(&self) -> Evidence {
         Evidence {
             from: self.origin,
@@ -123,7 +123,7 @@ impl Signal {
         }
     }
 
-    /// As evidence for a runbook that it hits.
+    /// Converts to evidence that highlights the phrase a runbook matched.
     pub fn evidence_of(&self, hit: &Hit<'_>) -> Evidence {
         Evidence {
             telling: Some(hit.telling),
@@ -132,12 +132,12 @@ impl Signal {
     }
 }
 
-/// A field of an object as evidence: its path and its value.
+/// Returns the path and value of an object's field as evidence.
 pub(crate) fn field(object: &ObjectRef, path: &str, text: impl Into<String>) -> Evidence {
     Signal::field(object, "field", path, text).evidence()
 }
 
-/// That a pod uses a PVC, as evidence.
+/// Returns evidence that a pod uses a PVC.
 pub(crate) fn uses(pod: &Pod, claim: &str) -> Evidence {
     let path = "spec.volumes[].persistentVolumeClaim.claimName";
     field(&pod.reference(), path, claim)
@@ -146,24 +146,24 @@ pub(crate) fn uses(pod: &Pod, claim: &str) -> Evidence {
 /// A possible cause while it is being examined.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
-    /// Runbook that words it.
+    /// The runbook that provides its text.
     pub runbook: Text,
-    /// Word in the vocabulary.
+    /// The cause id.
     pub cause: Text,
-    /// What has to be fixed.
+    /// The object to fix.
     pub object: ObjectRef,
     /// From 0 to 1.
     pub confidence: f64,
-    /// How many steps below the subject it was found.
+    /// Number of steps between the subject and the object on which it was found.
     pub depth: usize,
-    /// Yields to deeper causes.
+    /// Whether it is a symptom, which ranks below deeper causes.
     pub symptom: bool,
-    /// The objects agree: it is more than a pattern that matched.
+    /// Whether the objects confirm it, beyond a pattern match.
     pub confirmed: bool,
-    /// Worth knowing, but no fault.
+    /// Whether it is informational rather than a fault.
     pub is_note: bool,
-    /// Evidence.
+    /// The evidence for it.
     pub evidence: Vec<Evidence>,
-    /// Names for the runbook's placeholders.
+    /// Values for the runbook's placeholders.
     pub facts: Facts,
 }

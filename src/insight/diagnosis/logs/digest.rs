@@ -1,4 +1,4 @@
-//! What is worth knowing of one log, worked out once however many diagnoses read it.
+//! Summarizes a log once, however many diagnoses read it.
 
 use std::{borrow::Cow, hash::Hasher, ops::Range};
 
@@ -12,27 +12,27 @@ use crate::insight::diagnosis::{
     },
 };
 
-/// Lines from the end of a log that are read: enough for a Spring Boot trace with all its causes.
+/// Number of lines read from the end of a log: enough for a Spring Boot trace with all its causes.
 const LAST_LINES: usize = 1000;
-/// Distinct lines that are kept of one log, the newest first.
+/// Maximum number of distinct lines kept per log. The newest are kept.
 const MOST_KEPT: usize = 40;
-/// A longer line is a payload, and only its start is read.
+/// A longer line is a payload and is truncated to this many bytes.
 const LONGEST_LINE: usize = 4096;
 
 /// One distinct line that is neither a stack frame nor logged at INFO.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
-    /// The line at its last occurrence, without colours.
+    /// The last occurrence of the line, without color codes.
     pub text: String,
     /// The indented lines below it, each after a newline.
     pub rest: String,
-    /// Its role.
+    /// The role of the line.
     pub role: Role,
-    /// How many lines follow it, not counting stack frames.
+    /// Number of lines after it, not counting stack frames.
     pub distance: usize,
-    /// How often it occurs, ignoring numbers.
+    /// Number of occurrences, ignoring differences in numbers.
     pub count: usize,
-    /// Whether it speaks of an error, by its level or its words.
+    /// Whether its level or keywords indicate an error.
     pub is_error: bool,
     /// Whether a runbook's pattern matches it.
     pub matches: bool,
@@ -43,18 +43,19 @@ pub(crate) struct Entry {
 pub(crate) struct Digest {
     /// Errors, lines that a runbook matches and the last few others, oldest first.
     pub entries: Vec<Entry>,
-    /// The error that ended the program, if it did end.
+    /// The error that ended the program, if any.
     pub fatal: Option<Entry>,
-    /// The last INFO line about a failed connection. It is no evidence, but it may name a dependency.
+    /// The last INFO line about a failed connection. It is not evidence, but it may name a
+    /// dependency.
     pub retry: Option<Entry>,
-    /// Ports that the program says it listens on, each with its line.
+    /// Ports that the program reports listening on, each with its line.
     pub listening: Vec<(i32, String)>,
-    /// Lines that were read, not counting stack frames.
+    /// Number of lines read, not counting stack frames.
     pub length: usize,
 }
 
 impl Digest {
-    /// Reads a log.
+    /// Builds the digest of a log.
     pub(crate) fn of(text: &str, runbooks: &Runbooks) -> Self {
         let text = without_colours(last_lines(text, LAST_LINES));
         let lines = with_roles(&text);
@@ -102,7 +103,7 @@ impl Digest {
         digest
     }
 
-    /// The lines that speak of an error, oldest first.
+    /// Returns the error lines, oldest first.
     pub(crate) fn errors(&self) -> impl DoubleEndedIterator<Item = &Entry> {
         self.entries.iter().filter(|entry| entry.is_error)
     }
@@ -130,7 +131,7 @@ impl Entry {
         }
     }
 
-    /// What it says in one line, without its time and level.
+    /// Returns the message on one line, without its timestamp and level.
     pub(crate) fn message(&self) -> String {
         let message = line::message(&self.text);
         let rest = self.rest.split_whitespace();
@@ -139,7 +140,7 @@ impl Entry {
     }
 }
 
-/// The end of a text.
+/// Returns the last `count` lines of a text.
 pub(crate) fn last_lines(text: &str, count: usize) -> &str {
     let mut breaks = memchr::memrchr_iter(b'\n', text.trim_end().as_bytes());
     breaks.nth(count - 1).map_or(text, |at| &text[at + 1..])
@@ -155,7 +156,7 @@ fn with_roles(text: &str) -> Vec<(&str, Role)> {
     {
         let end = (0..=LONGEST_LINE.min(text.len())).rfind(|at| text.is_char_boundary(*at));
         let text = &text[..end.unwrap_or_default()];
-        // Python prints the source line below each frame
+        // Python prints the source line below each frame.
         let is_source = text.starts_with("    ")
             && lines
                 .last()
@@ -172,35 +173,37 @@ fn with_roles(text: &str) -> Vec<(&str, Role)> {
     lines
 }
 
-/// How many of these lines are indented below the one before them: a list, or a marked place.
+/// Counts the leading indented lines that continue the previous line, such as a list or a position
+/// marker.
 fn indented(lines: &[(&str, Role)]) -> usize {
     let belongs =
         |(text, role): &&(&str, Role)| text.starts_with([' ', '\t']) && *role == Role::Plain;
     lines.iter().take(5).take_while(belongs).count()
 }
 
-/// The same for lines that differ only in times, counters and request ids.
+/// Hashes a line so that lines differing only in timestamps, counters and request IDs are equal.
 fn shape(text: &str) -> u64 {
     let mut hasher = FxHasher::default();
     let words = text.as_bytes().split(|byte| !byte.is_ascii_alphanumeric());
     for word in words.filter(|word| !word.iter().any(u8::is_ascii_digit)) {
         hasher.write(word);
     }
-    // `dial tcp 10.0.0.7:5432` and `dial tcp 10.0.0.8:6379` are two failures
+    // `dial tcp 10.0.0.7:5432` and `dial tcp 10.0.0.8:6379` are different failures.
     if let Some((_, target)) = text.split_once("dial tcp ") {
         hasher.write(target.split(' ').next().unwrap_or_default().as_bytes());
     }
     hasher.finish()
 }
 
-/// An access log's line of a request that got 502, 503 or 504.
+/// Whether this is an access log line with status 502, 503 or 504.
 fn is_server_error(text: &str) -> bool {
     ["\" 502 ", "\" 503 ", "\" 504 "]
         .iter()
         .any(|status| text.contains(status))
 }
 
-/// The port of `listening on :8080`, `Listening at: http://0.0.0.0:8000`, `started on port(s): 8080`.
+/// Extracts the port from `listening on :8080`, `Listening at: http://0.0.0.0:8000` or `started on
+/// port(s): 8080`.
 fn listening_port(text: &str) -> Option<i32> {
     let mut marks = ["istening ", " on port", "unning on http"].into_iter();
     let (_, rest) = marks.find_map(|mark| text.split_once(mark))?;
@@ -234,7 +237,7 @@ fn without_colours(text: &str) -> Cow<'_, str> {
         .into()
 }
 
-/// A line without the time that the kubelet puts before it, which has nine decimals.
+/// Strips the kubelet's timestamp prefix, which is recognized by its nine decimals.
 fn without_timestamp(line: &str) -> &str {
     let is_stamp = |word: &str| {
         let bytes = word.as_bytes();

@@ -2,12 +2,12 @@
 
 use crate::insight::diagnosis::logs::line::{self, Role};
 
-/// Lines from the end, not counting stack frames, in which the error is searched.
+/// Number of lines from the end to search, not counting stack frames.
 const WINDOW: usize = 60;
-/// Lines below an error that may belong to it.
+/// Maximum number of continuation lines below an error.
 const CONTINUATION: usize = 7;
 
-/// Messages that only announce the end.
+/// Phrases that only announce that the program exits.
 const ANNOUNCEMENTS: [&str; 12] = [
     "abort",
     "exiting",
@@ -22,10 +22,10 @@ const ANNOUNCEMENTS: [&str; 12] = [
     "giving up",
     "a complete log of this run",
 ];
-/// A message longer than this says more than that the program ends.
+/// A longer message says more than that the program exits.
 const LONGEST_ANNOUNCEMENT: usize = 64;
 
-/// The lines of the fatal error: the error itself and those that continue it.
+/// Returns the line range of the fatal error, including its continuation lines.
 pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
     let recent: Vec<usize> = (0..lines.len())
         .rev()
@@ -36,7 +36,7 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
         let mut candidates = recent.iter().copied();
         candidates.find(|at| wanted(lines[*at].0, lines[*at].1) && !announces_end(lines[*at].0))
     };
-    // Spring Boot explains some failures instead of printing their trace
+    // Spring Boot describes some failures instead of printing their trace.
     let described = last(&|text, _| text == "Description:").map(|at| at + 1);
     let thrown = last(&|_, role| role >= Role::Exception);
     let logged = last(&|text, role| {
@@ -45,7 +45,7 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
     });
     let head = match (described.filter(|at| *at < lines.len()), thrown, logged) {
         (Some(at), ..) => at,
-        // an exception that the program survived lies before the error that it did not
+        // The program survived the exception, so the later error is the fatal one.
         (None, Some(thrown), Some(logged)) if went_on(&lines[thrown..logged.max(thrown)]) => logged,
         (None, Some(thrown), _) => root_cause(lines, thrown),
         (None, None, logged) => logged?,
@@ -90,7 +90,7 @@ fn root_cause(lines: &[(&str, Role)], mut at: usize) -> usize {
     }
 }
 
-/// How many lines below an error continue it.
+/// Counts the continuation lines below an error.
 fn continuation(lines: &[(&str, Role)], head: usize) -> usize {
     let introduces = lines[head].0.ends_with(':');
     let below = lines[head + 1..].iter().take(CONTINUATION).enumerate();
