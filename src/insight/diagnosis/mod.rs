@@ -1,7 +1,8 @@
-//! From a pending PVC or a crashing pod to the object that has to change, with evidence.
+//! Traces a symptom, such as a pending PVC or a crashing pod, to the object that has to change,
+//! with evidence.
 //!
-//! Rules are data where they can be (`assets/runbooks/*.toml`, [`Runbooks`]) and code where they need the
-//! graph of objects. Pure: the inventory, the logs and the time are arguments.
+//! Rules are data where possible (`assets/runbooks/*.toml`, [`Runbooks`]), and code where they need
+//! the object graph. Diagnosis is a pure function of the inventory, the logs and the time.
 
 mod engine;
 mod logs;
@@ -32,25 +33,25 @@ pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
 pub use runbook::{Facts, Hit, LOG_TOPICS, Pattern, Runbook, Runbooks, fill, fill_title};
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
 
-/// Causes that are named though nothing may be wrong: they are as somebody wanted them.
+/// Causes that are reported even without a fault, because the state may be intentional.
 const ON_PURPOSE: [&str; 3] = ["wait-for-first-consumer", "unbound-pvc", "node-cordoned"];
 
-/// What a diagnosis is made from.
+/// The input of a diagnosis.
 #[derive(Clone, Copy, Debug)]
 pub struct Case<'a> {
-    /// What is known.
+    /// The known objects.
     pub inventory: &'a Inventory,
-    /// Logs at hand.
+    /// The logs that were fetched.
     pub logs: &'a LogBook,
-    /// Runbooks.
+    /// The runbooks to match against.
     pub runbooks: &'a Runbooks,
-    /// What the lab is like.
+    /// The profile of the environment.
     pub profile: &'a Profile,
-    /// The time.
+    /// The current time.
     pub now: Time,
 }
 
-/// The object of a reference; a VM's name finds its instance and the other way round.
+/// Looks up the subject. Falls back from a VM to its instance, and vice versa.
 fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
     inventory.object(subject).or_else(|| {
         let other = match &*subject.kind {
@@ -62,7 +63,7 @@ fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
     })
 }
 
-/// Examines a cluster that has these objects alone.
+/// Runs `examine` on a cluster that contains only these objects.
 #[cfg(test)]
 fn among<T>(objects: Vec<Object>, cx: impl FnOnce(&mut Context<'_>) -> T) -> T {
     use crate::inventory::{Change, Update};
@@ -81,7 +82,7 @@ fn among<T>(objects: Vec<Object>, cx: impl FnOnce(&mut Context<'_>) -> T) -> T {
     ))
 }
 
-/// Kinds whose rules read only their own namespace, or say so where they read more.
+/// Kinds whose rules read only their own namespace, or record any other dependency themselves.
 const NAMESPACE_LOCAL: [&str; 10] = [
     "Pod",
     "Deployment",
@@ -95,13 +96,14 @@ const NAMESPACE_LOCAL: [&str; 10] = [
     "Route",
 ];
 
-/// Diagnoses one object; `None` where nothing of that name is known.
+/// Diagnoses one object. Returns `None` if the object is unknown.
 #[must_use]
 pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     diagnose_sharing(case, subject, &Arc::default()).0
 }
 
-/// The same, sharing work with other diagnoses of the same inventory. Also returns what it read.
+/// Like [`diagnose`], but shares caches with other diagnoses of the same inventory. Also returns
+/// the inputs that were read.
 pub(crate) fn diagnose_sharing(
     case: &Case<'_>,
     subject: &ObjectRef,

@@ -1,11 +1,11 @@
-//! The role of one log line: its level, whether it is a stack frame, and its message.
+//! Classifies one log line: its level, whether it is a stack frame, and its message.
 
 use serde_json::Value;
 
-/// The level stands within so many bytes from the start of a plain line.
+/// The level of a plain-text line must start within this many bytes.
 const HEADER: usize = 72;
 
-/// Words that make a line without a level an error.
+/// Keywords that mark a line without a level as an error.
 const ERROR_WORDS: [&str; 27] = [
     "error",
     "fatal",
@@ -36,26 +36,26 @@ const ERROR_WORDS: [&str; 27] = [
     "unreachable",
 ];
 
-/// What a line is, from the least to the most severe.
+/// The role of a line, ordered from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Role {
-    /// A stack frame, or other scaffolding of a trace.
+    /// A stack frame or another structural line of a trace.
     Frame,
     /// Logged at INFO or below.
     Info,
     /// Has no level.
     Plain,
-    /// Logged as a warning: the program went on.
+    /// Logged as a warning, so the program continued.
     Warning,
     /// Logged as an error.
     Error,
-    /// The head of an exception, or of its cause.
+    /// The first line of an exception or of its cause.
     Exception,
     /// A panic, or logged as fatal.
     Fatal,
 }
 
-/// The role of a line, judged by itself.
+/// Returns the role of a line, without considering its neighbors.
 pub(crate) fn role(line: &str) -> Role {
     let text = line.trim_start();
     if is_frame(text, text.len() < line.len()) {
@@ -68,21 +68,21 @@ pub(crate) fn role(line: &str) -> Role {
         return Role::Exception;
     }
     match level(text) {
-        // a wrapper may log the output of its child at INFO
+        // A wrapper may log the output of its child process at INFO.
         Some(Role::Info) if carries_error(text) => Role::Warning,
         Some(level) => level,
         None => Role::Plain,
     }
 }
 
-/// Whether a text has a word that speaks of an error.
+/// Whether a text contains an error keyword.
 pub(crate) fn has_error_word(text: &str) -> bool {
     let lower = text.to_ascii_lowercase();
     ERROR_WORDS.iter().any(|word| lower.contains(word))
 }
 
 fn is_frame(text: &str, indented: bool) -> bool {
-    // the first two are commands that a shell prints under `set -x`
+    // The first two match commands that a shell prints under `set -x`.
     const STARTS: [&str; 14] = [
         "+ ",
         "++ ",
@@ -108,7 +108,7 @@ fn is_frame(text: &str, indented: bool) -> bool {
     if STARTS.iter().any(|start| text.starts_with(start)) {
         return true;
     }
-    // Go prints a function and, indented below it, its file
+    // Go prints a function and, indented below it, its file.
     let first = text.split(' ').next().unwrap_or(text);
     let go_file = indented && first.contains(".go:") && !first.ends_with(':');
     let go_call = !indented
@@ -185,7 +185,7 @@ fn json_level(text: &str) -> Option<Role> {
         .iter()
         .find_map(|key| Some(&text[text.find(key)? + key.len()..]))?;
     match first_word(value) {
-        // pino and bunyan count in tens, MongoDB has letters
+        // pino and bunyan use multiples of ten, and MongoDB uses letters.
         "10" | "20" | "30" | "I" => Some(Role::Info),
         "40" | "W" => Some(Role::Warning),
         "50" | "E" => Some(Role::Error),
@@ -199,8 +199,9 @@ fn first_word(text: &str) -> &str {
     words.find(|word| !word.is_empty()).unwrap_or_default()
 }
 
-/// The level in the header of a plain line, and where it ends. In lower case a word is a level only in
-/// brackets, between tabs, or at the very start with a colon.
+/// Returns the level in the header of a plain-text line, and the offset where it ends. A lower-case
+/// word only counts as a level in brackets, between tabs, or at the start of the line before a
+/// colon.
 fn header_level(text: &str) -> Option<(Role, usize)> {
     let bytes = text.as_bytes();
     let mut at = 0;
@@ -247,7 +248,7 @@ fn named_level(word: &str) -> Option<Role> {
         .map(|(role, _)| *role)
 }
 
-/// What a line says, without its time, level and other fields.
+/// Returns the message of a line, without its timestamp, level and other fields.
 pub(crate) fn message(line: &str) -> String {
     let text = line.trim();
     let fields = match serde_json::from_str::<Value>(text) {
@@ -281,7 +282,7 @@ pub(crate) fn message(line: &str) -> String {
     cause.unwrap_or(rest).trim().to_owned()
 }
 
-/// The message and the error of a structured line.
+/// Joins the message and error fields of a structured line.
 fn joined(value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let said = ["msg", "message", "log_message", "@message", "event"];
     let error = ["error", "err", "exception"];

@@ -1,4 +1,4 @@
-//! An index from names to the error lines that mention them, over all logs at hand.
+//! An index from names to the error lines that mention them, over all fetched logs.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use crate::{
     insight::diagnosis::logs::digest::{Digest, Entry},
 };
 
-/// Shorter names occur in logs for other things too.
+/// Minimum length of an indexed name. Shorter ones match unrelated text too often.
 const SHORTEST: usize = 3;
 
-/// The error lines of all logs, by the names in them.
+/// The error lines of all logs, indexed by the names that they mention.
 #[derive(Debug)]
 pub(crate) struct Mentions {
     logs: Vec<(LogKey, Arc<Digest>)>,
-    /// Hash of a name, log and entry; sorted.
+    /// Sorted tuples of name hash, log index and entry index.
     names: Vec<(u64, u32, u32)>,
 }
 
@@ -39,7 +39,7 @@ impl Mentions {
         Self { logs, names }
     }
 
-    /// The error lines that have a name as a word of its own, in order of their logs.
+    /// Returns the error lines that contain `name` as a whole word, in log order.
     pub(crate) fn of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (&'a LogKey, &'a Entry)> {
         let hash = FxBuildHasher.hash_one(name);
         let from = self.names.partition_point(|(known, ..)| *known < hash);
@@ -54,7 +54,8 @@ impl Mentions {
     }
 }
 
-/// Names with dots, as an address or a full host name, and each of their parts.
+/// Splits a text into names. A dotted name, such as an address or a host name, also yields each of
+/// its parts.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     let dotted = text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '.')));
     dotted

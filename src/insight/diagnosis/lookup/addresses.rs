@@ -1,11 +1,11 @@
-//! The network addresses in the environment and the arguments of a pod.
+//! Extracts network addresses from the environment and arguments of a pod.
 
 use crate::{
     domain::{Container, EnvValue, Key, PodSpec, Text},
     inventory::Inventory,
 };
 
-/// Endings of the names of variables that hold a bare host.
+/// Name suffixes of variables that contain a bare host name.
 const HOST_SETTINGS: [&str; 6] = [
     "_HOST",
     "_HOSTNAME",
@@ -14,7 +14,7 @@ const HOST_SETTINGS: [&str; 6] = [
     "_SERVER",
     "_ENDPOINT",
 ];
-/// Words in the names of settings whose value is no address to connect to.
+/// Keywords in the names of settings whose value is not an address to connect to.
 const NO_DESTINATION: [&str; 16] = [
     "LISTEN",
     "BIND",
@@ -33,7 +33,7 @@ const NO_DESTINATION: [&str; 16] = [
     "TAG",
     "MODEL",
 ];
-/// Words that mark an address which a program works without.
+/// Keywords that mark an address as optional for the program.
 const OPTIONAL: [&str; 14] = [
     "OTEL",
     "OTLP",
@@ -50,39 +50,39 @@ const OPTIONAL: [&str; 14] = [
     "SMTP",
     "FALLBACK",
 ];
-/// Schemes whose first part is no host.
+/// URL schemes whose first component is not a host.
 const HOSTLESS: [&str; 8] = [
     "file", "unix", "sqlite", "s3", "gs", "op", "vault", "secret",
 ];
 
-/// An address that a container is configured with. Only the host and the port are kept: the rest of a URL
-/// may hold a password.
+/// An address that a container is configured with. Only the host and port are kept, because the
+/// rest of a URL may contain a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Address {
-    /// The container.
+    /// Container name.
     pub container: Text,
-    /// The variable or flag that holds it.
+    /// The variable or flag that contains the address.
     pub setting: String,
     /// Host name.
     pub host: String,
-    /// Port, where one is written.
+    /// Port, if specified.
     pub port: Option<i32>,
 }
 
 impl Address {
-    /// Whether programs usually work without it, as without their tracing collector.
+    /// Whether programs usually work without this address, as with a tracing collector.
     pub(crate) fn is_optional(&self) -> bool {
         let words = format!("{} {}", self.setting, self.host).to_uppercase();
         OPTIONAL.iter().any(|word| words.contains(word))
     }
 
-    /// As `redis:6379`.
+    /// Formats the address, such as `redis:6379`.
     pub(crate) fn written(&self) -> String {
         self.port
             .map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))
     }
 
-    /// Its field in a pod's spec.
+    /// Returns the path of its field in the pod spec.
     pub(crate) fn path(&self) -> String {
         let list = if self.setting.starts_with('-') {
             "args"
@@ -95,7 +95,8 @@ impl Address {
         )
     }
 
-    /// The Service that cluster DNS would look for, for a pod in this namespace; `None` for a host outside.
+    /// Returns the Service that cluster DNS would resolve the host to for a pod in this namespace,
+    /// or `None` for an external host.
     pub(crate) fn service(&self, inventory: &Inventory, namespace: &str) -> Option<Key> {
         let labels: Vec<&str> = self.host.trim_end_matches('.').split('.').collect();
         match labels[..] {
@@ -113,7 +114,7 @@ impl Address {
     }
 }
 
-/// The addresses of all containers of a template.
+/// Returns the addresses of all containers in a pod spec.
 pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
     let mut all = Vec::new();
     for container in spec.all_containers() {
@@ -147,14 +148,15 @@ pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
     all
 }
 
-/// Whether a name has a word between its underscores; `USER_SERVICE_ADDR` is no user name.
+/// Whether a setting name contains a keyword that rules it out as an address. Service addresses are
+/// exempt: `USER_SERVICE_ADDR` is not a user name.
 fn has_word(name: &str, word: &str) -> bool {
     let serves = name.contains("SERVICE")
         || name.ends_with("_ADDR") && !matches!(word, "LISTEN" | "BIND" | "ADVERTISE");
     !serves && name.contains(word)
 }
 
-/// `DB_PORT` beside `DB_HOST`.
+/// Returns the port from the companion variable, such as `DB_PORT` for `DB_HOST`.
 fn port_beside(container: &Container, setting: &str) -> Option<i32> {
     let stem = setting
         .strip_suffix("_HOST")
@@ -169,7 +171,7 @@ fn port_beside(container: &Container, setting: &str) -> Option<i32> {
     }
 }
 
-/// The host and port of a URL, of `host:port`, or of a bare host where one is expected.
+/// Parses the host and port of a URL or of `host:port`. If `bare` is set, also accepts a bare host.
 fn parse(word: &str, bare: bool) -> Option<(&str, Option<i32>)> {
     let (is_url, rest) = match word.split_once("://") {
         Some((scheme, _)) if HOSTLESS.contains(&scheme) => return None,

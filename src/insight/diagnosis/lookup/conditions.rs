@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// Reads conditions and the messages of the status.
+/// Matches the conditions and status messages against the runbooks.
 pub(crate) fn read_texts(cx: &mut Context<'_>, object: &Custom) {
     let reference = object.reference();
     for one in &object.conditions {
@@ -27,7 +27,7 @@ pub(crate) fn read_texts(cx: &mut Context<'_>, object: &Custom) {
     }
 }
 
-/// Reads only the conditions that are bad.
+/// Matches only the unhealthy conditions against the runbooks.
 pub(crate) fn read_bad(cx: &mut Context<'_>, object: &Custom) {
     let reference = object.reference();
     for one in object.conditions.iter().filter(|one| one.is_bad()) {
@@ -38,7 +38,7 @@ pub(crate) fn read_bad(cx: &mut Context<'_>, object: &Custom) {
     }
 }
 
-/// What the status says in words, as evidence.
+/// Returns the first status messages as evidence.
 pub(crate) fn words(object: &Custom) -> Vec<Evidence> {
     let reference = object.reference();
     messages(object)
@@ -48,7 +48,8 @@ pub(crate) fn words(object: &Custom) -> Vec<Evidence> {
         .collect()
 }
 
-/// Texts of the status at paths that end in reason, message or error.
+/// Returns the status strings, with their paths, whose field name contains `reason`, `message` or
+/// `error`.
 pub(crate) fn messages(object: &Custom) -> Vec<(String, String)> {
     fn walk(value: &Value, path: &str, out: &mut Vec<(String, String)>) {
         match value {
@@ -79,7 +80,7 @@ pub(crate) fn messages(object: &Custom) -> Vec<(String, String)> {
     if let Some(status) = object.at("status") {
         walk(status, "status", &mut out);
     }
-    // kinds that are nothing but a status keep it in their spec
+    // Kinds that only represent a status keep it in their spec.
     if object.kind.ends_with("Status")
         && let Some(spec) = object.at("spec")
     {

@@ -1,4 +1,4 @@
-//! What others log about an object: its controller, or a program that needed something from it.
+//! Finds log lines about an object in other pods: its controller, or a program that depends on it.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// Controllers that log what they do not report in the object, by its kind.
+/// Controllers that log errors which they do not report in the object's status, by kind of object.
 const CONTROLLERS: [(&str, &str); 7] = [
     ("DataVolume", "cdi-deployment"),
     ("VirtualMachineInstance", "virt-controller"),
@@ -22,17 +22,17 @@ const CONTROLLERS: [(&str, &str); 7] = [
     ("Backup", "velero"),
     ("BackupStorageLocation", "velero"),
 ];
-/// Names shorter than this occur in logs for other things too.
+/// Shorter names match unrelated text in logs too often.
 const SHORTEST: usize = 4;
-/// Containers of one controller whose logs are read.
+/// Maximum number of containers of one controller whose logs are read.
 const MOST: usize = 6;
-/// With a cause of this confidence no other log is requested.
+/// No more logs are requested once a cause has this confidence.
 const KNOWN: f64 = 0.65;
-/// What another program says of an object counts a little less than the object's own status.
+/// Weight of another program's log line, slightly below that of the object's own status.
 const SECOND_HAND: f64 = 0.9;
 
-/// Reads the errors that other pods log about the objects that were examined. Where a cause is known, they
-/// are only more evidence for it.
+/// Matches the errors that other pods log about the examined objects. If a cause is already known,
+/// they only add evidence to it.
 pub(crate) fn listen(cx: &mut Context<'_>) {
     let known = cx.knows(KNOWN);
     let seen: Vec<ObjectRef> = cx.seen().cloned().collect();
@@ -60,8 +60,8 @@ pub(crate) fn listen(cx: &mut Context<'_>) {
     }
 }
 
-/// Reads the last error of the containers whose names have a word: one about an object, else any. Logs that are
-/// not at hand are requested.
+/// Matches the last error of each container whose name contains `name_part`, preferring an error
+/// about `object`. Requests the logs that were not fetched yet.
 pub(crate) fn of_controller(cx: &mut Context<'_>, object: &ObjectRef, word: &str) {
     let pods = cx.inventory().pods.iter().filter(|one| !one.is_finished());
     let all = pods.flat_map(|one| {
@@ -77,7 +77,7 @@ pub(crate) fn of_controller(cx: &mut Context<'_>, object: &ObjectRef, word: &str
         let Some(digest) = cx.digest(&key) else {
             continue;
         };
-        // a controller that cannot work at all names nothing that it works on
+        // A controller that fails entirely does not name the objects that it manages.
         let named = digest
             .errors()
             .rfind(|entry| speaks_of(&key, &entry.text, object));
@@ -87,12 +87,12 @@ pub(crate) fn of_controller(cx: &mut Context<'_>, object: &ObjectRef, word: &str
     }
 }
 
-/// The last line that fits, of the first log at hand that has one.
+/// Returns the last matching line of the first fetched log that has one.
 pub(crate) fn line(cx: &Context<'_>, fits: impl Fn(&str) -> bool) -> Option<Evidence> {
     last_line(cx, |_, line| fits(line))
 }
 
-/// The same among the errors of the other pods in a pod's namespace.
+/// Like `find_line`, but searches the errors of the other pods in a pod's namespace.
 pub(crate) fn error_beside(
     cx: &Context<'_>,
     one: &Pod,
@@ -108,7 +108,7 @@ pub(crate) fn error_beside(
         })
 }
 
-/// The last line that fits and names an object.
+/// Returns the last matching line that names an object.
 pub(crate) fn line_about(
     cx: &Context<'_>,
     object: &ObjectRef,
@@ -117,12 +117,12 @@ pub(crate) fn line_about(
     last_line(cx, |key, line| speaks_of(key, line, object) && fits(line))
 }
 
-/// A line in which a program other than Argo CD names an object.
+/// Returns a line in which a program other than Argo CD names an object.
 pub(crate) fn writer(cx: &Context<'_>, object: &ObjectRef) -> Option<Evidence> {
     line_about(cx, object, |line| !line.contains("application="))
 }
 
-/// The error of a program that may not create objects of a kind in a namespace.
+/// Returns the error of a program that is forbidden to create objects of a kind in a namespace.
 pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option<Signal> {
     let mentions = cx.mentions();
     let mut lines = mentions
@@ -145,7 +145,7 @@ fn last_line(cx: &Context<'_>, fits: impl Fn(&LogKey, &str) -> bool) -> Option<E
     })
 }
 
-/// Reads the last error of an object's operator, whose pod is named after the object's kind.
+/// Matches the last error of an object's operator, whose pod is named after the object's kind.
 pub(crate) fn operator_of(cx: &mut Context<'_>, object: &Custom) {
     let kind = object.kind.to_lowercase();
     let logs = cx.case.logs.iter();
@@ -170,7 +170,8 @@ fn complaint(cx: &mut Context<'_>, signal: &Signal, known: bool) {
     }
 }
 
-/// The names by which logs mean an object and nothing else. A Service is named by all its failing clients.
+/// Returns the names that identify an object unambiguously in logs. Shared kinds have none: a
+/// Service, for example, is named by all its failing clients.
 fn names(cx: &Context<'_>, object: &ObjectRef) -> Vec<String> {
     let shared = [
         "Node",
@@ -199,7 +200,7 @@ fn speaks_of(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
     csi_drivers::bears(line, &object.key.name) && is_in_reach(key, line, object)
 }
 
-/// Whether a line is from an object's namespace, or names that too.
+/// Whether a line comes from an object's namespace or mentions that namespace.
 fn is_in_reach(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
     key.namespace == object.key.namespace || line.contains(&*object.key.namespace)
 }

@@ -105,7 +105,7 @@ fn is_lvms(spec: &PodSpec, driver: &str) -> bool {
             .any(|one| one.image.contains("/lvms"))
 }
 
-/// The workloads that most likely provision a driver's volumes.
+/// Returns the workloads that most likely provision a driver's volumes.
 pub(crate) fn makers(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     cx.memo
         .provisioners(driver, || search_provisioners(cx, driver))
@@ -171,7 +171,7 @@ fn belongs_to_other_driver(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: 
     })
 }
 
-/// The only provisioner that is down and belongs to no other registered driver.
+/// Returns the only provisioner that is down and belongs to no other registered driver.
 fn only_stopped_provisioner(cx: &Context<'_>, driver: &str) -> Option<Arc<Workload>> {
     let mut stopped = cx.inventory().deployments.iter().filter(|one| {
         one.ready == 0
@@ -182,7 +182,7 @@ fn only_stopped_provisioner(cx: &Context<'_>, driver: &str) -> Option<Arc<Worklo
     first.filter(|_| stopped.next().is_none())
 }
 
-/// Pods of a driver on the nodes that a message names.
+/// Returns the pods of a driver on the nodes that a message names.
 pub(crate) fn plugin_on(cx: &Context<'_>, driver: &str, message: &str) -> Vec<Arc<Pod>> {
     let sets = cx.inventory().daemon_sets.iter();
     let stem = stem(driver);
@@ -198,8 +198,8 @@ pub(crate) fn plugin_on(cx: &Context<'_>, driver: &str, message: &str) -> Vec<Ar
 /// Maximum number of related pods to examine.
 const MAX_RELATED: usize = 24;
 
-/// Pods related to a driver: those in its provisioners' dedicated namespaces or, if no provisioner
-/// is known, those named after it.
+/// Returns the pods related to a driver: those in its provisioners' dedicated namespaces or, if no
+/// provisioner is known, those named after it.
 pub(crate) fn kin(cx: &Context<'_>, driver: &str, makers: &[Arc<Workload>]) -> Vec<Arc<Pod>> {
     let shared = |namespace: &str| matches!(namespace, "default" | "kube-system");
     let pods = &cx.inventory().pods;

@@ -1,4 +1,4 @@
-//! Host names in a text, and the Services behind them.
+//! Finds host names in a text, and the Services that they refer to.
 
 use std::{
     net::Ipv4Addr,
@@ -9,7 +9,7 @@ use regex::Regex;
 
 use crate::{domain::Service, insight::diagnosis::engine::context::Context};
 
-/// Words of a name that does not resolve.
+/// Matches name resolution errors.
 static NO_NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let words = [
         r"\bENOTFOUND|EAI_AGAIN|no such host|server misbehaving|nodename nor servname|getaddrinfo failed",
@@ -20,27 +20,27 @@ static NO_NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
     ];
     Regex::new(&format!("(?i){}", words.join("|"))).ok()
 });
-/// Names of other things than hosts that do not resolve either.
+/// Matches resolution errors about things other than hosts, such as modules or placeholders.
 static NO_HOST: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)").ok()
 });
-/// Things that look like a host, with or without a port.
+/// Matches anything that looks like a host name.
 static HOSTS: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?").ok());
 
-/// Whether a text says that the name of a host does not resolve.
+/// Whether a text reports that a host name does not resolve.
 pub(crate) fn is_unresolved(text: &str) -> bool {
     let says =
         |words: &LazyLock<Option<Regex>>| words.as_ref().is_some_and(|one| one.is_match(text));
     says(&NO_NAME) && !says(&NO_HOST)
 }
 
-/// The name that a line says cannot be resolved.
+/// Returns the host name that a line reports as unresolvable.
 pub(crate) fn lost_name(text: &str) -> Option<String> {
     static NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(r#"(?i)(?:(?:ENOTFOUND|EAI_AGAIN) |lookup |server host '|(?:can.?t|cannot) resolve ["']?|host name "|could not resolve host:? '?|bad address '?|unknown ?host:? |UnknownHostException: |upstream "|resolve (?:host )?["']?|address of ["']?|host ["'])([A-Za-z0-9][A-Za-z0-9._-]*)|([A-Za-z0-9][A-Za-z0-9.-]*)(?::\d+)?["']?[:,]? (?:Name or service not known|Temporary failure in name resolution|Name does not resolve|no such host)"#).ok()
     });
-    // else the only thing with a port
+    // Fall back to a host name with a port.
     static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(r#"(?:^|[\s('"/@\[])([A-Za-z][A-Za-z0-9-]*(?:\.[A-Za-z0-9-]+)*):\d{2,5}\b"#).ok()
     });
@@ -52,7 +52,7 @@ pub(crate) fn lost_name(text: &str) -> Option<String> {
         .map(|name| name.as_str().trim_end_matches(['.', ':']).to_owned())
 }
 
-/// Whether a text says where it wanted to go: to an address, or to a host with a domain or a port.
+/// Whether a text names its destination: an IP address, or a host with a domain or a port.
 pub(crate) fn names_place(text: &str) -> bool {
     static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
         let places = [
@@ -65,7 +65,8 @@ pub(crate) fn names_place(text: &str) -> bool {
     PLACE.as_ref().is_some_and(|place| place.is_match(text))
 }
 
-/// The service that a line speaks of as of a place, not by a word that is also its name.
+/// Returns the Service that a line names as a destination, ignoring ordinary words that equal a
+/// Service name.
 pub(crate) fn addressed(cx: &Context<'_>, namespace: &str, text: &str) -> Option<Arc<Service>> {
     static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(r#"(?i)(?:waiting for|connect(?:ing)? to|reach(?:ing)?|host[ =]|//|@)\s?["'`\[(]?([a-z0-9][\w.-]*)|\b([a-z0-9][\w.-]*)[:/]\d"#).ok()
@@ -75,7 +76,7 @@ pub(crate) fn addressed(cx: &Context<'_>, namespace: &str, text: &str) -> Option
     names.find_map(|name| service_in(cx, namespace, name.as_str()))
 }
 
-/// Whether a text has a host name as a word of its own.
+/// Whether a text contains a host name as a whole word.
 pub(crate) fn says(text: &str, name: &str) -> bool {
     let hosts = HOSTS.as_ref();
     hosts.is_some_and(|hosts| {
@@ -89,12 +90,13 @@ pub(crate) fn says(text: &str, name: &str) -> bool {
     })
 }
 
-/// The first word of a line that names a service of the cluster: by its address, its name, or the host
-/// that it is published at. A host that does not resolve leads nobody to the service behind it.
+/// Returns the first Service that a line names by IP address, by name, or by an Ingress or Route
+/// host. A published host that does not resolve is ignored, because the request never reached the
+/// Service.
 pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Option<Arc<Service>> {
     let services = &cx.inventory().services;
     let found: Vec<_> = HOSTS.as_ref()?.find_iter(text).collect();
-    // the address in a failed lookup is that of the name server
+    // The address in a failed lookup is that of the name server.
     let is_lookup = is_unresolved(text);
     let mut addresses = found
         .iter()
@@ -102,7 +104,7 @@ pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Optio
     let by_address = addresses.find_map(|address| cx.service_at(address.as_str()));
     let by_name = || {
         found.iter().find_map(|word| {
-            // a word as short as a preposition is a host only in quotes, or where a port follows
+            // A word of one or two letters only counts as a host in quotes or before a port.
             let quoted = text[..word.start()].ends_with(['"', '\'', '`']);
             let port = text[word.end()..]
                 .strip_prefix(':')
@@ -112,12 +114,12 @@ pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Optio
                 [name] => services
                     .find(namespace, name)
                     .filter(|_| port || quoted || name.len() > 2),
-                // or a pod of a headless service: pod.service
+                // Either `service.namespace`, or `pod.service` for a headless Service.
                 [name, ns] => services
                     .find(ns, name)
                     .or_else(|| services.find(namespace, ns)),
                 [name, ns, "svc", ..] => services.find(ns, name),
-                // a pod of a headless service: pod.service.namespace.svc
+                // A pod of a headless Service: `pod.service.namespace.svc`.
                 [_, name, ns, "svc", ..] => services.find(ns, name),
                 _ => None,
             }
@@ -130,7 +132,7 @@ pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Optio
     by_address.or_else(|| by_name().or_else(by_host).cloned())
 }
 
-/// The service behind a host of an Ingress or a Route.
+/// Returns the Service behind the host of an Ingress or Route.
 fn published<'a>(cx: &Context<'a>, host: &str) -> Option<&'a Arc<Service>> {
     if !host.contains('.') {
         return None;
@@ -148,7 +150,7 @@ fn published<'a>(cx: &Context<'a>, host: &str) -> Option<&'a Arc<Service>> {
     })
 }
 
-/// Whether a failed lookup got no answer at all, as opposed to "no such host".
+/// Whether a failed lookup got no response at all, as opposed to "no such host".
 pub(crate) fn is_unanswered(text: &str) -> bool {
     ["timeout", "timed out", "misbehaving", "refused"]
         .iter()

@@ -1,4 +1,4 @@
-//! Log lines as further evidence for a known cause, and the logs of controllers.
+//! Adds log lines as evidence for a known cause, and reads the logs of controllers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,18 +14,19 @@ use crate::{
     },
 };
 
-/// Pods of one controller whose logs are read.
+/// Maximum number of pods of one controller whose logs are read.
 const MOST_PODS: usize = 3;
-/// Lines of one log that are quoted for one cause.
+/// Maximum number of lines of one log that are quoted for one cause.
 const MOST_LINES: usize = 2;
 
-/// Asks for the logs of a controller, whose pods and container bear this name, where they are not at hand.
+/// Requests the logs of a controller that were not fetched yet. `controller` is part of its pod and
+/// container names.
 pub(crate) fn ask(cx: &mut Context<'_>, controller: &str) {
     written_by(cx, controller, |_| false);
 }
 
-/// The last line that tells it in the log of a controller, whose pods and container bear this name. A log
-/// that is not at hand is asked for.
+/// Returns the last matching line in the logs of a controller, and requests those that were not
+/// fetched yet. `controller` is part of its pod and container names.
 pub(crate) fn written_by(
     cx: &mut Context<'_>,
     controller: &str,
@@ -45,7 +46,8 @@ pub(crate) fn written_by(
             ))
         })
         .collect();
-    // helpers beside it, as OpenShift's guards, bear its name too
+    // Prefer the controller's own containers: helper pods such as OpenShift's guards contain its
+    // name too.
     writers.sort_by_key(|(_, container)| !is_own(container));
     let mut last = None;
     for (one, container) in writers.into_iter().take(MOST_PODS) {
@@ -64,8 +66,8 @@ pub(crate) fn written_by(
     last.map(|signal| signal.evidence())
 }
 
-/// Quotes the lines that show a known cause from the logs of the pods that the findings are about. No new
-/// cause comes from here.
+/// Quotes the lines that support a known cause from the logs of the pods that the findings refer
+/// to. Never adds a new cause.
 pub(crate) fn logs(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
     let objects: BTreeSet<ObjectRef> = cx
@@ -90,7 +92,7 @@ pub(crate) fn logs(cx: &mut Context<'_>) {
     }
 }
 
-/// Quotes the lines of a log that show a cause which was found already.
+/// Quotes the lines of a log that support a cause which was already found.
 pub(crate) fn quote(cx: &mut Context<'_>, topic: &str, key: &LogKey) {
     let digest = cx.digest(key).unwrap_or_default();
     let mut quoted: BTreeMap<&Text, usize> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! The end of a container's log: its fatal error, and the lines around it.
+//! Reads the end of a container's log: its fatal error and the lines around it.
 
 use std::sync::Arc;
 
@@ -11,12 +11,12 @@ use crate::{
     },
 };
 
-/// Lines from the end of a log that [`tail`] gives.
+/// Number of lines that [`tail`] reads from the end of a log.
 const LAST_LINES: usize = 300;
-/// Error lines of one container that are quoted.
+/// Maximum number of error lines quoted per container.
 const MOST_ERRORS: usize = 5;
 
-/// The digests of a container's logs that are at hand and not empty, the previous run first.
+/// Returns the digests of a container's fetched, non-empty logs, the previous run first.
 pub(crate) fn digests(
     cx: &Context<'_>,
     pod: &Pod,
@@ -30,8 +30,8 @@ pub(crate) fn digests(
     both.into_iter().flatten()
 }
 
-/// The log that tells how a container last failed: the current one if it has just ended, else that of the run
-/// before; and of the two, one that has an error.
+/// Returns the log of a container's last failure: the current one if the container has just
+/// terminated, otherwise the previous one. A log with a fatal error takes precedence.
 pub(crate) fn of_failure(
     cx: &Context<'_>,
     pod: &Pod,
@@ -45,7 +45,7 @@ pub(crate) fn of_failure(
     both.into_iter().next()
 }
 
-/// The fatal error of a container, then its other errors, the newest first.
+/// Returns the fatal error of a container, then its other errors, newest first.
 pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<Signal> {
     let Some((key, digest)) = of_failure(cx, pod, status) else {
         return Vec::new();
@@ -63,7 +63,8 @@ pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus)
         .collect()
 }
 
-/// The same, followed by the very last lines: a program may give up without any word for an error.
+/// Like `last_errors`, followed by the very last lines, because a program may exit without any
+/// error keyword.
 pub(crate) fn last_lines(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<Signal> {
     let mut lines = last_errors(cx, pod, status);
     if let Some((key, digest)) = of_failure(cx, pod, status) {
@@ -77,13 +78,14 @@ pub(crate) fn last_lines(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) 
     lines
 }
 
-/// The last lines of a log that are not empty, at any level.
+/// Returns the last non-empty lines of a log, at any level.
 pub(crate) fn tail(text: &str) -> impl Iterator<Item = &str> {
     let lines = digest::last_lines(text, LAST_LINES).lines();
     lines.map(str::trim_end).filter(|line| !line.is_empty())
 }
 
-/// Whose log it is: importers and storage drivers mean other things by the same words.
+/// Returns the signal topic of a container's log. The same messages mean different things in
+/// importers and storage drivers.
 pub(crate) fn log_topic(pod: &Pod, container: &str) -> &'static str {
     if container == "importer"
         || container.starts_with("cdi-")
@@ -97,7 +99,7 @@ pub(crate) fn log_topic(pod: &Pod, container: &str) -> &'static str {
     }
 }
 
-/// How a container ended: now, or the last time.
+/// Returns the current or else the previous termination of a container.
 pub(crate) fn ended(status: &ContainerStatus) -> Option<&Terminated> {
     match &status.state {
         ContainerState::Terminated(end) => Some(end),

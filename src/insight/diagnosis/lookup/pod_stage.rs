@@ -12,39 +12,39 @@ use crate::{
     },
 };
 
-/// A pod may be on its way for so long without being a fault, seconds.
+/// Seconds that a pod may take to start before that counts as a fault.
 const GRACE: i64 = 90;
-/// A pod that crashed less than this ago and runs now is still in trouble, seconds.
+/// A running pod that crashed less than this many seconds ago is still unhealthy.
 const FLAPPING: i64 = 900;
-/// The kubelet waits at most so long before it restarts a container, seconds.
+/// The kubelet's maximum restart backoff, in seconds.
 const LONGEST_BACKOFF: i64 = 300;
-/// A running scheduler has answered within so many seconds.
+/// A working scheduler responds within this many seconds.
 const SCHEDULER_DELAY: i64 = 30;
-/// An image may take so long to fetch, seconds.
+/// Seconds that an image pull may take.
 const LONGEST_PULL: i64 = 900;
-/// The longest start-up time that a pod's probes can allow, seconds.
+/// Upper limit of the startup time that a pod's probes can allow, in seconds.
 const LONGEST_START: i64 = 1800;
 
-/// What stage a pod is in, as far as faults go.
+/// The stage of a pod, for the purpose of diagnosis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// In order.
+    /// No problem.
     Well,
-    /// On its way, for less than the grace.
+    /// Still starting, within the grace period.
     Young,
-    /// Waits for a node.
+    /// Waiting to be scheduled.
     Unscheduled,
-    /// Has a node, its containers do not start.
+    /// Scheduled, but its containers do not start.
     Starting,
-    /// Its containers crash, or run and are not ready.
+    /// Its containers crash, or run without becoming ready.
     Running,
-    /// Ended as a failure.
+    /// Terminated with a failure.
     Failed,
-    /// Does not go away.
+    /// Stuck terminating.
     Stuck,
 }
 
-/// The stage of a pod.
+/// Returns the stage of a pod.
 pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     let age = |since: Option<_>| since.map_or(i64::MAX, |since| cx.age(since));
     if let Some(since) = pod.meta.deleting.time() {
@@ -89,7 +89,7 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
         || started && pod.statuses.iter().all(|status| status.ready),
         |ready| ready.status == Truth::True,
     );
-    // a container that has done its work is never ready again, and need not be
+    // A container that has completed is never ready again, and does not need to be.
     let working = &*pod.spec.restart_policy != "Always"
         && pod.statuses.iter().all(|status| {
             status.ready
@@ -110,7 +110,7 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     }
 }
 
-/// How long a container may run without being ready: as long as its own probes give it.
+/// Returns the seconds that a container may run without being ready, based on its probes.
 fn startup_allowance(pod: &Pod) -> i64 {
     let budget = |probe: &HealthProbe| {
         i64::from(probe.delay) + i64::from(probe.period) * i64::from(probe.failures)
@@ -126,7 +126,7 @@ fn startup_allowance(pod: &Pod) -> i64 {
         .clamp(GRACE, LONGEST_START)
 }
 
-/// The newest word about the pod is that its image is being fetched: large ones take minutes.
+/// Whether the pod's latest event is an image pull in progress. Large images take minutes.
 fn is_pulling(cx: &Context<'_>, pod: &Pod) -> bool {
     cx.inventory()
         .events_about("Pod", &pod.meta)
@@ -147,7 +147,8 @@ fn running_since(pod: &Pod) -> Option<Time> {
         .max()
 }
 
-/// A container crashes: it waits after a crash, ended badly, or crashed moments ago again and again.
+/// Whether a container is waiting after a crash, terminated with an error, or crashed repeatedly
+/// just now.
 fn crashes(cx: &Context<'_>, pod: &Pod) -> bool {
     pod.all_statuses().any(|status| match &status.state {
         ContainerState::Waiting { reason, .. } if &**reason == "CrashLoopBackOff" => true,
@@ -162,7 +163,7 @@ fn crashes(cx: &Context<'_>, pod: &Pod) -> bool {
     })
 }
 
-/// Whether a container is one of those that make the pod what it is.
+/// Whether a container is a regular container of the pod, not an init container.
 pub(crate) fn is_main(pod: &Pod, container: &str) -> bool {
     pod.spec
         .containers
@@ -170,7 +171,7 @@ pub(crate) fn is_main(pod: &Pod, container: &str) -> bool {
         .any(|one| *one.name == *container)
 }
 
-/// A container waits for something that does not come by itself.
+/// Whether a container is waiting for a reason that does not resolve by itself.
 fn waits_badly(pod: &Pod) -> bool {
     pod.all_statuses().any(|status| {
         matches!(&status.state, ContainerState::Waiting { reason, .. }
@@ -178,8 +179,8 @@ fn waits_badly(pod: &Pod) -> bool {
     })
 }
 
-/// Whether a pod is left over of a VM that runs in another one: how its helpers ended when it moved
-/// away is nobody's trouble.
+/// Whether a pod is a leftover launcher of a VM that now runs in another pod. How its containers
+/// ended after the migration is irrelevant.
 pub(crate) fn has_moved_on(cx: &Context<'_>, pod: &Pod) -> bool {
     let owner = pod.meta.controller();
     let owner = owner.filter(|owner| &*owner.kind == "VirtualMachineInstance");
@@ -191,8 +192,8 @@ pub(crate) fn has_moved_on(cx: &Context<'_>, pod: &Pod) -> bool {
     })
 }
 
-/// Whether a running container keeps being restarted: its probes kill it, or it ended several times and has not
-/// yet run much longer than the last time.
+/// Whether a running container keeps restarting: its probes kill it, or it terminated several times
+/// and has not yet run much longer than last time.
 pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
     let has_events = || {
         !cx.inventory()
@@ -204,7 +205,7 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
     if has_events() && probes::fail_for_good(cx, pod, status) {
         return true;
     }
-    // `Unknown` is how a container ends with its node
+    // A container ends with the reason `Unknown` when its node goes down.
     let Some(last) = status
         .last
         .as_ref()
@@ -233,8 +234,8 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
     }
 }
 
-/// Whether a new pod may still get a node by itself: the scheduler has not answered yet, or it waits for a PVC
-/// that is being provisioned.
+/// Whether a new pod may still be scheduled without intervention: the scheduler has not responded
+/// yet, or the pod waits for a PVC that is being provisioned.
 fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
     let refused = pod
         .conditions
@@ -279,7 +280,7 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
         && !claims.any(is_refused)
 }
 
-/// Whether the kubelet has failed to set a new pod up in a way that is more than a race at its start.
+/// Whether the kubelet failed to set up a new pod for a reason other than a startup race.
 fn cannot_start(cx: &Context<'_>, pod: &Pod) -> bool {
     const RACES: [&str; 4] = [
         "failed to sync",
@@ -304,7 +305,8 @@ fn cannot_start(cx: &Context<'_>, pod: &Pod) -> bool {
     })
 }
 
-/// Whether a readiness probe has been failing for longer than any start would take, by the kubelet's own count.
+/// Whether the kubelet's event count shows that a readiness probe has been failing for longer than
+/// any startup takes.
 fn keeps_failing_readiness(cx: &Context<'_>, pod: &Pod) -> bool {
     cx.events("Pod", pod).iter().any(|event| {
         let answered = event.message.contains("statuscode") || !event.message.contains("connect");

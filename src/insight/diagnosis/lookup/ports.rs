@@ -1,8 +1,8 @@
-//! The ports of containers: those that they declare, and those that their probes use.
+//! The ports that containers declare or are probed on.
 
 use crate::domain::{Container, EnvValue, HealthProbe, ProbeAction, Service, ServicePort};
 
-/// Words in the names of ports that serve something other than the application's own traffic.
+/// Keywords in the names of ports that do not serve the application's own traffic.
 const AUXILIARY: [&str; 10] = [
     "metric",
     "health",
@@ -16,7 +16,7 @@ const AUXILIARY: [&str; 10] = [
     "telemetry",
 ];
 
-/// The probes of a container, each with its name as in `livenessProbe`.
+/// Returns the probes of a container, each with its type, such as `liveness`.
 pub(crate) fn probes(container: &Container) -> impl Iterator<Item = (&'static str, &HealthProbe)> {
     let all = [
         ("startup", &container.startup),
@@ -27,7 +27,7 @@ pub(crate) fn probes(container: &Container) -> impl Iterator<Item = (&'static st
         .filter_map(|(name, probe)| Some((name, probe.as_ref()?)))
 }
 
-/// The port of a probe as it is written: a number or a name.
+/// Returns the port of a probe as specified: a number or a name.
 pub(crate) fn written(probe: &HealthProbe) -> Option<String> {
     match &probe.action {
         ProbeAction::Http(_, port, _) | ProbeAction::Tcp(port) => Some(port.to_string()),
@@ -36,7 +36,7 @@ pub(crate) fn written(probe: &HealthProbe) -> Option<String> {
     }
 }
 
-/// The number of a port that is given as a number or by the name of a declared one.
+/// Resolves a port number, or the name of a declared port, to a number.
 pub(crate) fn number(container: &Container, port: &str) -> Option<i32> {
     let named = || container.ports.iter().find(|one| *one.name == *port);
     port.parse()
@@ -44,12 +44,12 @@ pub(crate) fn number(container: &Container, port: &str) -> Option<i32> {
         .or_else(|| named().map(|one| one.container))
 }
 
-/// The number of the port that a probe uses.
+/// Returns the port number that a probe uses.
 pub(crate) fn of_probe(container: &Container, probe: &HealthProbe) -> Option<i32> {
     number(container, &written(probe)?)
 }
 
-/// All ports that a container declares or is probed on.
+/// Returns all ports that a container declares or is probed on.
 pub(crate) fn declared_or_probed(container: &Container) -> impl Iterator<Item = i32> {
     let probed = probes(container).filter_map(|(_, probe)| of_probe(container, probe));
     container
@@ -59,7 +59,7 @@ pub(crate) fn declared_or_probed(container: &Container) -> impl Iterator<Item = 
         .chain(probed)
 }
 
-/// Whether the environment or the arguments of a container have a port number as a setting of its own.
+/// Whether the environment or arguments of a container set this number as the container's own port.
 pub(crate) fn is_configured(container: &Container, port: i32) -> bool {
     let port = port.to_string();
     let literals = container
@@ -73,7 +73,7 @@ pub(crate) fn is_configured(container: &Container, port: i32) -> bool {
     texts.any(|text| {
         text.match_indices(&port).any(|(at, _)| {
             let (before, after) = (&text[..at], &text[at + port.len()..]);
-            // `other-service:8080` is somebody else's port
+            // `other-service:8080` is another host's port.
             let own = before.strip_suffix(':').is_none_or(|host| {
                 host.is_empty()
                     || host.ends_with(['=', ' ', '+', '*', ']'])
@@ -85,17 +85,17 @@ pub(crate) fn is_configured(container: &Container, port: i32) -> bool {
     })
 }
 
-/// Whether the name of a port says that it serves metrics, health checks or the like.
+/// Whether the name of a port indicates metrics, health checks or similar.
 pub(crate) fn is_auxiliary(name: &str) -> bool {
     AUXILIARY.iter().any(|word| name.contains(word))
 }
 
-/// The protocol of a port, which is TCP where none is written.
+/// Returns the protocol of a port, which defaults to TCP.
 pub(crate) fn protocol(written: &str) -> &str {
     if written.is_empty() { "TCP" } else { written }
 }
 
-/// The port of the pod that a Service port leads to, as a number or a name.
+/// Returns the target port of a Service port, as a number or a name.
 pub(crate) fn target(port: &ServicePort) -> String {
     match &*port.target {
         "" | "0" => port.port.to_string(),
@@ -103,7 +103,7 @@ pub(crate) fn target(port: &ServicePort) -> String {
     }
 }
 
-/// The ports of a Service in words, as `80, 443`.
+/// Formats the ports of a Service, such as `80, 443`.
 pub(crate) fn of_service(service: &Service) -> String {
     let ports: Vec<String> = service
         .ports

@@ -1,6 +1,6 @@
-//! Names that are nearly the same, to suggest what a typo meant.
+//! Finds similar names, to suggest corrections for typos.
 
-/// The name that differs least from a wanted one, if it is near.
+/// Returns the name most similar to `wanted`, if it is close enough.
 pub(crate) fn nearest(wanted: &str, names: impl Iterator<Item = String>) -> Option<String> {
     names
         .map(|name| (common(wanted, &name), name))
@@ -9,8 +9,8 @@ pub(crate) fn nearest(wanted: &str, names: impl Iterator<Item = String>) -> Opti
         .map(|(_, name)| name)
 }
 
-/// Whether two names differ by no more than a typo: punctuation, letter case, or two letters in one place.
-/// Names that differ only in a number are siblings, not typos.
+/// Whether two names differ only by a typo: punctuation, letter case, or up to two letters in one
+/// place. Names that differ only in a number are siblings, not typos.
 pub(crate) fn is_typo(a: &str, b: &str) -> bool {
     let (a, b) = (letters(a), letters(b));
     let stem = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
@@ -30,13 +30,13 @@ pub(crate) fn extends(a: &str, b: &str) -> bool {
     longer(a, b) || longer(b, a)
 }
 
-/// The letters and digits of a name, in lower case.
+/// Returns the letters and digits of a name, in lower case.
 pub(crate) fn letters(name: &str) -> String {
     let kept = name.chars().filter(char::is_ascii_alphanumeric);
     kept.map(|c| c.to_ascii_lowercase()).collect()
 }
 
-/// How many bytes two names share at their start and their end.
+/// Returns the number of bytes in the common prefix and suffix of two names.
 fn common(a: &str, b: &str) -> usize {
     let head = a.bytes().zip(b.bytes()).take_while(|(x, y)| x == y).count();
     let ends = a.bytes().rev().zip(b.bytes().rev());

@@ -1,4 +1,4 @@
-//! The state of an object in a sentence.
+//! Summarizes the state of an object in one phrase.
 
 use crate::{
     domain::{Conditions, Object, Time, counted},
@@ -8,10 +8,10 @@ use crate::{
     },
 };
 
-/// As `Pending for 14m`.
+/// Describes the state of an object, such as `Pending for 14m`.
 pub(crate) fn words(case: &Case<'_>, object: &Object) -> String {
     let since = |word: &str, at: Option<Time>| {
-        // a dump's clock is its newest timestamp, so the age of that object is not known
+        // A dump's clock is its newest timestamp, so the age of that object is unknown.
         at.filter(|at| *at < case.now).map_or_else(
             || word.to_owned(),
             |at| format!("{word} for {}", span(case.now.duration_since(at).as_secs())),
@@ -22,7 +22,7 @@ pub(crate) fn words(case: &Case<'_>, object: &Object) -> String {
         return since("Terminating", Some(at));
     }
     match object {
-        // since when it is bound nobody says
+        // A PVC does not record when it was bound, so show its age.
         Object::Claim(claim) if &*claim.phase != "Pending" => meta.created.time().map_or_else(
             || claim.phase.to_string(),
             |at| {

@@ -11,18 +11,18 @@ use crate::{
     },
 };
 
-/// How many pods it wants and how many are ready, as evidence.
+/// Returns the desired and ready replica counts as evidence.
 pub(crate) fn counts(one: &Workload) -> Evidence {
     let path = match one.kind {
-        // how many it wants is in no field of its spec
+        // A DaemonSet has no desired count in its spec.
         WorkloadKind::DaemonSet => "status.numberReady",
         _ => "spec.replicas",
     };
     field(&one.reference(), path, one.ready_words())
 }
 
-/// The workloads that are to be behind a service: those that it selects, else those named after it whose pods
-/// are not ready.
+/// Returns the workloads that should back a Service: those that it selects, or else those named
+/// after it that lack ready pods.
 pub(crate) fn behind(cx: &Context<'_>, service: &Service) -> Vec<Arc<Workload>> {
     let namespace = service.meta.namespace();
     let selected = selected_by(cx, namespace, &service.selector);
@@ -39,7 +39,7 @@ pub(crate) fn behind(cx: &Context<'_>, service: &Service) -> Vec<Arc<Workload>> 
         .collect()
 }
 
-/// The image of a container.
+/// Returns the image of a container.
 pub(crate) fn image_of<'s>(spec: &'s PodSpec, container: &str) -> &'s str {
     spec.container(container).map_or("", |one| &one.image)
 }
@@ -60,14 +60,14 @@ pub(crate) fn launcher_pods(cx: &Context<'_>, vmi: &Vmi) -> Vec<Arc<Pod>> {
         .collect()
 }
 
-/// The kinds of workload that a user writes.
+/// The workload kinds that users create directly.
 pub(crate) const KINDS: [WorkloadKind; 3] = [
     WorkloadKind::Deployment,
     WorkloadKind::StatefulSet,
     WorkloadKind::DaemonSet,
 ];
 
-/// The workloads whose pods a selector selects.
+/// Returns the workloads whose pods match a selector.
 pub(crate) fn selected_by(
     cx: &Context<'_>,
     namespace: &str,
@@ -81,7 +81,7 @@ pub(crate) fn is_ready(pod: &Pod) -> bool {
     pod.conditions.as_slice().holds("Ready")
 }
 
-/// The ReplicaSets of a Deployment.
+/// Returns the ReplicaSets of a Deployment.
 pub(crate) fn replica_sets(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Workload>> {
     if workload.kind != WorkloadKind::Deployment {
         return Vec::new();
@@ -95,7 +95,7 @@ pub(crate) fn replica_sets(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Wor
         .collect()
 }
 
-/// The pods of a workload, also through its ReplicaSets.
+/// Returns the pods of a workload, including those of its ReplicaSets.
 pub(crate) fn pods_of(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Pod>> {
     let sets = replica_sets(cx, workload);
     let owners = std::iter::once(workload).chain(sets.iter().map(|set| &**set));
@@ -107,7 +107,7 @@ pub(crate) fn pods_of(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Pod>> {
     pods
 }
 
-/// The pods that a Service selects, by name.
+/// Returns the pods that a Service selects, sorted by name.
 pub(crate) fn pods_behind(cx: &Context<'_>, key: &Key) -> Vec<Arc<Pod>> {
     let index = cx.index(&key.namespace);
     let service = cx.inventory().services.get(key).into_iter();

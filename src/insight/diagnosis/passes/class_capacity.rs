@@ -5,7 +5,8 @@ use crate::{
     insight::diagnosis::engine::{context::Context, signal::field},
 };
 
-/// Lower than a controller's own error: neither finding has to be why the PVC is pending.
+/// Lower than a controller's own error, because neither finding is necessarily why the PVC is
+/// pending.
 const LOW_CONFIDENCE: f64 = 0.4;
 
 /// Checks the StorageClass of each pending PVC that the diagnosis visited.
