@@ -1,8 +1,9 @@
-//! `redbutton`: the terminal console of an SRE who runs a hybrid lab.
+//! `redbutton`: a terminal console for SREs who run Kubernetes or OpenShift, Argo CD, KubeVirt and
+//! Proxmox VE.
 //!
-//! One crate, one job a room; the arrows between the rooms point one way only and a test reads
-//! them from the `use` lines (see ARCHITECTURE.md).
-// a test fails by panicking; outside tests all three are denied
+//! Each top-level module has one responsibility. Dependencies between modules go in one direction
+//! only, and a test checks this from the `use` lines (see ARCHITECTURE.md).
+// Tests fail by panicking. Outside tests, all three lints are denied.
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::expect_used, clippy::panic))]
 
 pub mod cli;

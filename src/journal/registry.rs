@@ -1,16 +1,17 @@
-//! Approved commands: a plain text file, one pattern a line, `*` for anything, `?` in front of those
-//! that are always asked for, and a comment that says since when and why.
+//! The registry of approved commands: a plain text file with one pattern per line. `*` matches any
+//! text, a leading `?` marks a command that always needs confirmation, and a trailing comment
+//! records the date and reason.
 
 use std::{io, path::Path};
 
-/// What the list says of a command.
+/// The result of looking up a command in the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Approval {
-    /// A pattern with `*` approves it.
+    /// A pattern with `*`, or an identical entry, approves the command.
     Approved,
-    /// An entry without `*` has the same first words.
+    /// An entry without `*` matches the first words of the command.
     Exact,
-    /// It is on the list of those that are always asked for.
+    /// The command always needs confirmation.
     Pending,
 }
 
@@ -23,7 +24,8 @@ struct Entry {
 }
 
 impl Entry {
-    /// Whether it approves all of a tool that is not this one: who trusts one of them trusts no other.
+    /// Whether the entry is a blanket approval (`TOOL *`) of a tool other than `name`. Such an
+    /// approval does not extend to equivalent tools.
     fn is_of_another_tool(&self, name: &str) -> bool {
         self.pattern
             .strip_suffix(" *")
@@ -31,16 +33,16 @@ impl Entry {
     }
 }
 
-/// A line that is no entry.
+/// A line that is not a valid entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Malformed {
-    /// Its number, from 1.
+    /// Line number, from 1.
     pub line: usize,
-    /// What is the matter with it.
+    /// The reason why it is invalid.
     pub why: &'static str,
 }
 
-/// The list.
+/// A list of approved commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Registry {
     entries: Vec<Entry>,
@@ -51,8 +53,8 @@ const SEED_LAB: &str = include_str!("../../assets/registry/seed-lab.txt");
 const NEUTRAL: &str = include_str!("../../assets/registry/neutral.txt");
 
 impl Registry {
-    /// Reads a list. In a section whose comment says that approval is pending every entry is
-    /// pending, also without the `?`.
+    /// Parses a registry. In a section whose comment says that approval is pending, every entry is
+    /// pending even without the `?`.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let mut list = Self::default();
@@ -75,13 +77,13 @@ impl Registry {
         list
     }
 
-    /// Lines that are no entries and approve nothing.
+    /// Returns the invalid lines. They approve nothing.
     #[must_use]
     pub fn malformed(&self) -> &[Malformed] {
         &self.malformed
     }
 
-    /// The list that a profile names: `seed-lab`, `neutral`, or none.
+    /// Returns the bundled registry that a profile names: `seed-lab`, `neutral` or `none`.
     #[must_use]
     pub fn bundled(name: &str) -> Self {
         match name {
@@ -91,7 +93,7 @@ impl Registry {
         }
     }
 
-    /// Adds another list.
+    /// Appends the entries of another registry.
     #[must_use]
     pub fn and(mut self, other: Self) -> Self {
         self.entries.extend(other.entries);
@@ -99,7 +101,7 @@ impl Registry {
         self
     }
 
-    /// Reads a list from a file; a missing one is empty.
+    /// Reads a registry from a file. A missing file gives an empty registry.
     ///
     /// # Errors
     /// When the file cannot be read.
@@ -111,10 +113,11 @@ impl Registry {
         }
     }
 
-    /// Appends an entry that the user allowed, with date and context. Nothing else is touched.
+    /// Appends an entry that the user approved, with date and reason. Existing lines are not
+    /// changed.
     ///
     /// # Errors
-    /// When the pattern is none, or the file cannot be written.
+    /// When the pattern is invalid, or the file cannot be written.
     pub fn append(path: &Path, pattern: &str, date: &str, why: &str) -> io::Result<()> {
         use io::Write;
         entry(pattern, false).map_err(|why| io::Error::new(io::ErrorKind::InvalidInput, why))?;
@@ -130,7 +133,7 @@ impl Registry {
         file.lock()?;
         let mut held = String::new();
         io::Read::read_to_string(&mut file, &mut held)?;
-        // an editor may have left the last line without its end
+        // An editor may have left the last line without a newline.
         let start = if held.is_empty() || held.ends_with('\n') {
             ""
         } else {
@@ -145,8 +148,9 @@ impl Registry {
         file.sync_all()
     }
 
-    /// What the list says of a command: its tool's plain name, its words, and the flags of the tool
-    /// that take a value (left out when they stand before the verb). Pending entries win.
+    /// Looks up a command. `name` is the tool's base name, `words` is the command line, and
+    /// `values` are the tool's flags that take a value. Flags before the verb are ignored. Pending
+    /// entries take precedence.
     #[must_use]
     pub fn look_up(
         &self,
@@ -159,7 +163,8 @@ impl Registry {
         let is_meant = |entry: &&Entry| entry.pending || !entry.is_of_another_tool(name);
         for entry in self.entries.iter().filter(is_meant) {
             if entry.pending {
-                // up to its first flag or star: `oc apply -f *` speaks of every apply
+                // Compare up to the first flag or `*`, so that `oc apply -f *` covers every `oc
+                // apply`.
                 let head: Vec<&String> = entry
                     .words
                     .iter()
@@ -183,34 +188,34 @@ impl Registry {
     }
 }
 
-/// Programs that take the same commands: what the list says of one of them holds for all.
+/// Tools that take the same commands. An entry for one applies to all of them.
 const ALIKE: [&str; 4] = ["kubectl", "k", "kubecolor", "oc"];
 
-/// The name that a program is compared by.
+/// Returns the canonical name under which a tool is compared.
 fn common_name(name: &str) -> &str {
     if ALIKE.contains(&name) { "oc" } else { name }
 }
 
-/// One line of the list; a comment begins at a `#` after a blank.
+/// Parses one line. A comment starts at a `#` that follows a space.
 fn entry(line: &str, pending: bool) -> Result<Entry, &'static str> {
     let mut before_comment = line.split(" #");
     let pattern = before_comment.next().unwrap_or(line).trim();
     let (pending, pattern) = match pattern.strip_prefix('?') {
         Some(rest) if rest.starts_with(' ') => (true, rest.trim()),
-        Some(_) => return Err("a blank and a pattern belong behind `?`"),
+        Some(_) => return Err("`?` must be followed by a space and a pattern"),
         None => (pending, pattern),
     };
     if pattern.is_empty() {
-        return Err("there is no pattern");
+        return Err("the pattern is empty");
     }
     if pattern.starts_with('*') {
-        return Err("a pattern begins with the name of a tool");
+        return Err("a pattern must begin with the name of a tool");
     }
     if pattern.chars().any(char::is_control) {
-        return Err("there are control characters in it");
+        return Err("the pattern contains control characters");
     }
     if pattern.contains([';', '|', '&', '<', '>', '`']) || pattern.contains("$(") {
-        return Err("a pattern is one command: the commands of a line are judged one by one");
+        return Err("a pattern must be a single command: each command of a line is checked separately");
     }
     let mut words: Vec<String> = pattern.split_whitespace().map(str::to_owned).collect();
     if let Some(first) = words.first_mut() {
@@ -223,7 +228,7 @@ fn entry(line: &str, pending: bool) -> Result<Entry, &'static str> {
     })
 }
 
-/// The words with flags that stand before the verb taken out.
+/// Returns the command's words without the flags that precede the verb.
 fn verb_first<'w>(name: &'w str, words: &[&'w str], values: &[String]) -> Vec<&'w str> {
     let mut out = vec![common_name(name)];
     let mut rest = words.iter().skip(1).copied().peekable();
@@ -244,7 +249,7 @@ fn approves(entry: &Entry, words: &[&str]) -> Option<(Approval, String)> {
     let pattern = entry.words.join(" ");
     if pattern.contains('*') {
         let text = words.join(" ");
-        // `oc get *` also means `oc get` alone
+        // `oc get *` also matches a bare `oc get`.
         let alone = pattern.strip_suffix(" *").is_some_and(|head| head == text);
         (alone || glob(&pattern, &text)).then(|| (Approval::Approved, entry.pattern.clone()))
     } else if entry
@@ -261,7 +266,7 @@ fn approves(entry: &Entry, words: &[&str]) -> Option<(Approval, String)> {
     }
 }
 
-/// `*` stands for any text, also none.
+/// Matches `text` against a pattern in which `*` matches any text, including the empty string.
 fn glob(pattern: &str, text: &str) -> bool {
     let mut pieces = pattern.split('*');
     let Some(mut rest) = pieces.next().and_then(|head| text.strip_prefix(head)) else {
@@ -317,7 +322,7 @@ mod tests {
             assert_eq!(of("edit deploy/x"), Some(Approval::Pending), "{tool}");
             assert_eq!(of("rollout restart deploy/x"), Some(Approval::Approved));
         }
-        // all of a tool is approved for that one alone
+        // A blanket approval applies to that tool only.
         assert_eq!(of("oc scale deploy/x"), Some(Approval::Approved));
         assert_eq!(of("kubectl scale deploy/x"), None);
     }

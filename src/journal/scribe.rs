@@ -1,4 +1,4 @@
-//! PROGRESS.md: appended to, never rewritten; and looked through for what was seen before.
+//! Appends to PROGRESS.md and searches it. The file is never rewritten.
 
 use std::{
     io,
@@ -7,23 +7,24 @@ use std::{
 
 use sha2::{Digest, Sha256};
 
-/// Why an entry was not written.
+/// An error in writing an entry.
 #[derive(Debug, thiserror::Error)]
 pub enum ScribeError {
     /// The file cannot be read or written.
     #[error("{0}: {1}")]
     File(PathBuf, io::Error),
-    /// What was read before is no longer there.
+    /// Content that was read earlier is no longer in the file.
     #[error(
-        "{0}: it lost content since it was read; nothing was written (history is only ever appended to)"
+        "{0}: the file lost content since it was read; nothing was written (the history is append-only)"
     )]
     Lost(PathBuf),
-    /// Nothing to say.
+    /// The task or the description is empty.
     #[error("an entry needs a task and a description")]
     Empty,
 }
 
-/// The file as it was read: its length and the hash of that much.
+/// An append-only writer for PROGRESS.md. It records the length and hash of the content that it
+/// read.
 #[derive(Clone, Debug)]
 pub struct Scribe {
     path: PathBuf,
@@ -32,10 +33,10 @@ pub struct Scribe {
 }
 
 impl Scribe {
-    /// Reads the file; a missing one is empty.
+    /// Reads the file. A missing file counts as empty.
     ///
     /// # Errors
-    /// When it is there and cannot be read.
+    /// When the file exists but cannot be read.
     pub fn open(path: &Path) -> Result<Self, ScribeError> {
         let bytes = read(path)?;
         Ok(Self {
@@ -48,7 +49,7 @@ impl Scribe {
     /// Appends `- [DATE]: Task - Description`.
     ///
     /// # Errors
-    /// [`ScribeError::Lost`] when what was read is no longer the beginning of the file.
+    /// [`ScribeError::Lost`] when the file no longer starts with the content that was read.
     pub fn append(
         &mut self,
         date: &str,
@@ -96,10 +97,11 @@ fn read(path: &Path) -> Result<Vec<u8>, ScribeError> {
     }
 }
 
-/// A shorter word is no beginning of another one: `oc` does not mean `occurred`.
+/// Minimum length of a search term that also matches as a prefix, so that `oc` does not match
+/// `occurred`.
 const BEGINNING: usize = 4;
 
-/// Lines of a text that hold every word of a search, newest last.
+/// Returns the lines of `text` that contain every word of the query, newest last.
 #[must_use]
 pub fn search<'t>(text: &'t str, wanted: &str) -> Vec<&'t str> {
     let words: Vec<String> = wanted.split_whitespace().map(str::to_lowercase).collect();
@@ -111,7 +113,7 @@ pub fn search<'t>(text: &'t str, wanted: &str) -> Vec<&'t str> {
         .collect()
 }
 
-/// Whether a word stands in a line, or begins one of it.
+/// Whether `word` occurs in `line` as a whole word or, if it is long enough, as the start of one.
 fn has_word(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(at, _)| {
         let before = line[..at].chars().next_back();

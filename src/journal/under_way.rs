@@ -1,6 +1,6 @@
-//! Changes that are under way: each holds the lock of a file of its own. The kernel lets go of the
-//! lock when a program ends, also when it is killed, so that a change that was cut off is told from
-//! one that another console carries out.
+//! Tracks changes that are in flight. Each one holds a lock on its own file. The kernel releases
+//! the lock when the process exits, even if it is killed, which distinguishes an interrupted change
+//! from one that another console is running.
 
 use std::{
     fs::{File, TryLockError},
@@ -10,7 +10,7 @@ use std::{
 
 use super::{Journal, Record};
 
-/// A change that is under way, until its outcome is appended.
+/// A change that is in flight until its outcome is appended.
 #[derive(Debug)]
 pub struct UnderWay {
     journal: Journal,
@@ -41,15 +41,15 @@ impl UnderWay {
     /// Appends the outcome.
     ///
     /// # Errors
-    /// When it cannot be written: then the intent stays open.
+    /// When it cannot be written. The intent then stays open.
     pub fn end(self, outcome: &Record) -> io::Result<()> {
         self.journal.append(outcome)?;
-        // the outcome is on the disk: a file that stays behind says nothing
+        // The outcome is on disk, so a leftover lock file is harmless.
         std::fs::remove_file(&self.file).or(Ok(()))
     }
 }
 
-/// The file of a change, by its number, which has no other characters than these.
+/// Returns the path of a change's lock file. IDs contain only the characters that are kept here.
 fn place(journal: &Journal, id: &str) -> PathBuf {
     let name: String = id
         .chars()

@@ -1,5 +1,6 @@
-//! Applications for a capture. Only the API knows the health of their resources, and those that live in
-//! another cluster; and it tells that health of one application, not in a list.
+//! Reads applications for a capture. Only the Argo CD API has the health of their resources, and
+//! the applications of other clusters. It reports resource health only for a single application,
+//! not in a list.
 
 use futures::{StreamExt, stream};
 use serde::{Deserialize, Serialize};
@@ -14,16 +15,16 @@ use crate::{
     },
 };
 
-/// An application as the API told it, its known secrets masked.
+/// An application as returned by the API, with known secrets masked.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Captured {
-    /// Namespace of its key, which may carry the name of its instance.
+    /// Namespace of its key, which may include the instance name.
     namespace: Text,
     application: Value,
 }
 
 impl Captured {
-    /// As the source of this instance would send it.
+    /// Converts it to the `App` that the live source of `instance` would send.
     pub(in crate::sources) fn app(&self, instance: &str) -> App {
         let mut app = Translator::default().app(Json(&self.application), AppVia::Api, instance);
         app.meta.key.namespace = self.namespace.clone();
@@ -31,10 +32,10 @@ impl Captured {
     }
 }
 
-/// Reads each of these applications, or says why it cannot be read.
+/// Reads each application, returning either the application or an error message.
 ///
 /// # Errors
-/// In words, where the login fails.
+/// When the login fails.
 pub async fn capture(
     settings: &ArgoSettings,
     apps: &[&App],

@@ -1,34 +1,34 @@
-//! The configuration file of the `argocd` command: contexts with their servers and tokens.
+//! Reads server contexts and tokens from the configuration file of the `argocd` CLI.
 
 use std::path::Path;
 
 use secrecy::SecretString;
 use serde::Deserialize;
 
-/// Why the file gives no token. Never holds a token.
+/// An error in reading a token from the file. It never contains a token.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CliConfigError {
-    /// Cannot be read.
+    /// The file cannot be read.
     #[error("{0}: {1}")]
     Read(String, String),
-    /// Others may read it.
+    /// The file is accessible to other users.
     #[error("{0}: mode {1:o} lets others read its tokens; expected 600 (chmod 600)")]
     Mode(String, u32),
-    /// Not such a file.
+    /// The file is not an argocd CLI configuration.
     #[error("{0}: {1}")]
     Format(String, String),
     /// No such context.
-    #[error("{file}: no context `{wanted}`; there are {known}")]
+    #[error("{file}: no context `{wanted}`; available contexts: {known}")]
     Context {
         /// File.
         file: String,
-        /// What was asked for.
+        /// The requested context.
         wanted: String,
-        /// What there is.
+        /// The available contexts.
         known: String,
     },
-    /// The context is for another server than the configured address.
-    #[error("{file}: context `{context}` is for {server}, but the address here is {url}")]
+    /// The context is for a different server than the configured address.
+    #[error("{file}: context `{context}` is for {server}, but the configured address is {url}")]
     Server {
         /// File.
         file: String,
@@ -70,7 +70,8 @@ struct User {
     auth_token: Option<String>,
 }
 
-/// The token of a context (the current one where none is named), which must be for this address.
+/// Returns the token of a context, or of the current context if none is named. The context must be
+/// for `url`.
 ///
 /// # Errors
 /// [`CliConfigError`].
@@ -100,13 +101,13 @@ fn token_of(
     url: &str,
 ) -> Result<SecretString, CliConfigError> {
     let file: File = serde_yaml::from_str(text).map_err(|why| {
-        // the parser's words may quote the line, and with it a token: only its place is told
+        // The parser's message may quote a line that contains a token, so report only the position.
         let place = why.location().map_or_else(String::new, |at| {
             format!(", line {} column {}", at.line(), at.column())
         });
         CliConfigError::Format(
             name.to_owned(),
-            format!("not a configuration of the argocd command{place}"),
+            format!("not an argocd CLI configuration file{place}"),
         )
     })?;
     let wanted = context.unwrap_or(&file.current_context);
@@ -134,7 +135,7 @@ fn token_of(
         .ok_or_else(|| CliConfigError::NoToken(name.to_owned(), found.user.clone()))
 }
 
-/// Host and port, without the scheme and the ports that go without saying.
+/// Returns the host and port, without the scheme and the default port.
 fn address(text: &str) -> String {
     let bare = text
         .trim_start_matches("https://")
@@ -172,7 +173,7 @@ users:
             "{said}"
         );
         let said = token_of("f", FILE, Some("none"), "https://x").unwrap_err();
-        assert!(said.to_string().contains("there are prod, other"), "{said}");
+        assert!(said.to_string().contains("available contexts: prod, other"), "{said}");
         let said = token_of("f", FILE, Some("other"), "https://argocd.example.test:7490");
         assert!(matches!(said, Err(CliConfigError::NoToken(..))));
     }

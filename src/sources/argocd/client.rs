@@ -1,4 +1,4 @@
-//! A client that only reads (but for logging in), and the API's way of saying what is wrong.
+//! An Argo CD API client that is read-only except for logging in, and its errors.
 
 use std::time::Duration;
 
@@ -12,70 +12,72 @@ use serde_json::{Value, json};
 use super::{ArgoSettings, Credentials, Session, cli_config::cli_token};
 use crate::sources::tls::{self, TlsError, Untrusted};
 
-/// How long an answer may take; a full list of a thousand applications takes a second.
+/// Request timeout. A full list of a thousand applications takes about a second.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Header that carries the next token when the present one is about to end.
+/// Response header that carries a new token when the current one is about to expire.
 const RENEWED: &str = "grpc-metadata-renew-token";
-/// A login that is refused sooner than this is wrong, not over: wrong passwords lock an account out.
+/// A session that is rejected sooner than this has not simply expired, so the login is not retried:
+/// wrong passwords lock the account.
 const YOUNG: Duration = Duration::from_secs(60);
 
-/// What went wrong.
+/// An error from the Argo CD client.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ArgoError {
     /// TLS cannot be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),
-    /// The client cannot be made.
+    /// The HTTP client cannot be built.
     #[error("{0}")]
     Client(String),
     /// The certificate is not trusted.
     #[error("{0}")]
     Untrusted(String),
-    /// Not reached, or no (whole) answer.
+    /// The server was not reached, or the response was missing or incomplete.
     #[error("{0}")]
     Transport(String),
-    /// Something answers there that is not Argo CD's API.
-    #[error("a web page answers, not Argo CD's API")]
+    /// The server is not the Argo CD API.
+    #[error("the server returned a web page, not an Argo CD API response")]
     NotIt,
-    /// The login of the argocd command cannot be used.
+    /// The argocd CLI's login cannot be used.
     #[error("{0}")]
     Login(String),
-    /// Credentials refused.
+    /// The credentials were rejected.
     #[error("401 {0}")]
     Refused(String),
-    /// The stream of applications ended, which proxies and servers that are replaced do at any time.
+    /// The application stream ended. This can happen at any time, when a proxy or server is
+    /// replaced.
     #[error("{0}")]
     Cut(String),
-    /// Anything else that the server said.
+    /// Any other error status from the server.
     #[error("{0} {1}")]
     Status(u16, String),
 }
 
 impl ArgoError {
-    /// What the user can do where trying again does not help.
+    /// Returns advice for errors that a retry does not fix.
     pub(super) const fn advice(&self) -> Option<&'static str> {
         match self {
             Self::Refused(_) => Some(
-                "check the token, or user and password, of this entry of the configuration; a session ends after 24 hours, an account's token only when it is revoked",
+                "check the token, or user name and password, in this configuration entry; a session expires after 24 hours, an account's token only when it is revoked",
             ),
             Self::Untrusted(_) => Some(
                 "compare the fingerprint with the server's, then set `fingerprint`, or its CA as `ca-file`",
             ),
-            Self::Tls(_) | Self::Client(_) => Some("correct this entry of the configuration"),
+            Self::Tls(_) | Self::Client(_) => Some("fix this configuration entry"),
             Self::NotIt => Some(
-                "`url` must be the address of argocd-server itself, with its root path and without a login page before it",
+                "`url` must be the address of argocd-server itself, with its root path and with no login page in front of it",
             ),
             Self::Login(_) => Some(
-                "correct that, or log in with `argocd login`; the file is read again by itself",
+                "fix this, or log in with `argocd login`; the file is reloaded automatically",
             ),
             Self::Status(403, _) => Some(
-                "the account may log in but not read applications: give it the role readonly (argocd-rbac-cm)",
+                "the account can log in but has no permission to read applications: give it the role readonly (argocd-rbac-cm)",
             ),
             _ => None,
         }
     }
 
-    /// The words, and where to look.
+    /// Returns the error message followed by its hint, if any.
     pub(super) fn with_hint(&self) -> String {
         match self.hint() {
             Some(hint) => format!("{self}; {hint}"),
@@ -83,18 +85,19 @@ impl ArgoError {
         }
     }
 
-    /// What to look at where trying again may help.
+    /// Returns a hint for errors that a retry may fix.
     const fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Status(429, _) => Some("it is asked less often until it answers again"),
+            Self::Status(429, _) => Some("requests are sent less often until the server responds again"),
             Self::Status(500.., _) | Self::Transport(_) | Self::Cut(_) => {
-                Some("look at the pods of argocd-server, argocd-redis and argocd-repo-server")
+                Some("check the pods of argocd-server, argocd-redis and argocd-repo-server")
             }
             _ => None,
         }
     }
 
-    /// From a status and the API's own words, in either of its two shapes.
+    /// Builds an error from an HTTP status and a response body in either of the API's two error
+    /// formats.
     fn said(status: u16, body: &[u8]) -> Self {
         let json: Value = serde_json::from_slice(body).unwrap_or(Value::Null);
         let words = json["message"]
@@ -108,7 +111,7 @@ impl ArgoError {
         }
     }
 
-    /// From the error object of a stream.
+    /// Builds an error from the error object of a stream message.
     pub(super) fn in_stream(error: &Value) -> Self {
         let status = error["http_code"]
             .as_u64()
@@ -123,7 +126,8 @@ impl ArgoError {
     }
 }
 
-/// What is said without JSON: a line of text, or the page of a proxy that has no server behind it.
+/// Returns the message of a non-JSON error body: a line of text, or the error page of a proxy whose
+/// backend is down.
 fn plain(status: u16, body: &[u8]) -> String {
     let text = String::from_utf8_lossy(body);
     let text = text.trim_start();
@@ -132,14 +136,14 @@ fn plain(status: u16, body: &[u8]) -> String {
             .ok()
             .and_then(|status| status.canonical_reason())
             .unwrap_or_default();
-        return format!("{reason}, says a proxy before Argo CD")
+        return format!("{reason}, from a proxy in front of Argo CD")
             .trim()
             .to_owned();
     }
     text.lines().next().unwrap_or_default().trim().to_owned()
 }
 
-/// A client.
+/// An Argo CD API client.
 pub(super) struct Client {
     http: reqwest::Client,
     url: String,
@@ -170,7 +174,7 @@ impl Client {
         })
     }
 
-    /// Makes sure that there is a token; logs in where there is none and a password is known.
+    /// Ensures that there is a token, logging in with the password if necessary.
     pub(super) async fn log_in(&self) -> Result<(), ArgoError> {
         if self.session.held().is_some() {
             return Ok(());
@@ -193,7 +197,7 @@ impl Client {
         password: &SecretString,
     ) -> Result<SecretString, ArgoError> {
         let body = json!({"username": username, "password": password.expose_secret()});
-        // the server wants exactly `application/json`, which is what this sends
+        // The server requires exactly `application/json`, which is what this sends.
         let request = self
             .http
             .post(format!("{}/v1/session", self.base))
@@ -203,23 +207,23 @@ impl Client {
         let answer = self.whole(response).await?;
         let token = answer["token"]
             .as_str()
-            .ok_or_else(|| ArgoError::Transport("the login's answer holds no token".into()))?;
+            .ok_or_else(|| ArgoError::Transport("the login response contains no token".into()))?;
         Ok(token.to_owned().into())
     }
 
-    /// Forgets the token, so that the next call logs in anew.
+    /// Discards the token, so that the next call logs in again.
     pub(super) fn log_out(&self) {
         self.session.forget();
     }
 
-    /// After a refusal: logs in anew where the session was an old one, which may have ended while this
-    /// machine slept. Says whether another try is worth it.
+    /// Logs in again after a rejected request if the session is old enough to have expired, for
+    /// example while this computer was suspended. Returns whether the request is worth retrying.
     pub(super) async fn log_in_anew(&self) -> Result<bool, ArgoError> {
         let Some((refused, since)) = self.session.held() else {
             return Ok(false);
         };
         let is_over = match &self.credentials {
-            // a renewed session ends too; the token that it began with is older still
+            // A renewed session also expires, and the original token is older still.
             Credentials::Token(_) => false,
             Credentials::Password { .. } => since.elapsed() > YOUNG,
             Credentials::Cli { .. } => true,
@@ -233,12 +237,13 @@ impl Client {
         Ok(now.is_some_and(|now| now.expose_secret() != refused.expose_secret()))
     }
 
-    /// The token that is held.
+    /// Returns the current token.
     pub(super) fn token(&self) -> Option<SecretString> {
         self.session.held().map(|(token, _)| token)
     }
 
-    /// The answer to a GET of a path below `/api`. A session that has ended is followed by a new one.
+    /// Sends a GET request for a path below `/api`. If the session has expired, logs in again and
+    /// retries.
     pub(super) async fn get(&self, path: &str, query: &[(&str, &str)]) -> Result<Value, ArgoError> {
         match self.get_within(path, query, PATIENCE).await {
             Err(ArgoError::Refused(_)) if self.log_in_anew().await? => {
@@ -248,7 +253,7 @@ impl Client {
         }
     }
 
-    /// The same, with a limit of time of its own.
+    /// Sends a single GET request with the given timeout.
     pub(super) async fn get_within(
         &self,
         path: &str,
@@ -265,8 +270,8 @@ impl Client {
         self.whole(response).await
     }
 
-    /// Opens a stream of events. Its headers come with the first message only, which may take as
-    /// long as nothing happens: there is no limit of time.
+    /// Opens an event stream. There is no timeout, because the headers arrive only with the first
+    /// message, and that may not come until something changes.
     pub(super) async fn open(
         &self,
         path: &str,
@@ -284,12 +289,12 @@ impl Client {
         }
         let status = response.status().as_u16();
         let body = response.bytes().await.unwrap_or_default();
-        // the error stands in one event
+        // The error is sent as a single event.
         let body = body.strip_prefix(b"data: ").unwrap_or(&body);
         Err(ArgoError::said(status, body.trim_ascii()))
     }
 
-    /// Takes in the next part of a stream; `None` at its end.
+    /// Reads the next chunk of a stream; `None` at the end.
     pub(super) async fn chunk(
         &self,
         response: &mut Response,
@@ -307,7 +312,7 @@ impl Client {
         }
     }
 
-    /// A session that is about to end comes with its successor.
+    /// Stores the new token that the server sends when a session is about to expire.
     fn renew(&self, response: &Response) {
         let renewed = response
             .headers()
@@ -329,9 +334,9 @@ impl Client {
         }
         serde_json::from_slice(&body).map_err(|why| {
             ArgoError::Transport(if why.is_eof() {
-                "the answer broke off halfway".into()
+                "the response was truncated".into()
             } else {
-                format!("the answer is no JSON: {why}")
+                format!("the response is not valid JSON: {why}")
             })
         })
     }
@@ -341,9 +346,9 @@ impl Client {
             return ArgoError::Untrusted(why);
         }
         if why.is_timeout() {
-            return ArgoError::Transport("no answer in time".into());
+            return ArgoError::Transport("timed out".into());
         }
-        let mut text = "not reached".to_owned();
+        let mut text = "unreachable".to_owned();
         let mut source = std::error::Error::source(why);
         while let Some(cause) = source {
             text = cause.to_string();
@@ -375,7 +380,7 @@ mod tests {
         let page = b"\n<html>\n  <h1>Application is not available</h1>";
         assert_eq!(
             ArgoError::said(503, page).to_string(),
-            "503 Service Unavailable, says a proxy before Argo CD"
+            "503 Service Unavailable, from a proxy in front of Argo CD"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Tree, differences and sync windows of one application, read when somebody looks at it.
+//! Reads the resource tree, diff and sync windows of one application on demand.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,15 +17,15 @@ use crate::{
     sources::kube::Json,
 };
 
-/// Equal lines that are kept around a change.
+/// Number of unchanged lines shown around each change.
 const AROUND: usize = 3;
-/// Objects whose differences are worked out; an application of hundreds is told as a number.
+/// Maximum number of objects to diff. An application can have hundreds.
 const MOST: usize = 40;
 
 /// Reads the details of an application.
 ///
 /// # Errors
-/// When nothing of it can be read, in the server's words.
+/// Returns the server's error message when nothing can be read.
 pub async fn details(
     settings: &ArgoSettings,
     key: &Key,
@@ -43,7 +43,7 @@ pub async fn details(
     ]
     .map(|part| format!("{base}/{part}"));
     let [tree_path, managed_path, windows_path, events_path] = &paths;
-    // alone: if the session has ended, one new login serves for all
+    // Send this request first, so that an expired session needs only one new login.
     let tree_answer = client.get(tree_path, &query).await;
     let (managed, windows_answer, events_answer) = tokio::join!(
         client.get(managed_path, &query),
@@ -75,7 +75,8 @@ pub async fn details(
     Ok(out)
 }
 
-/// What could not be read, by the reason: an application of a project that is gone has one for all.
+/// The parts that could not be read, grouped by error. If an application's project was deleted, all
+/// parts fail with the same error.
 #[derive(Default)]
 struct Gaps(Vec<(String, Vec<&'static str>)>);
 
@@ -98,10 +99,10 @@ fn object(one: Json<'_>) -> ObjectRef {
     ObjectRef::new(one.text("kind"), one.text("namespace"), one.text("name"))
 }
 
-/// The nodes in the order in which a tree is drawn.
+/// Returns the tree nodes in display order.
 fn tree(answer: &Value) -> Vec<TreeNode> {
     let nodes: Vec<Json<'_>> = Json(answer).list("nodes").collect();
-    // what is missing in the cluster has no uid
+    // Resources that are missing from the cluster have no UID.
     let known: BTreeSet<&str> = nodes
         .iter()
         .map(|node| node.text("uid"))
@@ -182,7 +183,7 @@ fn difference(item: Json<'_>) -> Option<Difference> {
         (Some(_), Some(_)) if item.flag("modified") => DifferenceKind::Changed,
         _ => return None,
     };
-    // what the server itself compares: both sides with its own rules applied
+    // Use what the server itself compares: both sides with its normalization applied.
     let live = state(item, "normalizedLiveState").or_else(|| state(item, "liveState"));
     let wanted = state(item, "predictedLiveState").or_else(|| state(item, "targetState"));
     let lines = match kind {
@@ -197,14 +198,14 @@ fn difference(item: Json<'_>) -> Option<Difference> {
     })
 }
 
-/// A state, which comes as JSON in a text; absent ones come as `null` in a text.
+/// Parses a state field, which is JSON inside a string. An absent state is the string `null`.
 fn state(item: Json<'_>, field: &str) -> Option<Value> {
     serde_json::from_str(item.text(field))
         .ok()
         .filter(|value: &Value| value.is_object())
 }
 
-/// A manifest without what no one writes by hand.
+/// Renders a manifest as YAML without its generated fields.
 fn manifest(state: Option<Value>) -> String {
     let Some(mut state) = state else {
         return String::new();
@@ -230,7 +231,7 @@ fn manifest(state: Option<Value>) -> String {
     serde_yaml::to_string(&sorted(state)).unwrap_or_default()
 }
 
-/// The same with its fields in alphabetical order: the two sides come in orders of their own.
+/// Sorts object fields recursively, because the two sides arrive in different orders.
 fn sorted(value: Value) -> Value {
     match value {
         Value::Object(fields) => {
@@ -326,7 +327,7 @@ mod tests {
 
     #[test]
     fn everything_that_is_missing_is_in_the_tree() {
-        // as a real server tells it: without uids
+        // A real server sends missing resources without UIDs.
         let nodes = tree(&recorded(
             r#"{"nodes":[{"version":"v1","kind":"ConfigMap","namespace":"lab-missing","name":"missing-config","health":{"status":"Missing"}},{"group":"apps","version":"v1","kind":"Deployment","namespace":"lab-missing","name":"missing","health":{"status":"Missing"}}]}"#,
         ));
@@ -418,7 +419,7 @@ mod tests {
             r#"{"activeWindows":[{"kind":"deny","schedule":"0 0 * * *","duration":"24h","manualSync":false}],"assignedWindows":[{"kind":"deny","schedule":"0 0 * * *","duration":"24h","manualSync":false}],"canSync":false}"#,
         ));
         assert!(!found.can_sync && found.windows[0].active);
-        // without any, the answer is this alone
+        // This is the whole response if there are no windows.
         assert!(windows(&recorded(r#"{"canSync":true}"#)).can_sync);
     }
 }

@@ -1,4 +1,4 @@
-//! The stream of applications: read to its end, and cut into messages wherever the chunks end.
+//! Reads the application stream and splits it into messages, regardless of chunk boundaries.
 
 use std::{sync::Arc, time::Duration};
 
@@ -7,25 +7,28 @@ use tokio::sync::mpsc;
 
 use super::client::{ArgoError, Client};
 
-/// Once a stream has begun, a comment comes every 15 s: after three of them it is dead.
+/// Once a stream has started, the server sends a keepalive comment every 15 s. After three missed
+/// comments the stream is considered dead.
 const SILENCE: Duration = Duration::from_secs(50);
-/// What the stream is asked for: by prefix, and without the managed fields, which are a third of it.
+/// Field prefixes requested from the stream. Managed fields, which are a third of the data, are
+/// left out.
 const STREAMED: &str = "result.type,result.application.metadata.name,result.application.metadata.namespace,result.application.metadata.uid,result.application.metadata.resourceVersion,result.application.metadata.creationTimestamp,result.application.metadata.deletionTimestamp,result.application.metadata.finalizers,result.application.metadata.labels,result.application.metadata.annotations.argocd.argoproj.io/tracking-id,result.application.metadata.ownerReferences,result.application.spec,result.application.operation,result.application.status";
 
-/// Longest line that is waited for: an application of 5,000 resources is far below it.
+/// Maximum length of a line. An application with 5,000 resources is far below it.
 const LONGEST: usize = 16 << 20;
 
-/// Reads the stream of applications to its end; what it says goes into the channel.
+/// Reads the application stream to its end and sends its messages to the channel.
 pub(super) async fn read(client: Arc<Client>, events: mpsc::Sender<Result<Vec<Value>, ArgoError>>) {
     if let Err(why) = read_on(&client, &events).await {
         let why = match why {
-            // also what a proxy says that waits for headers, which come with the first message
+            // A proxy also returns these when it times out waiting for the headers, which only
+            // arrive with the first message.
             ArgoError::Transport(_) | ArgoError::Status(502..=504, _) => {
                 ArgoError::Cut(why.to_string())
             }
             other => other,
         };
-        // nobody waits for it once the session is over
+        // The receiver is dropped once the session has ended.
         events.send(Err(why)).await.ok();
     }
 }
@@ -41,7 +44,7 @@ async fn read_on(
     loop {
         let part = tokio::time::timeout(SILENCE, client.chunk(&mut response))
             .await
-            .map_err(|_| ArgoError::Transport("the stream fell silent".into()))??;
+            .map_err(|_| ArgoError::Transport("the stream timed out".into()))??;
         let Some(part) = part else { return Ok(()) };
         let messages = feed.take(&part)?;
         if !messages.is_empty() && events.send(Ok(messages)).await.is_err() {
@@ -50,35 +53,35 @@ async fn read_on(
     }
 }
 
-/// What was not yet a whole line.
+/// Buffers an incomplete line between chunks.
 #[derive(Debug, Default)]
 struct Feed {
     rest: Vec<u8>,
 }
 
 impl Feed {
-    /// Takes in a part and gives the messages that it completes: the value of `result`.
+    /// Adds a chunk and returns the `result` value of each message that it completes.
     ///
     /// # Errors
-    /// When a message is an error, is no JSON, or has no end.
+    /// When a message is an error, is not JSON, or exceeds the maximum length.
     fn take(&mut self, part: &[u8]) -> Result<Vec<Value>, ArgoError> {
         self.rest.extend_from_slice(part);
         let mut messages = Vec::new();
         let Some(last) = self.rest.iter().rposition(|byte| *byte == b'\n') else {
             return if self.rest.len() > LONGEST {
-                Err(ArgoError::Transport("a message has no end".into()))
+                Err(ArgoError::Transport("a stream message is too long".into()))
             } else {
                 Ok(messages)
             };
         };
         let whole: Vec<u8> = self.rest.drain(..=last).collect();
         for line in whole.split(|byte| *byte == b'\n') {
-            // a comment keeps the connection open; an empty line ends an event
+            // Skip keepalive comments and the empty lines that end an event.
             let Some(text) = line.strip_prefix(b"data:") else {
                 continue;
             };
             let mut message: Value = serde_json::from_slice(text.trim_ascii()).map_err(|why| {
-                ArgoError::Transport(format!("a message of the stream is no JSON: {why}"))
+                ArgoError::Transport(format!("a stream message is not valid JSON: {why}"))
             })?;
             if let Some(error) = message.get("error") {
                 return Err(ArgoError::in_stream(error));
@@ -93,7 +96,8 @@ impl Feed {
 mod tests {
     use super::*;
 
-    /// As a server sends it: a blank before the end of the line, two empty lines, comments between.
+    /// The format that a server sends: a space before the newline, two empty lines, and comments
+    /// between events.
     const STREAM: &[u8] = b"data: {\"result\":{\"type\":\"ADDED\",\"n\":1}} \n\n\n:\ndata: {\"result\":{\"type\":\"MODIFIED\",\"n\":2}} \n\n\n:\n";
 
     #[test]

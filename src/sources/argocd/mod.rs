@@ -1,5 +1,5 @@
-//! Argo CD by its own API: applications as a stream of events, listed anew every few minutes,
-//! since the server loses what happens between its replay and its subscription.
+//! Watches applications through the Argo CD API. The event stream is backed by a relist every few
+//! minutes, because the server loses events between its initial replay and its subscription.
 
 mod captured;
 mod cli_config;
@@ -26,56 +26,57 @@ pub use details::details;
 use feed::read;
 pub use settings::{ArgoSettings, Credentials, Session};
 
-/// Time between two looks whether the server still answers.
+/// Interval between health checks.
 const PULSE: Duration = Duration::from_secs(3);
-/// How long the pulse may take.
+/// Timeout of a health check.
 const PULSE_PATIENCE: Duration = Duration::from_secs(4);
-/// How long the first answers may take, which need no work.
+/// Timeout of the initial requests, which are cheap for the server.
 const SOON: Duration = Duration::from_secs(8);
-/// Longest pause after failures.
+/// Maximum backoff after failures.
 const LONGEST: Duration = Duration::from_secs(30);
-/// Pause after a refused password: five wrong ones within 300 s lock an account out.
+/// Backoff after a rejected password. Five wrong passwords within 300 s lock the account.
 const REFUSED: Duration = Duration::from_secs(90);
-/// Pause after a refused token, which locks nobody out.
+/// Backoff after a rejected token, which cannot lock the account.
 const OVER: Duration = Duration::from_secs(15);
-/// A stream that lasted this long was cut by something on the way, and is opened again at once.
+/// A stream that lasted this long was closed by an intermediary, and is reopened immediately.
 const STEADY: Duration = Duration::from_secs(5);
-/// Time until the first list after that with which it began, and between two while the stream says
+/// Delay before the first relist, and the interval between relists while the stream delivers
 /// nothing.
 const POLL: Duration = Duration::from_secs(10);
-/// What the replay of one application may take: the list that looks for what is missing waits for it.
+/// Time allowed for the replay of one application. The first relist waits for the replay.
 const REPLAYED: Duration = Duration::from_millis(10);
-/// Applications that are read at the same time.
+/// Number of applications that are read concurrently.
 const AT_ONCE: usize = 8;
 
-/// What the list is asked for: enough to see that an event was lost. Other keys vanish silently.
+/// Fields requested in a list: enough to detect a lost event. The server silently drops keys that
+/// it does not support.
 const LISTED: &str = "items.metadata.name,items.metadata.namespace,items.spec.project,items.status.sync.status,items.status.health,items.status.operationState.phase,items.status.operationState.startedAt";
 
-/// An application from the JSON of the API or of its Kubernetes object.
+/// Converts the JSON of the Argo CD API or of a Kubernetes object to an application.
 #[must_use]
 pub fn application(object: &Value, via: AppVia) -> App {
     Translator::default().app(Json(object), via, "")
 }
 
-/// The token to call an instance with: that of the session that lasts, or of a new one.
+/// Returns the token of the current session, logging in first if there is none.
 ///
 /// # Errors
-/// Why there is none, in words.
+/// Returns a message when no token can be obtained.
 pub async fn token(settings: &ArgoSettings) -> Result<SecretString, String> {
     let client = Client::new(settings).map_err(|why| why.to_string())?;
     client.log_in().await.map_err(|why| why.to_string())?;
     client
         .token()
-        .ok_or_else(|| "the login gave no token".to_owned())
+        .ok_or_else(|| "the login returned no token".to_owned())
 }
 
-/// Follows an instance until nobody listens any more.
+/// Watches an instance until the receiver is dropped.
 pub async fn follow(settings: ArgoSettings, tx: mpsc::Sender<Update>) {
     run(settings, false, tx).await;
 }
 
-/// The same for an instance beside another one: the keys of its applications carry its name, for both
-/// may have applications of the same namespace and name.
+/// Like [`follow`], for an additional instance. The keys of its applications include the instance
+/// name, because two instances can have applications with the same namespace and name.
 pub async fn follow_apart(settings: ArgoSettings, tx: mpsc::Sender<Update>) {
     run(settings, true, tx).await;
 }
@@ -106,7 +107,7 @@ async fn run(settings: ArgoSettings, apart: bool, tx: mpsc::Sender<Update>) {
         let began = Instant::now();
         let why = match follower.session(&client).await {
             Ok(()) => return,
-            // if it is the server that is gone, the next session tells
+            // If the server itself is down, the next session reports that.
             Err(ArgoError::Cut(_)) if began.elapsed() > STEADY => continue,
             Err(why) => why,
         };
@@ -117,7 +118,7 @@ async fn run(settings: ArgoSettings, apart: bool, tx: mpsc::Sender<Update>) {
                 Credentials::Token(_) | Credentials::Cli { .. } => OVER,
             };
         } else if began.elapsed() > LONGEST {
-            // it was well for a while: begin with short pauses again
+            // The session was healthy for a while, so reset the backoff.
             pause = Duration::from_secs(1);
         }
         let wait = pause.mul_f64(1.0 + fastrand::f64() / 5.0);
@@ -132,23 +133,24 @@ async fn run(settings: ArgoSettings, apart: bool, tx: mpsc::Sender<Update>) {
     }
 }
 
-/// How an application stands, as far as a list tells.
+/// The status fields of an application that a list returns: sync, health, operation phase and
+/// start.
 type Standing = (String, String, String, String);
 
-/// What the stream of applications has said in this session.
+/// The state of the application stream in the current session.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Talk {
-    /// Nothing yet.
+    /// No message has arrived yet.
     Awaited,
-    /// It tells what happens.
+    /// Messages are arriving.
     Heard,
-    /// Nothing, although there are applications.
+    /// No message has arrived, although there are applications.
     Held,
 }
 
 struct Follower {
     name: Text,
-    /// The keys of its applications carry its name.
+    /// Whether the keys of its applications include the instance name.
     apart: bool,
     address: Text,
     version: Text,
@@ -156,7 +158,7 @@ struct Follower {
     relist: Duration,
     known: BTreeMap<Key, Standing>,
     stream: Talk,
-    /// The account may read the applications of all projects.
+    /// Whether the account may read the applications of all projects.
     sees_all: bool,
     translator: Translator,
     tx: mpsc::Sender<Update>,
@@ -172,10 +174,10 @@ impl Follower {
         }
     }
 
-    /// Finds out whether the login counts, what it may see, and who answers.
+    /// Verifies the login, then reads the server version and the account's permissions.
     async fn greet(&mut self, client: &Client) -> Result<(), ArgoError> {
         client.log_in().await?;
-        // this call never fails: without a valid login it is empty
+        // This endpoint does not reject an invalid login; it returns an empty response.
         let path = "/v1/session/userinfo";
         let is_in = |user: &Value| user["loggedIn"].as_bool() == Some(true);
         let mut user = client.get_within(path, &[], SOON).await?;
@@ -184,12 +186,12 @@ impl Follower {
         }
         if !is_in(&user) {
             return Err(ArgoError::Refused(
-                "not logged in: the token is expired, revoked, or not one of this server".into(),
+                "not logged in: the token is expired, revoked, or not issued by this server".into(),
             ));
         }
         let version = client.get_within("/version", &[], SOON).await?;
         self.version = version["Version"].as_str().unwrap_or_default().into();
-        // the list leaves out what may not be read, and says nothing of it
+        // A list silently omits the applications that the account may not read.
         let path = "/v1/account/can-i/applications/get/*%2F*";
         self.sees_all = match client.get_within(path, &[], SOON).await {
             Ok(answer) => answer["value"] != "no",
@@ -199,14 +201,14 @@ impl Follower {
         Ok(())
     }
 
-    /// From the login to the first failure; `Ok` when nobody listens any more.
+    /// Runs from login until the first failure. Returns `Ok` when the receiver is dropped.
     async fn session(&mut self, client: &Arc<Client>) -> Result<(), ArgoError> {
         self.greet(client).await?;
         if self.stream == Talk::Heard {
             self.stream = Talk::Awaited;
         }
         for (key, _) in self.list(client).await? {
-            // the stream tells the rest of it; if it does not, the next list finds that out
+            // The stream delivers the full application. If it does not, the next list detects that.
             self.known.insert(key, Standing::default());
         }
         let (events, mut feed) = mpsc::channel(64);
@@ -229,7 +231,7 @@ impl Follower {
                 },
                 _ = pulse.tick() => {
                     match client.get_within("/version", &[], PULSE_PATIENCE).await {
-                        // a server that is busy with the stream of thousands is no dead one
+                        // A server that is busy streaming thousands of applications is not down.
                         Err(ArgoError::Transport(_)) if told.elapsed() < SOON => {}
                         other => drop(other?),
                     }
@@ -248,7 +250,8 @@ impl Follower {
         }
     }
 
-    /// Until the next list; up to a tenth more, so that several consoles do not ask at once.
+    /// Returns the delay until the next list, with up to 10% jitter so that several consoles do not
+    /// list at the same time.
     fn next_list(&self) -> Duration {
         let calm = match self.stream {
             Talk::Held => self.relist.min(POLL),
@@ -257,7 +260,8 @@ impl Follower {
         calm.mul_f64(1.0 + fastrand::f64() / 10.0)
     }
 
-    /// What there is now; applications that are gone go.
+    /// Lists the applications and removes deleted ones. Returns the key and project of each changed
+    /// one.
     async fn list(&mut self, client: &Client) -> Result<Vec<(Key, String)>, ArgoError> {
         let answer = client
             .get("/v1/applications", &[("fields", LISTED)])
@@ -273,13 +277,13 @@ impl Follower {
             known.insert(key, standing);
         }
         self.known = known;
-        // a closed channel is noticed at the next turn of the loop
+        // A closed channel is detected in the next iteration of the loop.
         self.tx.send(self.listed()).await.ok();
         self.live().await;
         Ok(changed)
     }
 
-    /// All that there are.
+    /// Returns an update with the keys of all known applications.
     fn listed(&self) -> Update {
         Update::AppsListed {
             instance: self.name.clone(),
@@ -287,7 +291,8 @@ impl Follower {
         }
     }
 
-    /// Lists anew and reads what the stream did not tell. Says whether somebody listens.
+    /// Relists and fetches the changes that the stream missed. Returns whether the receiver is
+    /// still open.
     async fn reconcile(&mut self, client: &Client) -> Result<bool, ArgoError> {
         let changed = self.list(client).await?;
         if self.stream == Talk::Awaited && !self.known.is_empty() {
@@ -308,7 +313,8 @@ impl Follower {
                         return Ok(false);
                     }
                 }
-                // its project is gone, it went meanwhile, or it may be listed but not read
+                // Its project was deleted, it was deleted meanwhile, or it may be listed but not
+                // read.
                 Err(ArgoError::Status(..)) => {}
                 Err(why) => return Err(why),
             }
@@ -316,7 +322,7 @@ impl Follower {
         Ok(true)
     }
 
-    /// Takes in messages of the stream. Says whether somebody listens.
+    /// Processes stream messages. Returns whether the receiver is still open.
     async fn take(&mut self, messages: Vec<Value>) -> bool {
         let mut put = Vec::new();
         for message in &messages {
@@ -327,7 +333,8 @@ impl Follower {
             }
             if message["type"] == "DELETED" {
                 self.known.remove(&key);
-                // its object in the cluster may be another one's of the same name
+                // Send a list rather than a deletion: the cluster's object of the same name may be
+                // a different application.
                 if self.tx.send(self.listed()).await.is_err() {
                     return false;
                 }
@@ -364,16 +371,16 @@ impl Follower {
         self.tell(state).await
     }
 
-    /// What keeps it from telling everything, at once.
+    /// Returns the reasons why the data may be incomplete or delayed.
     fn limits(&self) -> Vec<&'static str> {
         let mut out = Vec::new();
         match (self.sees_all, self.known.is_empty()) {
             (true, _) => {}
-            (false, true) => out.push("no application is shown, and there may be many: the account may not read those of all projects → give it the role readonly (argocd-rbac-cm)"),
-            (false, false) => out.push("there may be more applications: the account may not read those of all projects"),
+            (false, true) => out.push("no applications are shown, but there may be many: the account has no permission to read all projects → give it the role readonly (argocd-rbac-cm)"),
+            (false, false) => out.push("there may be more applications: the account has no permission to read all projects"),
         }
         if self.stream == Talk::Held {
-            out.push("its stream of changes says nothing (a proxy may hold it back), so changes are seen 10 s late");
+            out.push("its event stream delivers nothing (a proxy may be buffering it), so changes appear 10 s late");
         }
         out
     }

@@ -1,4 +1,4 @@
-//! One Argo CD instance: where it is, how to log in, and the session that all who call it share.
+//! Connection settings of an Argo CD instance, and the session that all its callers share.
 
 use std::{
     path::PathBuf,
@@ -9,10 +9,10 @@ use std::{
 use secrecy::SecretString;
 use tokio::time::Instant;
 
-/// How to log in.
+/// Credentials for Argo CD.
 #[derive(Clone, Debug)]
 pub enum Credentials {
-    /// A token of an account, a project's role or a session.
+    /// An account, project role or session token.
     Token(SecretString),
     /// User and password.
     Password {
@@ -21,11 +21,11 @@ pub enum Credentials {
         /// Password.
         password: SecretString,
     },
-    /// The login of the argocd command, which a later `argocd relogin` renews.
+    /// The login of the argocd CLI, which `argocd relogin` can renew later.
     Cli {
         /// Its configuration file.
         file: PathBuf,
-        /// Context; the current one where nothing is said.
+        /// Context; `None` means the current one.
         context: Option<String>,
     },
 }
@@ -33,34 +33,35 @@ pub enum Credentials {
 /// One Argo CD instance.
 #[derive(Clone, Debug)]
 pub struct ArgoSettings {
-    /// Name on the screen.
+    /// Display name.
     pub name: String,
     /// Address without `/api`.
     pub url: String,
-    /// How to log in.
+    /// Credentials.
     pub credentials: Credentials,
-    /// What came of it.
+    /// The shared login session.
     pub session: Session,
     /// PEM file of a certificate authority.
     pub ca_file: Option<PathBuf>,
     /// SHA-256 fingerprint of the server's certificate.
     pub fingerprint: Option<String>,
-    /// Time between two lists, which find what the stream did not tell; up to a tenth is added.
+    /// Interval between lists, which detect changes that the stream missed. Up to 10% jitter is
+    /// added.
     pub relist: Duration,
 }
 
 impl ArgoSettings {
-    /// Time between two lists where nothing else is wanted.
+    /// Default interval between lists.
     pub const RELIST: Duration = Duration::from_secs(180);
 }
 
-/// The token that counts now. Its clones are one: a session that the server renews for one caller goes
-/// on for all of them, and nobody logs in for each call.
+/// The current token. Clones share it, so a session that the server renews for one caller is
+/// renewed for all, and callers do not log in for each request.
 #[derive(Clone, Debug, Default)]
 pub struct Session(Arc<Mutex<Option<(SecretString, Instant)>>>);
 
 impl Session {
-    /// The token, and since when it is held.
+    /// Returns the token and the time at which it was stored.
     pub(super) fn held(&self) -> Option<(SecretString, Instant)> {
         self.0
             .lock()

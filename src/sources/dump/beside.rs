@@ -1,4 +1,5 @@
-//! What a capture holds beside the cluster's objects: what the cluster is, Argo CD, Proxmox VE, probes.
+//! The parts of a capture other than Kubernetes objects: cluster identity, Argo CD, Proxmox VE and
+//! probes.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -10,18 +11,18 @@ use crate::{
     sources::argocd::Captured,
 };
 
-/// Form of the file; it grows when old programs can no longer read new files.
+/// File format version. It increases when older releases can no longer read new files.
 const FORM: u32 = 1;
 
-/// The file of a capture that holds what is no Kubernetes object.
+/// The file of a capture that contains everything except Kubernetes objects.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Beside {
     redbutton_capture: u32,
     /// When the capture was made.
     pub at: Time,
-    /// What the cluster is, and who looked.
+    /// The identity of the cluster and of the user who made the capture.
     pub identity: Identity,
-    /// Applications by the name of the Argo CD whose API told of them.
+    /// Applications by the name of the Argo CD instance they were read from.
     #[serde(default)]
     pub argocd: BTreeMap<Text, Vec<Captured>>,
     /// Proxmox VE installations by name.
@@ -33,7 +34,7 @@ pub struct Beside {
 }
 
 impl Beside {
-    /// What an inventory knows beside objects.
+    /// Collects the identity, Proxmox VE state and probes of an inventory.
     #[must_use]
     pub fn of(inventory: &Inventory, at: Time) -> Self {
         Self {
@@ -50,10 +51,10 @@ impl Beside {
         }
     }
 
-    /// Reads the file; `None` where the text is something else.
+    /// Parses the file; `None` if the text is not a capture file.
     ///
     /// # Errors
-    /// In words, where it is such a file and cannot be read.
+    /// Returns a message when it is a capture file but cannot be parsed.
     pub(super) fn read(text: &str) -> Result<Option<Self>, String> {
         #[derive(Deserialize)]
         struct Head {
@@ -64,7 +65,7 @@ impl Beside {
         };
         if redbutton_capture > FORM {
             return Err(format!(
-                "a newer redbutton wrote it (form {redbutton_capture}, this one reads {FORM})"
+                "written by a newer redbutton (format {redbutton_capture}; this version reads format {FORM})"
             ));
         }
         serde_json::from_str(text)
@@ -72,7 +73,7 @@ impl Beside {
             .map_err(|why| why.to_string())
     }
 
-    /// As a source would send it.
+    /// Converts the contents to the updates that live sources would send.
     pub(super) fn updates(self) -> Vec<Update> {
         let mut out = vec![Update::Identity(self.identity)];
         for (name, apps) in self.argocd {

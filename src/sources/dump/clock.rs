@@ -1,8 +1,8 @@
-//! The newest moment that an object tells of. A dump was taken no earlier than that.
+//! Finds the latest timestamp in an object. The dump cannot have been taken before that time.
 
 use crate::domain::{Condition, ContainerState, ContainerStatus, Object, Time};
 
-/// The newest of its own timestamps, of its conditions and of its containers' states.
+/// Returns the latest timestamp of an object, including its conditions and container states.
 pub(super) fn newest(object: &Object) -> Option<Time> {
     let meta = object.meta();
     let own = match object {

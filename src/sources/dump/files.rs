@@ -1,4 +1,4 @@
-//! The files of a dump: from a folder, a single file, or an archive.
+//! Reads the files of a dump from a directory, a single file or an archive.
 
 use std::{
     fs,
@@ -9,24 +9,24 @@ use std::{
 use super::Skipped;
 use crate::sources::spread::spread;
 
-/// A file larger than this is not read, and said to be.
+/// Maximum file size. Larger files are skipped and reported.
 const LARGEST: u64 = 512 * 1024 * 1024;
-/// Bytes of a file that one core reads at a time.
+/// Number of bytes of a file that one thread reads at a time.
 pub(super) const STRETCH: usize = 16 << 20;
-/// What is said of an archive that cannot be read to its end.
-const DAMAGED: &str = "the archive ends early or is damaged";
-/// So many files are read at the most.
+/// Message for an archive that cannot be read to its end.
+const DAMAGED: &str = "the archive is truncated or damaged";
+/// Maximum number of files to read.
 const MOST: usize = 200_000;
 
-/// Takes the files of a dump.
+/// Receives the files of a dump.
 pub(super) trait Takes {
-    /// A file by its path from the root.
+    /// Receives a file, named by its path from the root.
     fn file(&mut self, name: &str, body: Vec<u8>);
-    /// A file, or a part of one, that could not be read.
+    /// Records a file, or part of one, that could not be read.
     fn skip(&mut self, file: &str, why: String);
 }
 
-/// Why a dump cannot be opened.
+/// An error in opening a dump.
 #[derive(Debug, thiserror::Error)]
 #[error("{path}: {why}")]
 pub struct DumpError {
@@ -35,17 +35,18 @@ pub struct DumpError {
 }
 
 impl DumpError {
-    /// Nothing was found, and why not where that is known.
+    /// Returns the error for a dump without objects, including a skipped file and its reason if
+    /// there is one.
     pub(super) fn nothing(path: &Path, skipped: Option<&Skipped>) -> Self {
         let why = skipped.map_or_else(String::new, |one| format!("; {}: {}", one.file, one.why));
         Self {
             path: path.into(),
-            why: io::Error::other(format!("holds no objects of a cluster{why}")),
+            why: io::Error::other(format!("contains no Kubernetes objects{why}")),
         }
     }
 }
 
-/// Hands every file of the dump to the builder.
+/// Passes every file of the dump to the builder.
 pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError> {
     let fail = |why| DumpError {
         path: path.into(),
@@ -63,7 +64,7 @@ pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError
     match archive_kind(&name) {
         Some(kind) => archive(&name, kind, file, builder),
         None => {
-            // where it is the only one there is nothing to go on with
+            // This is the only file, so skipping it is an error.
             let size = file.metadata().map_err(fail)?.len();
             if let Some(why) = too_large(size) {
                 return Err(fail(io::Error::other(why)));
@@ -74,7 +75,8 @@ pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError
     Ok(())
 }
 
-/// A file of so many bytes. Most of the time goes into making room for a large one, which cores can share.
+/// Reads a file of the given size. Most of the time for a large file goes into allocating memory,
+/// so it is read in parallel.
 fn whole(path: &Path, size: u64) -> io::Result<Vec<u8>> {
     let size = usize::try_from(size).map_err(io::Error::other)?;
     if size <= STRETCH {
@@ -94,10 +96,10 @@ fn whole(path: &Path, size: u64) -> io::Result<Vec<u8>> {
     Ok(body)
 }
 
-/// Why a file of so many bytes is not read, where it is not.
+/// Returns an error message if a file of this size is too large to read.
 fn too_large(bytes: u64) -> Option<String> {
     let (size, most) = (bytes.div_ceil(1 << 20), LARGEST >> 20);
-    (size > most).then(|| format!("{size} MiB is more than the {most} MiB that are read"))
+    (size > most).then(|| format!("{size} MiB exceeds the limit of {most} MiB"))
 }
 
 fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
@@ -115,7 +117,7 @@ fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
     };
     entries.sort();
     for entry in entries {
-        // links are not followed: must-gather trees contain loops
+        // Symlinks are not followed, because must-gather trees contain loops.
         let Ok(kind) = fs::symlink_metadata(&entry) else {
             continue;
         };
@@ -130,7 +132,7 @@ fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
         if *left == 0 {
             return builder.skip(
                 &name,
-                format!("more than {MOST} files: the rest is left out"),
+                format!("more than {MOST} files: the rest are skipped"),
             );
         }
         *left -= 1;
@@ -145,7 +147,8 @@ fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
     }
 }
 
-/// Objects, and logs of containers; those of a node's own services may be of any size.
+/// Whether a file may contain objects or a container log. Logs of node services are excluded,
+/// because they can be of any size.
 fn interesting(name: &str) -> bool {
     match super::extension(name) {
         "json" | "yaml" | "yml" => true,
@@ -183,7 +186,7 @@ fn archive(name: &str, packing: Packing, file: fs::File, builder: &mut dyn Takes
         Packing::Xz => {
             let (body, damage) = unpack_xz(file);
             if let Some(why) = damage {
-                // what came out before the damage is good, as with the other packings
+                // The data before the damage is usable, as with the other formats.
                 builder.skip(name, format!("{DAMAGED}: {why}"));
                 let _ = entries(io::Cursor::new(body), builder);
                 return;
@@ -200,8 +203,8 @@ fn archive(name: &str, packing: Packing, file: fs::File, builder: &mut dyn Takes
     }
 }
 
-/// The crate for xz has no streaming reader; the bound is on what comes out. With what came out, why
-/// it is not all.
+/// Decompresses xz into memory, because the crate has no streaming reader. The output size is
+/// limited. Returns the output and, if it is incomplete, the reason.
 fn unpack_xz(mut file: impl io::BufRead) -> (Vec<u8>, Option<String>) {
     struct Bounded(Vec<u8>);
     impl io::Write for Bounded {
@@ -230,7 +233,7 @@ fn entries(reader: impl Read, builder: &mut dyn Takes) -> io::Result<()> {
     let mut archive = tar::Archive::new(reader);
     for (seen, entry) in archive.entries()?.enumerate() {
         let mut entry = entry?;
-        // nothing is written to disk, so a path can do no harm: it is only a name
+        // Nothing is written to disk, so the path is only a name and cannot do harm.
         let name = entry.path()?.display().to_string();
         if !entry.header().entry_type().is_file() || !interesting(&name) {
             continue;
@@ -238,7 +241,7 @@ fn entries(reader: impl Read, builder: &mut dyn Takes) -> io::Result<()> {
         if seen >= MOST {
             builder.skip(
                 &name,
-                format!("more than {MOST} files: the rest is left out"),
+                format!("more than {MOST} files: the rest are skipped"),
             );
             break;
         }
