@@ -1,4 +1,4 @@
-//! The rules of the house on the screen: when they are held against the cluster, and what came of it.
+//! Policy checks in the UI: schedules them and holds their findings.
 
 use std::sync::Arc;
 
@@ -15,18 +15,18 @@ use crate::{
     insight::policy::{Finding, Judgement, Severity},
 };
 
-/// Seconds after which findings are made anew where something changed.
+/// Seconds after which the checks run again if the inventory has changed.
 const ANEW_AFTER: i64 = 60;
 
-/// What the rules found. It is kept as long as its table is open.
+/// The result of the policy checks. It is kept while the findings table is open.
 pub(super) struct Judged {
     pub findings: Vec<Arc<Finding>>,
-    /// What could not be judged, a line each.
+    /// One line for each thing that could not be checked.
     gaps: Vec<String>,
     of: Of,
 }
 
-/// What was judged.
+/// Identifies the input of a policy run.
 #[derive(Clone, PartialEq)]
 pub(super) struct Of {
     facts: u64,
@@ -34,7 +34,8 @@ pub(super) struct Of {
     at: Time,
 }
 
-/// Asks for findings where their table is open and has none, or old ones; forgets them once it is closed.
+/// Requests a policy run if the findings table is open and its findings are missing or stale.
+/// Discards them once the table is closed.
 pub(super) fn ask(app: &mut App, tick: bool) -> Option<Effect> {
     let is_table =
         |screen: &Screen| matches!(screen, Screen::Table(table) if table.view == View::Findings);
@@ -67,7 +68,7 @@ pub(super) fn ask(app: &mut App, tick: bool) -> Option<Effect> {
     })
 }
 
-/// Takes in what the rules found, where it is still what was asked for.
+/// Stores the findings if they match the pending request.
 pub(super) fn judged(app: &mut App, judgement: Judgement, namespace: Option<&str>) {
     let asked = app
         .judging
@@ -81,7 +82,7 @@ pub(super) fn judged(app: &mut App, judgement: Judgement, namespace: Option<&str
     });
 }
 
-/// How many findings there are of the worse sorts, for the title.
+/// Formats the number of critical and high findings for the title.
 pub(super) fn counts(app: &App) -> String {
     let findings = app
         .judged
@@ -101,7 +102,8 @@ pub(super) fn counts(app: &App) -> String {
         .collect()
 }
 
-/// What could not be judged, a line each: `redbutton policy` tells all of it.
+/// Renders one line for each thing that could not be checked. `redbutton policy` shows the full
+/// text.
 pub(super) fn gaps(app: &App, width: u16) -> Vec<Line<'static>> {
     let gaps = app.judged.iter().flat_map(|judged| &judged.gaps);
     let room = usize::from(width).saturating_sub(4);
@@ -109,15 +111,15 @@ pub(super) fn gaps(app: &App, width: u16) -> Vec<Line<'static>> {
         .collect()
 }
 
-/// What stands in place of findings that are not there.
+/// Returns the text to show when there are no findings.
 pub(super) fn nothing(app: &App) -> String {
     match &app.judged {
-        None => "◌ Holding the rules against what there is.".into(),
-        Some(_) => "● All rules are kept.".into(),
+        None => "◌ Running the policy checks.".into(),
+        Some(_) => "● No policy violations.".into(),
     }
 }
 
-/// The patch of the finding that is looked at.
+/// Returns the patch of the selected finding.
 pub(super) fn patch(app: &App) -> Option<String> {
     let finding = match app.stack.last()? {
         Screen::Table(table) => table.finding(),

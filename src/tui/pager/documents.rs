@@ -1,4 +1,4 @@
-//! Keys of long texts, and what comes in for them.
+//! Key and message handling for the pager.
 
 use super::{
     journal::is_journal,
@@ -22,7 +22,7 @@ use crate::{
 
 pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
     let Some(object) = current(app).filter(|object| Kind::parse(&object.kind).is_some()) else {
-        app.say("there is no YAML of this");
+        app.say("this item has no YAML");
         return Vec::new();
     };
     app.stack.push(Screen::Text(Box::new(TextView::new(
@@ -32,7 +32,8 @@ pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
     vec![Effect::FetchYaml(object)]
 }
 
-/// The first text for which this holds; it may stand under other screens by now.
+/// Returns the first text view that matches `predicate`. Other screens may have been opened on top
+/// of it.
 fn text_where(app: &mut App, is: impl Fn(&TextView) -> bool) -> Option<&mut TextView> {
     app.stack.iter_mut().find_map(|screen| match screen {
         Screen::Text(view) if is(view) => Some(&mut **view),
@@ -40,7 +41,7 @@ fn text_where(app: &mut App, is: impl Fn(&TextView) -> bool) -> Option<&mut Text
     })
 }
 
-/// The whole of a text came: the YAML of an object, or what the journal tells.
+/// Handles a fetched document: the YAML of an object or the text of the journal.
 pub(crate) fn yaml_came(app: &mut App, object: &ObjectRef, result: Result<String, String>) {
     let is_meant = |view: &TextView| view.waiting && view.log.is_none() && view.about == *object;
     match (text_where(app, is_meant), result) {
@@ -53,7 +54,8 @@ pub(crate) fn yaml_came(app: &mut App, object: &ObjectRef, result: Result<String
     }
 }
 
-/// A part or the end of a log came.
+/// Applies `change` to the view of the log with this id, when a chunk or the end of the log
+/// arrives.
 pub(crate) fn of_log(app: &mut App, id: u64, change: impl FnOnce(&mut TextView, usize)) {
     let page = app.page;
     let is_meant = |view: &TextView| view.log.as_ref().is_some_and(|log| log.id == id);
@@ -62,7 +64,7 @@ pub(crate) fn of_log(app: &mut App, id: u64, change: impl FnOnce(&mut TextView, 
     }
 }
 
-/// Numbers of the logs and commands whose output has a screen.
+/// Returns the ids of the logs and commands that have an open screen.
 pub(crate) fn logs_shown(app: &App) -> Vec<u64> {
     let logs = app.stack.iter().filter_map(|screen| match screen {
         Screen::Text(view) => view.log.as_ref(),
@@ -71,7 +73,7 @@ pub(crate) fn logs_shown(app: &App) -> Vec<u64> {
     logs.map(|log| log.id).collect()
 }
 
-/// Keys that only texts know.
+/// Handles the actions that apply only to text views.
 pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
     let page = app.page;
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
@@ -84,7 +86,7 @@ pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
         }
         Act::SearchNext | Act::SearchPrevious => {
             if view.searched().is_empty() {
-                app.say("nothing is searched for yet");
+                app.say("no search term yet");
             } else if !view.find(act == Act::SearchNext, page) {
                 app.say("no match");
             }
@@ -94,12 +96,12 @@ pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
     Vec::new()
 }
 
-/// What of the log is read changes: it is read anew.
+/// Handles the actions that change which log is read, and reloads the log.
 fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
         return Vec::new();
     };
-    // a task has one log, which is followed anyway; a command is not run again for its output
+    // a task has one log, which is always followed; a command must not be rerun for its output
     let is_one = is_task(&view.about) || is_output(&view.about);
     let Some(log) = view.log.as_mut().filter(|_| !is_one) else {
         return Vec::new();
@@ -109,7 +111,7 @@ fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Follow => log.follow = !log.follow,
         Act::Timestamps => log.timestamps = !log.timestamps,
         Act::Container if log.containers.len() < 2 => return Vec::new(),
-        // of two the other one is meant
+        // with exactly two containers, switch to the other one without a picker
         Act::Container if log.containers.len() > 2 => {
             picker::containers(app);
             return Vec::new();

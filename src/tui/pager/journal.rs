@@ -1,4 +1,4 @@
-//! The journal's records in full: one, or all of them.
+//! Shows one or all journal records in full.
 
 use super::log_view::TextView;
 use crate::{
@@ -10,17 +10,17 @@ use crate::{
     },
 };
 
-/// What a text of the journal is about.
+/// Returns the pseudo object that represents the journal.
 fn journal() -> ObjectRef {
     ObjectRef::new("journal", "", "journal")
 }
 
-/// Whether a text is one of the journal, and no YAML.
+/// Whether a text view shows the journal rather than YAML.
 pub(super) fn is_journal(about: &ObjectRef) -> bool {
     *about == journal()
 }
 
-/// When that was done which is under the cursor, where it was done from here.
+/// Returns the time of the selected timeline entry, if it is an action taken with this program.
 pub(crate) fn deed(app: &App) -> Option<Time> {
     let Some(Screen::Table(table)) = app.stack.last() else {
         return None;
@@ -29,7 +29,7 @@ pub(crate) fn deed(app: &App) -> Option<Time> {
     (change.kind == ChangeKind::Deed).then_some(change.at)
 }
 
-/// Opens the record of what was begun at a time, or all records, the newest first.
+/// Opens the record of the change that started at the given time, or all records, newest first.
 pub(crate) fn open(app: &mut App, of: Option<Time>) -> Vec<Effect> {
     let title = match of {
         Some(at) => format!("journal · {}", at.strftime("%Y-%m-%d %H:%M:%S")),

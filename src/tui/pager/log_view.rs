@@ -1,4 +1,4 @@
-//! Long text: YAML and logs, with search, wrapping and a bound on what is kept.
+//! State of the pager for YAML and logs, with search, wrapping and a size limit.
 
 use std::collections::VecDeque;
 
@@ -10,10 +10,10 @@ use crate::{
     },
 };
 
-/// Bytes of a log that are kept; older lines go and are counted.
+/// Maximum number of bytes of a log to keep. Older lines are dropped and counted.
 const KEPT: usize = 4 * 1024 * 1024;
 
-/// A text that fills the screen.
+/// A full-screen text view.
 pub(crate) struct TextView {
     pub title: String,
     pub about: ObjectRef,
@@ -25,31 +25,31 @@ pub(crate) struct TextView {
     pub offset: usize,
     pub sideways: usize,
     pub wrap: bool,
-    /// Cells of a row, as it was drawn last.
+    /// Width of a row when the view was last drawn.
     pub width: usize,
     search: Search,
-    /// Shows the last line with what is searched for as soon as all is there.
+    /// Whether to jump to the last match once the text is fully loaded.
     seek: bool,
-    /// Of a log: what is being read.
+    /// The log being read, if the text is a log.
     pub log: Option<LogState>,
-    /// Still being fetched.
+    /// Whether the text is still being fetched.
     pub waiting: bool,
-    /// Why it ended, or cannot be had.
+    /// Why the text ended or is unavailable.
     pub end: Option<String>,
 }
 
-/// What is searched for.
+/// State of the search.
 #[derive(Default)]
 struct Search {
-    /// In small letters; empty where nothing is.
+    /// The search term in lowercase; empty if there is no search.
     wanted: String,
-    /// Lines that hold it.
+    /// Number of matching lines.
     hits: usize,
-    /// The line that was gone to last.
+    /// Line of the current match.
     at: Option<usize>,
 }
 
-/// What log is being read.
+/// The log being read and its options.
 #[derive(Default)]
 pub(crate) struct LogState {
     pub id: u64,
@@ -58,7 +58,7 @@ pub(crate) struct LogState {
     pub previous: bool,
     pub follow: bool,
     pub timestamps: bool,
-    /// All of it is there.
+    /// Whether the log has been read to its end.
     pub ended: bool,
 }
 
@@ -83,14 +83,14 @@ impl TextView {
         }
     }
 
-    /// Puts in a whole text.
+    /// Replaces the text.
     pub(crate) fn set(&mut self, text: &str) {
         self.lines = text.lines().map(str::to_owned).collect();
         self.waiting = false;
         self.count();
     }
 
-    /// Begins anew.
+    /// Resets the view for a new text.
     pub(crate) fn clear(&mut self) {
         self.lines.clear();
         self.partial.clear();
@@ -103,7 +103,7 @@ impl TextView {
         self.end = None;
     }
 
-    /// Adds a part of a log.
+    /// Appends a chunk of a log.
     pub(crate) fn add(&mut self, part: &str, page: usize) {
         self.waiting = false;
         let at_end = self.offset >= self.last(page);
@@ -112,7 +112,7 @@ impl TextView {
             let line: String = self.partial.drain(..=end).collect();
             self.line(line.trim_end_matches(['\n', '\r']).to_owned());
         }
-        // a line without end must not grow without bound
+        // an unterminated line must not grow without limit
         if self.partial.len() > 64 * 1024 {
             let line = std::mem::take(&mut self.partial);
             self.line(line);
@@ -138,7 +138,7 @@ impl TextView {
         }
     }
 
-    /// Ends a log.
+    /// Marks the end of the log.
     pub(crate) fn finish(&mut self, why: Option<String>, page: usize) {
         if !self.partial.is_empty() {
             let line = std::mem::take(&mut self.partial);
@@ -161,12 +161,12 @@ impl TextView {
         }
     }
 
-    /// Moves by so many lines.
+    /// Scrolls by `by` lines.
     pub(crate) fn go(&mut self, by: isize, page: usize) {
         self.offset = self.offset.saturating_add_signed(by).min(self.last(page));
     }
 
-    /// The first line on a page that ends with the last line.
+    /// Returns the offset at which the last line is at the bottom of the page.
     fn last(&self, page: usize) -> usize {
         let mut room = page.max(1);
         let mut first = self.lines.len();
@@ -182,7 +182,7 @@ impl TextView {
         first.min(self.lines.len().saturating_sub(1))
     }
 
-    /// Rows that a line takes.
+    /// Returns the number of rows that a line takes.
     fn rows(&self, line: &str) -> usize {
         if self.wrap && self.width > 0 {
             rows(&clean(line), self.width)
@@ -191,7 +191,7 @@ impl TextView {
         }
     }
 
-    /// What is searched for, in small letters.
+    /// Returns the search term in lowercase.
     pub(crate) fn searched(&self) -> &str {
         &self.search.wanted
     }
@@ -204,13 +204,13 @@ impl TextView {
         self.search.hits = self.lines.iter().filter(|line| self.is_hit(line)).count();
     }
 
-    /// Looks for the last line with a text as soon as all is there.
+    /// Jumps to the last line that contains `term`, once the text is fully loaded.
     pub(super) fn seek(&mut self, wanted: &str) {
         self.search.wanted = wanted.to_lowercase();
         self.seek = true;
     }
 
-    /// Searches for something else, from what is on the screen on. Says whether it is there.
+    /// Starts a new search from the top of the screen. Returns whether there is a match.
     pub(crate) fn search(&mut self, wanted: &str, page: usize) -> bool {
         self.search.wanted = wanted.to_lowercase();
         self.search.at = self.offset.checked_sub(1);
@@ -222,7 +222,7 @@ impl TextView {
         self.find(true, page)
     }
 
-    /// Goes to the next line with what is searched for, forwards or backwards, around the end.
+    /// Moves to the next or previous match, wrapping around at the end.
     pub(crate) fn find(&mut self, forwards: bool, page: usize) -> bool {
         let total = self.lines.len();
         if self.search.hits == 0 || total == 0 {
@@ -240,8 +240,7 @@ impl TextView {
         found.is_some()
     }
 
-    /// Scrolls to a line that is not wholly on the screen; a little of what stands before it helps to
-    /// read it.
+    /// Scrolls a line into view if it is not fully visible, with some preceding lines for context.
     fn reveal(&mut self, at: usize, page: usize) {
         let taken = |from: usize, to: usize| -> usize {
             let lines = self
@@ -261,7 +260,7 @@ impl TextView {
         self.offset = first;
     }
 
-    /// `match 3 of 17`, while something is searched for.
+    /// Returns a label such as `match 3 of 17` while a search is active.
     pub(super) fn hits(&self) -> Option<String> {
         if self.search.wanted.is_empty() {
             return None;
@@ -279,12 +278,12 @@ impl TextView {
         Some(format!("match {nth} of {}", self.search.hits))
     }
 
-    /// The line of the match that was gone to last.
+    /// Returns the line of the current match.
     pub(super) const fn hit(&self) -> Option<usize> {
         self.search.at
     }
 
-    /// The whole text, to be saved.
+    /// Returns the whole text, for saving.
     pub(crate) fn whole(&self) -> String {
         let mut text = String::with_capacity(self.bytes);
         for line in &self.lines {
@@ -344,7 +343,7 @@ mod tests {
         assert_eq!(view.offset, 17);
         view.go(-1, 9);
         view.add("short\n", 9);
-        assert_eq!(view.offset, 16, "who reads further up is left there");
+        assert_eq!(view.offset, 16, "a view that is scrolled up does not follow");
         view.go(100, 9);
         assert_eq!(view.offset, 18);
         view.add(&format!("{}\n", "y".repeat(200)), 9);

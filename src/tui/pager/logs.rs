@@ -1,4 +1,4 @@
-//! Opening logs.
+//! Finds and opens the log of an object.
 
 use std::sync::Arc;
 
@@ -13,7 +13,8 @@ use crate::{
     },
 };
 
-/// The pod whose log is meant: itself, or the first pod of a controller or machine.
+/// Returns the pod whose log to show: the object itself, or the first pod of a controller, PVC or
+/// VM.
 fn pod_of(inventory: &Inventory, object: &ObjectRef) -> Option<Arc<Pod>> {
     match inventory.object(object)? {
         Object::Pod(pod) => Some(pod),
@@ -32,7 +33,7 @@ fn pod_of(inventory: &Inventory, object: &ObjectRef) -> Option<Arc<Pod>> {
     }
 }
 
-/// Whether a reference is to a task of Proxmox VE.
+/// Whether a reference points to a Proxmox VE task.
 pub(crate) fn is_task(object: &ObjectRef) -> bool {
     &*object.kind == "task"
 }
@@ -46,17 +47,17 @@ pub(crate) fn task_log(app: &mut App, task: ObjectRef) -> Vec<Effect> {
     show(app, TextView::new(String::new(), task), log)
 }
 
-/// Opens the text of a log and has it read.
+/// Opens a log view and starts reading the log.
 fn show(app: &mut App, mut view: TextView, log: LogState) -> Vec<Effect> {
     view.log = Some(log);
     app.stack.push(Screen::Text(Box::new(view)));
     restart_log(app)
 }
 
-/// What has the log of an object.
+/// The source of an object's log.
 enum Behind {
     Pod(Arc<Pod>),
-    /// A task of Proxmox VE.
+    /// A Proxmox VE task.
     Task(ObjectRef),
 }
 
@@ -68,8 +69,8 @@ fn behind(inventory: &Inventory, object: &ObjectRef) -> Option<Behind> {
     pod.or_else(|| failed_task(inventory, object).map(Behind::Task))
 }
 
-/// The task that makes a guest or a host of Proxmox VE unwell: the last one of a guest, the last backup of
-/// a host, where it failed.
+/// Returns the task that makes a Proxmox VE guest or host unhealthy: the last task of a guest or
+/// the last backup of a host, if it failed.
 fn failed_task(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
     let (host, name) = (&object.key.namespace, &object.key.name);
     let is_meant = |task: &&PveTask| match &*object.kind {
@@ -87,13 +88,13 @@ pub(crate) fn has_log(app: &App, object: &ObjectRef) -> bool {
     behind(&app.inventory, object).is_some()
 }
 
-/// Whether there is a log behind what is under the cursor.
+/// Whether the selected object has a log.
 pub(crate) fn is_there(app: &App) -> bool {
     meant(app).is_some()
 }
 
-/// What has the log that is wanted: the object under the cursor or, where the cause lies with something
-/// that runs nothing, what was asked about.
+/// Returns the log source of the selected object. In the guided view, falls back to the subject if
+/// the cause is an object without a log.
 fn meant(app: &App) -> Option<Behind> {
     let subject = match app.stack.last() {
         Some(Screen::Guide(guide)) => Some(guide.subject.clone()),
@@ -103,8 +104,8 @@ fn meant(app: &App) -> Option<Behind> {
     objects.find_map(|object| behind(&app.inventory, &object))
 }
 
-/// The container whose log one wants to read: one that fails, else the first that ever ran. `None`
-/// where none did.
+/// Returns the most relevant container: a failing one, or else the first that has run. Returns
+/// `None` if none has run.
 fn telling(pod: &Pod) -> Option<String> {
     let ran = |status: &&ContainerStatus| {
         status.last.is_some() || !matches!(status.state, ContainerState::Waiting { .. })
@@ -116,14 +117,14 @@ fn telling(pod: &Pod) -> Option<String> {
     any.map(|status| status.name.to_string())
 }
 
-/// Where a container stands in its pod.
+/// Returns the index of a container in its pod.
 fn place(pod: &Pod, status: &ContainerStatus) -> usize {
     let mut containers = pod.spec.containers.iter();
     let at = containers.position(|one| one.name == status.name);
     at.unwrap_or(usize::MAX)
 }
 
-/// Why a pod has no log.
+/// Explains why a pod has no log.
 fn why_silent(pod: &Pod) -> String {
     let name = pod.meta.name();
     let waits = pod.all_statuses().find_map(|status| match &status.state {
@@ -139,8 +140,8 @@ fn why_silent(pod: &Pod) -> String {
         Some((container, reason, message)) => {
             format!("{name} has no log: {container} never started ({reason}: {message})")
         }
-        None if pod.node.is_none() => format!("{name} has no log: it waits for a node"),
-        None => format!("{name} has no log: none of its containers started yet"),
+        None if pod.node.is_none() => format!("{name} has no log: it is not scheduled yet"),
+        None => format!("{name} has no log: none of its containers has started yet"),
     }
 }
 
@@ -152,7 +153,7 @@ pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
         Some(Behind::Pod(pod)) => pod,
         Some(Behind::Task(task)) => return task_log(app, task),
         None => {
-            app.say("nothing behind this has a log");
+            app.say("this item has no log");
             return Vec::new();
         }
     };
@@ -168,12 +169,12 @@ pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
     show(app, view, log)
 }
 
-/// The log of a container, with the others of its pod to go on to.
+/// Returns the log state for a container, with the pod's other containers to switch to.
 fn log_of(pod: Option<&Pod>, name: &str) -> LogState {
     let containers = pod.into_iter().flat_map(|pod| pod.spec.all_containers());
     let mut containers: Vec<String> = containers.map(|one| one.name.to_string()).collect();
     let container = containers.iter().position(|one| one == name);
-    // of a pod that is gone no other is known
+    // the other containers of a deleted pod are unknown
     if container.is_none() {
         containers = vec![name.to_owned()];
     }
@@ -184,7 +185,7 @@ fn log_of(pod: Option<&Pod>, name: &str) -> LogState {
     }
 }
 
-/// The log in which the proof on the screen stands, and its telling phrase.
+/// Returns the log that contains the displayed evidence, and its key phrase.
 fn proof_in_log(app: &App) -> Option<(LogKey, String)> {
     let Some(Screen::Guide(guide)) = app.stack.last() else {
         return None;
@@ -197,24 +198,24 @@ fn proof_in_log(app: &App) -> Option<(LogKey, String)> {
     Some((proof.log.clone()?, phrase.trim().to_owned()))
 }
 
-/// Opens a log at the last line with a phrase.
+/// Opens a log at the last line that contains `phrase`.
 fn log_at(app: &mut App, key: &LogKey, phrase: String) -> Vec<Effect> {
     let object = ObjectRef::new("Pod", &key.namespace, &key.pod);
     let mut view = TextView::new(String::new(), object);
     view.seek(&phrase);
-    // a telling phrase off the screen tells nothing
+    // wrap, so that the phrase cannot be off screen
     view.wrap = true;
     let pod = app.inventory.pods.get(&view.about.key);
     let log = LogState {
         previous: key.previous,
-        // what was said is sought, not what will be
+        // the phrase is in existing output, so there is no need to follow
         follow: false,
         ..log_of(pod.map(|pod| &**pod), &key.container)
     };
     show(app, view, log)
 }
 
-/// Reads the log of the top screen anew, under a new number.
+/// Reloads the log of the top screen under a new id.
 pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
     let id = app.next_id();
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
@@ -226,7 +227,7 @@ pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
     };
     (log.id, log.ended) = (id, false);
     if is_task(&view.about) {
-        view.title = format!("log of task · {}", task_title(&view.about));
+        view.title = format!("task log · {}", task_title(&view.about));
         let task = view.about.clone();
         return vec![Effect::FetchTaskLog { id, task }];
     }
@@ -235,7 +236,7 @@ pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
         .get(log.container)
         .cloned()
         .unwrap_or_default();
-    // where room is short the end goes: which log it is comes first
+    // a long title is truncated at the end, so the container comes first
     view.title = format!(
         "log · {container}{} · {}",
         if log.previous { ", previous" } else { "" },
@@ -251,7 +252,7 @@ pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
     }]
 }
 
-/// `vzdump 210 · wow-prox1`: from `UPID:node:pid:start:time:type:id:user:`.
+/// Formats `UPID:node:pid:start:time:type:id:user:` as `vzdump 210 · wow-prox1`.
 pub(crate) fn task_title(task: &ObjectRef) -> String {
     let parts: Vec<&str> = task.key.name.split(':').collect();
     let part = |at: usize| parts.get(at).copied().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Long text on the screen: logs by how bad a line is, YAML by its keys.
+//! Draws the pager. Logs are coloured by severity and YAML by key.
 
 use std::ops::Range;
 
@@ -27,7 +27,7 @@ use crate::{
     },
 };
 
-/// Draws a text that fills the screen.
+/// Draws a full-screen text view.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut TextView) {
     let inner = panel(
         frame,
@@ -42,7 +42,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
         let text = match (&view.end, view.waiting) {
             (Some(why), _) => format!("? {}", clean(why)),
             (None, true) => "◌ Waiting.".into(),
-            (None, false) => "It is empty.".into(),
+            (None, false) => "Empty.".into(),
         };
         frame.render_widget(
             Paragraph::new(Line::styled(text, app.theme.dim())).wrap(Wrap { trim: true }),
@@ -65,8 +65,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
     }
 }
 
-/// Draws the lines from the offset on. Gives back the row after the last one, and how many lines of
-/// the text are on the screen or above it.
+/// Draws the lines from the scroll offset. Returns the row after the last one drawn, and the number
+/// of text lines on or above the screen.
 fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) -> (u16, usize) {
     let mut y = inner.y;
     for (at, line) in view.lines.iter().enumerate().skip(view.offset) {
@@ -90,7 +90,8 @@ fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) ->
     (y, view.lines.len())
 }
 
-/// Says on the lower border how much follows: who has scrolled away does not take the screen for the end.
+/// Shows on the bottom border how many lines follow, so that a user who scrolled up does not
+/// mistake the screen for the end.
 fn below(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView, left: usize) {
     if left == 0 {
         return;
@@ -110,7 +111,7 @@ fn below(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView, left: u
     on_border(frame, inner, &words, style);
 }
 
-/// Whether more can come: nothing does from a container that does not run.
+/// Whether the log can still grow, which it cannot if its container is not running.
 fn goes_on(app: &App, view: &TextView, log: &LogState) -> bool {
     let pod = match &*view.about.kind {
         "Pod" => app.inventory.pods.get(&view.about.key),
@@ -124,7 +125,7 @@ fn goes_on(app: &App, view: &TextView, log: &LogState) -> bool {
     status.is_none_or(|one| matches!(one.state, ContainerState::Running(_)))
 }
 
-/// What stands on the right of the title.
+/// Returns the status text to the right of the title.
 fn state(app: &App, view: &TextView) -> String {
     let mut words = Vec::new();
     words.extend(view.hits());
@@ -158,7 +159,7 @@ fn state(app: &App, view: &TextView) -> String {
     words.join(" · ")
 }
 
-/// A line of the text as it is drawn: one, or several where lines are wrapped.
+/// Renders one line of the text, as several rows if it is wrapped.
 fn lines(theme: &Theme, view: &TextView, line: &str, width: usize) -> Vec<Line<'static>> {
     let text = clean(line);
     let parts = match &view.log {
@@ -183,7 +184,7 @@ fn lines(theme: &Theme, view: &TextView, line: &str, width: usize) -> Vec<Line<'
     }
 }
 
-/// A piece of a text with the styles of its parts.
+/// Styles one range of a text according to its parts and search marks.
 fn piece(
     theme: &Theme,
     text: &str,
@@ -208,7 +209,7 @@ fn piece(
     spans
 }
 
-/// A line of a log: its time dim, and the rest by how bad it says that it is.
+/// Styles a log line: the timestamp dim, and the rest by its severity.
 fn log_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
     let time = text.find(' ').filter(|end| is_time(&text[..*end]));
     let time = time.unwrap_or(0);
@@ -220,18 +221,19 @@ fn log_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
     vec![(0..time, theme.dim()), (time..text.len(), style)]
 }
 
-/// `2025-11-25T14:00:42.123Z`, as the API server puts before lines.
+/// Whether a word looks like `2025-11-25T14:00:42.123Z`, the timestamp that the API server prefixes
+/// to lines.
 fn is_time(word: &str) -> bool {
     let bytes = word.as_bytes();
     bytes.len() >= 20 && bytes[4] == b'-' && bytes[10] == b'T' && bytes[13] == b':'
 }
 
-/// How bad a line says that it is: by a word for it, or by klog's first letter.
+/// Detects the severity of a log line from a level keyword or from klog's first letter.
 fn severity(text: &str) -> Option<Level> {
     let words = text
         .split(|c: char| !c.is_ascii_alphanumeric())
         .filter(|word| !word.is_empty());
-    // it is said at the beginning, if at all
+    // the level, if any, is near the start of the line
     for word in words.take(12) {
         let klog = word.len() == 5 && word.bytes().skip(1).all(|byte| byte.is_ascii_digit());
         match (word.bytes().next(), klog) {
@@ -250,7 +252,7 @@ fn severity(text: &str) -> Option<Level> {
     None
 }
 
-/// A line of YAML: keys in the accent's colour, comments and marks dim.
+/// Styles a YAML line: keys in the accent colour, comments and punctuation dim.
 fn yaml_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
     let mut at = text.len() - text.trim_start_matches(' ').len();
     if text[at..].starts_with('#') {
@@ -270,7 +272,7 @@ fn yaml_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
     parts
 }
 
-/// Length of the key that a line of YAML begins with.
+/// Returns the length of the key that a YAML line starts with.
 fn key_of(text: &str) -> Option<usize> {
     let end = match text.find(": ") {
         Some(end) => end,

@@ -1,4 +1,4 @@
-//! What a user typed to see fewer rows: words, `!word`, `column:value`, `-l key=value`.
+//! Table filters: `word`, `!word`, `column:value` and `-l key=value`.
 
 use std::ops::Range;
 
@@ -10,9 +10,10 @@ use nucleo_matcher::{
 use super::spec::Column;
 use crate::domain::Labels;
 
-/// A fuzzy match of a lower score for each of its letters is chance: they lie too far apart.
+/// Minimum fuzzy score per letter. Below it, the letters are so far apart that the match is a
+/// coincidence.
 const LEAST_SCORE: u32 = 14;
-/// So many conditions of a filter are looked at: there are three bits for each.
+/// Maximum number of terms in a filter. Each takes three bits of a `u32`.
 const MOST_TERMS: usize = 10;
 
 /// One condition of a filter.
@@ -20,25 +21,25 @@ const MOST_TERMS: usize = 10;
 enum Term {
     /// `-l key` or `-l key=value`.
     Label(String, Option<String>),
-    /// `column:value`, or `!column:value`; the column by its place.
+    /// `column:value` or `!column:value`, with the index of the column.
     Column(usize, String, bool),
-    /// `!word`, always literally: fuzzy would hide nearly everything.
+    /// `!word`. It always matches literally, because a fuzzy match would hide nearly every row.
     Without(String),
-    /// A word, as it stands.
+    /// A word that matches literally.
     Word(String),
-    /// A word that is found nowhere as it stands: its letters in this order in a name, and the least
-    /// score that is no chance.
+    /// A word without a literal match, matched fuzzily against names, with the minimum score.
     Fuzzy(Pattern, u32),
 }
 
-/// How a filter looks at a row.
+/// Gives a filter access to a row.
 pub(crate) trait Searched {
-    /// Whether the text of a column's cell is as asked for.
+    /// Whether the text of the cell in `column` satisfies `predicate`.
     fn cell(&self, column: usize, is: &mut dyn FnMut(&str) -> bool) -> bool;
     fn labels(&self) -> Option<&Labels>;
 }
 
-/// What is known of a row and the conditions of a filter: which were tried, and which hold, as bits.
+/// Cached filter results for one row: bit sets of the terms that were tested and of those that
+/// matched.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Verdict {
     tried: u32,
@@ -46,7 +47,7 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
-    /// Whether a condition holds, tried if it was not yet.
+    /// Returns whether a term matches, testing it only if the result is not cached.
     fn of(&mut self, bit: u32, holds: impl FnOnce() -> bool) -> bool {
         if self.tried & bit == 0 {
             self.tried |= bit;
@@ -57,8 +58,8 @@ impl Verdict {
         self.holds & bit != 0
     }
 
-    /// Forgets what is known of the word in a place that got longer, but for where it is not: there the
-    /// longer one is not either.
+    /// Invalidates the results for the term at `index` after its word was extended. Literal misses
+    /// stay cached, because the longer word cannot match there either.
     pub(super) const fn lengthen(&mut self, place: usize) {
         let open = (self.holds & (typed(place) | elsewhere(place))) | guessed(place);
         self.tried &= !open;
@@ -66,26 +67,26 @@ impl Verdict {
     }
 }
 
-/// The bit of the condition in a place as it was typed; of a word, that it is in a name.
+/// Returns the bit for the term at `index` as typed. For a word, it means a match in a name.
 const fn typed(place: usize) -> u32 {
     1 << (3 * place)
 }
 
-/// The bit of a word that is in another column than the name.
+/// Returns the bit for a match of a word in a column other than the name.
 const fn elsewhere(place: usize) -> u32 {
     typed(place) << 1
 }
 
-/// The bit of a word that is guessed.
+/// Returns the bit for a fuzzy match of a word.
 const fn guessed(place: usize) -> u32 {
     typed(place) << 2
 }
 
-/// The conditions of a typed filter, all of which must hold.
+/// A filter. A row must match all of its terms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Filter {
     pub text: String,
-    /// What the text came to when rows were last filtered, for marking what matched.
+    /// The terms used when rows were last filtered, kept to highlight the matches.
     terms: Vec<Term>,
 }
 
@@ -97,7 +98,7 @@ impl Filter {
         }
     }
 
-    /// Whether a condition looks at a column of numbers.
+    /// Whether a term filters on a numeric column.
     pub(super) fn asks_for_numbers(&self, columns: &[Column]) -> bool {
         terms(&self.text, columns).iter().any(|term| match term {
             Term::Column(at, ..) => columns.get(*at).is_some_and(|column| column.right),
@@ -105,7 +106,7 @@ impl Filter {
         })
     }
 
-    /// The place of the last word, where this is an earlier filter whose last word got longer.
+    /// Returns the index of the last term, if this filter is `earlier` with its last word extended.
     pub(super) fn longer_word(&self, earlier: &str, columns: &[Column]) -> Option<usize> {
         let added = self.text.strip_prefix(earlier)?;
         let goes_on =
@@ -115,8 +116,8 @@ impl Filter {
         (goes_on && is_word).then(|| terms.len() - 1)
     }
 
-    /// Keeps the rows that pass; `row` looks at one by its number, and what `verdicts` has of it under
-    /// the same filter is not asked again.
+    /// Retains the rows that match. `row` returns a row by index. Results that `caches` holds for
+    /// the same filter are reused.
     pub(crate) fn keep<R: Searched>(
         &mut self,
         columns: &[Column],
@@ -142,7 +143,7 @@ impl Filter {
                     rows.retain(|at| has_word(*at));
                     continue;
                 }
-                // what is typed as it stands is meant; guessing is for what is found nowhere
+                // literal matches take priority; match fuzzily only if there are none
                 *term = Term::guess(word);
                 bit = guessed(place);
             }
@@ -154,7 +155,7 @@ impl Filter {
         }
     }
 
-    /// Whether a word of it stands in the name of a row that was kept.
+    /// Whether a word of the filter occurs in the name of a retained row.
     pub(super) fn is_in_name(&self, verdict: Verdict) -> bool {
         let words = self.terms.iter().enumerate();
         words
@@ -162,13 +163,13 @@ impl Filter {
             .any(|(place, _)| verdict.holds & typed(place) != 0)
     }
 
-    /// Whether a word is found nowhere, so that the rows are those with a similar name.
+    /// Whether a word had no literal match, so that the rows are those with a similar name.
     pub(super) fn is_guess(&self) -> bool {
         let mut terms = self.terms.iter();
         terms.any(|term| matches!(term, Term::Fuzzy(..)))
     }
 
-    /// The parts of a drawn text that made its row pass.
+    /// Returns the ranges of a cell's text that matched, for highlighting.
     pub(crate) fn marks(&self, column: usize, columns: &[Column], text: &str) -> Vec<Range<usize>> {
         let searched = columns.get(column).is_some_and(Column::is_searched);
         let names = searched && columns[column].names;
@@ -185,7 +186,7 @@ impl Filter {
 }
 
 impl Term {
-    /// The letters of a word in their order.
+    /// Creates a fuzzy term that matches the letters of a word in order.
     fn guess(word: &str) -> Self {
         let pattern = Pattern::parse(word, CaseMatching::Ignore, Normalization::Smart);
         let letters = u32::try_from(word.chars().count()).unwrap_or(u32::MAX);
@@ -193,7 +194,7 @@ impl Term {
     }
 }
 
-/// Reads what was typed.
+/// Parses the text of a filter.
 fn terms(text: &str, columns: &[Column]) -> Vec<Term> {
     let mut found = Vec::new();
     let mut words = text.split_whitespace();
@@ -227,7 +228,7 @@ fn terms(text: &str, columns: &[Column]) -> Vec<Term> {
     found
 }
 
-/// The column of a name; `cpu-use` and `cpuuse` stand for `CPU USE`, and a beginning for the whole.
+/// Finds a column by its name or a prefix of it. `cpu-use` and `cpuuse` both match `CPU USE`.
 fn position(columns: &[Column], name: &str) -> Option<usize> {
     let plain = |name: &str| {
         name.chars()
@@ -245,7 +246,8 @@ fn position(columns: &[Column], name: &str) -> Option<usize> {
     is(&|name| name == wanted).or_else(|| is(&|name| name.starts_with(&wanted)))
 }
 
-/// Whether a word is in the name of a row, or else in what else is searched of it.
+/// Whether a word occurs in the name columns of a row or, if `names` is false, in its other
+/// searchable columns.
 fn has(columns: &[Column], row: &impl Searched, names: bool, word: &str) -> bool {
     let mut searched = columns
         .iter()
@@ -278,18 +280,18 @@ fn passes(term: &Term, columns: &[Column], row: &impl Searched, matcher: &mut Ma
     }
 }
 
-/// Whether a text holds a word that is in small letters already.
+/// Whether a text contains `needle`, ignoring case. `needle` must be lowercase.
 pub(crate) fn contains(text: &str, small: &str) -> bool {
     let (Some(first), true) = (small.bytes().next(), text.is_ascii() && small.is_ascii()) else {
         return text.to_lowercase().contains(small);
     };
-    // most places are ruled out by their first letter
+    // the first byte rules out most positions
     text.as_bytes().windows(small.len()).any(|part| {
         part[0].to_ascii_lowercase() == first && part.eq_ignore_ascii_case(small.as_bytes())
     })
 }
 
-/// Where a text holds a word that is in small letters already.
+/// Returns the ranges at which a text contains `needle`, which must be lowercase.
 pub(crate) fn literal_marks(text: &str, small: &str) -> Vec<Range<usize>> {
     if small.is_empty() || !text.is_ascii() {
         return Vec::new();

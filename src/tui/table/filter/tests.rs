@@ -73,7 +73,7 @@ fn filters_by_word_negation_column_and_label() {
     assert_eq!(names("-l app"), ["plex-0", "sonarr-1", "Radarr-2"]);
     assert_eq!(names("-l tier"), [""; 0]);
     assert_eq!(names("").len(), 3);
-    assert_eq!(names("-l").len(), 3, "half of a label says nothing yet");
+    assert_eq!(names("-l").len(), 3, "an incomplete label term is ignored");
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn a_bare_word_looks_into_names_not_into_numbers_and_details() {
     assert_eq!(
         names("cpu:12"),
         ["plex-0"],
-        "a beginning names a column too"
+        "a prefix also selects a column"
     );
 }
 
@@ -99,7 +99,7 @@ fn what_is_found_nowhere_is_guessed() {
 
 #[test]
 fn what_is_guessed_lies_close_together_in_a_name() {
-    assert_eq!(names("nd2"), [""; 0], "a node is no name");
+    assert_eq!(names("nd2"), [""; 0], "NODE is not a name column");
     assert_eq!(names("pe0"), ["plex-0"]);
     assert_eq!(names("s1"), ["sonarr-1"]);
     let lines = [Line(
@@ -111,7 +111,7 @@ fn what_is_guessed_lies_close_together_in_a_name() {
     filter.keep(&COLUMNS, &mut rows, &mut [Verdict::default()], |at| {
         &lines[at as usize]
     });
-    assert!(rows.is_empty(), "letters that are far apart are chance");
+    assert!(rows.is_empty(), "letters that are far apart do not match");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Applications of Argo CD.
+//! The table of Argo CD applications.
 
 use super::{Cell, Field, Level, Sheet, labels, name, since_cell};
 use crate::{
@@ -12,7 +12,7 @@ pub(super) static APPS: Sheet<App> = Sheet {
             .between(9, 30)
             .rank(2),
         name(),
-        Field::<App>::new("OF", |_, app| {
+        Field::<App>::new("SOURCE", |_, app| {
             Cell::text(if app.instance.is_empty() {
                 "kubernetes"
             } else {
@@ -76,7 +76,7 @@ pub(super) static APPS: Sheet<App> = Sheet {
     },
 };
 
-/// The namespace that an application fills; its own where it names none.
+/// Returns the destination namespace of an application, or its own namespace if it has none.
 pub(crate) fn goes_to(app: &App) -> &str {
     if app.namespace.is_empty() {
         app.namespace_there()
@@ -85,7 +85,7 @@ pub(crate) fn goes_to(app: &App) -> &str {
     }
 }
 
-/// Its health in a word: one that is being deleted is that until it is gone.
+/// Returns the health status of an application, or `Terminating` while it is being deleted.
 pub(crate) fn health_word(app: &App) -> &'static str {
     if app.meta.deleting.is_some() {
         "Terminating"
@@ -94,7 +94,7 @@ pub(crate) fn health_word(app: &App) -> &'static str {
     }
 }
 
-/// How an application is doing, as one level.
+/// Returns the overall level of an application.
 pub(crate) fn app_level(app: &App) -> Level {
     let health = app.true_health();
     if matches!(health, Health::Degraded | Health::Missing)
@@ -112,7 +112,8 @@ pub(crate) fn app_level(app: &App) -> Level {
     }
 }
 
-/// The operation in a word; a sync between two tries fails, whatever its phase says.
+/// Returns the state of the operation. A sync between two attempts is `retrying`, whatever its
+/// phase.
 pub(crate) fn operation_word(app: &App) -> &'static str {
     match &app.operation {
         _ if app.is_retrying() => "retrying",
@@ -122,7 +123,7 @@ pub(crate) fn operation_word(app: &App) -> &'static str {
     }
 }
 
-/// What Argo CD says is the matter.
+/// Returns Argo CD's error, operation or health message.
 fn message(app: &App) -> &str {
     let failing = app
         .operation

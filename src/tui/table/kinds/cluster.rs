@@ -1,4 +1,4 @@
-//! Blades, events and namespaces.
+//! The tables of nodes, events and namespaces.
 
 use super::{Cell, Field, Level, Sheet, Source, age, labels, since_cell};
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
 };
 
 pub(super) fn blade<'a>(source: &Source<'a>, node: &Node) -> Option<&'a Blade> {
-    // they are in the order of their names
+    // the slice is sorted by node name
     let name = &**node.meta.name();
     let at = source
         .blades
@@ -31,7 +31,7 @@ fn percent(share: Option<f64>) -> String {
     share.map_or_else(|| "-".into(), |share| format!("{:.0} %", share * 100.0))
 }
 
-/// What is asked for, as an amount and a share.
+/// Returns a cell with the requested amount and its percentage.
 fn requested<'a>(share: Option<&Share>, amount: impl Fn(&Share) -> String) -> Cell<'a> {
     share.map_or_else(Cell::no_number, |share| {
         let part = share.requested_share();
@@ -49,7 +49,7 @@ fn used<'a>(share: Option<&Share>) -> Cell<'a> {
 
 pub(super) static BLADES: Sheet<Node> = Sheet {
     fields: &[
-        Field::<Node>::name("BLADE", |_, node| Cell::text(&**node.meta.name())),
+        Field::<Node>::name("NODE", |_, node| Cell::text(&**node.meta.name())),
         Field::<Node>::new("STATE", |_, node| {
             let (word, level) = state(node);
             Cell::text(word).level(level)
@@ -84,16 +84,16 @@ pub(super) static BLADES: Sheet<Node> = Sheet {
             })
         })
         .rank(1),
-        Field::<Node>::new("IF IT IS LOST", |source, node| {
+        Field::<Node>::new("IF IT FAILS", |source, node| {
             let name = node.meta.name();
             match source.losses.iter().find(|loss| loss.node == *name) {
                 None if source.losses.is_empty() => Cell::text(""),
                 None => Cell::text("not checked"),
                 Some(loss) if !loss.stranded.is_empty() => {
-                    Cell::text(format!("no place for {}", loss.words())).level(Level::Warning)
+                    Cell::text(format!("no room for {}", loss.words())).level(Level::Warning)
                 }
                 Some(loss) => match loss.tight_pods() {
-                    0 => Cell::text("the others take all"),
+                    0 => Cell::text("fits on other nodes"),
                     pods => {
                         Cell::text(format!("tight for {}", crate::domain::counted(pods, "pod")))
                             .level(Level::Warning)
@@ -164,7 +164,7 @@ pub(super) static EVENTS: Sheet<Event> = Sheet {
         })
         .between(7, 7)
         .rank(3),
-        Field::<Event>::number("TIMES", |_, event| Cell::count(i64::from(event.count))).rank(2),
+        Field::<Event>::number("COUNT", |_, event| Cell::count(i64::from(event.count))).rank(2),
         Field::<Event>::new("REASON", |_, event| Cell::text(&*event.reason)).between(10, 32),
         Field::<Event>::new("OBJECT", |_, event| Cell::text(event.subject().short()))
             .middle()
@@ -209,7 +209,7 @@ pub(super) static NAMESPACES: Sheet<crate::domain::Namespace> = Sheet {
         Field::<crate::domain::Namespace>::number("PODS", |source, one| {
             count(source.inventory.pods.in_namespace(one.meta.name()).count())
         }),
-        Field::<crate::domain::Namespace>::number("UNWELL", |source, one| {
+        Field::<crate::domain::Namespace>::number("UNHEALTHY", |source, one| {
             let unwell = unwell(source, one.meta.name());
             count(unwell).level(if unwell > 0 {
                 Level::Warning
@@ -217,7 +217,7 @@ pub(super) static NAMESPACES: Sheet<crate::domain::Namespace> = Sheet {
                 Level::Ok
             })
         }),
-        Field::<crate::domain::Namespace>::number("CLAIMS", |source, one| {
+        Field::<crate::domain::Namespace>::number("PVCS", |source, one| {
             count(
                 source
                     .inventory
@@ -245,7 +245,7 @@ pub(super) static NAMESPACES: Sheet<crate::domain::Namespace> = Sheet {
     },
 };
 
-/// Pods of a namespace that are not well.
+/// Counts the unhealthy pods in a namespace.
 fn unwell(source: &Source<'_>, namespace: &str) -> usize {
     let pods = &source.inventory.indexes.unwell_pods;
     pods.range(Key::new(namespace, "")..)

@@ -1,4 +1,4 @@
-//! Blades of the cluster and hosts of Proxmox VE in one list: all the iron there is.
+//! One table of all hosts: cluster nodes and Proxmox VE hosts.
 
 use std::sync::Arc;
 
@@ -12,11 +12,11 @@ use crate::{
     },
 };
 
-/// A machine that others run on.
+/// A host that runs pods or guests.
 pub(super) enum Host {
-    /// A blade of the cluster.
+    /// A cluster node.
     Blade(Arc<Node>),
-    /// A host of an installation of Proxmox VE, by its place there.
+    /// A Proxmox VE host, by its index in the installation.
     Pve(Arc<PveState>, usize),
 }
 
@@ -50,7 +50,7 @@ impl Host {
     }
 }
 
-/// The state of a host in a word, and how bad that is.
+/// Returns the state of a host and its level.
 fn state<'a>(source: &Source<'a>, host: &'a Host) -> (&'a str, Level) {
     match host {
         Host::Blade(node) => {
@@ -66,12 +66,13 @@ fn state<'a>(source: &Source<'a>, host: &'a Host) -> (&'a str, Level) {
     }
 }
 
-/// A blade that much is asked of needs a look; it is not broken.
+/// Returns the level for a node's requests. High requests are a warning, never critical.
 fn asked_for(blade: Option<&Blade>) -> Level {
     blade.map_or(Level::Ok, |one| one.level).min(Level::Warning)
 }
 
-/// How a host of Proxmox VE is doing: one that is off is broken, one that is nearly full needs a look.
+/// Returns the level of a Proxmox VE host: critical if it is not online, a warning if its memory is
+/// nearly full.
 pub(crate) fn pve_level(profile: &Profile, node: &PveNode) -> Level {
     if &*node.status != "online" {
         return Level::Critical;
@@ -81,14 +82,14 @@ pub(crate) fn pve_level(profile: &Profile, node: &PveNode) -> Level {
     Level::of(memory, bounds.blade_warning, bounds.blade_critical).min(Level::Warning)
 }
 
-/// How much of something is in use, where both are known.
-#[allow(clippy::cast_precision_loss)] // a share
+/// Returns the used fraction, if both amounts are known.
+#[allow(clippy::cast_precision_loss)] // only a ratio
 pub(crate) fn part(used: Option<u64>, all: Option<u64>) -> Option<f64> {
     let (used, all) = (used?, all?);
     (all > 0).then(|| used as f64 / all as f64)
 }
 
-/// A share of a blade, where it is one.
+/// Returns one resource of a host, if the host is a cluster node.
 fn share<'a>(source: &Source<'a>, host: &Host, of: fn(&Blade) -> &Share) -> Option<&'a Share> {
     match host {
         Host::Blade(node) => cluster::blade(source, node).map(of),
@@ -133,7 +134,7 @@ fn memory_used<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
     full((used, level))
 }
 
-/// What runs on it: pods of a blade, guests of a host.
+/// Counts the pods of a node or the guests of a Proxmox VE host.
 fn runs<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
     match host {
         Host::Blade(node) => cluster::blade(source, node).map_or_else(Cell::no_number, |blade| {
@@ -162,7 +163,7 @@ pub(super) static HOSTS: Sheet<Host> = Sheet {
         }),
         Field::<Host>::new("KIND", |_, host| {
             Cell::text(match host {
-                Host::Blade(_) => "blade",
+                Host::Blade(_) => "node",
                 Host::Pve(..) => "proxmox",
             })
         })
@@ -183,7 +184,7 @@ pub(super) static HOSTS: Sheet<Host> = Sheet {
                 .map_or_else(Cell::no_number, |up| Cell::number(seconds(up), up as f64))
         })
         .rank(3),
-        Field::<Host>::new("OF", |source, host| match host {
+        Field::<Host>::new("SOURCE", |source, host| match host {
             Host::Blade(_) => Cell::text(&*source.inventory.identity.context),
             Host::Pve(state, at) => Cell::text(&*state.nodes[*at].host),
         })

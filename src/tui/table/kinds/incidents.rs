@@ -1,4 +1,4 @@
-//! What is wrong: incidents with their causes, and the symptoms that they were found from.
+//! The tables of incidents with their causes, and of the symptoms that they were derived from.
 
 use super::{Cell, Field, Kind, Level, Sheet, since_cell};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     tui::table::{ordering::is_in, spec::Asked},
 };
 
-/// How bad an incident is.
+/// Returns the level of an incident.
 pub(crate) const fn incident_level(incident: &Incident) -> Level {
     match incident.severity {
         Severity::Critical => Level::Critical,
@@ -18,7 +18,7 @@ pub(crate) const fn incident_level(incident: &Incident) -> Level {
     }
 }
 
-/// The namespace of an object; what is no object of the cluster is of none.
+/// Returns the namespace of an object, or an empty string if it is not a Kubernetes object.
 pub(crate) fn place(object: &ObjectRef) -> &str {
     match Kind::parse(&object.kind) {
         Some(_) => &object.key.namespace,
@@ -71,7 +71,7 @@ pub(super) static INCIDENTS: Sheet<Incident> = Sheet {
     asked: Asked {
         object: |one| one.subject.clone(),
         same: |a, b| a.id == b.id,
-        // it is looked at above where it matters
+        // `each` has already filtered by namespace
         namespace: |_| "",
         labels: |_| None,
     },
@@ -96,7 +96,7 @@ pub(super) static SYMPTOMS: Sheet<Trouble> = Sheet {
         Field::<Trouble>::since("SINCE", |source, trouble| {
             since_cell(trouble.since, source.now)
         }),
-        Field::<Trouble>::new("WHY", |_, trouble| Cell::text(&*trouble.why)).between(12, 200),
+        Field::<Trouble>::new("REASON", |_, trouble| Cell::text(&*trouble.why)).between(12, 200),
         Field::<Trouble>::new("INCIDENT", |source, trouble| {
             let incident = incident_of(source.incidents, &trouble.object);
             Cell::text(incident.map_or("-", |one| one.title.as_str()))

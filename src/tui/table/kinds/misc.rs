@@ -1,4 +1,5 @@
-//! Services, ingresses, quotas, policies, and kinds without a table of their own.
+//! The tables of Services, Ingresses, quotas and network policies, and the generic table for other
+//! kinds.
 
 use super::{Cell, Field, Level, Sheet, View, age, labels, name, namespace, pairs};
 use crate::{
@@ -81,7 +82,7 @@ fn quota_level(one: &Quota) -> Level {
     shares.max().unwrap_or_default()
 }
 
-/// An amount of a resource in the words for it.
+/// Formats a quantity in the unit that suits its resource.
 pub(crate) fn amount(resource: &str, amount: Quantity) -> String {
     let is_size = ["memory", "storage"]
         .iter()
@@ -102,7 +103,7 @@ pub(super) static QUOTAS: Sheet<Quota> = Sheet {
         namespace(),
         name(),
         age(),
-        Field::<Quota>::new("USED OF HARD", |_, one| {
+        Field::<Quota>::new("USED / HARD", |_, one| {
             let parts: Vec<String> = one
                 .hard
                 .iter()
@@ -145,7 +146,7 @@ pub(super) static POLICIES: Sheet<NetworkPolicy> = Sheet {
     asked: Asked::of_object(|one| super::about("NetworkPolicy", one)),
 };
 
-/// Any object: its phase, or else its conditions, tell how it is.
+/// The generic table. The state of an object is its phase, or else its conditions.
 pub(super) static OTHERS: Sheet<Object> = Sheet {
     fields: &[
         Field::<Object>::new("NAMESPACE", |_, one: &Object| {
@@ -211,7 +212,7 @@ fn phase(object: &Object) -> &str {
     }
 }
 
-/// The condition that says that something is wrong.
+/// Returns the first condition that reports a problem.
 fn failing(object: &Object) -> Option<&Condition> {
     conditions(object).iter().find(|condition| {
         let good = matches!(
