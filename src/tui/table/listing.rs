@@ -1,5 +1,5 @@
-//! The rows of a table: light entries that share the inventory's objects, in the order in which they
-//! are shown. Cells are made for what is looked at only.
+//! The rows of a table, in display order. Entries are light and share the inventory's objects;
+//! cells are built only when needed.
 
 use std::{any::Any, cmp::Ordering, sync::Arc};
 
@@ -14,47 +14,47 @@ use crate::{
     insight::capacity::Level,
 };
 
-/// How a table is looked at.
+/// The namespace and sort order of a table.
 pub(crate) struct Look<'a> {
     pub namespace: Option<&'a str>,
-    /// The column that it is sorted by.
+    /// Index of the sort column.
     pub sort: Option<usize>,
     pub reverse: bool,
 }
 
-/// A row as it is drawn.
+/// A row that is ready to draw.
 pub(crate) struct Row<'a> {
     pub object: ObjectRef,
     pub level: Level,
     pub cells: Vec<Cell<'a>>,
 }
 
-/// The rows of a table of any noun.
+/// The rows of a table, independent of their object type.
 pub(crate) trait Listing: Send {
-    /// Takes over what the inventory has now.
+    /// Updates the rows from the current inventory.
     fn refill(&mut self, source: &Source<'_>, filter: &mut Filter, look: &Look<'_>);
-    /// Rows that are shown.
+    /// Returns the number of rows shown.
     fn len(&self) -> usize;
-    /// Rows before the filter, in the namespace that is looked at.
+    /// Returns the number of rows in the selected namespace, before filtering.
     fn unfiltered(&self) -> usize;
-    /// Its columns.
+    /// Returns the columns.
     fn columns(&self) -> Vec<Column>;
-    /// What the row of this place is about.
+    /// Returns the object of the row at `at`.
     fn object(&self, at: usize) -> Option<ObjectRef>;
-    /// The entry of this place itself, whatever noun it is.
+    /// Returns the type-erased entry at `at`.
     fn entry_at(&self, at: usize) -> Option<Arc<dyn Any + Send + Sync>>;
-    /// The row of this place.
+    /// Builds the row at `at`.
     fn row<'a>(&'a self, source: &Source<'a>, at: usize) -> Option<Row<'a>>;
-    /// So many rows at the most, from all over a namespace, whether the filter keeps them or not.
+    /// Returns at most `limit` rows, spread evenly over a namespace and ignoring the filter.
     fn sample<'a>(
         &'a self,
         source: &Source<'a>,
         namespace: Option<&str>,
         most: usize,
     ) -> Vec<Row<'a>>;
-    /// Remembers the row of this place, wherever it goes.
+    /// Selects the row at `at`. The selection follows the row when it moves.
     fn select(&mut self, at: usize);
-    /// Where the remembered row is now.
+    /// Returns the current index of the selected row.
     fn selected(&self) -> Option<usize>;
 }
 
@@ -63,29 +63,30 @@ struct Entry<T> {
     level: Level,
 }
 
-/// What else verdicts and keys may hang on: the time, and amounts in use.
+/// The other inputs that cached filter results and sort keys can depend on: the time and the
+/// version of the usage metrics.
 type Moment = (Time, u64);
 
-/// The rows of one noun.
+/// The rows for one object type.
 pub(super) struct List<T: 'static> {
     sheet: &'static Sheet<T>,
     view: View,
     entries: Vec<Entry<T>>,
-    /// What the filter found in each entry, as long as both stay as they are.
+    /// Filter results for each entry, valid while the entry and the filter are unchanged.
     verdicts: Vec<Verdict>,
-    /// What each entry is sorted by, as far as it was asked for; empty where nothing is.
+    /// Sort key of each entry, computed on demand. Empty if there is no sort column.
     keys: Vec<Option<SortKey>>,
-    /// The filter and the moment of the verdicts.
+    /// The filter text and stamp for which `matches` is valid.
     judged: Option<(String, Option<Moment>)>,
-    /// The column and the moment of the keys.
+    /// The column and stamp for which `keys` is valid.
     keyed: Option<(usize, Moment)>,
-    /// Places of the entries that are shown, in their order.
+    /// Indices of the shown entries, in display order.
     shown: Vec<u32>,
     unfiltered: usize,
     selected: Option<Arc<T>>,
 }
 
-/// So far ahead an entry is looked for where objects before it went or changed.
+/// How far ahead to search for an existing entry when objects before it were deleted or changed.
 const AHEAD: usize = 64;
 
 impl<T> List<T> {
@@ -109,7 +110,7 @@ impl<T> List<T> {
         self.entries.get(place)
     }
 
-    /// Takes the objects over; what stayed the same keeps its entry and what is known of it.
+    /// Reloads the objects. Unchanged objects keep their level, filter results and sort key.
     fn take_in(&mut self, source: &Source<'_>) {
         let sheet = self.sheet;
         let before = std::mem::take(&mut self.entries);
@@ -141,9 +142,9 @@ impl<T> List<T> {
         });
     }
 
-    /// Forgets the verdicts that no longer hold.
+    /// Discards the cached filter results that are out of date.
     fn judge_anew(&mut self, filter: &Filter, columns: &[Column], moment: Moment) {
-        // only numbers follow from more than the object
+        // only numeric columns depend on more than the object
         let moment = filter.asks_for_numbers(columns).then_some(moment);
         let judged = Some((filter.text.clone(), moment));
         if self.sheet.alone && self.judged == judged {
@@ -213,8 +214,8 @@ impl<T> List<T> {
         }
     }
 
-    /// Where rows have no order in time, those that are called what was typed come before those that
-    /// have to do with it.
+    /// In tables that are not in time order, puts rows whose name matches the filter before rows
+    /// that match in another column.
     fn put_names_first(&mut self, filter: &Filter) {
         if !self.sheet.worst_first || filter.text.is_empty() {
             return;
@@ -242,13 +243,13 @@ impl<T> List<T> {
         is_in(namespace, (self.sheet.asked.namespace)(&entry.object))
     }
 
-    /// Where the first entry is that is so.
+    /// Returns the index of the first shown entry that matches `predicate`.
     fn first(&self, is: impl Fn(&Arc<T>) -> bool) -> Option<usize> {
         (0..self.shown.len()).find(|at| self.entry(*at).is_some_and(|entry| is(&entry.object)))
     }
 }
 
-/// One row as the filter looks at it.
+/// One row as the filter sees it.
 struct Looked<'l, 's, T: 'static> {
     fields: &'static [Field<T>],
     labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
@@ -336,7 +337,7 @@ impl<T: Send + Sync> Listing for List<T> {
 
     fn selected(&self) -> Option<usize> {
         let wanted = self.selected.as_ref()?;
-        // mostly it is the very same object, and to see that costs nearly nothing
+        // usually the object is unchanged, and comparing pointers is cheap
         self.first(|object| Arc::ptr_eq(object, wanted))
             .or_else(|| self.first(|object| (self.sheet.asked.same)(object, wanted)))
     }

@@ -1,8 +1,8 @@
-//! Which rows a table shows, and in what order: namespace, sorting, marks.
+//! Actions that choose and order the rows of a table: namespace, sorting and marks.
 
 use crate::tui::app::{App, Screen};
 
-/// Whether what is of a namespace belongs to the one that is wanted; what is of none always does.
+/// Whether `namespace` matches the `wanted` one. Objects without a namespace always match.
 pub(crate) fn is_in(wanted: Option<&str>, namespace: &str) -> bool {
     wanted.is_none_or(|wanted| namespace.is_empty() || namespace == wanted)
 }
@@ -20,7 +20,7 @@ pub(crate) fn set_namespace(app: &mut App, namespace: Option<String>) {
     }
 }
 
-/// Sorts by the next column, or turns the order round.
+/// Sorts by the next column, or reverses the order.
 pub(crate) fn sort(app: &mut App, reverse: bool) {
     let Some(Screen::Table(table)) = app.stack.last_mut() else {
         return;

@@ -1,4 +1,4 @@
-//! A table of rows: only what is visible is made and laid out.
+//! Draws a table. Only the visible rows are built and laid out.
 
 use std::ops::Range;
 
@@ -24,9 +24,10 @@ use crate::{
     },
 };
 
-/// Cells before the first column: the row's symbol.
+/// Width of the row symbol before the first column.
 const SYMBOL: u16 = 2;
-/// Draws head and visible rows; `without` is a column that says nothing here.
+/// Draws the header and the visible rows. `without` names a column to hide because it is redundant
+/// here.
 pub(in crate::tui) fn draw_table(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -64,7 +65,8 @@ pub(in crate::tui) fn draw_table(
     table.drawn = drawn;
 }
 
-/// The columns with the cells that they want: what is sorted by is always shown, with its arrow.
+/// Returns the columns and their preferred widths. The sort column is always shown, with room for
+/// its arrow.
 fn asked_for(
     columns: &[Column],
     widest: &[u16],
@@ -85,7 +87,7 @@ fn asked_for(
     .unzip()
 }
 
-/// Cells of a table that shows all its columns but for details.
+/// Returns the width needed to show all columns except the detail columns.
 pub(in crate::tui) fn whole_width(table: &TableScreen, without: Option<&str>) -> u16 {
     let columns = table.columns();
     let (columns, wanted) = asked_for(&columns, &table.widest, table.sort, without);
@@ -196,7 +198,7 @@ fn spans(
     spans
 }
 
-/// A cell, with what the filter found in it marked.
+/// Renders a cell with the filter matches highlighted.
 fn cell_spans(
     theme: &Theme,
     cell: &Cell<'_>,
@@ -225,12 +227,12 @@ fn cell_spans(
     spans
 }
 
-/// The style of what a filter or a search found; readable without colour.
+/// Returns the style for filter and search matches. It is visible without colour.
 pub(in crate::tui) fn found(theme: &Theme) -> Style {
     theme.accent().add_modifier(Modifier::UNDERLINED)
 }
 
-/// A text in pieces, some of which are marked.
+/// Splits a text into spans and highlights the `marks`.
 pub(in crate::tui) fn marked(
     text: &str,
     marks: &[Range<usize>],

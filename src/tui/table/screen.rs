@@ -1,4 +1,4 @@
-//! A table that fills the screen: what is looked at, and how.
+//! State of a full-screen table: filter, sort order, cursor and marks.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -16,52 +16,55 @@ use crate::{
     tui::{detail::Detail, text::width},
 };
 
-/// Rows of which the widths of columns follow; all of them are too many of large tables.
+/// Number of rows sampled to size the columns. Measuring every row of a large table would be too
+/// slow.
 const SAMPLE: usize = 1000;
 
-/// No column is wider, whatever a server sends.
+/// Maximum column width, whatever a server sends.
 const WIDEST: u16 = 400;
 
-/// What a list was made of: versions of the inventory, of what is derived from it, and of the look.
+/// The inputs of a row list: the versions of the inventory, of the derived data and of the table's
+/// options.
 type MadeOf = (u64, u64, u64);
 
-/// A table that fills the screen.
+/// A full-screen table.
 pub(crate) struct TableScreen {
     pub view: View,
-    /// Whose changes a timeline tells; none is everything.
+    /// The objects whose changes a timeline shows; empty means all.
     pub scope: Vec<ObjectRef>,
     list: Box<dyn Listing>,
-    /// The list is that of the server's own rows.
+    /// Whether the list holds the rows of the server-side table.
     early: bool,
     pub cursor: usize,
     pub offset: usize,
     pub filter: Filter,
-    /// The name of the column that it is sorted by; `None` is the order of the table itself.
+    /// Name of the sort column; `None` is the table's default order.
     pub sort: Option<&'static str>,
     pub reverse: bool,
     pub marked: BTreeSet<ObjectRef>,
-    /// The widest cell of each column, seen or not: columns do not jump while one scrolls or filters.
+    /// Width of the widest cell of each column, visible or not, so that columns do not jump while
+    /// scrolling or filtering.
     pub widest: Vec<u16>,
-    /// So many rows there were when that was measured.
+    /// Number of rows when `widest` was measured.
     measured: usize,
-    /// The next rows begin at the top, wherever the selected one went.
+    /// Whether the next refill moves the cursor to the top instead of following the selected row.
     to_top: bool,
-    /// Details of a row have room beside or below it.
+    /// Whether there is room for the details of a row beside or below the table.
     pub has_room: bool,
-    /// Details of the row under the cursor, where they are shown.
+    /// Details of the row under the cursor, if they are shown.
     pub side: Option<Box<Detail>>,
-    /// Where its rows and heads were drawn last, for the mouse.
+    /// The last drawn position of the rows and headers, for mouse clicks.
     pub drawn: Drawn,
     made_of: Option<MadeOf>,
-    /// Grows whenever filter, order or namespace change.
+    /// Incremented whenever the filter, order or namespace changes.
     look: u64,
 }
 
-/// Where the parts of a table were drawn.
+/// The positions at which the parts of a table were drawn.
 #[derive(Default)]
 pub(crate) struct Drawn {
     pub rows: Rect,
-    /// Columns from cell to cell.
+    /// The start, end and name of each column header.
     pub heads: Vec<(u16, u16, &'static str)>,
 }
 
@@ -89,7 +92,7 @@ impl TableScreen {
         }
     }
 
-    /// A timeline of these objects, or of everything.
+    /// Creates a timeline of these objects, or of all objects if `scope` is empty.
     pub(crate) fn timeline(scope: Vec<ObjectRef>) -> Self {
         Self {
             scope,
@@ -97,20 +100,21 @@ impl TableScreen {
         }
     }
 
-    /// Other rows are looked at from now on.
+    /// Invalidates the rows and the column widths, because other rows will be shown.
     pub(super) fn look_anew(&mut self) {
         self.look += 1;
         self.widest.clear();
         self.measured = 0;
     }
 
-    /// The same rows come in another order: what was sorted for is at the top.
+    /// Invalidates the order and moves the cursor to the top.
     fn order_anew(&mut self) {
         self.look += 1;
         self.to_top = true;
     }
 
-    /// Takes over what changed; `derived` is the version of the blades and troubles.
+    /// Updates the rows if an input has changed. `derived` is the version of the node capacities
+    /// and symptoms.
     pub(crate) fn fill(&mut self, source: &Source<'_>, namespace: Option<&str>, derived: u64) {
         let inventory = source.inventory;
         let made_of = (inventory.version(), derived, self.look);
@@ -118,7 +122,7 @@ impl TableScreen {
             return;
         }
         self.made_of = Some(made_of);
-        // they stay until all pods are there
+        // keep the server-side rows until all pods are loaded
         let early = self.view == View::Pods
             && inventory.pods.len() <= inventory.pod_rows.len()
             && !inventory.freshness(Kind::Pod).is_complete();
@@ -138,7 +142,7 @@ impl TableScreen {
         };
         self.list.refill(source, &mut self.filter, &look);
         if !early {
-            // what is gone can no longer be changed together with the others
+            // deleted objects can no longer be part of a batch
             let is_there =
                 |one: &ObjectRef| inventory.object(one).is_some() || inventory.guest(one).is_some();
             self.marked.retain(is_there);
@@ -151,7 +155,7 @@ impl TableScreen {
         self.keep_selection();
     }
 
-    /// The selection stays on its object, wherever the row went, unless it is to go to the top.
+    /// Keeps the selection on its object, wherever the row has moved, unless `to_top` is set.
     fn keep_selection(&mut self) {
         let at = if std::mem::take(&mut self.to_top) {
             0
@@ -162,12 +166,12 @@ impl TableScreen {
         self.list.select(self.cursor);
     }
 
-    /// Rows that are shown.
+    /// Returns the number of rows shown.
     pub(crate) fn len(&self) -> usize {
         self.list.len()
     }
 
-    /// Rows before the filter.
+    /// Returns the number of rows before filtering.
     pub(super) fn unfiltered(&self) -> usize {
         self.list.unfiltered()
     }
@@ -180,22 +184,22 @@ impl TableScreen {
         self.list.row(source, at)
     }
 
-    /// The object under the cursor.
+    /// Returns the object under the cursor.
     pub(crate) fn object(&self) -> Option<ObjectRef> {
         self.list.object(self.cursor)
     }
 
-    /// The finding under the cursor, where the rows are findings.
+    /// Returns the finding under the cursor, if the rows are findings.
     pub(crate) fn finding(&self) -> Option<Arc<Finding>> {
         self.list.entry_at(self.cursor)?.downcast().ok()
     }
 
-    /// The change under the cursor, where the rows are changes.
+    /// Returns the change under the cursor, if the rows are changes.
     pub(crate) fn change(&self) -> Option<Arc<TimedChange>> {
         self.list.entry_at(self.cursor)?.downcast().ok()
     }
 
-    /// The details of the row under the cursor.
+    /// Returns the details of the row under the cursor.
     pub(crate) fn detail(&self) -> Option<Detail> {
         Some(Detail {
             finding: self.finding(),
@@ -203,7 +207,7 @@ impl TableScreen {
         })
     }
 
-    /// Moves by so many rows.
+    /// Moves the cursor by `by` rows.
     pub(crate) fn go(&mut self, by: isize) {
         self.go_to(self.cursor.saturating_add_signed(by));
     }
@@ -214,7 +218,7 @@ impl TableScreen {
         self.list.select(self.cursor);
     }
 
-    /// Keeps the selected row on a screen of so many rows.
+    /// Scrolls so that the selected row is among the `visible` rows.
     pub(super) fn scroll(&mut self, visible: usize) {
         if self.cursor < self.offset {
             self.offset = self.cursor;
@@ -224,8 +228,8 @@ impl TableScreen {
         self.offset = self.offset.min(self.len().saturating_sub(visible.max(1)));
     }
 
-    /// Sorts by a column; amounts begin with the greatest, ages with the youngest. The same
-    /// column again turns the order round.
+    /// Sorts by a column: amounts largest first, ages youngest first. Choosing the same column
+    /// again reverses the order.
     pub(crate) fn sort_by(&mut self, name: Option<&'static str>) {
         if name.is_some() && self.sort == name {
             self.reverse = !self.reverse;
@@ -242,7 +246,7 @@ impl TableScreen {
         column.is_some_and(|column| column.greatest_first)
     }
 
-    /// Sorts by the column after the present one; after the last comes the table's own order.
+    /// Sorts by the next column. After the last one, returns to the default order.
     pub(super) fn sort_by_next(&mut self) {
         let columns = self.columns();
         let at = self
@@ -252,13 +256,13 @@ impl TableScreen {
         self.sort_by(columns.get(next).map(|column| column.name));
     }
 
-    /// Turns the order round.
+    /// Reverses the order.
     pub(super) fn turn_round(&mut self) {
         self.reverse = !self.reverse;
         self.order_anew();
     }
 
-    /// Filters by another text; what fits best is selected, and stays so without the filter.
+    /// Sets the filter and selects the best match, which stays selected when the filter is cleared.
     pub(crate) fn set_filter(&mut self, text: &str) {
         if self.filter.text != text {
             self.filter = Filter::new(text);
@@ -267,7 +271,7 @@ impl TableScreen {
         }
     }
 
-    /// Marks the row under the cursor, or takes the mark away.
+    /// Toggles the mark on the row under the cursor.
     pub(crate) fn mark(&mut self) {
         if let Some(object) = self.object() {
             if !self.marked.remove(&object) {
@@ -278,8 +282,8 @@ impl TableScreen {
     }
 }
 
-/// Makes columns as wide as what is in these rows, and as their heads. One without any content keeps
-/// no cell.
+/// Widens the columns to fit these rows and their headers. A column without content keeps a width
+/// of zero.
 pub(super) fn widen(widest: &mut Vec<u16>, columns: &[Column], rows: &[Row<'_>]) {
     widest.resize(columns.len(), 0);
     for (at, column) in columns.iter().enumerate() {

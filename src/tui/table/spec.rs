@@ -1,4 +1,4 @@
-//! What a table is made of: cells, columns, and a sheet that says both for one noun.
+//! The building blocks of a table: cells, columns, and the specification for one object type.
 
 use std::{borrow::Cow, cmp::Ordering, sync::Arc};
 
@@ -8,14 +8,14 @@ use crate::{
     insight::capacity::Level,
 };
 
-/// What a cell is sorted by.
+/// The value that a cell is sorted by.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum SortBy {
     Text,
     Number(f64),
 }
 
-/// One cell. It is made when it is drawn, filtered or sorted by, and not kept.
+/// One cell. Cells are built on demand for drawing, filtering or sorting, and are not stored.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Cell<'a> {
     pub text: Cow<'a, str>,
@@ -41,7 +41,7 @@ impl<'a> Cell<'a> {
         }
     }
 
-    /// A number that is not known; it sorts below all others.
+    /// Returns a cell for an unknown number, which sorts below all others.
     pub(super) fn no_number() -> Self {
         Self::number("-", -1.0)
     }
@@ -56,7 +56,7 @@ impl<'a> Cell<'a> {
         self
     }
 
-    /// What it is ordered by, free of the object it was made from.
+    /// Returns an owned sort key that does not borrow the object.
     pub(super) fn sort_key(&self) -> SortKey {
         match self.by {
             SortBy::Number(value) => SortKey::Number(value),
@@ -65,7 +65,7 @@ impl<'a> Cell<'a> {
     }
 }
 
-/// What rows are ordered by.
+/// The key that rows are sorted by.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum SortKey {
     Number(f64),
@@ -83,60 +83,60 @@ impl SortKey {
     }
 }
 
-/// Which end of a text is kept where it does not fit.
+/// The part of a text that is removed if it does not fit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cut {
-    /// The end goes.
+    /// Removes the end.
     End,
-    /// The middle goes: names that share their beginning differ in their end.
+    /// Removes the middle, because names with a common prefix differ at the end.
     Middle,
 }
 
 /// Columns of this rank and above are details for wide screens; a bare word does not search them.
 pub(super) const DETAIL: u8 = 6;
 
-/// How a column is laid out.
+/// The layout of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Column {
     pub name: &'static str,
-    /// Numbers stand right and are never cut.
+    /// Whether the column is numeric. Numbers are right-aligned and never truncated.
     pub right: bool,
-    /// It names the row: the last one to be cut.
+    /// Whether the column holds the name of the row. It is the last to be truncated.
     pub names: bool,
     pub cut: Cut,
-    /// Never narrower than this while it is shown.
+    /// Minimum width while the column is shown.
     pub least: u16,
-    /// Never wider than this.
+    /// Maximum width.
     pub most: u16,
-    /// 0 is always shown; where room is short the highest goes first.
+    /// Columns of rank 0 are always shown. When space is short, the highest rank is hidden first.
     pub rank: u8,
-    /// Sorted by it, the greatest comes first: of amounts that is what is looked for.
+    /// Whether sorting starts with the largest value, which is the interesting one for amounts.
     pub greatest_first: bool,
-    /// Its number is what the row is called by, not an amount.
+    /// Whether the number is an identifier rather than an amount.
     pub identifies: bool,
 }
 
 impl Column {
-    /// Whether a bare word of the filter looks into it.
+    /// Whether a bare filter word searches this column.
     pub(super) const fn is_searched(&self) -> bool {
         (!self.right || self.identifies) && self.rank < DETAIL
     }
 }
 
-/// Makes a cell of an object.
+/// Builds a cell from an object.
 type CellOf<T> = for<'s, 'a> fn(&'s Source<'a>, &'a T) -> Cell<'a>;
 
-/// Shows all objects of a view to a function, one after the other.
+/// Calls a function for each object of a table.
 type Each<T> = fn(&Source<'_>, View, &mut dyn FnMut(&Arc<T>));
 
-/// A column of a noun, and its cells.
+/// A column and the function that builds its cells.
 pub(crate) struct Field<T: 'static> {
     pub column: Column,
     pub cell: CellOf<T>,
 }
 
 impl<T> Field<T> {
-    /// A text that may be cut at its end.
+    /// Creates a text column that is truncated at the end.
     pub(crate) const fn new(name: &'static str, cell: CellOf<T>) -> Self {
         Self {
             column: Column {
@@ -154,14 +154,14 @@ impl<T> Field<T> {
         }
     }
 
-    /// What the row is called.
+    /// Creates the column that names the row.
     pub(crate) const fn name(name: &'static str, cell: CellOf<T>) -> Self {
         let mut field = Self::new(name, cell).middle().between(12, 70);
         field.column.names = true;
         field
     }
 
-    /// A number with its unit.
+    /// Creates a numeric column.
     pub(crate) const fn number(name: &'static str, cell: CellOf<T>) -> Self {
         let mut field = Self::new(name, cell);
         field.column.right = true;
@@ -169,12 +169,12 @@ impl<T> Field<T> {
         field
     }
 
-    /// How long ago: sorted by it, what happened last comes first.
+    /// Creates an age column, which sorts the most recent first.
     pub(crate) const fn since(name: &'static str, cell: CellOf<T>) -> Self {
         Self::number(name, cell).smallest_first()
     }
 
-    /// A number that the row is called by, and looked for.
+    /// Creates a numeric identifier column, which filters search.
     pub(super) const fn identifier(name: &'static str, cell: CellOf<T>) -> Self {
         let mut field = Self::number(name, cell).smallest_first();
         field.column.identifies = true;
@@ -208,31 +208,33 @@ impl<T> Field<T> {
     }
 }
 
-/// A table of one noun: its columns, where its rows come from, and what is asked of a row.
+/// The table for one object type: its columns, the source of its rows, and its row accessors.
 pub(super) struct Sheet<T: 'static> {
     pub fields: &'static [Field<T>],
-    /// Gives all objects, in the order in which equal rows stay.
+    /// Yields all objects, in the order that equal rows keep.
     pub each: Each<T>,
     pub level: fn(&Source<'_>, &T) -> Level,
-    /// The level follows from the object alone, so that it holds as long as the object stays.
+    /// Whether the level depends only on the object, so that it can be cached until the object
+    /// changes.
     pub alone: bool,
-    /// What is broken comes first where no order was asked for; else the order of `each` holds.
+    /// Whether the default order puts the most severe rows first. Otherwise it is the order of
+    /// `each`.
     pub worst_first: bool,
     pub asked: Asked<T>,
 }
 
-/// What is asked of a row beside its cells.
+/// Accessors for the properties of a row other than its cells.
 pub(crate) struct Asked<T> {
-    /// Where Enter goes.
+    /// Returns the object that Enter opens.
     pub object: fn(&T) -> ObjectRef,
-    /// Whether two objects are the same row at two times.
+    /// Whether two objects are versions of the same row.
     pub same: fn(&T, &T) -> bool,
     pub namespace: fn(&T) -> &str,
     pub labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
 }
 
 impl<T: HasMeta> Asked<T> {
-    /// For objects of Kubernetes.
+    /// Returns the accessors for Kubernetes objects.
     pub(super) const fn of_object(object: fn(&T) -> ObjectRef) -> Self {
         Self {
             object,

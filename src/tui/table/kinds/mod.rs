@@ -1,4 +1,4 @@
-//! The tables: for each kind its columns and rows.
+//! Table definitions: the columns and rows of each kind.
 
 mod argocd;
 mod cluster;
@@ -43,14 +43,14 @@ use crate::{
     inventory::Inventory,
 };
 
-/// A table that can fill the screen.
+/// Identifies a full-screen table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum View {
     Blades,
     Hosts,
-    /// What is wrong, with its causes.
+    /// Incidents with their causes.
     Incidents,
-    /// Everything that is not as it should be, as the cluster itself tells it.
+    /// All problems as the cluster reports them, before diagnosis.
     Symptoms,
     Timeline,
     Findings,
@@ -80,26 +80,26 @@ pub(crate) enum View {
     Custom(Kind),
 }
 
-/// What a table needs to know.
+/// The data that tables are built from.
 #[derive(Clone, Copy)]
 pub(crate) struct Source<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
     pub blades: &'a [Blade],
-    /// What the loss of each blade would mean, in their order; none where that was not tried.
+    /// The effect of losing each node, in node order. Nodes that were not simulated have no entry.
     pub losses: &'a [Loss],
     pub incidents: &'a [Incident],
     pub troubles: &'a [Trouble],
-    /// What changed, where a timeline is looked at; oldest first.
+    /// The changes of the open timeline, oldest first.
     pub changes: &'a [Arc<TimedChange>],
-    /// The one namespace that is looked at.
+    /// The selected namespace, if any.
     pub namespace: Option<&'a str>,
-    /// What breaks the rules, where that is looked at.
+    /// The policy findings, if their table is open.
     pub findings: &'a [Arc<Finding>],
     pub now: Time,
 }
 
-/// Words of the command bar for a view, the first of which is its title.
+/// Command-bar words for each table. The first is also its title.
 const WORDS: &[(View, &[&str])] = &[
     (View::Blades, &["blades", "nodes", "node", "no"]),
     (View::Hosts, &["hosts", "host"]),
@@ -136,7 +136,7 @@ const WORDS: &[(View, &[&str])] = &[
 ];
 
 impl View {
-    /// The view that a word of the command bar names.
+    /// Returns the table that a command-bar word names.
     pub(crate) fn named(word: &str) -> Option<Self> {
         let word = word.to_lowercase();
         WORDS
@@ -159,12 +159,12 @@ impl View {
             })
     }
 
-    /// All words that the command bar knows for views.
+    /// Returns the main command-bar word of each table.
     pub(crate) fn words() -> impl Iterator<Item = &'static str> {
         WORDS.iter().map(|(_, words)| words[0])
     }
 
-    /// Its title.
+    /// Returns the title of the table.
     pub(crate) fn title(self) -> String {
         match self {
             Self::Custom(kind) => kind.resource().plural.to_owned(),
@@ -175,7 +175,7 @@ impl View {
         }
     }
 
-    /// The kind whose freshness it shows; `None` for tables of several sources.
+    /// Returns the kind whose freshness the table shows, or `None` for tables with several sources.
     pub(crate) const fn kind(self) -> Option<Kind> {
         Some(match self {
             Self::Blades => Kind::Node,
@@ -213,7 +213,7 @@ impl View {
         })
     }
 
-    /// Whether its rows are of a namespace.
+    /// Whether the rows belong to namespaces.
     pub(super) fn is_namespaced(self) -> bool {
         self.kind().map_or_else(
             || {
@@ -226,8 +226,8 @@ impl View {
         )
     }
 
-    /// An empty list of its rows. Pods have two: that of the server's own table while the pods
-    /// themselves stream in.
+    /// Creates an empty row list for the table. For pods, `early` selects the server-side table
+    /// that is shown while the full objects load.
     pub(crate) fn listing(self, early: bool) -> Box<dyn Listing> {
         fn of<T: Send + Sync>(sheet: &'static Sheet<T>, view: View) -> Box<dyn Listing> {
             Box::new(List::new(sheet, view))
@@ -267,7 +267,7 @@ impl View {
     }
 }
 
-/// A reference to an object of a kind.
+/// Returns a reference to an object of the given kind.
 fn about(kind: &str, object: &impl HasMeta) -> ObjectRef {
     ObjectRef::at(kind, &object.meta().key)
 }
@@ -286,7 +286,7 @@ const fn age<T: HasMeta>() -> Field<T> {
     })
 }
 
-/// Who made it.
+/// The column with the controller or the first owner.
 const fn owner<T: HasMeta>() -> Field<T> {
     Field::<T>::new("OWNER", |_, one| {
         let meta = one.meta();
@@ -307,7 +307,7 @@ const fn labels<T: HasMeta>() -> Field<T> {
         .rank(8)
 }
 
-/// `key=value key=value`
+/// Formats labels as `key=value key=value`.
 fn pairs(labels: &Labels) -> String {
     let pairs: Vec<String> = labels
         .iter()
@@ -316,7 +316,7 @@ fn pairs(labels: &Labels) -> String {
     pairs.join(" ")
 }
 
-/// How long ago, sorted by seconds.
+/// Returns an age cell that sorts by seconds.
 #[allow(clippy::cast_precision_loss)] // sorting only
 fn since_cell<'a>(since: Option<Time>, now: Time) -> Cell<'a> {
     let seconds = since.map_or(f64::MAX, |since| now.duration_since(since).as_secs() as f64);

@@ -1,4 +1,4 @@
-//! What breaks the rules of the house: the worst first.
+//! The table of policy findings, most severe first.
 
 use super::{Cell, Field, Sheet};
 use crate::{
@@ -17,9 +17,9 @@ pub(super) static FINDINGS: Sheet<Finding> = Sheet {
             Cell::number(word, f64::from(one.severity as u8)).level(finding_level(one))
         })
         .between(8, 8),
-        Field::<Finding>::new("WHAT", |_, one| Cell::text(&*one.title)).between(28, 38),
+        Field::<Finding>::new("TITLE", |_, one| Cell::text(&*one.title)).between(28, 38),
         Field::<Finding>::name("OBJECT", |_, one| Cell::text(one.object.short())).between(20, 90),
-        Field::<Finding>::new("SHOWN BY", |_, one| {
+        Field::<Finding>::new("EVIDENCE", |_, one| {
             Cell::text(one.evidence.first().map_or("", |first| &*first.quote))
         })
         .between(24, 200)

@@ -1,4 +1,4 @@
-//! Configured endpoints: reachable or not, how fast, and how it was before.
+//! The table of probed endpoints: reachability, latency and history.
 
 use std::sync::Arc;
 
@@ -8,14 +8,14 @@ use crate::{
     tui::table::spec::Asked,
 };
 
-/// Results that are drawn, the newest last.
+/// Number of results in the history graph, newest last.
 const DRAWN: usize = 30;
-/// Days before the end of a certificate from which on it is a warning.
+/// A certificate that expires in fewer days than this is a warning.
 const SOON: i64 = 21;
-/// Days from which on their number says nothing.
+/// From this many days on, the time until expiry is shown as "years".
 const FAR: i64 = 1000;
 
-/// One of the endpoints, without a copy of it.
+/// A reference to one probe in the shared list, which avoids a copy.
 pub(super) struct Endpoint {
     all: Arc<Vec<ProbeState>>,
     at: usize,
@@ -27,7 +27,7 @@ impl Endpoint {
     }
 }
 
-/// Milliseconds until it answered, where it did.
+/// Returns the response time in milliseconds, if the endpoint responded.
 const fn took(outcome: &ProbeOutcome) -> Option<f64> {
     match outcome {
         ProbeOutcome::Open(took) => Some(*took),
@@ -42,7 +42,7 @@ fn level(one: &ProbeState) -> Level {
     }
 }
 
-/// Since when it is as it is now, as far back as is known.
+/// Returns when the probe entered its current state, as far back as the history goes.
 fn since(one: &ProbeState) -> Option<Time> {
     let is_open = took(&one.last()?.outcome).is_some();
     let own = one.history.iter().rev();
@@ -51,7 +51,7 @@ fn since(one: &ProbeState) -> Option<Time> {
         .map(|past| past.at)
 }
 
-/// The past as a line: the higher the slower, with a cross for each failure.
+/// Renders the history as a sparkline: taller means slower, and a cross marks a failure.
 pub(crate) fn past(one: &ProbeState) -> String {
     const STEPS: [char; 7] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇'];
     let from = one.history.len().saturating_sub(DRAWN);
@@ -78,7 +78,7 @@ fn certificate<'a>(until: Option<Time>, now: Time) -> Cell<'a> {
     };
     let days = until.duration_since(now).as_hours() / 24;
     let (words, level) = match days {
-        _ if until < now => ("ended".to_owned(), Level::Critical),
+        _ if until < now => ("expired".to_owned(), Level::Critical),
         ..SOON => (format!("{days}d"), Level::Warning),
         FAR.. => ("years".to_owned(), Level::Ok),
         _ => (format!("{days}d"), Level::Ok),
@@ -95,7 +95,7 @@ pub(super) static PROBES: Sheet<Endpoint> = Sheet {
         Field::<Endpoint>::new("STATE", |_, one| {
             let last = one.it().last().map(|last| &last.outcome);
             let words = match last {
-                None => "not tried yet".to_owned(),
+                None => "not probed yet".to_owned(),
                 Some(ProbeOutcome::Open(_)) => "open".to_owned(),
                 Some(other) => other.to_string(),
             };
@@ -106,7 +106,7 @@ pub(super) static PROBES: Sheet<Endpoint> = Sheet {
             since_cell(since(one.it()), source.now)
         })
         .rank(1),
-        Field::<Endpoint>::number("TOOK", |_, one| {
+        Field::<Endpoint>::number("TIME", |_, one| {
             let last = one.it().last().and_then(|last| took(&last.outcome));
             last.map_or_else(Cell::no_number, |took| {
                 Cell::number(format!("{took:.1} ms"), took)
@@ -119,7 +119,7 @@ pub(super) static PROBES: Sheet<Endpoint> = Sheet {
             Cell::number(format!("{failed} of {}", all.len()), failed as f64)
         })
         .rank(2),
-        Field::<Endpoint>::new("PAST", |_, one| Cell::text(past(one.it())))
+        Field::<Endpoint>::new("HISTORY", |_, one| Cell::text(past(one.it())))
             .between(10, 30)
             .rank(3),
         Field::<Endpoint>::number("CERTIFICATE", |source, one| {

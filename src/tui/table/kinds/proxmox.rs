@@ -1,4 +1,4 @@
-//! Guests, tasks and storages of Proxmox VE.
+//! The tables of Proxmox VE guests, tasks and storages.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-/// One of a list of an installation, without a copy of it.
+/// A reference to one item in a list of an installation, which avoids a copy.
 pub(super) struct OfHost<T: 'static> {
     state: Arc<PveState>,
     list: fn(&PveState) -> &[T],
@@ -61,7 +61,7 @@ pub(crate) fn guest_level(guest: &Guest) -> Level {
     }
 }
 
-/// The age of the newest usable backup, where it could be read.
+/// Returns the age of the newest usable backup, if the backups could be read.
 fn backup<'a>(source: &Source<'_>, guest: &Guest) -> Cell<'a> {
     match guest.backup_status() {
         GuestBackup::Unknown => Cell::number("-", f64::MAX),
@@ -89,7 +89,7 @@ pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
             .middle()
             .between(8, 24)
             .rank(2),
-        Field::<OfHost<Guest>>::new("OF", |_, one| Cell::text(&*one.it().host))
+        Field::<OfHost<Guest>>::new("SOURCE", |_, one| Cell::text(&*one.it().host))
             .middle()
             .between(8, 20)
             .rank(5),
@@ -128,8 +128,8 @@ pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
         }),
         Field::<OfHost<Guest>>::new("STARTS", |_, one| {
             Cell::text(match one.it().onboot {
-                Some(true) => "with host",
-                Some(false) => "by hand",
+                Some(true) => "on boot",
+                Some(false) => "manually",
                 None => "-",
             })
         })
@@ -166,7 +166,7 @@ pub(super) static TASKS: Sheet<OfHost<PveTask>> = Sheet {
             since_cell(one.it().started, source.now)
         }),
         Field::<OfHost<PveTask>>::new("TYPE", |_, one| Cell::text(&*one.it().kind)).between(8, 20),
-        Field::<OfHost<PveTask>>::new("ABOUT", |_, one| Cell::text(&*one.it().about))
+        Field::<OfHost<PveTask>>::new("ID", |_, one| Cell::text(&*one.it().about))
             .between(5, 24),
         Field::<OfHost<PveTask>>::new("STATUS", |_, one| {
             Cell::text(if one.it().ended.is_none() {
@@ -213,12 +213,12 @@ fn task_level(task: &PveTask) -> Level {
     }
 }
 
-/// How full a storage is, where that is known, and how bad that is.
+/// Returns the used fraction of a storage, if known, and its level.
 pub(crate) fn storage_fill(profile: &Profile, one: &PveStorage) -> (Option<f64>, Level) {
     let bounds = &profile.thresholds;
     let share = part(one.used, one.total);
     let level = match one.active {
-        // nothing is known of its fill, and nothing on it can be used
+        // an inactive storage reports no usage, and nothing on it can be used
         Some(false) => Level::Critical,
         _ => Level::of(share, bounds.storage_warning, bounds.storage_critical),
     };

@@ -1,4 +1,4 @@
-//! How objects are doing, in a word and a level: the same in tables, panes and details.
+//! The status text and level of objects, shared by tables, panes and detail views.
 
 use super::{
     Level, app_level, cluster, health_word,
@@ -12,20 +12,20 @@ use crate::{
     inventory::Inventory,
 };
 
-/// The state of a pod.
+/// Returns the status of a pod.
 pub(crate) fn pod_state(pod: &Pod) -> (String, Level) {
     let word = pod.status_word();
     let level = pod_level(pod, &word);
     (word, level)
 }
 
-/// The state of what is there under this name.
+/// Returns the status of the referenced object, if it is in the inventory.
 pub(crate) fn state_at(inventory: &Inventory, object: &ObjectRef) -> Option<(String, Level)> {
     let known = inventory.object(object)?;
     Some(state_of(inventory, &known))
 }
 
-/// The state of an object as one line tells it; the word may say nothing.
+/// Returns the one-line status of an object. The text may be empty.
 fn state_of(inventory: &Inventory, object: &Object) -> (String, Level) {
     match object {
         Object::Pod(pod) => pod_state(pod),

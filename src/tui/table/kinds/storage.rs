@@ -1,4 +1,4 @@
-//! Claims, volumes, classes.
+//! The tables of PVCs, PVs and storage classes.
 
 use super::{Cell, Field, Level, Sheet, Source, age, labels, name, namespace};
 use crate::{
@@ -12,7 +12,8 @@ fn size<'a>(quantity: Quantity) -> Cell<'a> {
     Cell::number(bytes(value.unsigned_abs()), quantity.as_f64())
 }
 
-/// The state of a claim in a word: one that is being deleted is bound until it is gone.
+/// Returns the phase of a PVC, or `Terminating` while it is being deleted, because its phase then
+/// stays `Bound`.
 pub(crate) fn claim_word(claim: &Claim) -> &str {
     if claim.meta.deleting.is_some() {
         "Terminating"
@@ -21,7 +22,7 @@ pub(crate) fn claim_word(claim: &Claim) -> &str {
     }
 }
 
-/// How a claim is doing, as one level: one that waits for its first pod is off.
+/// Returns the level of a PVC. A PVC that waits for its first consumer is `Off`.
 pub(crate) fn claim_level(inventory: &Inventory, claim: &Claim) -> Level {
     match &*claim.phase {
         "Bound" if claim.meta.deleting.is_none() => Level::Ok,
@@ -47,7 +48,7 @@ pub(crate) fn claim_level(inventory: &Inventory, claim: &Claim) -> Level {
     }
 }
 
-/// How full a claim's volume is, and how bad that is.
+/// Returns the used fraction of a PVC's volume, and its level.
 fn fill(source: &Source<'_>, claim: &Claim) -> (Option<f64>, Level) {
     let bounds = &source.profile.thresholds;
     let usage = source.inventory.volume_usage.get(&claim.meta.key);
@@ -56,7 +57,7 @@ fn fill(source: &Source<'_>, claim: &Claim) -> (Option<f64>, Level) {
     (share, level)
 }
 
-/// A share of what there is, with its level.
+/// Returns a percentage cell with a level.
 pub(super) fn full<'a>((share, level): (Option<f64>, Level)) -> Cell<'a> {
     share
         .map_or_else(Cell::no_number, |share| {
@@ -127,7 +128,7 @@ pub(super) static VOLUMES: Sheet<Volume> = Sheet {
             Cell::text(&*volume.phase).level(volume_level(volume))
         })
         .between(8, 10),
-        Field::<Volume>::new("CLAIM", |_, volume| {
+        Field::<Volume>::new("PVC", |_, volume| {
             Cell::text(
                 volume
                     .claim
@@ -178,7 +179,7 @@ pub(super) static CLASSES: Sheet<StorageClass> = Sheet {
         Field::<StorageClass>::new("PROVISIONER", |_, class| Cell::text(&*class.provisioner))
             .middle()
             .between(16, 44),
-        Field::<StorageClass>::number("CLAIMS", |source, class| {
+        Field::<StorageClass>::number("PVCS", |source, class| {
             let by_class = &source.inventory.indexes.claims_by_class;
             let used = by_class.get(&**class.meta.name()).len();
             Cell::count(i64::try_from(used).unwrap_or(i64::MAX))

@@ -1,4 +1,4 @@
-//! What changed, and when: the newest first.
+//! The timeline table: changes, newest first.
 
 use super::{Cell, Field, Level, Sheet, since_cell};
 use crate::{
@@ -27,7 +27,7 @@ pub(super) static CHANGES: Sheet<TimedChange> = Sheet {
         .between(9, 9),
         Field::<TimedChange>::name("OBJECT", |_, one| Cell::text(one.object.short()))
             .between(16, 44),
-        Field::<TimedChange>::new("WHAT", |_, one| Cell::text(one.what.as_str())).between(20, 200),
+        Field::<TimedChange>::new("DETAILS", |_, one| Cell::text(one.what.as_str())).between(20, 200),
     ],
     each: |source, _, row| source.changes.iter().rev().for_each(row),
     level: |_, one| level(one),

@@ -1,4 +1,4 @@
-//! Virtual machines of KubeVirt.
+//! The table of KubeVirt VMs.
 
 use super::{Cell, Field, Level, Sheet, Source, age, labels, name, namespace};
 use crate::{
@@ -10,7 +10,7 @@ fn running<'a>(source: &Source<'a>, vm: &Vm) -> Option<&'a Vmi> {
     source.inventory.vmis.get(&vm.meta.key).map(|vmi| &**vmi)
 }
 
-/// How a machine is doing, as one level: one that runs and cannot move needs a look.
+/// Returns the level of a VM. A running VM that is not migratable is a warning.
 pub(crate) fn vm_level(vm: &Vm, vmi: Option<&Vmi>) -> Level {
     let is_stuck = vmi.is_some_and(|vmi| vmi.conditions.as_slice().fails("LiveMigratable"));
     match status_level(vm) {
@@ -19,7 +19,7 @@ pub(crate) fn vm_level(vm: &Vm, vmi: Option<&Vmi>) -> Level {
     }
 }
 
-/// What its status alone says.
+/// Returns the level for the status of a VM alone.
 pub(crate) fn status_level(vm: &Vm) -> Level {
     match &*vm.status {
         "Stopped" => Level::Off,
@@ -29,7 +29,7 @@ pub(crate) fn status_level(vm: &Vm) -> Level {
     }
 }
 
-/// What a condition of the running machine says, in one of two words.
+/// Returns `yes` or `no` for a condition of the VMI, or `-` if the condition is absent.
 fn word(vmi: Option<&Vmi>, kind: &str, yes: &'static str, no: &'static str) -> &'static str {
     let condition = vmi.and_then(|vmi| vmi.conditions.as_slice().condition(kind));
     match condition.map(|condition| condition.status) {
@@ -47,7 +47,7 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
             Cell::text(&*vm.status).level(status_level(vm))
         })
         .between(8, 24),
-        Field::<Vm>::new("BLADE", |source, vm| {
+        Field::<Vm>::new("NODE", |source, vm| {
             Cell::text(running(source, vm).map_or("-", |vmi| &vmi.node))
         })
         .middle()
@@ -99,7 +99,7 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
         Field::<Vm>::new("STRATEGY", |_, vm| Cell::text(&*vm.run_strategy))
             .between(8, 16)
             .rank(6),
-        Field::<Vm>::new("CAN'T MIGRATE BECAUSE", |source, vm| {
+        Field::<Vm>::new("MIGRATION BLOCKER", |source, vm| {
             let vmi = running(source, vm);
             let condition = vmi.and_then(|vmi| {
                 let all = vmi.conditions.as_slice();

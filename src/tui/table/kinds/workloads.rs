@@ -1,4 +1,4 @@
-//! Pods and their controllers.
+//! The tables of pods and their controllers.
 
 use super::{Cell, Field, Level, Sheet, View, age, labels, name, namespace, owner, since_cell};
 use crate::{
@@ -64,7 +64,7 @@ pub(super) static PODS: Sheet<Pod> = Sheet {
     asked: Asked::of_object(|pod| super::about("Pod", pod)),
 };
 
-/// The image that a pod is known by.
+/// Returns the image of the first container.
 fn image(spec: &PodSpec) -> &str {
     spec.containers
         .first()
@@ -84,7 +84,7 @@ pub(super) fn pod_level(pod: &Pod, word: &str) -> Level {
     }
 }
 
-/// The server's own table, while the objects stream in.
+/// The server-side pod table, shown while the full objects load.
 pub(super) static EARLY_PODS: Sheet<PodRow> = Sheet {
     fields: &[
         Field::<PodRow>::new("NAMESPACE", |_, pod| Cell::text(&*pod.pod.namespace)).between(9, 30),
@@ -166,7 +166,7 @@ pub(super) static WORKLOADS: Sheet<Workload> = Sheet {
     asked: Asked::of_object(|one| super::about(one.kind.kind().as_str(), one)),
 };
 
-/// How a controller is doing, as one level: one that wants no pods is off.
+/// Returns the level of a controller. A controller that is scaled to zero is `Off`.
 pub(crate) const fn workload_level(one: &Workload) -> Level {
     if one.desired == 0 && one.ready == 0 {
         Level::Off
@@ -259,7 +259,7 @@ pub(super) static BUDGETS: Sheet<DisruptionBudget> = Sheet {
     fields: &[
         namespace(),
         name(),
-        Field::<DisruptionBudget>::number("MAY GO", |_, one| {
+        Field::<DisruptionBudget>::number("ALLOWED", |_, one| {
             Cell::count(i64::from(one.allowed)).level(budget_level(one))
         }),
         Field::<DisruptionBudget>::number("HEALTHY", |_, one| Cell::count(i64::from(one.healthy))),

@@ -11,7 +11,7 @@ struct Desk {
     filter: Filter,
 }
 
-/// What rows are made of, with nothing but an inventory.
+/// Returns table data that holds only an inventory.
 fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> Source<'a> {
     Source {
         inventory,
@@ -84,7 +84,7 @@ fn the_level_of_a_row_is_that_of_its_object_after_many_changes() {
         desk.put("a", &format!("pod-{nth:03}"), "Succeeded");
     }
     desk.names(&PLAIN);
-    // more in a row than are looked ahead for
+    // more consecutive changes than the lookahead covers
     for nth in 50..250 {
         desk.put("a", &format!("pod-{nth:03}"), "Failed");
     }
