@@ -1,4 +1,4 @@
-//! Text from servers, made harmless and cut to width.
+//! Sanitizes text from servers and fits it to a width.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -8,10 +8,10 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 use crate::domain::Time;
 pub use crate::domain::bytes;
 
-/// No text of a server is drawn longer than this; what is longer is for the YAML view.
+/// Maximum number of bytes of a server's text to draw. Longer values can be read in the YAML view.
 const LONGEST: usize = 4096;
 
-/// Whether a character could move the cursor, turn the writing direction, or hide.
+/// Whether a character could move the cursor, change the writing direction, or be invisible.
 fn is_harmful(c: char) -> bool {
     c.is_control()
         || matches!(c,
@@ -19,7 +19,7 @@ fn is_harmful(c: char) -> bool {
             | '\u{061c}' | '\u{2028}' | '\u{2029}' | '\u{e0000}'..='\u{e0fff}' | '\u{fe00}'..='\u{fe0f}' | '\u{00ad}')
 }
 
-/// Text without anything that a terminal would obey, on one line.
+/// Returns the text on one line, without any characters that a terminal would interpret.
 #[must_use]
 pub fn clean(text: &str) -> Cow<'_, str> {
     if text.len() <= LONGEST && !text.chars().any(is_harmful) {
@@ -37,12 +37,12 @@ pub fn clean(text: &str) -> Cow<'_, str> {
     Cow::Owned(cleaned.collect())
 }
 
-/// Whether each byte of a text is one cell, as nearly always.
+/// Whether each byte of a text takes one cell, which is nearly always the case.
 fn is_plain(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
-/// Cells that a text takes.
+/// Returns the width of a text in cells.
 pub(super) fn width(text: &str) -> usize {
     if is_plain(text) {
         text.len()
@@ -51,7 +51,7 @@ pub(super) fn width(text: &str) -> usize {
     }
 }
 
-/// The text cut to so many cells; a cut shows as `…`. Never longer, and no character is halved.
+/// Truncates a text to at most `cells` cells and marks the cut with `…`. Never splits a character.
 pub(super) fn fit(text: &str, cells: usize) -> String {
     let text = clean(text);
     if width(&text) <= cells {
@@ -77,7 +77,7 @@ pub(super) fn fit(text: &str, cells: usize) -> String {
     kept
 }
 
-/// The end of a text that is longer than so many cells; the cut before it shows as `…`.
+/// Truncates a text to `cells` cells by removing its start, and marks the cut with `…`.
 pub(super) fn fit_end(text: &str, cells: usize) -> String {
     let text = clean(text);
     if width(&text) <= cells {
@@ -95,8 +95,8 @@ pub(super) fn fit_end(text: &str, cells: usize) -> String {
     fit(&format!("…{}", &text[from..]), cells)
 }
 
-/// The text cut to so many cells with its beginning and its end kept: names of siblings differ in
-/// their ends.
+/// Truncates a text to `cells` cells by removing its middle, because the names of siblings differ
+/// at the end.
 pub(super) fn fit_middle(text: &str, cells: usize) -> String {
     let text = clean(text);
     if width(&text) <= cells {
@@ -120,14 +120,14 @@ pub(super) fn fit_middle(text: &str, cells: usize) -> String {
     fit(head, cells - tail.width()) + &tail
 }
 
-/// The text cut or filled to exactly so many cells, on the left or right.
+/// Truncates or pads a text to exactly `cells` cells, aligned left or right.
 pub(super) fn pad(text: &str, cells: usize, right: bool) -> String {
     let text = fit(text, cells);
     let space = " ".repeat(cells.saturating_sub(width(&text)));
     if right { space + &text } else { text + &space }
 }
 
-/// Breaks a text at blanks where it can, else anywhere, into lines of so many cells.
+/// Wraps a text into lines of `cells` cells, at spaces if possible and anywhere otherwise.
 #[must_use]
 pub fn wrap(text: &str, cells: usize) -> Vec<String> {
     breaks(text, cells)
@@ -136,8 +136,8 @@ pub fn wrap(text: &str, cells: usize) -> Vec<String> {
         .collect()
 }
 
-/// The same on so many lines at the most. Of what has no room the last line shows as much as it can, and
-/// the cut as `…`.
+/// Like [`wrap`], but returns at most `max_lines` lines. If text is left over, the last line shows
+/// as much as fits and ends with `…`.
 pub(super) fn wrap_within(text: &str, cells: usize, most: usize) -> Vec<String> {
     let places = breaks(text, cells);
     let last = most.checked_sub(1).filter(|_| places.len() > most);
@@ -156,7 +156,8 @@ pub(super) fn wrap_within(text: &str, cells: usize, most: usize) -> Vec<String> 
         .collect()
 }
 
-/// Where a text breaks into lines of so many cells, as byte positions; at least one line.
+/// Returns the byte ranges of the lines of a text wrapped to `cells` cells. There is always at
+/// least one.
 pub(super) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
     let cells = cells.max(8);
     let mut lines = Vec::new();
@@ -192,8 +193,8 @@ pub(super) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
     lines
 }
 
-/// As much of a text as stands on a row of so many cells: to a blank near its end, where there is one.
-/// At least one character, so that wrapping ends.
+/// Returns the prefix of a text that fits on a row of `cells` cells, ending at a space if one is
+/// near the end. It has at least one character, so that wrapping terminates.
 pub(super) fn row(text: &str, cells: usize) -> &str {
     let whole = cut(text, cells);
     if whole.len() == text.len() || text[whole.len()..].starts_with(' ') {
@@ -204,7 +205,7 @@ pub(super) fn row(text: &str, cells: usize) -> &str {
     near.map_or(whole, |at| &whole[..at])
 }
 
-/// Rows that a text takes.
+/// Returns the number of rows that a wrapped text takes.
 pub(super) fn rows(text: &str, cells: usize) -> usize {
     let (mut rest, mut rows) = (text, 0);
     while !rest.is_empty() {
@@ -214,7 +215,7 @@ pub(super) fn rows(text: &str, cells: usize) -> usize {
     rows.max(1)
 }
 
-/// As much of a text as fits into so many cells; at least one character.
+/// Returns the longest prefix that fits in `cells` cells, and at least one character.
 pub(super) fn cut(text: &str, cells: usize) -> &str {
     let mut used = 0;
     for (at, c) in text.char_indices() {
@@ -226,7 +227,7 @@ pub(super) fn cut(text: &str, cells: usize) -> &str {
     text
 }
 
-/// How long ago, in one unit: `14m`, `2h`, `3d`.
+/// Formats the time since `since` in one unit: `14m`, `2h`, `3d`.
 pub(super) fn age(since: Option<Time>, now: Time) -> String {
     let Some(since) = since else {
         return "-".into();
@@ -234,7 +235,7 @@ pub(super) fn age(since: Option<Time>, now: Time) -> String {
     seconds(now.duration_since(since).as_secs().max(0).unsigned_abs())
 }
 
-/// A length of time in one unit.
+/// Formats a duration in one unit.
 #[must_use]
 pub fn seconds(seconds: u64) -> String {
     match seconds {
@@ -245,7 +246,7 @@ pub fn seconds(seconds: u64) -> String {
     }
 }
 
-/// A share as a percentage, right-aligned in four cells, `-` where not known.
+/// Formats a fraction as a percentage, right-aligned in four cells, or as `-` if it is unknown.
 pub(super) fn percent(share: Option<f64>) -> String {
     share.map_or_else(|| "   -".into(), |share| format!("{:3.0}%", share * 100.0))
 }

@@ -10,7 +10,7 @@ use crate::insight::capacity::Level;
 /// Colours of all roles.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[allow(missing_docs)] // each field is the role of its name
+#[allow(missing_docs)] // each field is named after its role
 pub struct Theme {
     pub name: String,
     #[serde(deserialize_with = "color")]
@@ -41,14 +41,14 @@ pub struct Theme {
     pub removed: Color,
     #[serde(deserialize_with = "color")]
     pub armed: Color,
-    /// No colours at all, only bold, dim and reverse.
+    /// Whether to use no colours, only bold, dim and reverse.
     #[serde(skip)]
     pub plain: bool,
 }
 
 fn color<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Color, D::Error> {
     let text = String::deserialize(from)?;
-    text.parse().map_err(|_| serde::de::Error::custom(format!("`{text}` is no colour: expected #rrggbb, a name such as light-red, or a number up to 255")))
+    text.parse().map_err(|_| serde::de::Error::custom(format!("invalid colour `{text}`: expected #rrggbb, a name such as light-red, or a number up to 255")))
 }
 
 const BUNDLED: [(&str, &str); 5] = [
@@ -65,25 +65,25 @@ const BUNDLED: [(&str, &str); 5] = [
     ),
 ];
 
-/// Why there is no such theme.
+/// An error while loading a theme.
 #[derive(Debug, thiserror::Error)]
 pub enum ThemeError {
-    /// Unknown name.
+    /// No theme has this name.
     #[error(
-        "no theme `{0}`: expected auto, dark, light, either, high-contrast, colour-blind, or a file NAME.toml in {1}"
+        "unknown theme `{0}`: expected auto, dark, light, either, high-contrast, colour-blind, or a file NAME.toml in {1}"
     )]
     Unknown(String, String),
-    /// File wrong.
+    /// The theme file is unreadable or invalid.
     #[error("{0}: {1}")]
     File(String, String),
 }
 
 impl Theme {
-    /// The theme of this name, from the program or from the user's folder; `auto` is one for the
-    /// background.
+    /// Loads a theme by name, from the user's folder or the bundled themes. `auto` picks one that
+    /// suits the background.
     ///
     /// # Errors
-    /// When there is none, or its file is wrong.
+    /// Fails if no theme has this name or its file is invalid.
     pub fn named(name: &str, folder: &Path, ground: Ground) -> Result<Self, ThemeError> {
         let name = match (name, ground) {
             ("auto", Ground::Light) => "light",
@@ -109,7 +109,7 @@ impl Theme {
         toml::from_str(text).map_err(|why| fail(&why))
     }
 
-    /// The same without colours, for `NO_COLOR`.
+    /// Returns the theme without colours, for `NO_COLOR`.
     #[must_use]
     pub fn without_colours(mut self) -> Self {
         self.plain = true;
@@ -124,13 +124,13 @@ impl Theme {
         }
     }
 
-    /// Plain text.
+    /// Style of normal text.
     #[must_use]
     pub fn text(&self) -> Style {
         self.fg(self.text)
     }
 
-    /// What is healthy or beside the point.
+    /// Style of healthy or secondary items.
     #[must_use]
     pub fn dim(&self) -> Style {
         if self.plain {
@@ -140,38 +140,38 @@ impl Theme {
         }
     }
 
-    /// The one accent.
+    /// The accent style.
     #[must_use]
     pub fn accent(&self) -> Style {
         self.fg(self.accent).add_modifier(Modifier::BOLD)
     }
 
-    /// What is broken.
+    /// Style of critical problems.
     #[must_use]
     pub fn broken(&self) -> Style {
         self.fg(self.broken).add_modifier(Modifier::BOLD)
     }
 
-    /// What needs a look.
+    /// Style of warnings.
     #[must_use]
     pub fn warning(&self) -> Style {
         self.fg(self.warning)
     }
 
-    /// The phrase of a quote that tells; to be seen without colour too.
+    /// Style of the key phrase in a quote. It is visible without colour too.
     #[must_use]
     pub fn telling(&self) -> Style {
         self.warning()
             .add_modifier(Modifier::BOLD | Modifier::UNDERLINED)
     }
 
-    /// A symbol that says "all is well".
+    /// Style of the symbol for a healthy object.
     #[must_use]
     pub fn good(&self) -> Style {
         self.fg(self.good)
     }
 
-    /// A border, with or without the focus.
+    /// Style of a border, with or without the focus.
     #[must_use]
     pub fn border(&self, focus: bool) -> Style {
         if focus {
@@ -181,7 +181,7 @@ impl Theme {
         }
     }
 
-    /// The selected row.
+    /// Style of the selected row.
     #[must_use]
     pub fn selected(&self) -> Style {
         if self.plain {
@@ -190,7 +190,7 @@ impl Theme {
         let style = Style::default()
             .bg(self.selection)
             .add_modifier(Modifier::BOLD);
-        // nobody knows whether the terminal's own colours can be read on it
+        // the terminal's own text colour may be unreadable on the selection background
         if matches!(self.text, Color::Rgb(..)) {
             style
         } else {
@@ -198,31 +198,31 @@ impl Theme {
         }
     }
 
-    /// Requested part of a bar.
+    /// Style of the requested part of a bar.
     #[must_use]
     pub fn bar(&self) -> Style {
         self.fg(self.bar)
     }
 
-    /// Used part of a bar.
+    /// Style of the used part of a bar.
     #[must_use]
     pub fn bar_used(&self) -> Style {
         self.fg(self.bar_used)
     }
 
-    /// A line that was added.
+    /// Style of an added line.
     #[must_use]
     pub fn added(&self) -> Style {
         self.fg(self.added)
     }
 
-    /// A line that was removed.
+    /// Style of a removed line.
     #[must_use]
     pub fn removed(&self) -> Style {
         self.fg(self.removed)
     }
 
-    /// What is armed.
+    /// Style of an armed control.
     #[must_use]
     pub fn armed(&self) -> Style {
         if self.plain {
@@ -235,7 +235,7 @@ impl Theme {
         }
     }
 
-    /// The style of a level.
+    /// Returns the style of a level.
     #[must_use]
     pub fn level(&self, level: Level) -> Style {
         match level {
@@ -245,7 +245,8 @@ impl Theme {
         }
     }
 
-    /// The style of the name of something that is in trouble: its symbol has the colour.
+    /// Returns the style for the name of an object with a problem. The colour is left to its
+    /// symbol.
     #[must_use]
     pub fn title(&self, level: Level) -> Style {
         match level {
@@ -254,7 +255,7 @@ impl Theme {
         }
     }
 
-    /// The symbol of a level, with its style.
+    /// Returns the symbol of a level and its style.
     #[must_use]
     pub fn symbol(&self, level: Level) -> (&'static str, Style) {
         match level {
@@ -269,16 +270,16 @@ impl Theme {
 /// The background of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ground {
-    /// It is light.
+    /// A light background.
     Light,
-    /// It is dark.
+    /// A dark background.
     Dark,
-    /// It was not told.
+    /// The terminal did not report its background.
     Unknown,
 }
 
 impl Ground {
-    /// What the terminal says by `COLORFGBG` (`15;0` and the like).
+    /// Parses the background from a `COLORFGBG` value such as `15;0`.
     #[must_use]
     pub fn told(colorfgbg: Option<&str>) -> Self {
         let background = colorfgbg.and_then(|value| value.rsplit(';').next()?.parse::<u8>().ok());
@@ -315,11 +316,11 @@ mod tests {
         assert!(Theme::named("neon", Path::new("/nowhere"), Ground::Dark).is_err());
     }
 
-    /// Contrast of two colours as WCAG reckons it, from 1 to 21.
+    /// Returns the WCAG contrast ratio of two colours, from 1 to 21.
     fn contrast(one: Color, other: Color) -> f64 {
         let luminance = |colour| {
             let Color::Rgb(red, green, blue) = colour else {
-                panic!("{colour} is no colour of its own");
+                panic!("{colour} is not an RGB colour");
             };
             let linear = |part: u8| {
                 let part = f64::from(part) / 255.0;

@@ -1,4 +1,4 @@
-//! What happens on a message. No I/O: what is to be done outside comes back as effects.
+//! The update function. It does no I/O: external work is returned as effects.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -25,14 +25,14 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Takes in a message.
+/// Applies a message to the state and returns the resulting effects.
 pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let tick = matches!(msg, Msg::Tick(_));
     let shown = documents::logs_shown(app);
     let was_asked = app.modal.is_some();
     let mut effects = step(app, msg);
     if app.modal.is_some() && !was_asked {
-        // a question that comes by itself has the keys: nothing may hide it
+        // a dialog that opens by itself takes the keyboard, so nothing may cover it
         app.uncover();
     }
     if !shown.is_empty() {
@@ -45,8 +45,8 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     effects
 }
 
-/// What Argo CD alone can tell is asked for when its application is looked at, and when it changed.
-/// Of the rows of a table only for the one on which the cursor rests at a tick.
+/// Requests the details that only the Argo CD API has, when an application is opened or has
+/// changed. In a table, requests them only for the row that the cursor is on at a tick.
 fn ask_for_details(app: &mut App, tick: bool) -> Option<Effect> {
     let detail = match app.stack.last_mut()? {
         Screen::Detail(detail) => detail,
@@ -69,7 +69,7 @@ fn ask_for_details(app: &mut App, tick: bool) -> Option<Effect> {
     })
 }
 
-/// Argo CD answered.
+/// Handles Argo CD's response with the details of an application.
 fn details_came(app: &mut App, object: &ObjectRef, answer: &Result<Box<AppDetails>, String>) {
     for screen in &mut app.stack {
         let detail = match screen {
@@ -124,7 +124,7 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Opens the menu of what can be done to the marked rows, or to the object under the cursor.
+/// Opens the action menu for the marked rows, or for the object under the cursor.
 fn change(app: &mut App) {
     if let Some(Screen::Detail(detail)) = app.stack.last()
         && let Some(DetailLine::Past(id, ..)) = detail
@@ -146,13 +146,14 @@ fn change(app: &mut App) {
     action_menu::open(app, objects);
 }
 
-/// Begins anew on another context. What was on its way for the one before comes no more.
+/// Resets the state for another context. Pending responses for the previous context are no longer
+/// delivered.
 fn fresh(app: &mut App, next: Fresh) -> Vec<Effect> {
     app.inventory = Inventory::new();
     app.profile = next.profile;
     app.glass = next.glass;
     app.registry = next.registry;
-    // a command that runs was begun in the context before, and goes on there
+    // a running command was started in the previous context and continues there
     app.stack.retain(command::is_running);
     app.namespace = None;
     app.derived = Derived::default();
@@ -201,7 +202,8 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     perform(app, act)
 }
 
-/// Where keys are pressed: some mean another thing in a text than in a list.
+/// Returns the key scope of the current screen. Some keys act differently in a text view than in a
+/// list.
 pub(super) fn place(app: &App) -> Place {
     match app.stack.last() {
         Some(Screen::Text(_)) => Place::Texts,
@@ -255,16 +257,16 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Leaves, unless something is under way whose end would not be seen: then only ctrl-c does.
+/// Quits, unless work is in progress whose outcome would be missed. Only ctrl-c quits then.
 pub(super) fn quit(app: &mut App) -> Vec<Effect> {
     match app.tray.going() {
         0 if app.stack.iter().any(command::is_running) => {
-            app.say("a command still runs: esc on its screen ends it");
+            app.say("a command is still running: press esc on its screen to stop it");
         }
         0 => return vec![Effect::Quit],
-        1 => app.say("a change is under way: wait for its end, or leave it with ctrl-c"),
+        1 => app.say("a change is in progress: wait for it to finish, or quit with ctrl-c"),
         more => app.say(format!(
-            "{more} changes are under way: wait for their end, or leave them with ctrl-c"
+            "{more} changes are in progress: wait for them to finish, or quit with ctrl-c"
         )),
     }
     Vec::new()

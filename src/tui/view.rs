@@ -1,4 +1,4 @@
-//! The whole screen, from the state.
+//! Draws the whole screen from the state.
 
 use ratatui::{
     Frame,
@@ -18,10 +18,10 @@ use super::{
     text::fit,
 };
 
-/// Smallest screen that is laid out; below it a word says so.
+/// Minimum screen size. A smaller screen shows only a notice.
 const LEAST: (u16, u16) = (40, 10);
 
-/// Draws everything. Only positions that follow from the size of the screen are written back.
+/// Draws the screen. Only positions that depend on the screen size are written back to `app`.
 pub fn view(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
     if area.width < LEAST.0 || area.height < LEAST.1 {
@@ -64,7 +64,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
     }
     progress_tray::draw(frame, below, app);
     if let Some(mut modal) = app.modal.take() {
-        // the glass above it and the keys below it stay in sight
+        // keep the glass status above and the key hints below visible
         let kept = footer::kept(app, area.width);
         let between = Rect {
             y: head.bottom(),

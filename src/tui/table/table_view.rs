@@ -1,4 +1,4 @@
-//! A table on the screen, with the details of its selected row beside or below it.
+//! Draws a table screen, with the details of the selected row beside or below it.
 
 use ratatui::{
     Frame,
@@ -19,17 +19,17 @@ use crate::{
     },
 };
 
-/// From so many cells on the details stand beside a table that leaves them room.
+/// Minimum screen width for showing the details beside a table that leaves room for them.
 const WIDE: u16 = 140;
-/// Cells of the details beside a table.
+/// Minimum and maximum width of the details beside a table.
 const BESIDE: (u16, u16) = (56, 90);
-/// Else, on a screen of so many lines, they stand below it: whatever else is told there makes them lower
-/// and does not take them away.
+/// Minimum screen height for showing the details below the table instead. It applies to the whole
+/// screen, so that a banner shrinks the details but does not hide them.
 const TALL: u16 = 39;
-/// Cells of a bar that shows how much of a list has come.
+/// Width of the loading progress bar.
 const BAR: u64 = 10;
 
-/// Draws a table that fills the screen.
+/// Draws a full-screen table.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut TableScreen) {
     let without = without(app, table.view);
     let needed = whole_width(table, without) + 2;
@@ -54,12 +54,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut Tab
     }
 }
 
-/// Tasks have a log and no more.
+/// Whether the rows of a table have details. Tasks have only a log.
 const fn has_details(view: View) -> bool {
     !matches!(view, View::Tasks)
 }
 
-/// Where a table goes that would fill so many cells and rows, and the details where they have room.
+/// Splits the area between a table that needs `needed` cells and `rows` rows, and the details if
+/// they fit.
 fn places(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<Rect>) {
     let beside = area.width.saturating_sub(needed).min(BESIDE.1);
     if area.width >= WIDE && beside >= BESIDE.0 {
@@ -79,13 +80,13 @@ fn places(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<
     }
 }
 
-/// The column that says nothing: where all rows are of one namespace, or of one installation.
+/// Returns the column that is redundant because all rows share one namespace or one installation.
 fn without(app: &App, view: View) -> Option<&'static str> {
     let instances = app.inventory.sources.keys();
     let instances = instances.filter(|id| overview::source_status::argo(id).is_some());
     match view {
-        View::Guests => (app.inventory.proxmox.len() < 2).then_some("OF"),
-        View::Apps if app.namespace.is_none() && instances.count() < 2 => Some("OF"),
+        View::Guests => (app.inventory.proxmox.len() < 2).then_some("SOURCE"),
+        View::Apps if app.namespace.is_none() && instances.count() < 2 => Some("SOURCE"),
         _ => app.namespace.as_ref().map(|_| "NAMESPACE"),
     }
 }
@@ -133,7 +134,7 @@ fn draw_main(
     draw_table(frame, inner, &app.theme, &app.source(), table, without);
 }
 
-/// What is the matter with the sources of a table, on a third of its room at most.
+/// Renders the problems with the sources of a table, in at most a third of its height.
 fn matters(app: &App, view: View, room: Rect) -> Vec<Line<'static>> {
     let of = overview::source_status::of_view(view);
     let gaps = if view == View::Findings {
@@ -149,7 +150,7 @@ fn matters(app: &App, view: View, room: Rect) -> Vec<Line<'static>> {
     lines
 }
 
-/// The one namespace of which a table shows the rows, where they are of any.
+/// Returns the namespace that a table is limited to, if its rows are namespaced.
 fn namespace(app: &App, view: View) -> Option<&str> {
     let namespace = app.namespace.as_deref();
     namespace.filter(|_| view.is_namespaced())
@@ -188,7 +189,7 @@ fn title(app: &App, table: &TableScreen) -> String {
     title
 }
 
-/// How much of a list has come, with a bar where its length is known.
+/// Formats the loading progress of a list with a bar, if its total is known.
 fn waiting(freshness: &Freshness) -> Option<String> {
     let Freshness::Loading(seen, Some(all)) = freshness else {
         return None;
@@ -203,11 +204,11 @@ fn waiting(freshness: &Freshness) -> Option<String> {
     ))
 }
 
-/// What stands in place of rows that are not there.
+/// Returns the text to show when a table has no rows.
 fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     if !table.filter.text.is_empty() && table.unfiltered() > 0 {
         return format!(
-            "None of {} passes the filter. {} takes it away.",
+            "None of {} rows matches the filter. Press {} to clear it.",
             table.unfiltered(),
             app.keys.key(crate::tui::keymap::Act::Back)
         );
@@ -240,7 +241,7 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
         Some(mark) if mark.starts_with('◌') => {
             return format!("◌ Waiting for the first {}.", table.view.title());
         }
-        // what is the matter stands above
+        // the error is already shown above
         Some(mark) if !mark.is_empty() => return String::new(),
         _ => {}
     }

@@ -1,24 +1,24 @@
-//! How wide columns are: names are cut last, details go first.
+//! Computes column widths. Detail columns are dropped first, and names are truncated last.
 
 use super::spec::Column;
 
-/// Cells between two columns where there is room, and where there is not.
+/// Gap between columns: the normal one, and the one used when space is short.
 const GAPS: [u16; 2] = [2, 1];
 
-/// Columns up to this rank are worth a little of the texts beside them.
+/// Columns up to this rank may take up to a quarter of the width of the text columns.
 const WORTH_A_CUT: u8 = 2;
-/// Columns up to this rank are worth more of them, and a little of the name.
+/// Columns up to this rank may take up to half of the text columns and a quarter of the name.
 const WORTH_A_NAME: u8 = 1;
 
 /// Widths of columns, and the gap between them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::tui) struct Widths {
-    /// 0 for a column that is left out.
+    /// Width of each column; 0 for a hidden one.
     pub cells: Vec<u16>,
     pub gap: u16,
 }
 
-/// The cells that a column is given before others get theirs.
+/// Returns the initial width of a column, before leftover space is distributed.
 fn fair(column: &Column, wanted: u16) -> u16 {
     if column.right {
         wanted
@@ -27,13 +27,13 @@ fn fair(column: &Column, wanted: u16) -> u16 {
     }
 }
 
-/// The cells that a column is given, with the gap after it.
+/// Returns the initial width of a column plus the gap after it.
 pub(super) fn full(column: &Column, wanted: u16) -> u16 {
     fair(column, wanted) + GAPS[0]
 }
 
-/// Lays columns out whose widest contents take `whole` cells. A column of which nothing is wanted is
-/// left out.
+/// Lays out columns whose widest cells have the widths in `content`. A column with a content width
+/// of 0 is hidden.
 pub(in crate::tui) fn lay_out(columns: &[Column], whole: &[u16], room: u16) -> Widths {
     let each = columns.iter().zip(whole);
     let wanted: Vec<u16> = each.map(|(column, whole)| fair(column, *whole)).collect();
@@ -80,7 +80,8 @@ pub(in crate::tui) fn lay_out(columns: &[Column], whole: &[u16], room: u16) -> W
     Widths { cells, gap }
 }
 
-/// Gives what is left to texts that are cut, names first: nothing is cut beside an empty place.
+/// Gives leftover space to truncated columns, names first, so that nothing is truncated while space
+/// is unused.
 fn fill(columns: &[Column], cells: &mut [u16], whole: &[u16], mut left: u16) {
     let mut cut: Vec<usize> = (0..cells.len()).filter(|at| cells[*at] > 0).collect();
     cut.sort_by_key(|at| (!columns[*at].names, columns[*at].rank));
@@ -91,8 +92,8 @@ fn fill(columns: &[Column], cells: &mut [u16], whole: &[u16], mut left: u16) {
     }
 }
 
-/// Takes so many cells for a column of a rank from texts that are always shown, and last from the name;
-/// all of them or none.
+/// Frees `missing` cells for a column of `rank` by shrinking the text columns that are always
+/// shown, and the name last. Frees all of the cells or none.
 fn squeeze(columns: &[Column], cells: &mut [u16], wanted: &[u16], missing: u16, rank: u8) -> bool {
     let spare = |at: usize, cells: &[u16]| {
         let column = &columns[at];
@@ -129,8 +130,8 @@ fn count(of: &[usize]) -> u16 {
     u16::try_from(of.len()).unwrap_or(u16::MAX)
 }
 
-/// Takes from the widest until all fit: first from texts down to their least, then from the name, and
-/// from everything only when the screen is narrower than any that is laid out.
+/// Shrinks the widest column until all fit: first text columns down to their minimum, then the
+/// name. Shrinks any column only if the screen is narrower than the supported minimum.
 fn shrink(columns: &[Column], cells: &mut [u16], room: u16) {
     let least = |at: usize| columns[at].least;
     while cells.iter().sum::<u16>() > room {

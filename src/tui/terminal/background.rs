@@ -1,39 +1,40 @@
-//! Whether the terminal is light: it is asked for the colour of its background, and nobody waits for
-//! the answer. What it answers comes among the keys; it is told apart there.
+//! Detects whether the terminal has a light background. The terminal is queried for its background
+//! colour without waiting for the response, which arrives among the key events and is filtered out
+//! of them.
 
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use tokio::time::Instant;
 
-/// The question (OSC 11).
+/// The background colour query (OSC 11).
 pub(super) const QUESTION: &str = "\x1b]11;?\x1b\\";
-/// An answer begins within this time, or it is none.
+/// Maximum time to wait for the start of the response.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// No answer is longer.
+/// Maximum length of a response.
 const LONGEST: usize = 40;
 
-/// Takes the answer out of the keys.
+/// Filters the terminal's response out of the key events.
 pub(super) struct Listener {
-    /// Until when an answer may begin; `None` when there is nothing to wait for (any more).
+    /// Deadline for the start of the response; `None` if no response is expected.
     until: Option<Instant>,
-    /// What came of an answer so far.
+    /// The part of the response received so far.
     part: Option<String>,
 }
 
-/// What a key is.
+/// The classification of a key event.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Heard {
-    /// A key of the user.
+    /// A key that the user pressed.
     Key(KeyEvent),
-    /// A part of the answer.
+    /// A part of the response.
     Part,
-    /// The end of the answer: whether the background is light, where that could be read.
+    /// The end of the response: whether the background is light, if it could be parsed.
     Answer(Option<bool>),
 }
 
 impl Listener {
-    /// One that waits for an answer, or for none.
+    /// Creates a filter that expects a response only if the query was sent.
     pub fn new(asked: bool) -> Self {
         Self {
             until: asked.then(|| Instant::now() + PATIENCE),
@@ -41,7 +42,7 @@ impl Listener {
         }
     }
 
-    /// Looks at a key.
+    /// Classifies a key event.
     pub fn hear(&mut self, key: KeyEvent) -> Heard {
         let Some(until) = self.until else {
             return Heard::Key(key);
@@ -49,7 +50,7 @@ impl Listener {
         let alt = key.modifiers.contains(KeyModifiers::ALT);
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
         let Some(part) = &mut self.part else {
-            // `ESC ]` reads as Alt with a bracket
+            // `ESC ]` arrives as Alt+`]`
             if alt && key.code == KeyCode::Char(']') && Instant::now() < until {
                 self.part = Some(String::new());
                 return Heard::Part;
@@ -57,14 +58,14 @@ impl Listener {
             return Heard::Key(key);
         };
         match key.code {
-            // it ends with `ESC \` or with a bell
+            // the response ends with `ESC \` or BEL
             KeyCode::Char('\\') if alt => {}
             KeyCode::Char('g') if control => {}
             KeyCode::Char(c) if !alt && !control && part.len() < LONGEST => {
                 part.push(c);
                 return Heard::Part;
             }
-            // no answer after all: this is the user again
+            // not a response after all: the user pressed this key
             _ => {
                 *self = Self::new(false);
                 return Heard::Key(key);
@@ -76,7 +77,7 @@ impl Listener {
     }
 }
 
-/// Reads `11;rgb:ffff/ffff/ffff`; the components have one to four digits each.
+/// Parses `11;rgb:ffff/ffff/ffff`. Each component has one to four digits.
 fn is_light(answer: &str) -> Option<bool> {
     let colour = answer.strip_prefix("11;")?;
     let colour = colour

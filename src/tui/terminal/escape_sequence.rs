@@ -1,30 +1,32 @@
-//! Keys whose bytes came in two parts.
+//! Reassembles escape sequences that were split across two reads.
 //!
-//! A cursor key is `ESC [ B`. Where a read ends after the first byte, as on a serial console or amid a
-//! long paste, crossterm tells three keys: Esc would leave a question, and `B` reach for the glass.
+//! A cursor key is `ESC [ B`. If a read ends after the first byte, as on a serial console or during
+//! a long paste, crossterm reports three keys: Esc would close a dialog, and `B` would start
+//! breaking the glass.
 
 use std::time::Duration;
 
 use crossterm::event::{Event, KeyCode};
 
-/// The rest of a sequence comes within this time, and no second key of a person does.
+/// Maximum delay before the rest of a sequence. No person presses a second key this fast.
 const FOLLOWS: Duration = Duration::from_millis(50);
 
-/// The events of a terminal, with what was torn put together again.
+/// An iterator over terminal events that reassembles split escape sequences.
 pub(super) struct EscapeDecoder<R> {
     read: R,
-    /// What came after an Esc and was no part of it.
+    /// An event that followed an Esc but was not part of a sequence.
     ahead: Option<Event>,
 }
 
 impl<R: FnMut(Option<Duration>) -> Option<Event>> EscapeDecoder<R> {
-    /// `read` gives the next event if it comes within a time; without one it waits, and `None` is the end.
+    /// Creates a decoder. `read` returns the next event if it arrives within the timeout. Without a
+    /// timeout it blocks, and `None` means the end of input.
     pub(crate) const fn of(read: R) -> Self {
         Self { read, ahead: None }
     }
 
-    /// Reads what follows `ESC [` to its end (ECMA-48, 5.4). Only keys that move are worth knowing
-    /// again; the others are lost, which does no harm.
+    /// Reads the rest of a sequence after `ESC [` (ECMA-48, 5.4). Only navigation keys are decoded;
+    /// other sequences are dropped, which is harmless.
     fn rest(&mut self) -> Option<KeyCode> {
         let mut numbers = String::new();
         loop {
@@ -86,7 +88,7 @@ mod tests {
 
     use super::*;
 
-    /// The keys that are told of these: `^` is Esc, and at a space nothing comes for a while.
+    /// Decodes simulated input, in which `^` is Esc and a space is a pause.
     fn told(typed: &str) -> Vec<KeyCode> {
         let mut typed = typed.chars();
         let read = |within: Option<Duration>| {

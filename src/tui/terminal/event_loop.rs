@@ -1,4 +1,5 @@
-//! The loop: input first, then updates, a frame when something changed.
+//! The event loop. It handles input first, then updates, and draws a frame when something has
+//! changed.
 
 use std::{
     io::{self, Write},
@@ -32,30 +33,31 @@ use crate::{
     },
 };
 
-/// Frames come at most this often, whatever arrives; after a key at once.
+/// Minimum interval between frames, however many updates arrive. A key press is drawn immediately.
 const FRAME: Duration = Duration::from_millis(16);
-/// After a frame that nobody asked for there is a rest of so many times what it took, so that drawing
-/// takes a small share of a core however large the screen and however much arrives.
+/// Pause after a frame before the next unprompted one, as a multiple of the drawing time. It keeps
+/// drawing to a small share of a core, whatever the screen size and update rate.
 const REST: u32 = 60;
-/// Sums over everything and what is in trouble are made anew after a rest of so many times what that
-/// took, and not in the frame that a key waits for.
+/// Pause before totals and symptoms are recomputed, as a multiple of the time that took. They are
+/// not recomputed in a frame that responds to a key.
 const SUMS_REST: u32 = 100;
-/// The clock and ages move on this often, and half as often once nobody is at the keyboard.
+/// Interval at which the clock and ages advance. It doubles while the user is idle.
 const TICK: Duration = Duration::from_secs(1);
-/// So long without a key means that.
+/// Time without input after which the user counts as idle.
 const AWAY: Duration = Duration::from_secs(30);
-/// Between two frames of keys while a question stands there: those of a paste or of a key that is
-/// held down share one. Elsewhere each key has its own, for the next one is about what it shows.
+/// Minimum interval between key-triggered frames while a dialog waits for input, so that the keys
+/// of a paste or a held key share a frame. Elsewhere each key gets its own frame, because the next
+/// key acts on what it shows.
 const KEY_FRAME: Duration = Duration::from_millis(8);
-/// So many messages are taken in before the next look at the keyboard.
+/// Maximum number of messages to handle before checking the keyboard again.
 const BURST: usize = 256;
 
-/// Why the screen cannot be used.
+/// An error that makes the terminal unusable.
 #[derive(Debug, thiserror::Error)]
-#[error("the terminal cannot be used: {0}")]
+#[error("cannot use the terminal: {0}")]
 pub struct TerminalError(#[from] io::Error);
 
-/// Puts the terminal back as it was, whatever happens.
+/// Restores the terminal when dropped.
 struct Guard;
 
 impl Guard {
@@ -76,7 +78,7 @@ impl Drop for Guard {
     }
 }
 
-/// Puts the terminal back; harmless when it is already.
+/// Restores the terminal. Calling it more than once is harmless.
 fn restore() {
     let mut out = io::stdout();
     execute!(
@@ -91,20 +93,20 @@ fn restore() {
     out.flush().ok();
 }
 
-/// A panic in any task first puts the terminal back, then says what happened and where the log is.
+/// Installs a panic hook that restores the terminal, then prints the panic and the path of the log.
 fn guard_panics(log_file: String) {
     let before = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
         restore();
         before(info);
-        eprintln!("redbutton stopped on an error of its own. The log is in {log_file}");
+        eprintln!("redbutton stopped because of an internal error. The log is in {log_file}");
     }));
 }
 
-/// Runs the screen until it is left; gives back the signal that ended it, if one did.
+/// Runs the UI until it exits. Returns the name of the signal that ended it, if any.
 ///
 /// # Errors
-/// When the terminal cannot be set up or drawn to.
+/// Fails if the terminal cannot be set up or drawn to.
 pub async fn run(
     mut app: App,
     mut messages: mpsc::Receiver<Msg>,
@@ -141,9 +143,9 @@ pub async fn run(
                 }
                 None => return Ok(None),
             },
-            // before the messages: a flood of them must not stop the clock
+            // checked before the messages, so that a flood of them cannot stop the clock
             _ = tick.tick() => {
-                // not everyone who closes a terminal says so by a signal
+                // closing a terminal does not always send a signal
                 if input::is_gone() {
                     return Ok(None);
                 }
@@ -174,13 +176,13 @@ pub async fn run(
     }
 }
 
-/// When there is to be drawn, and when to be summed up.
+/// Schedules drawing and the recomputation of derived data.
 struct Pace {
-    /// The next frame that no key asks for.
+    /// Earliest time for the next frame that is not triggered by a key.
     next: Instant,
-    /// The next time that sums are made anew.
+    /// Earliest time to recompute the derived data.
     sums: Instant,
-    /// When the last frame was through.
+    /// When the last frame finished.
     drawn: Instant,
 }
 
@@ -214,7 +216,8 @@ impl Pace {
     }
 }
 
-/// What is left for the screen once the terminal's own answer is taken out.
+/// Filters the terminal's background response out of the input and applies the matching theme.
+/// Returns the message for the UI, if any.
 fn heard(
     app: &mut App,
     listener: &mut Listener,
@@ -237,28 +240,29 @@ fn heard(
     }
 }
 
-/// The themes for the two backgrounds of terminals.
+/// The themes for light and dark terminal backgrounds.
 pub struct Grounds {
-    /// For a light one.
+    /// The theme for a light background.
     pub light: Theme,
-    /// For a dark one.
+    /// The theme for a dark background.
     pub dark: Theme,
 }
 
-/// How the loop runs.
+/// Options of the event loop.
 pub struct RunOptions {
-    /// Takes the mouse.
+    /// Whether to capture the mouse.
     pub mouse: bool,
-    /// The themes to take once the terminal tells its background; `None` does not ask it.
+    /// The themes to choose from once the terminal reports its background. With `None`, the
+    /// terminal is not queried.
     pub grounds: Option<Grounds>,
-    /// Named when something goes wrong.
+    /// Path of the log file, which is printed after a panic.
     pub log_file: String,
-    /// The time to reckon with.
+    /// Returns the current time.
     pub clock: Box<dyn Fn() -> Time + Send>,
 }
 
-/// Takes in a message and what else has arrived after it, in order, so that a flood of updates costs
-/// one frame, not one each. Says whether there is anything new to be seen.
+/// Handles a message and those queued behind it, in order, so that a flood of updates costs one
+/// frame. Returns whether the screen needs a redraw.
 fn burst(
     app: &mut App,
     first: Msg,
@@ -274,7 +278,7 @@ fn burst(
         for effect in update(app, msg) {
             effects.send(effect).unwrap_or_default();
         }
-        // what is taken out of the channel is taken in, so the last round takes nothing out
+        // every received message must be handled, so the last iteration receives none
         next = (left > 0).then(|| messages.try_recv().ok()).flatten();
     }
     shown || app.version() != before
@@ -303,7 +307,7 @@ fn of_event(event: Event) -> Option<Msg> {
     })
 }
 
-/// Into the clipboard by OSC 52, which also works through ssh.
+/// Copies text to the clipboard with OSC 52, which also works over ssh.
 fn copy(text: &str) -> io::Result<()> {
     let encoded = base64::engine::general_purpose::STANDARD.encode(text);
     let mut out = io::stdout();
@@ -330,7 +334,7 @@ impl Signals {
         })
     }
 
-    /// The name of the next one.
+    /// Waits for the next signal and returns its name.
     async fn wait(&mut self) -> &'static str {
         tokio::select! {
             _ = self.term.recv() => "SIGTERM",

@@ -1,7 +1,8 @@
-//! Keys and what else comes from the terminal, read on a thread of its own.
+//! Reads terminal events on a dedicated thread.
 //!
-//! Once the terminal is gone, crossterm reads its end for ever and never comes back. So it must not be
-//! polled by the task that hears signals, and a terminal that is gone has to be noticed elsewhere.
+//! Once the terminal is closed, crossterm reads EOF forever and never returns. It must therefore
+//! not be polled by the task that handles signals, and a closed terminal has to be detected
+//! elsewhere.
 
 use std::{io, time::Duration};
 
@@ -11,16 +12,16 @@ use tokio::sync::mpsc;
 
 use super::escape_sequence::EscapeDecoder;
 
-/// Events that may wait for the screen; more make the reader wait.
+/// Capacity of the event queue. The reader blocks when it is full.
 const QUEUE: usize = 64;
 
-/// What comes from the terminal.
+/// The stream of terminal events.
 pub(super) struct Terminal {
     events: mpsc::Receiver<Event>,
 }
 
 impl Terminal {
-    /// Begins to read. The thread ends with the program, or when nobody listens any more.
+    /// Starts the reader thread. It ends with the program, or when the receiver is dropped.
     pub(super) fn listen() -> io::Result<Self> {
         let (tx, events) = mpsc::channel(QUEUE);
         std::thread::Builder::new()
@@ -35,13 +36,13 @@ impl Terminal {
         Ok(Self { events })
     }
 
-    /// The next event; `None` where no more can come.
+    /// Returns the next event, or `None` at the end of input.
     pub(crate) async fn next(&mut self) -> Option<Event> {
         self.events.recv().await
     }
 }
 
-/// The next event, if it comes within a time where one is given.
+/// Reads the next event, with an optional timeout.
 fn read(within: Option<Duration>) -> Option<Event> {
     match within {
         Some(time) if !event::poll(time).ok()? => None,
@@ -49,7 +50,7 @@ fn read(within: Option<Duration>) -> Option<Event> {
     }
 }
 
-/// Whether the terminal is gone: its window was closed, or the line to it was cut.
+/// Whether the terminal is closed: its window was closed or its connection was lost.
 pub(crate) fn is_gone() -> bool {
     let out = io::stdout();
     let mut watched = [PollFd::new(&out, PollFlags::empty())];

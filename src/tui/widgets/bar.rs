@@ -1,16 +1,16 @@
-//! A bar that carries two values and a mark, readable without colour.
+//! A bar that shows two values and a threshold, and is readable without colour.
 
 use ratatui::text::Span;
 
 use crate::tui::theme::Theme;
 
-/// `▒` is requested, `▓` what of it is used, `▚` used beyond it, `░` free, `|` the threshold. Where
-/// only one value is known, it is `▓`.
+/// Renders a bar: `▒` is requested, `▓` requested and used, `▚` used beyond the request, `░` free,
+/// and `|` the threshold. If only one value is known, it is drawn as `▓`.
 #[allow(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
     clippy::cast_precision_loss
-)] // cells of a screen
+)] // the values are screen cells
 pub(in crate::tui) fn bar(
     theme: &Theme,
     cells: u16,

@@ -1,6 +1,6 @@
-//! When a key may answer a question.
+//! Decides when a key press may confirm a dialog.
 
-/// What is known of the keyboard since a question stands there.
+/// Tracks keyboard idle time since a dialog opened.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Calm {
     armed: bool,
@@ -8,24 +8,24 @@ pub(crate) struct Calm {
 }
 
 impl Calm {
-    /// Keys count: for a moment none came since the question stood there, so that nothing typed
-    /// before it is taken as an answer.
+    /// Whether keys are accepted. They are once the keyboard has been idle after the dialog opened,
+    /// so that keys typed ahead are not taken as a response.
     pub(crate) const fn counts(self) -> bool {
         self.armed
     }
 
-    /// No key came for a moment: the next one is pressed on purpose, and no part of a paste or of a
-    /// key that is held down.
+    /// Whether the keyboard has been idle, so that the next key is deliberate and not part of a
+    /// paste or a held key.
     pub(crate) const fn is_steady(self) -> bool {
         self.armed && self.steady
     }
 
-    /// A key came.
+    /// Records a key press.
     pub(crate) fn pressed(&mut self) {
         self.steady = false;
     }
 
-    /// No key came for a moment.
+    /// Records that the keyboard has been idle.
     pub(crate) fn quiet(&mut self) {
         self.armed = true;
         self.steady = true;

@@ -1,11 +1,11 @@
-//! How fresh something is, for titles and for empty panes.
+//! Describes the freshness of data, for titles and empty panes.
 
 use crate::{
     domain::{Freshness, Kind, Time},
     tui::text::{age, clean},
 };
 
-/// A few words for the title; empty while all is well.
+/// Returns a short marker for a title; empty while the data is live.
 pub(in crate::tui) fn fresh_mark(freshness: &Freshness, now: Time) -> String {
     match freshness {
         Freshness::Live(_) => String::new(),
@@ -17,16 +17,17 @@ pub(in crate::tui) fn fresh_mark(freshness: &Freshness, now: Time) -> String {
         Freshness::Partial(namespaces, _) => format!("⊘ only {}", namespaces.join(", ")),
         Freshness::NotInstalled => "not installed".into(),
         Freshness::Unreachable { .. } => "? not read".into(),
-        Freshness::NotConfigured => "not known".into(),
+        Freshness::NotConfigured => "unknown".into(),
     }
 }
 
-/// What stands in place of rows that are not there. An empty list says that it is empty.
+/// Returns the text to show when there are no rows. It distinguishes an empty list from one that
+/// could not be read.
 pub(in crate::tui) fn fresh_message(freshness: &Freshness, what: &str, now: Time) -> String {
     let retry = |retry: &Option<Time>| {
         retry.map_or_else(String::new, |at| match at.duration_since(now).as_millis() {
-            left if left > 0 => format!(" Next try in {} s.", (left + 999) / 1000),
-            _ => " Trying again now.".into(),
+            left if left > 0 => format!(" Retrying in {} s.", (left + 999) / 1000),
+            _ => " Retrying now.".into(),
         })
     };
     match freshness {
@@ -34,39 +35,39 @@ pub(in crate::tui) fn fresh_message(freshness: &Freshness, what: &str, now: Time
         Freshness::Waiting => format!("◌ Waiting for the first {what}."),
         Freshness::Loading(seen, _) => format!("◌ {seen} {what} so far."),
         Freshness::Stale { why, retry: at, .. } => format!(
-            "? No {what} when last heard of: {}{}",
+            "? No {what} at the last update: {}{}",
             sentence(&clean(why)),
             retry(at)
         ),
         Freshness::Forbidden(denial) => {
             let place = if denial.namespace.is_empty() {
-                "in the whole cluster".into()
+                "at cluster scope".into()
             } else {
                 format!("in {}", denial.namespace)
             };
-            // a namespace is no way on to what is in none
+            // listing namespaces in the configuration does not help for cluster-scoped resources
             let way_on = Kind::ALL
                 .iter()
                 .any(|kind| kind.resource().namespaced && kind.plural_group() == *denial.resource);
             let or = if way_on {
-                ", or name namespaces under [kube] in the configuration"
+                ", or list namespaces under [kube] in the configuration"
             } else {
                 ""
             };
             format!(
-                "⊘ May not {} {} {place}. Ask for that right{or}.",
+                "⊘ Forbidden: cannot {} {} {place}. Request that permission{or}.",
                 denial.verb, denial.resource
             )
         }
-        Freshness::NotInstalled => format!("The server has no {what}."),
+        Freshness::NotInstalled => format!("The server does not serve {what}."),
         Freshness::Unreachable { why, retry: at } => {
             format!("? Not read: {}{}", sentence(&clean(why)), retry(at))
         }
-        Freshness::NotConfigured => format!("Nothing is known of {what} here."),
+        Freshness::NotConfigured => format!("No data on {what} is available here."),
     }
 }
 
-/// With its full stop, unless it has an end.
+/// Appends a full stop unless the text already ends with punctuation.
 fn sentence(words: &str) -> String {
     let end = if words.ends_with(['.', '?', '!']) {
         ""

@@ -1,4 +1,4 @@
-//! A text that is being typed.
+//! A text input field.
 
 use ratatui::{
     style::Style,
@@ -10,8 +10,8 @@ use crate::tui::{
     theme::Theme,
 };
 
-/// A text after the words that ask for it, on as many rows of so many cells as it takes: what is typed is
-/// always seen whole. The cursor stands before the character of this number, and beyond the last one at
+/// Renders a prompt and its input, wrapped to `cells` cells so that all of the input is visible.
+/// `cursor` is the index of the character after the cursor; an index past the last character means
 /// the end.
 pub(in crate::tui) fn entry(
     theme: &Theme,

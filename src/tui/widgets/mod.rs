@@ -1,4 +1,4 @@
-//! Pieces that several screens are made of.
+//! Widgets shared by several screens.
 
 pub(super) mod bar;
 pub(super) mod debounce;

@@ -1,4 +1,5 @@
-//! A bordered box with a title on the left and freshness on the right, and the head of a section in it.
+//! A bordered box with a title on the left and a freshness marker on the right, and its section
+//! headings.
 
 use ratatui::{
     Frame,
@@ -13,7 +14,7 @@ use crate::tui::{
     theme::Theme,
 };
 
-/// The head of a section, with a line to the edge.
+/// Renders a section heading with a line to the edge.
 pub(in crate::tui) fn rule(theme: &Theme, title: &str, room: usize) -> Line<'static> {
     let rest = room.saturating_sub(width(title) + 3);
     Line::from(vec![
@@ -22,7 +23,7 @@ pub(in crate::tui) fn rule(theme: &Theme, title: &str, room: usize) -> Line<'sta
     ])
 }
 
-/// Words on the border below the room of a box, at its right end.
+/// Draws a label at the right end of the bottom border. `room` is the inner area of the box.
 pub(in crate::tui) fn on_border(frame: &mut Frame<'_>, room: Rect, words: &str, style: Style) {
     let words = fit(words, usize::from(room.width.saturating_sub(2)));
     let wide = u16::try_from(width(&words)).unwrap_or_default();
@@ -35,7 +36,7 @@ pub(in crate::tui) fn on_border(frame: &mut Frame<'_>, room: Rect, words: &str, 
     frame.render_widget(Line::styled(words, style), place);
 }
 
-/// A box in the middle of an area, no larger than that.
+/// Returns a rectangle centred in `area` and no larger than it.
 pub(in crate::tui) fn centred(area: Rect, wide: u16, high: u16) -> Rect {
     let (width, height) = (wide.min(area.width), high.min(area.height));
     Rect {
@@ -46,7 +47,7 @@ pub(in crate::tui) fn centred(area: Rect, wide: u16, high: u16) -> Rect {
     }
 }
 
-/// Draws the box and gives the room inside.
+/// Draws the box and returns its inner area.
 pub(in crate::tui) fn panel(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -70,7 +71,7 @@ pub(in crate::tui) fn panel(
             Span::raw(" "),
         ]));
     if !right.is_empty() {
-        // only what needs a look is loud
+        // highlight only markers that need attention
         let style = if right.starts_with(['?', '⊘', '▲', '✖']) {
             theme.warning()
         } else {

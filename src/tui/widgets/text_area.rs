@@ -1,4 +1,4 @@
-//! A text that is typed until a key ends it.
+//! A multi-line text field that a key submits.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::text::{Line, Span};
@@ -7,10 +7,10 @@ use tui_textarea::{DataCursor, TextArea};
 use super::{debounce::Calm, entry};
 use crate::tui::theme::Theme;
 
-/// Characters of a paste that are taken.
+/// Maximum number of characters accepted from a paste.
 const LONGEST: usize = 500;
 
-/// The text, and whether the next Enter is pressed by somebody, and no part of a paste.
+/// The text, and the debounce state that distinguishes a deliberate Enter from one in a paste.
 #[derive(Default)]
 pub(crate) struct Draft {
     pub text: TextArea<'static>,
@@ -18,8 +18,8 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Takes in a key, and says whether it ends the text: ctrl-s, or Enter by itself, which in a paste is a
-    /// new line.
+    /// Handles a key and returns whether it submits the text. Ctrl-s and a deliberate Enter submit;
+    /// an Enter within a paste is a new line.
     pub(crate) fn press(&mut self, key: KeyEvent) -> bool {
         let steady = self.calm.is_steady();
         self.calm.pressed();
@@ -27,7 +27,7 @@ impl Draft {
         match key.code {
             KeyCode::Char('s') if is_control => return true,
             KeyCode::Enter if key.modifiers.is_empty() && steady => return true,
-            // a new line, as the terminal means it
+            // terminals send a line feed as ctrl-j
             KeyCode::Char('j') if key.modifiers == KeyModifiers::CONTROL => {
                 self.text.insert_newline();
             }
@@ -36,7 +36,7 @@ impl Draft {
         false
     }
 
-    /// Takes in a text at once. It ends nothing.
+    /// Inserts pasted text. It never submits.
     pub(crate) fn paste(&mut self, text: &str) {
         self.calm.pressed();
         let harmless = text.chars().filter(|c| !c.is_control() || *c == '\n');
@@ -44,7 +44,7 @@ impl Draft {
         self.text.insert_str(harmless);
     }
 
-    /// How it looks in so many cells, with its cursor.
+    /// Renders the text and its cursor for `room` cells.
     pub(crate) fn lines(&self, theme: &Theme, room: usize) -> Vec<Line<'static>> {
         let DataCursor(row, column) = self.text.cursor();
         let style = theme.text();
@@ -56,7 +56,7 @@ impl Draft {
         drawn.collect()
     }
 
-    /// The whole text on one line.
+    /// Returns the whole text on one line.
     pub(crate) fn line(&self) -> String {
         self.text.lines().join(" ")
     }
