@@ -1,13 +1,13 @@
-//! Which files of a dump are container logs, and of which container.
+//! Identifies the container logs in a dump and the containers they belong to.
 
 use std::{borrow::Cow, sync::Arc};
 
 use crate::domain::LogKey;
 
-/// The end of a log is what tells why a container died.
+/// Maximum number of bytes kept of a log. The tail is kept, because it shows why a container died.
 const KEPT: usize = 512 * 1024;
 
-/// The container that a path names, in any of the layouts:
+/// Returns the container that a log path belongs to. Two layouts are supported:
 /// `…/logs/NS/POD/CONTAINER[.previous].log` and
 /// `…/namespaces/NS/pods/POD/CONTAINER/CONTAINER/logs/{current,previous}.log`.
 pub(super) fn key_of(path: &str) -> Option<LogKey> {
@@ -46,7 +46,8 @@ pub(super) fn key_of(path: &str) -> Option<LogKey> {
     })
 }
 
-/// The log as text, its tail where it is long, without the times that the kubelet set before each line.
+/// Returns a log as text without the kubelet's line timestamps, truncated to its tail if it is
+/// long.
 pub(super) fn bounded(body: &[u8]) -> Arc<str> {
     let text = String::from_utf8_lossy(body);
     let text = unstamped(&text).map_or(text, Cow::Owned);
@@ -57,14 +58,14 @@ pub(super) fn bounded(body: &[u8]) -> Arc<str> {
     while !text.is_char_boundary(from) {
         from += 1;
     }
-    // begin at a whole line
+    // Start at a line boundary.
     let from = text[from..]
         .find('\n')
         .map_or(from, |newline| from + newline + 1);
     text[from..].into()
 }
 
-/// The lines without their times, where every line has one and they are as fine as the kubelet's.
+/// Strips the timestamps if every line has one and they have the kubelet's nanosecond precision.
 fn unstamped(text: &str) -> Option<String> {
     let mut fine = false;
     let mut out = String::with_capacity(text.len());

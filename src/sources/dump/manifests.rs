@@ -1,12 +1,12 @@
-//! The objects of a dump as they were written, for what the inventory does not keep.
+//! Reads the raw manifests of a dump, for fields that the inventory does not keep.
 
 use std::path::Path;
 
 use super::{DumpError, extension, files, text, yaml};
 use crate::sources::kube::each_manifest;
 
-/// Shows every object of some kinds in a dump: its kind and its text in JSON. What cannot be read is passed
-/// over: [`super::read`] names it.
+/// Calls `visit` with the kind and JSON text of every object of the given kinds in a dump.
+/// Unreadable files are skipped silently; [`super::read`] reports them.
 ///
 /// # Errors
 /// When the path itself cannot be opened.
@@ -40,7 +40,7 @@ impl files::Takes for Shower<'_> {
         let Ok(text) = str::from_utf8(&body) else {
             return;
         };
-        // most files of a large dump are of other kinds
+        // Most files of a large dump contain other kinds.
         if !self.kinds.iter().any(|kind| text.contains(kind)) {
             return;
         }

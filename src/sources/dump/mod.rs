@@ -1,7 +1,7 @@
-//! A cluster as files: `oc get -o json|yaml`, must-gather, inspect, and our own captures.
+//! Reads a cluster from files: `oc get -o json|yaml`, must-gather, inspect, and redbutton captures.
 //!
-//! A kind counts as known when the dump holds at least one object or list of it; of the others
-//! nothing is known, which is not the same as "there is none".
+//! A kind is known if the dump contains at least one object or list of it. Any other kind is
+//! unknown, which is not the same as having no objects.
 
 mod beside;
 mod clock;
@@ -27,36 +27,36 @@ pub use files::DumpError;
 use files::Takes;
 pub use manifests::manifests;
 
-/// Bytes of files that are collected before all cores read them.
+/// Number of bytes of files to collect before parsing them in parallel.
 const PILE: usize = 128 << 20;
 
-/// A dump that was read.
+/// A loaded dump.
 #[derive(Clone, Debug)]
 pub struct Dump {
-    /// What it holds.
+    /// Its objects.
     pub inventory: Inventory,
     /// Its logs.
     pub logs: LogBook,
     /// Its newest timestamp.
     pub now: Time,
-    /// What could not be read.
+    /// The files, or parts of files, that could not be read.
     pub skipped: Vec<Skipped>,
 }
 
 /// A file, or a part of one, that could not be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Skipped {
-    /// File, from the root of the dump.
+    /// Path from the root of the dump.
     pub file: String,
-    /// Why, with the line where it is known.
+    /// The reason, with the line number if known.
     pub why: String,
 }
 
-/// Reads a folder, a file, or an archive of either.
+/// Reads a directory, a file, or an archive of either.
 ///
 /// # Errors
-/// When the path itself cannot be opened, or holds nothing. What is wrong inside is listed in
-/// [`Dump::skipped`].
+/// When the path itself cannot be opened or contains no objects. Errors in individual files are
+/// listed in [`Dump::skipped`].
 pub fn read(path: &Path) -> Result<Dump, DumpError> {
     let mut builder = Builder::default();
     files::each(path, &mut builder)?;
@@ -67,7 +67,7 @@ pub fn read(path: &Path) -> Result<Dump, DumpError> {
     Ok(builder.finish(path))
 }
 
-/// Collects what the files hold.
+/// Collects the contents of the files.
 #[derive(Default)]
 struct Builder {
     inventory: Inventory,
@@ -77,18 +77,18 @@ struct Builder {
     newest: Option<Time>,
     skipped: Vec<Skipped>,
     reader: objects::Reader,
-    /// Files of objects that are yet to be read, by their names.
+    /// Name and contents of the object files that have not been parsed yet.
     pile: Vec<(String, Vec<u8>)>,
-    /// Their bytes.
+    /// Their total size in bytes.
     piled: usize,
-    /// A file told of a cluster.
+    /// Whether any file contained cluster data.
     found: bool,
 }
 
 impl Takes for Builder {
     fn file(&mut self, name: &str, body: Vec<u8>) {
         if let Some(key) = logs::key_of(name) {
-            // must-gather leaves an empty file where it had to ask in another way
+            // must-gather leaves an empty file if it had to fetch the log another way.
             if self.logs.at(&key).is_none() || !body.is_empty() {
                 self.logs.put(key, Ok(logs::bounded(&body)));
             }
@@ -158,7 +158,8 @@ impl Builder {
         }
     }
 
-    /// Why nothing is known of a kind: its file could not be read, or there is none.
+    /// Returns the freshness of a kind without data: its file could not be read, or there is no
+    /// file.
     fn why_unread(&self, kind: Kind) -> Freshness {
         let is_its_file = |one: &&Skipped| {
             let name = Path::new(&one.file).file_stem();
@@ -224,7 +225,7 @@ mod tests {
         sources::kube::{ManifestReader, Pieces},
     };
 
-    /// Writes files below a folder, each with its folders.
+    /// Writes files below a directory, creating parent directories as needed.
     fn write(root: &Path, files: &[(&str, &str)]) {
         for (name, text) in files {
             let file = root.join(name);
@@ -352,7 +353,7 @@ mod tests {
     fn a_list_is_the_same_however_it_was_printed_and_saved() {
         let list = list();
         let yaml = serde_yaml::to_string(&list).unwrap();
-        // a space before it keeps it from being cut
+        // A leading space prevents the list from being split.
         let whole = pods("all.json", format!(" {list}").as_bytes());
         assert_eq!((whole.0.len(), whole.1.len()), (600, 0));
         for (name, text, cut) in [
@@ -399,7 +400,7 @@ mod tests {
             ("all.json", format!("{list:#}")),
             ("all.yaml", yaml),
         ] {
-            // at the end of a line, where what is left of YAML is still YAML
+            // Truncate at the end of a line, so that the remaining YAML is still valid.
             let half = text.len() / 2;
             let end = text
                 .bytes()
@@ -423,10 +424,10 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("events.json");
         let file = std::fs::File::create(&path).unwrap();
-        // it takes no room on the disk
+        // A sparse file, which uses no disk space.
         file.set_len((512 << 20) + 1).unwrap();
         let why = read(&path).unwrap_err().to_string();
-        assert!(why.contains("513 MiB is more than the 512 MiB"), "{why}");
+        assert!(why.contains("513 MiB exceeds the limit of 512 MiB"), "{why}");
         let why = read(root.path()).unwrap_err().to_string();
         assert!(why.contains("events.json: 513 MiB"), "{why}");
     }

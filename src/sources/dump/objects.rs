@@ -1,4 +1,4 @@
-//! Objects and statistics in the files of a dump.
+//! Parses the objects and statistics in the files of a dump.
 
 use super::{Beside, printed, text, yaml};
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
     sources::kube::{Manifest, ManifestReader, summary_update, usage_updates},
 };
 
-/// What one file held.
+/// The contents of one file.
 #[derive(Debug, Default)]
 pub(super) struct Read {
     pub objects: Vec<Object>,
@@ -15,10 +15,11 @@ pub(super) struct Read {
     /// Kind and group of lists of other kinds.
     pub other_kinds: Vec<(String, String)>,
     pub updates: Vec<Update>,
-    /// When it was written, where it says so.
+    /// The time of the capture, if the file records it.
     pub at: Option<Time>,
     pub skipped: Vec<String>,
-    /// It is a list that has a version and no kind. YAML that is cut off is YAML still: only this tells.
+    /// Whether it is a list with an `apiVersion` but no `kind`. Truncated YAML is still valid, so
+    /// this is the only sign of truncation.
     unfinished: bool,
 }
 
@@ -29,10 +30,10 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// A file of objects, lists, or statistics, in JSON or in YAML of one or several documents.
+    /// Parses a file of objects, lists or statistics, in JSON or in single- or multi-document YAML.
     ///
     /// # Errors
-    /// In words, with line and column where it is text.
+    /// Returns a message, with line and column if the file is text.
     pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<Read, String> {
         let body = text::plain(body);
         let is_json = super::extension(name) == "json";
@@ -44,7 +45,7 @@ impl Reader {
         if let Some(list) = cut(&body).and_then(|pieces| self.manifests.pieces(&pieces)) {
             return Ok(list.into());
         }
-        let text = str::from_utf8(&body).map_err(|why| format!("no UTF-8 text: {why}"))?;
+        let text = str::from_utf8(&body).map_err(|why| format!("not valid UTF-8: {why}"))?;
         if is_json {
             return self.json(text);
         }
@@ -53,7 +54,7 @@ impl Reader {
             let read = self.json(&document)?;
             if read.unfinished {
                 return Err(
-                    "it ends early: the list's `kind`, which comes last, is missing".into(),
+                    "the file is truncated: the list's `kind`, which comes last, is missing".into(),
                 );
             }
             all.objects.extend(read.objects);
@@ -67,7 +68,8 @@ impl Reader {
     }
 
     fn json(&mut self, text: &str) -> Result<Read, String> {
-        // objects are maps: a list at the top is another program's, as must-gather has them of etcd
+        // Kubernetes objects are maps. A top-level array comes from another program, such as etcd
+        // in a must-gather.
         if text.trim().is_empty() || text.trim_start().starts_with('[') {
             return Ok(Read::default());
         }

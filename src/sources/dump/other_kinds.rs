@@ -12,7 +12,7 @@ use crate::{
 pub(super) struct OtherKinds(BTreeMap<(String, String), Vec<Arc<Custom>>>);
 
 impl OtherKinds {
-    /// Notes a list of a kind, which may be empty.
+    /// Records a list of a kind, which may be empty.
     pub(super) fn list(&mut self, kind: String, group: String) -> &mut Vec<Arc<Custom>> {
         self.0.entry((kind, group)).or_default()
     }
@@ -23,7 +23,7 @@ impl OtherKinds {
             .push(object);
     }
 
-    /// Puts each object in under the name of its kind.
+    /// Inserts each object into the inventory under the name of its kind.
     pub(super) fn finish(self, inventory: &mut Inventory) {
         let kinds: Vec<_> = self.0.keys().cloned().collect();
         for ((kind, group), objects) in self.0 {

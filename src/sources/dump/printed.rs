@@ -1,5 +1,5 @@
-//! Long lists as they are printed, cut into their items without being parsed, so that all cores can read
-//! them at once. A cut is a guess: it holds only if the frame and every item can then be read.
+//! Splits long lists into items without parsing them, so that the items can be parsed in parallel.
+//! The split is a heuristic: it is used only if the enclosing list and every item then parse.
 
 use std::borrow::Cow;
 
@@ -8,10 +8,10 @@ use memchr::memmem::{find, find_iter, rfind};
 use super::{text::spaces, yaml};
 use crate::sources::kube::Pieces;
 
-/// How far into a list in one line its items must begin, and into an item its metadata.
+/// Maximum offset of `items` in a single-line list, and of `metadata` in an item.
 const NEAR: usize = 512;
 
-/// A list in JSON, indented as `oc get` prints it or in one line as a server sends it.
+/// Splits a JSON list, either indented as `oc get` prints it or on one line as a server sends it.
 pub(super) fn json(body: &[u8]) -> Option<Pieces<'_>> {
     match body.strip_prefix(b"{\n") {
         Some(fields) => indented(body, &fields[..spaces(fields)]),
@@ -19,7 +19,8 @@ pub(super) fn json(body: &[u8]) -> Option<Pieces<'_>> {
     }
 }
 
-/// No text in JSON can hold the end of a line, so indentation tells where each item begins.
+/// Splits an indented list. JSON strings cannot contain line breaks, so the indentation shows where
+/// each item starts.
 fn indented<'a>(body: &'a [u8], outer: &[u8]) -> Option<Pieces<'a>> {
     let from = after(body, &[b"\n", outer, b"\"items\": [\n"].concat())?;
     let to = from + rfind(&body[from..], &[b"\n", outer, b"]"].concat())?;
@@ -35,7 +36,8 @@ fn indented<'a>(body: &'a [u8], outer: &[u8]) -> Option<Pieces<'a>> {
     })
 }
 
-/// Two thirds of what `oc get` prints are spaces, which the parser would look at one by one.
+/// Removes indentation. Two thirds of `oc get` output are spaces, which the parser would scan one
+/// by one.
 fn unindented(item: &[u8]) -> Vec<u8> {
     let mut short = Vec::with_capacity(item.len() / 2);
     let mut from = 0;
@@ -47,7 +49,7 @@ fn unindented(item: &[u8]) -> Vec<u8> {
     short
 }
 
-/// All items of one kind begin as the first does, up to their metadata.
+/// Splits a single-line list. All items of one kind start like the first one, up to their metadata.
 fn in_one_line(body: &[u8]) -> Option<Pieces<'_>> {
     let near = |from: usize| &body[from..body.len().min(from + NEAR)];
     let from = after(near(0), b"\"items\":[")?;
@@ -64,7 +66,7 @@ fn in_one_line(body: &[u8]) -> Option<Pieces<'_>> {
     })
 }
 
-/// A list in YAML whose entries begin in the first column; each keeps its dash.
+/// Splits a YAML list whose entries start in the first column. Each item keeps its dash.
 pub(super) fn yaml(body: &[u8]) -> Option<Pieces<'_>> {
     let from = after(body, b"\nitems:\n").filter(|from| body[*from..].starts_with(b"- "))?;
     let mut items = split(&body[from..], b"\n", b"- ");
@@ -81,7 +83,7 @@ pub(super) fn yaml(body: &[u8]) -> Option<Pieces<'_>> {
     })
 }
 
-/// Where the first `mark` ends.
+/// Returns the offset just after the first occurrence of `mark`.
 fn after(body: &[u8], mark: &[u8]) -> Option<usize> {
     Some(find(body, mark)? + mark.len())
 }

@@ -1,9 +1,9 @@
-//! The text of a file, however the shell that wrote it likes its text.
+//! Normalizes the encoding and line endings of a file.
 
 use std::borrow::Cow;
 
-/// A file without its byte order mark and with lines that end in a line feed alone; what is UTF-16, as
-/// `oc get … > file` gives it in Windows' PowerShell, as UTF-8.
+/// Removes the byte order mark and converts CRLF to LF. UTF-16, which `oc get … > file` produces in
+/// Windows PowerShell, is converted to UTF-8.
 pub(super) fn plain(body: &[u8]) -> Cow<'_, [u8]> {
     let body = match body {
         [0xff, 0xfe, rest @ ..] => narrow(rest, u16::from_le_bytes).into(),
@@ -30,7 +30,7 @@ fn narrow(body: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
     String::from_utf16_lossy(&units).into_bytes()
 }
 
-/// How many spaces a text begins with; counted eight at a time, for there are hundreds of millions.
+/// Counts leading spaces, eight bytes at a time, because a dump can contain hundreds of millions.
 pub(super) fn spaces(text: &[u8]) -> usize {
     let (words, rest) = text.as_chunks::<8>();
     for (nth, word) in words.iter().enumerate() {

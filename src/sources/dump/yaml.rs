@@ -1,20 +1,21 @@
-//! YAML as JSON. A must-gather is hundreds of megabytes of it, which a full parser reads for a minute.
+//! Converts YAML to JSON. A must-gather contains hundreds of megabytes of YAML, which takes a full
+//! parser a minute.
 //!
-//! But all of that was printed by one library, in a small part of the language: blocks by indentation,
-//! without anchors, tags, comments or flow. That part is rewritten line by line here. Whatever is not
-//! understood for sure goes to the full parser, which also words every error.
+//! All of it is printed by one library and uses a small subset of the language: indented blocks,
+//! without anchors, tags, comments or flow style. This module converts that subset line by line.
+//! Anything it is not sure about goes to the full parser, which also produces all error messages.
 
 mod scalar;
 
 use serde::Deserialize;
 
-/// Blocks within blocks; the full parser has a limit of its own.
+/// Maximum nesting depth. The full parser has its own limit.
 const DEEPEST: usize = 100;
 
-/// Each document of a text as JSON; empty ones are left out, and `managedFields` may be.
+/// Converts each document to JSON. Empty documents are omitted, and `managedFields` may be.
 ///
 /// # Errors
-/// When it is no YAML; the message has line and column.
+/// When the text is not valid YAML. The message includes the line and column.
 pub(super) fn documents(text: &str) -> Result<Vec<String>, String> {
     let printed = text.strip_prefix("---\n").unwrap_or(text);
     separate(printed)
@@ -23,7 +24,7 @@ pub(super) fn documents(text: &str) -> Result<Vec<String>, String> {
         .map_or_else(|| parsed(text), Ok)
 }
 
-/// The texts between the lines `---`, each with the end of its last line.
+/// Splits at `---` lines. Each document keeps its final newline.
 fn separate(text: &str) -> impl Iterator<Item = &str> {
     text.split_inclusive("\n---\n")
         .map(|one| match one.ends_with("\n---\n") {
@@ -43,19 +44,19 @@ fn parsed(text: &str) -> Result<Vec<String>, String> {
     Ok(all)
 }
 
-/// A text of exactly one document as JSON.
+/// Converts a text that contains exactly one document to JSON.
 pub(super) fn document(text: &str) -> Option<String> {
     let [only] = documents(text).ok()?.try_into().ok()?;
     Some(only)
 }
 
-/// One entry of a list, with its dash, as JSON.
+/// Converts one list entry, including its dash, to JSON.
 pub(super) fn entry(text: &str) -> Option<String> {
     let mut list = rewritten(text).or_else(|| document(text))?;
     (list.pop()? == ']' && list.remove(0) == '[').then_some(list)
 }
 
-/// One document as JSON, where it is all of the part that is understood here.
+/// Converts one document to JSON if it uses only the supported subset.
 fn rewritten(text: &str) -> Option<String> {
     let mut cursor = Cursor {
         line: "",
@@ -72,11 +73,11 @@ fn rewritten(text: &str) -> Option<String> {
     cursor.line.is_empty().then_some(cursor.json)
 }
 
-/// A place in the text, and the JSON of what came before it.
+/// A position in the text, and the JSON output so far.
 struct Cursor<'a> {
-    /// What is left of the line; empty only at the end of the text.
+    /// The remainder of the current line; empty only at the end of the text.
     line: &'a str,
-    /// The column at which that begins.
+    /// The column at which `line` starts.
     indent: usize,
     /// Blank lines just before it.
     blanks: usize,
@@ -89,12 +90,12 @@ fn is_entry(line: &str) -> bool {
     matches!(line.as_bytes(), [b'-'] | [b'-', b' ', ..])
 }
 
-/// How many spaces a text begins with.
+/// Counts leading spaces.
 fn spaces(text: &str) -> usize {
     super::text::spaces(text.as_bytes())
 }
 
-/// The first line without its end, and the rest.
+/// Returns the first line without its newline, and the rest.
 fn first_line(text: &str) -> (&str, &str) {
     match memchr::memchr(b'\n', text.as_bytes()) {
         Some(end) => (&text[..end], &text[end + 1..]),
@@ -103,7 +104,7 @@ fn first_line(text: &str) -> (&str, &str) {
 }
 
 impl<'a> Cursor<'a> {
-    /// Goes to the next line that is not blank.
+    /// Advances to the next non-blank line.
     fn advance(&mut self) {
         self.blanks = 0;
         while !self.rest.is_empty() {
@@ -117,7 +118,7 @@ impl<'a> Cursor<'a> {
         (self.line, self.indent) = ("", 0);
     }
 
-    /// What begins here, within a block that stands at the column `outer`.
+    /// Converts the node at the cursor, inside a block at column `outer`.
     fn node(&mut self, outer: usize, depth: usize) -> Option<()> {
         if depth > DEEPEST {
             None
@@ -164,10 +165,10 @@ impl<'a> Cursor<'a> {
             return self.scalar(column);
         }
         self.advance();
-        // a list may stand in the column of its key
+        // A list may start in the same column as its key.
         let is_listed = |at: &Self| at.indent == column && is_entry(at.line);
         if key.name == "managedFields" && is_listed(self) {
-            // a third of each object, which nobody reads
+            // Skip it: it is a third of each object and is not read.
             while self.indent > column || is_listed(self) {
                 self.advance();
             }

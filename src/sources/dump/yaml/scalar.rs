@@ -1,11 +1,11 @@
-//! Keys and single values of YAML: plain, in quotes, or as a literal block. `None` leaves the whole
-//! document to the full parser.
+//! YAML keys and scalars: plain, quoted or literal block. Returning `None` hands the whole document
+//! to the full parser.
 
 use std::{borrow::Cow, fmt::Write, iter::repeat_n};
 
 use super::{Cursor, first_line, spaces};
 
-/// Bytes that mean nothing within a text, neither to YAML nor to JSON.
+/// Bytes that have no special meaning inside a string in either YAML or JSON.
 const ORDINARY: [bool; 256] = {
     let mut ordinary = [false; 256];
     let mut byte = b' ';
@@ -19,9 +19,9 @@ const ORDINARY: [bool; 256] = {
 /// A line `name: value`.
 pub(super) struct Key<'a> {
     pub name: Cow<'a, str>,
-    /// The name needs no escapes in JSON.
+    /// Whether the name needs no escaping in JSON.
     is_bare: bool,
-    /// Empty where it stands on the lines below.
+    /// Empty if the value is on the following lines.
     pub value: &'a str,
 }
 
@@ -33,7 +33,7 @@ impl Key<'_> {
     }
 }
 
-/// The key that a line begins with.
+/// Parses the key at the start of a line.
 pub(super) fn key(line: &str) -> Option<Key<'_>> {
     let (name, is_bare, after) = match line.bytes().next()? {
         quote @ (b'"' | b'\'') => {
@@ -62,8 +62,8 @@ pub(super) fn key(line: &str) -> Option<Key<'_>> {
     })
 }
 
-/// Where a text without quotes ends in its line, at the colon of a key or at a comment, and whether JSON
-/// takes it as it is.
+/// Returns where a plain scalar ends in its line (at a key's colon or at a comment), and whether it
+/// needs no escaping in JSON.
 fn plain_end(line: &str) -> (usize, bool) {
     let (bytes, mut is_bare) = (line.as_bytes(), true);
     for (at, byte) in bytes.iter().enumerate() {
@@ -78,13 +78,13 @@ fn plain_end(line: &str) -> (usize, bool) {
     (line.len(), is_bare)
 }
 
-/// Where a whole line is text without quotes, whether JSON takes it as it is.
+/// If the whole line is a plain scalar, returns whether it needs no escaping in JSON.
 fn whole(line: &str) -> Option<bool> {
     let (end, is_bare) = plain_end(line);
     (end == line.len() && line.as_bytes().last() != Some(&b' ')).then_some(is_bare)
 }
 
-/// Whether a text may stand without quotes, by its ends.
+/// Whether the first and last characters of a text allow it to be a plain scalar.
 fn is_plain(text: &str) -> bool {
     match text.as_bytes() {
         [] | [.., b' '] | [b'-' | b'?' | b':'] | [b'-' | b'?' | b':', b' ', ..] => false,
@@ -92,17 +92,17 @@ fn is_plain(text: &str) -> bool {
     }
 }
 
-/// How a line within quotes ends.
+/// The way a line of a quoted scalar ends.
 enum End<'a> {
-    /// With the quote, and this after it.
+    /// With the closing quote, followed by this text.
     Closed(&'a str),
-    /// Its end stands for a space.
+    /// With a line break that folds into a space.
     Folded,
-    /// With a backslash: its end stands for nothing.
+    /// With a backslash, which removes the line break.
     Joined,
 }
 
-/// Adds what one line within quotes says to a text.
+/// Appends the unquoted contents of one line of a quoted scalar to `text`.
 fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<End<'a>> {
     let escape = if quote == b'"' { b'\\' } else { quote };
     let mut rest = line;
@@ -126,7 +126,7 @@ fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<End<'a>> {
     }
 }
 
-/// Adds the letter that follows a backslash; gives what comes after it.
+/// Appends the character of a backslash escape and returns the remaining input.
 fn unescape<'a>(escape: &'a str, text: &mut String) -> Option<&'a str> {
     let by_number = |digits: usize| {
         let number = escape.get(1..=digits).filter(|all| !all.starts_with('+'))?;
@@ -150,7 +150,8 @@ fn unescape<'a>(escape: &'a str, text: &mut String) -> Option<&'a str> {
     Some(&escape[1 + digits..])
 }
 
-/// Whether a text has none of the letters that YAML takes for space, for the end of a line, or not at all.
+/// Whether a text has no characters that YAML treats as special whitespace or line breaks, or
+/// forbids.
 fn is_printable(text: &str) -> bool {
     let is_odd = |letter: char| {
         letter.is_control()
@@ -162,13 +163,13 @@ fn is_printable(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b' '..=b'~')) || !text.contains(is_odd)
 }
 
-/// Writes a text that was checked, or that escapes made.
+/// Writes a JSON string for a text that has been validated or was produced by escapes.
 fn escaped(text: &str, json: &mut String) -> Option<()> {
     json.push_str(&serde_json::to_string(text).ok()?);
     Some(())
 }
 
-/// Writes a text of one line.
+/// Writes a single-line text as a JSON string.
 fn string(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
     if !is_bare {
         return is_printable(text).then(|| escaped(text, json))?;
@@ -179,7 +180,7 @@ fn string(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
     Some(())
 }
 
-/// Writes a value without quotes as what it looks like.
+/// Writes a plain scalar as null, a boolean, a number or a string, according to its form.
 fn typed(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
     let unsigned = &text[usize::from(matches!(text.as_bytes(), [b'-' | b'+', ..]))..];
     let is_small =
@@ -196,7 +197,8 @@ fn typed(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
     Some(())
 }
 
-/// Rarer ways to write nothing, truth and numbers, of which the full parser knows best.
+/// Whether a scalar may be a less common spelling of null, a boolean or a number. The full parser
+/// decides those.
 fn may_be_no_text(text: &str, unsigned: &str) -> bool {
     match unsigned.as_bytes() {
         [b'0', b'x' | b'o' | b'b', ..] | [b'.', b'i' | b'I' | b'n' | b'N', _, _] => true,
@@ -209,7 +211,7 @@ fn may_be_no_text(text: &str, unsigned: &str) -> bool {
 }
 
 impl Cursor<'_> {
-    /// The value that begins here. It may go on in lines that are indented beyond the column `outer`.
+    /// Converts the scalar at the cursor. It may continue on lines indented beyond column `outer`.
     pub(super) fn scalar(&mut self, outer: usize) -> Option<()> {
         match self.line.as_bytes() {
             b"{}" | b"[]" => {
@@ -223,7 +225,7 @@ impl Cursor<'_> {
         }
     }
 
-    /// The end of a line is a space, unless blank lines follow: each of those is the end of a line.
+    /// Folds a line break: into a space, or into one newline for each blank line that follows.
     fn fold(&self, text: &mut String) {
         match self.blanks {
             0 => text.push(' '),
@@ -265,8 +267,9 @@ impl Cursor<'_> {
         }
     }
 
-    /// `|`, with how far it is indented where its first line does not tell, and what becomes of the ends of
-    /// lines at its end: `-` none stays, `+` all do, else one.
+    /// Converts a `|` literal block. The header may give the indentation, if the first line does
+    /// not show it, and a chomping indicator: `-` strips trailing newlines, `+` keeps all, and the
+    /// default keeps one.
     fn literal(&mut self, outer: usize) -> Option<()> {
         let (column, ending) = match self.line.as_bytes() {
             [_, digit @ b'1'..=b'9', ending @ ..] => (outer + usize::from(digit - b'0'), ending),
@@ -281,7 +284,7 @@ impl Cursor<'_> {
             if spaces(line) < column.min(line.len()) {
                 break;
             }
-            // a last line without its end has rules of its own
+            // A last line without a newline follows different rules.
             (line.len() < self.rest.len() && is_printable(line)).then_some(())?;
             text.extend([line.get(column..).unwrap_or_default(), "\n"]);
             self.rest = rest;

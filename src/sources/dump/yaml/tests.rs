@@ -7,7 +7,8 @@ fn value(json: &str) -> Value {
     serde_json::from_str(json).unwrap_or_else(|why| panic!("{why}: {json}"))
 }
 
-/// Whether the text is understood here; if so, it must be as the full parser understands it.
+/// Whether the fast path accepts the text. If it does, asserts that the result equals the full
+/// parser's.
 fn agrees(text: &str) -> bool {
     let Some(quick) = rewritten(text) else {
         return false;

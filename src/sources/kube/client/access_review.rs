@@ -1,4 +1,4 @@
-//! Who one is, and what one may read.
+//! Queries the current user's identity and permissions.
 
 use serde_json::json;
 
@@ -8,7 +8,8 @@ use crate::{
     sources::kube::decode::crd::Json,
 };
 
-/// The user as the server sees him; `None` where the server is too old to say.
+/// Returns the user name and groups as the server sees them; `None` if the server is too old to
+/// report them.
 pub(in crate::sources::kube) async fn who(getter: &Getter) -> Option<(Text, Vec<Text>)> {
     let review = json!({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"});
     let answer = getter
@@ -22,7 +23,7 @@ pub(in crate::sources::kube) async fn who(getter: &Getter) -> Option<(Text, Vec<
     ))
 }
 
-/// Whether one may do this.
+/// Whether the current user may perform `verb` on a resource.
 pub(in crate::sources::kube) async fn may(
     getter: &Getter,
     verb: &str,
@@ -44,10 +45,10 @@ pub(in crate::sources::kube) async fn may(
     Ok(Json(&answer).flag("status.allowed"))
 }
 
-/// Each namespace costs some thirty watches.
+/// Maximum number of projects to use. Each namespace costs about thirty watches.
 const MOST_PROJECTS: usize = 20;
 
-/// The namespaces that OpenShift shows one as projects; elsewhere none.
+/// Returns the OpenShift projects visible to the user; empty on other clusters.
 pub(in crate::sources::kube) async fn projects(getter: &Getter) -> Vec<Text> {
     let path = "/apis/project.openshift.io/v1/projects";
     let Ok(list) = getter.json(path).await else {
@@ -60,7 +61,7 @@ pub(in crate::sources::kube) async fn projects(getter: &Getter) -> Vec<Text> {
         .collect()
 }
 
-/// Those of the namespaces in which a kind may be listed.
+/// Returns those of `namespaces` in which the user may list `kind`.
 pub(in crate::sources::kube) async fn allowed(
     getter: &Getter,
     kind: Kind,

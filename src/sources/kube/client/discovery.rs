@@ -1,4 +1,4 @@
-//! Which kinds the server has, and in which version.
+//! API discovery: the kinds that the server has, and their versions.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +11,12 @@ use crate::{
     sources::kube::decode::crd::Json,
 };
 
-/// Groups that are asked for their resources at once, where discovery is not aggregated.
+/// Number of concurrent group requests if the server has no aggregated discovery.
 const AT_ONCE: usize = 8;
 
 const AGGREGATED: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json";
 
-/// The kinds a server has, each with its path prefix, as `/apis/apps/v1`.
+/// The kinds that a server has, each with its path prefix, such as `/apis/apps/v1`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Served {
     prefixes: BTreeMap<Kind, String>,
@@ -27,7 +27,8 @@ pub(crate) struct Served {
 }
 
 impl Served {
-    /// The path of all objects of a kind, in a namespace or in all; `None` where the server has no such kind.
+    /// Returns the API path of a kind's objects in one namespace or in all; `None` if the server
+    /// has no such kind.
     pub(crate) fn path(&self, kind: Kind, namespace: Option<&str>) -> Option<String> {
         let prefix = self.prefixes.get(&kind)?;
         let plural = kind.resource().plural;
@@ -61,7 +62,8 @@ pub(in crate::sources::kube) async fn discover_all(getter: &Getter) -> Result<Se
     Ok(served)
 }
 
-/// Where each group takes a request of its own, only those that are wanted are asked.
+/// Discovers API groups. Without aggregated discovery each group needs its own request, so only the
+/// wanted ones are queried.
 async fn discover_groups(
     getter: &Getter,
     is_wanted: fn(&str) -> bool,
@@ -90,7 +92,7 @@ fn aggregated(groups: Json<'_>, served: &mut Served) {
     for group in groups.list("items") {
         let name = group.text("metadata.name");
         served.metrics |= name == "metrics.k8s.io";
-        // versions come in the server's order of preference
+        // Versions are listed in the server's order of preference.
         for version in group.list("versions") {
             for resource in version.list("resources") {
                 let mut subresources = resource.list("subresources");
@@ -111,7 +113,7 @@ fn aggregated(groups: Json<'_>, served: &mut Served) {
     }
 }
 
-/// What both forms of discovery say in the same way.
+/// Reads the fields that both discovery formats have in common.
 fn described(group: &str, version: &str, plural: &str, resource: Json<'_>) -> ApiKind {
     ApiKind {
         group: group.into(),
@@ -126,7 +128,7 @@ fn described(group: &str, version: &str, plural: &str, resource: Json<'_>) -> Ap
 fn add(served: &mut Served, kind: ApiKind, resource: Json<'_>) {
     note(served, &kind.group, &kind.version, &kind.plural);
     let is_same = |old: &ApiKind| old.kind == kind.kind && old.group == kind.group;
-    // the events of that group are those of the core group in another form
+    // `events.k8s.io` serves the same events as the core group, in another form.
     let is_repeated = kind.group == "events.k8s.io" || served.kinds.iter().any(is_same);
     let is_readable = kind.listable || resource.texts("verbs").any(|verb| verb == "get");
     if is_readable && !is_repeated && !kind.kind.is_empty() {
@@ -142,7 +144,7 @@ fn note(served: &mut Served, group: &str, version: &str, plural: &str) {
         return;
     };
     let wanted = kind.resource().version;
-    // the version that the decoder was written for wins over the server's preferred one
+    // Prefer the version that the decoder was written for over the server's preferred version.
     if version == wanted || !served.prefixes.contains_key(&kind) {
         served
             .prefixes
@@ -172,14 +174,14 @@ async fn legacy(
         })
         .buffered(AT_ONCE);
     while let Some((group, version, answer)) = answers.next().await {
-        // one broken aggregated API must not hide the others
+        // One broken aggregated API must not hide the others.
         if let Ok(list) = answer {
             resource_list(served, &group, &version, Json(&list));
         }
     }
 }
 
-/// Takes in an `APIResourceList`, where subresources stand beside their resources.
+/// Adds the kinds of an `APIResourceList`, which lists subresources next to their resources.
 fn resource_list(served: &mut Served, group: &str, version: &str, list: Json<'_>) {
     for resource in list.list("resources") {
         let plural = resource.text("name");

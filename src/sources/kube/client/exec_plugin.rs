@@ -1,4 +1,4 @@
-//! Credential plugins (`exec` in a kubeconfig): run beside the screen, never on it.
+//! Runs credential plugins (`exec` in a kubeconfig) without giving them access to the terminal.
 
 use std::{process::Stdio, time::Duration};
 
@@ -9,9 +9,9 @@ use serde::Deserialize;
 use serde_json::json;
 use tokio::process::Command;
 
-/// A plugin may open a browser and wait for somebody to log in there.
+/// Plugin timeout. A plugin may open a browser and wait for the user to log in.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// So much of what a plugin complains about is shown.
+/// Maximum number of characters of a plugin's stderr to show.
 const COMPLAINT: usize = 300;
 
 #[derive(Deserialize)]
@@ -28,7 +28,8 @@ struct Status {
     expiration_timestamp: Option<Timestamp>,
 }
 
-/// Puts what the user's plugin gives in the plugin's place; says when that ends.
+/// Runs the user's plugin and replaces it with the credentials that it returns. Returns their
+/// expiry time.
 pub(super) async fn settle(
     user: &mut AuthInfo,
     cluster: &Cluster,
@@ -57,9 +58,9 @@ async fn run(exec: &ExecConfig, cluster: &Cluster) -> Result<Status, String> {
     let hint = exec.install_hint.as_deref().unwrap_or_default();
     let asked = tokio::time::timeout(PATIENCE, command.output()).await;
     let output = asked
-        .map_err(|_| format!("no answer within {} s", PATIENCE.as_secs()))?
+        .map_err(|_| format!("timed out after {} s", PATIENCE.as_secs()))?
         .map_err(|why| format!("cannot be started: {why}. {hint}"))?;
-    // what it prints for us may hold a token: only its complaint is passed on
+    // Stdout may contain a token, so only stderr is included in errors.
     let said = String::from_utf8_lossy(&output.stderr);
     let said: String = said.split_whitespace().collect::<Vec<_>>().join(" ");
     let said: String = said.chars().take(COMPLAINT).collect();
@@ -67,15 +68,15 @@ async fn run(exec: &ExecConfig, cluster: &Cluster) -> Result<Status, String> {
         return Err(format!("{}: {said}", output.status));
     }
     let credential: Credential = serde_yaml::from_slice(&output.stdout)
-        .map_err(|_| format!("its answer is no ExecCredential. {said}"))?;
+        .map_err(|_| format!("its output is not an ExecCredential. {said}"))?;
     credential
         .status
         .filter(|status| status.token.is_some() || status.client_certificate_data.is_some())
-        .ok_or_else(|| format!("it gave neither a token nor a certificate. {said}"))
+        .ok_or_else(|| format!("it returned neither a token nor a certificate. {said}"))
 }
 
 fn command(exec: &ExecConfig, cluster: &Cluster) -> Result<Command, String> {
-    let program = exec.command.as_deref().ok_or("no command is named")?;
+    let program = exec.command.as_deref().ok_or("no command is configured")?;
     let mut spec = json!({"interactive": false});
     if exec.provide_cluster_info {
         let told = ExecAuthCluster::try_from(cluster).map_err(|why| why.to_string())?;
@@ -95,7 +96,7 @@ fn command(exec: &ExecConfig, cluster: &Cluster) -> Result<Command, String> {
             command.env(name, value);
         }
     }
-    // a group of its own may not read the keys that are meant for the screen
+    // In its own process group, the plugin cannot read key presses meant for the UI.
     #[cfg(unix)]
     command.process_group(0);
     Ok(command)

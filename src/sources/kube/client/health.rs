@@ -1,4 +1,4 @@
-//! Whether the server is there: asked every two seconds, so that a hung socket is noticed too.
+//! API server health check. It polls every two seconds, so that a hung socket is detected too.
 
 use std::time::Duration;
 
@@ -15,27 +15,28 @@ use crate::{
 
 const EVERY: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_millis(2500);
-/// A server that asks to wait is not left alone for longer than this.
+/// Maximum `Retry-After` delay to honor, in seconds.
 const LONGEST_WAIT: u64 = 8;
 
-/// What the watchers go by.
+/// The health of the API server, as the watchers see it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(in crate::sources::kube) enum Health {
-    /// Not known yet: try.
+    /// Not checked yet; requests should be tried.
     #[default]
     Unknown,
-    /// It answers.
+    /// The server responds.
     Up,
-    /// It answers that it has too much to do: streams that are open may go on.
+    /// The server is throttling requests. Open streams may continue.
     Busy,
-    /// It takes the question and says nothing, to nobody: why, and when it last did.
+    /// The server accepts requests but responds to none. Holds the reason and the time of the last
+    /// response.
     Silent(Text, Option<Time>),
-    /// It is away: why, and when it last answered.
+    /// The server is down. Holds the reason and the time of the last response.
     Down(Text, Option<Time>),
 }
 
 impl Health {
-    /// Why it does not answer, and when it last did.
+    /// Returns the reason and the time of the last response if the server is unavailable.
     pub(in crate::sources::kube) const fn away(&self) -> Option<(&Text, Option<Time>)> {
         match self {
             Self::Silent(why, heard) | Self::Down(why, heard) => Some((why, *heard)),
@@ -44,21 +45,21 @@ impl Health {
     }
 }
 
-/// Resolves when the server is away, and says why.
+/// Waits until the server is unavailable and returns the reason.
 pub(in crate::sources::kube) async fn gone(health: &mut watch::Receiver<Health>) -> Text {
     loop {
         if let Some((why, _)) = health.borrow_and_update().away() {
             return why.clone();
         }
         if health.changed().await.is_err() {
-            // the program ends
+            // The program is shutting down.
             return std::future::pending().await;
         }
     }
 }
 
-/// Waits until it is time to ask again: a server that goes away ends the wait at once, one that is
-/// away until it is back.
+/// Waits until the next poll is due. Returns early if the server becomes unavailable. If it is
+/// already unavailable, waits until it is back.
 pub(in crate::sources::kube) async fn pause(health: &mut watch::Receiver<Health>, every: Duration) {
     let is_away = |now: &Health| now.away().is_some();
     let away = is_away(&health.borrow_and_update());
@@ -73,12 +74,13 @@ pub(in crate::sources::kube) async fn pause(health: &mut watch::Receiver<Health>
     if away {
         turned.await;
     } else {
-        // either end is a reason to ask
+        // Poll again after either the timeout or a state change.
         drop(tokio::time::timeout(every, turned).await);
     }
 }
 
-/// Asks for ever, and tells the inventory, the watchers and the keeper of the credentials.
+/// Polls the server indefinitely and notifies the inventory, the watchers and the credential
+/// refresher.
 pub(in crate::sources::kube) struct Doorbell {
     pub getter: Getter,
     pub tx: mpsc::Sender<Update>,
@@ -87,7 +89,7 @@ pub(in crate::sources::kube) struct Doorbell {
     pub address: Text,
 }
 
-/// What is remembered from one answer to the next.
+/// State kept between health checks.
 #[derive(Default)]
 struct Heard {
     last_live: Option<Time>,
@@ -97,16 +99,17 @@ struct Heard {
 impl Doorbell {
     pub(in crate::sources::kube) async fn ring(self) {
         let mut heard = Heard::default();
-        // a plugin that waits for somebody to log in is no server that is away
+        // Wait for credentials first, so that a plugin waiting for a login is not mistaken for an
+        // outage.
         self.getter.ready().await;
         loop {
             let asked = tokio::time::timeout(PATIENCE, self.getter.get("/version", JSON)).await;
             let silent = asked.is_err();
             let answer = match asked {
                 Ok(answer) => answer.and_then(|(_, body)| git_version(&body)),
-                // it is busy with a long answer to another question of ours
+                // The server is still sending a long response to another of our requests.
                 Err(_) if self.getter.heard_within(PATIENCE) => Ok(heard.version.clone()),
-                Err(_) => Err(ReadError::Transport("no answer within 2.5 s".into())),
+                Err(_) => Err(ReadError::Transport("no response within 2.5 s".into())),
             };
             let pause = match &answer {
                 Err(ReadError::Busy(seconds)) => {
@@ -161,7 +164,7 @@ impl Doorbell {
                     why,
                     advice:
                         "log in again: the credentials of this context are wrong or have expired; \
-                             a new login is taken up by itself"
+                             a new login is picked up automatically"
                             .into(),
                 }
             }
@@ -169,11 +172,12 @@ impl Doorbell {
                 self.tell(Health::Up);
                 SourceState::Refused {
                     why,
-                    advice: "log in, or correct the kubeconfig: both are taken up by themselves"
+                    advice: "log in, or fix the kubeconfig: either is picked up automatically"
                         .into(),
                 }
             }
-            // it answers, if only that it will not say its version: watchers find out the rest
+            // The server responded, even though it withheld its version. The watchers detect any
+            // other problem.
             Err(ReadError::Forbidden(..) | ReadError::NotFound(_) | ReadError::Refused(..)) => {
                 heard.last_live = Some(now);
                 self.tell(Health::Up);
@@ -183,7 +187,7 @@ impl Doorbell {
                 self.tell(Health::Busy);
                 lost(heard, why.to_string().into())
             }
-            // something answers: watchers find out whether it is an API server
+            // Something responded. The watchers detect whether it is an API server.
             Err(why @ ReadError::Unreadable(_)) => {
                 self.tell(Health::Up);
                 lost(heard, why.to_string().into())
@@ -206,26 +210,26 @@ impl Doorbell {
     }
 }
 
-/// A server that asks for a certificate says so by an alert.
-const CLIENT_CERTIFICATE: &str = "it wants a client certificate that it knows and that has not expired: log in again, or fetch the kubeconfig anew";
+/// Advice for the TLS alerts that a server sends when it requires a valid client certificate.
+const CLIENT_CERTIFICATE: &str = "the server requires a trusted client certificate that has not expired: log in again, or download the kubeconfig again";
 
-/// Whoever signed the server's certificate is not in the kubeconfig.
+/// Advice for a server certificate whose CA is not in the kubeconfig.
 const ANOTHER_AUTHORITY: &str =
-    "its certificate is of an authority that the context does not trust: fetch the kubeconfig anew";
+    "certificate signed by unknown authority: download the kubeconfig again";
 
-/// What to look at, for what is known to go wrong.
+/// Appends advice to the error message if it is a known one.
 fn with_advice(why: &str) -> String {
     let advice = [
         ("UnknownIssuer", ANOTHER_AUTHORITY),
-        // a cluster that was made anew has an authority of the old name
+        // A reinstalled cluster has a new CA with the old name.
         ("BadSignature", ANOTHER_AUTHORITY),
         (
             "NotValidForName",
-            "its certificate is for other names: set tls-server-name, or the right server, in the kubeconfig",
+            "the server certificate is not valid for this name: set tls-server-name, or the right server, in the kubeconfig",
         ),
         (
             "certificate: Expired",
-            "its certificate has expired: renew it on the server",
+            "the server certificate has expired: renew it on the server",
         ),
         ("fatal alert: UnknownCA", CLIENT_CERTIFICATE),
         ("fatal alert: DecryptError", CLIENT_CERTIFICATE),
@@ -233,11 +237,11 @@ fn with_advice(why: &str) -> String {
         ("fatal alert: Certificate", CLIENT_CERTIFICATE),
         (
             "Connection refused",
-            "nothing listens there: is the API server up?",
+            "nothing is listening on that port: is the API server up?",
         ),
         (
             "failed to lookup address",
-            "the name is not known: is the VPN or the DNS server up?",
+            "the host name cannot be resolved: is the VPN or the DNS server up?",
         ),
     ];
     let known = advice.iter().find(|(sign, _)| why.contains(sign));
@@ -251,7 +255,7 @@ fn git_version(body: &[u8]) -> Result<Text, ReadError> {
     let found = version.get("gitVersion").and_then(|found| found.as_str());
     found
         .map(Text::from)
-        .ok_or_else(|| unreadable("/version names no gitVersion".into()))
+        .ok_or_else(|| unreadable("/version has no gitVersion".into()))
 }
 
 #[cfg(test)]
@@ -266,7 +270,7 @@ mod tests {
             tx.send_replace(Health::Down("cut".into(), None));
         });
         assert_eq!(&*gone(&mut rx).await, "cut");
-        // while it is away the time of the next poll means nothing
+        // The poll interval is ignored while the server is down.
         let soon = Duration::from_millis(20);
         let waited = tokio::time::timeout(soon, pause(&mut rx, Duration::ZERO)).await;
         assert!(waited.is_err());
@@ -280,7 +284,7 @@ mod tests {
     fn a_changed_certificate_is_said_with_what_to_do() {
         for why in ["UnknownIssuer", "BadSignature"] {
             let said = with_advice(&format!("invalid peer certificate: {why}"));
-            assert!(said.contains("fetch the kubeconfig anew"), "{said}");
+            assert!(said.contains("download the kubeconfig again"), "{said}");
         }
         assert_eq!(with_advice("odd"), "odd");
     }

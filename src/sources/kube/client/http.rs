@@ -1,4 +1,4 @@
-//! Requests that only read, and what goes wrong with them.
+//! Read-only requests to the API server, and their errors.
 
 use std::{
     sync::Arc,
@@ -18,50 +18,50 @@ use crate::{
     sources::kube::{decode::Form, wire},
 };
 
-/// A question that is not answered within this time counts as lost.
+/// Maximum time to wait for the response headers.
 pub(in crate::sources::kube) const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Protobuf where the server has it, JSON otherwise.
 pub(in crate::sources::kube) const PROTOBUF: &str =
     "application/vnd.kubernetes.protobuf,application/json";
-/// A server's word on the length of its answer is believed up to this.
+/// Maximum number of bytes to preallocate from `Content-Length`.
 const LARGEST_HINT: usize = 64 << 20;
 
 /// JSON only.
 pub(in crate::sources::kube) const JSON: &str = "application/json";
 
-/// What went wrong with a request.
+/// An error from a read request.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub(crate) enum ReadError {
-    /// Not reached, cut off, or too slow.
+    /// The server was not reached, the connection was lost, or the request timed out.
     #[error("{0}")]
     Transport(Text),
-    /// There are no credentials to ask with.
+    /// No credentials are available.
     #[error("{0}")]
     NotLoggedIn(Text),
-    /// Credentials refused.
-    #[error("credentials are refused (401): {0}; log in again, which is taken up by itself")]
+    /// The credentials were rejected.
+    #[error("credentials rejected (401): {0}; log in again, the new login is picked up automatically")]
     Unauthorized(Text),
-    /// Right missing.
-    #[error("may not {verb} {resource}: {message}", verb = .0.verb, resource = .0.resource, message = .1)]
+    /// A permission is missing.
+    #[error("forbidden: cannot {verb} {resource}: {message}", verb = .0.verb, resource = .0.resource, message = .1)]
     Forbidden(Denial, Text),
-    /// Not there.
+    /// The resource does not exist.
     #[error("not found: {0}")]
     NotFound(Text),
-    /// The version to go on from is too old.
-    #[error("the version is too old (410)")]
+    /// The `resourceVersion` to resume from is too old.
+    #[error("resource version too old (410)")]
     Gone,
-    /// Too many requests; try again after so many seconds.
-    #[error("the server asks to wait {0} s (429)")]
+    /// Too many requests. Holds the number of seconds to wait.
+    #[error("too many requests: retry after {0} s (429)")]
     Busy(u64),
-    /// The server does not know what was asked for, or not in this form.
-    #[error("the server refuses the request ({0}): {1}")]
+    /// The server does not support the request, or not in this form.
+    #[error("the server rejected the request ({0}): {1}")]
     Refused(u16, Text),
-    /// The server failed.
-    #[error("the server failed ({0}): {1}")]
+    /// A server error (5xx).
+    #[error("server error ({0}): {1}")]
     Server(u16, Text),
-    /// An answer that cannot be read.
-    #[error("unreadable answer: {0}")]
+    /// The response cannot be decoded.
+    #[error("unreadable response: {0}")]
     Unreadable(Text),
 }
 
@@ -71,16 +71,16 @@ impl From<wire::WireError> for ReadError {
     }
 }
 
-/// Sends requests that only read. All copies go by the same credentials, which may be renewed.
+/// Sends read-only requests. All clones share the same credentials, which can be renewed.
 #[derive(Clone)]
 pub(crate) struct Getter {
     client: Arc<watch::Sender<Option<Result<kube::Client, ReadError>>>>,
-    /// When the last part of any answer came.
+    /// The time at which response data was last received.
     heard: Arc<watch::Sender<Option<Instant>>>,
 }
 
 impl Getter {
-    /// One whose requests wait for the first credentials.
+    /// Creates a getter whose requests wait for the first credentials.
     pub(crate) fn waiting() -> Self {
         Self {
             client: Arc::new(watch::Sender::new(None)),
@@ -88,12 +88,12 @@ impl Getter {
         }
     }
 
-    /// Notes that a part of an answer came.
+    /// Records that response data was received.
     pub(in crate::sources::kube) fn hear(&self) {
         self.heard.send_replace(Some(Instant::now()));
     }
 
-    /// Whether a part of any answer came within this time.
+    /// Whether any response data was received within `time`.
     pub(super) fn heard_within(&self, time: Duration) -> bool {
         (*self.heard.borrow()).is_some_and(|at| at.elapsed() < time)
     }
@@ -107,23 +107,23 @@ impl Getter {
         }
     }
 
-    /// Goes on with these credentials.
+    /// Switches to a client with new credentials.
     pub(super) fn renew(&self, client: kube::Client) {
         self.client.send_replace(Some(Ok(client)));
     }
 
-    /// Says why there are no credentials.
+    /// Makes requests fail with the reason why there are no credentials.
     pub(super) fn close(&self, why: ReadError) {
         self.client.send_replace(Some(Err(why)));
     }
 
-    /// Resolves once there are credentials, or a reason why not.
+    /// Waits until credentials are available or have failed to load.
     pub(in crate::sources::kube) async fn ready(&self) {
-        // either way the next request tells
+        // The next request reports any error.
         drop(self.client().await);
     }
 
-    /// Opens an answer; its body may go on for ever.
+    /// Sends a GET request and returns the response. Its body may be an endless stream.
     pub(crate) async fn open(
         &self,
         path: &str,
@@ -149,7 +149,7 @@ impl Getter {
             .inspect(|_| self.hear())
             .map_err(|_| {
                 ReadError::Transport(
-                    format!("no answer within {} s", ANSWER_TIMEOUT.as_secs()).into(),
+                    format!("no response within {} s", ANSWER_TIMEOUT.as_secs()).into(),
                 )
             })?
             .map_err(|why| ReadError::Transport(chain(&why).into()))?;
@@ -186,13 +186,13 @@ impl Getter {
         }
     }
 
-    /// The whole answer to a GET.
+    /// Sends a GET request and returns the whole body.
     pub(crate) async fn get(&self, path: &str, accept: &str) -> Result<(Form, Bytes), ReadError> {
         let (form, response) = self.open(path, accept).await?;
         Ok((form, whole(response).await?))
     }
 
-    /// Shows the parts of the answer to a GET as they arrive.
+    /// Sends a GET request and passes each chunk of the body to `on_chunk` as it arrives.
     pub(in crate::sources::kube) async fn parts(
         &self,
         path: &str,
@@ -203,13 +203,14 @@ impl Getter {
         each_part(response, take).await
     }
 
-    /// The answer to a GET as JSON.
+    /// Sends a GET request and parses the body as JSON.
     pub(crate) async fn json(&self, path: &str) -> Result<serde_json::Value, ReadError> {
         let (_, body) = self.get(path, JSON).await?;
         serde_json::from_slice(&body).map_err(|why| ReadError::Unreadable(why.to_string().into()))
     }
 
-    /// Asks the server about one's own rights: a SelfSubject… review is created and changes nothing.
+    /// Creates a `SelfSubject…Review` to query the user's own identity or permissions. It changes
+    /// nothing on the server.
     pub(crate) async fn review(
         &self,
         path: &str,
@@ -229,14 +230,14 @@ impl Getter {
     }
 }
 
-/// The whole of an answer.
+/// Reads the whole body of a response.
 pub(in crate::sources::kube) async fn whole(response: Response<Body>) -> Result<Bytes, ReadError> {
     let length = response
         .headers()
         .get(header::CONTENT_LENGTH)
         .and_then(|length| length.to_str().ok()?.parse().ok())
         .map_or(0, |length: usize| length.min(LARGEST_HINT));
-    // straight into one buffer: collecting the parts first would hold all of it twice
+    // Read directly into one buffer. Collecting the chunks first would need twice the memory.
     let mut whole = BytesMut::with_capacity(length);
     let take = |part: &[u8]| {
         whole.extend_from_slice(part);
@@ -246,14 +247,14 @@ pub(in crate::sources::kube) async fn whole(response: Response<Body>) -> Result<
     Ok(whole.freeze())
 }
 
-/// Shows the parts of an answer as they arrive.
+/// Passes each chunk of a response body to `on_chunk` as it arrives.
 async fn each_part(
     response: Response<Body>,
     mut take: impl FnMut(&[u8]) -> Result<(), ReadError>,
 ) -> Result<(), ReadError> {
     let mut body = response.into_body();
     let cut_off = |why: kube::Error| {
-        ReadError::Transport(format!("the answer was cut off: {}", chain(&why)).into())
+        ReadError::Transport(format!("the response was truncated: {}", chain(&why)).into())
     };
     let read = async {
         while let Some(frame) = body.frame().await {
@@ -265,15 +266,15 @@ async fn each_part(
     };
     tokio::time::timeout(Duration::from_secs(120), read)
         .await
-        .map_err(|_| ReadError::Transport("the answer did not end within 120 s".into()))?
+        .map_err(|_| ReadError::Transport("the response did not complete within 120 s".into()))?
 }
 
-/// A text as a query of an address has it: a continue token, for one.
+/// Encodes a value, such as a continue token, for use in a URL query.
 pub(in crate::sources::kube) fn url_text(text: &str) -> String {
     url::form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
-/// The server's own words in an error, in either form.
+/// Returns the server's message from an error body in protobuf or JSON.
 pub(super) fn message_of(form: Form, body: &Bytes) -> String {
     match form {
         Form::Protobuf => wire::unwrap(body.clone())
@@ -293,7 +294,7 @@ pub(super) fn message_of(form: Form, body: &Bytes) -> String {
     }
 }
 
-/// What was denied, from the server's sentence, else from the path.
+/// Extracts the missing permission from the server's message, or else from the request path.
 fn denial(path: &str, message: &str) -> Denial {
     let quoted = |after: &str| {
         message
