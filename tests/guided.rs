@@ -1,4 +1,4 @@
-//! The guided view by its keys: what is copied, which log is opened, and what it says of what is gone.
+//! Key handling in the guided view: copying commands, opening logs and reporting deleted objects.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
@@ -168,7 +168,7 @@ fn an_incident_has_one_timeline_wherever_it_is_asked_for() {
     );
 }
 
-/// What a survey finds without some of the incidents.
+/// Scans the dump, then removes all diagnoses and the incidents whose title contains `title`.
 fn without(title: &str) -> Survey {
     let mut found = screen::survey_of(&dump());
     found.incidents.retain(|one| !one.title.contains(title));
@@ -188,7 +188,7 @@ fn an_incident_is_over_once_it_stays_away() {
     };
     survey(&mut app, without("keycloak-db"));
     assert!(!after(&mut app, 5));
-    // it was away for a moment only
+    // The incident was absent only briefly.
     survey(&mut app, screen::survey_of(&dump()));
     assert!(!after(&mut app, 30));
     survey(&mut app, without("keycloak-db"));
@@ -196,7 +196,8 @@ fn an_incident_is_over_once_it_stays_away() {
     assert!(after(&mut app, 45));
 }
 
-/// The lab once the pod that ran out of memory is followed by one that was made so many seconds ago.
+/// Returns the dump with the OOM-killed pod replaced by one created `seconds` ago, and the pod's
+/// workload.
 fn with_new_pod(seconds: u64) -> (Dump, ObjectRef) {
     let mut read = dump();
     let found = screen::survey_of(&read);
@@ -231,7 +232,7 @@ fn an_incident_is_not_over_while_the_next_pod_is_only_starting() {
     let mut app = app(true);
     let (read, workload) = with_new_pod(5);
     let mut found = screen::survey_of(&read);
-    // what Argo CD still says of it is not what is looked at here
+    // The status that Argo CD still reports for the workload is not under test.
     found
         .incidents
         .retain(|one| &*one.root.kind != "Application" || one.root.key.name != "nautobot");
@@ -244,7 +245,7 @@ fn an_incident_is_not_over_while_the_next_pod_is_only_starting() {
         drawn(app, 120, 40).contains("over: ")
     };
     assert!(!after(&mut app, 60));
-    // all its pods are ready
+    // All pods of the workload are now ready.
     found.diagnoses.remove(&workload);
     update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
     assert!(after(&mut app, 61));

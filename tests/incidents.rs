@@ -1,5 +1,5 @@
-//! The lab's dump: each fault of the standard scenario has its root among the incidents, and what
-//! is in order is no incident.
+//! Incidents in the lab's dump: every fault of the standard scenario has an incident with the right
+//! root, and healthy objects have none.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
@@ -46,7 +46,7 @@ impl Lab {
         }
     }
 
-    /// What is said of an application that takes the place of the one there was.
+    /// Replaces the existing application with `app` and diagnoses it.
     fn diagnose(&mut self, app: App) -> Diagnosis {
         let object = app.reference();
         let change = Change::Put(Object::App(app.into()));
@@ -95,7 +95,7 @@ fn every_fault_of_the_lab_has_its_root() {
     );
 }
 
-/// The options of an application are not among the manifests that it brings.
+/// An application's sync options are not in the manifests that it deploys.
 #[test]
 fn a_fix_is_committed_where_what_it_changes_is_declared() {
     let found = survey(&Lab::read().case());
@@ -117,7 +117,7 @@ fn a_fix_is_committed_where_what_it_changes_is_declared() {
     );
 }
 
-/// What a list or an incident calls wrong, the diagnosis of that object explains.
+/// If a list or an incident flags an object, the diagnosis of that object explains why.
 #[test]
 fn what_is_accused_is_explained() {
     let lab = Lab::read();
@@ -148,7 +148,8 @@ fn what_is_accused_is_explained() {
     assert_eq!(verify[0], "oc exec prometheus-0 -n monitoring -- df -h");
 }
 
-/// Argo CD looks again in its own time: a workload that has all its pods is no longer at fault.
+/// Argo CD refreshes health on its own schedule, so a workload with all pods ready is no longer at
+/// fault.
 #[test]
 fn what_argo_cd_has_not_seen_yet_is_no_fault() {
     let mut lab = Lab::read();
@@ -174,7 +175,7 @@ fn what_argo_cd_has_not_seen_yet_is_no_fault() {
     assert!(!answer.fault && answer.causes.is_empty(), "{answer:?}");
     let told = |check: &Check| check.detail.contains("Argo CD reports Degraded");
     assert!(answer.checks.iter().any(told), "{answer:?}");
-    // of very many it cannot be told that all are well, for a few are looked into
+    // Only a few resources are inspected, so a long list cannot be declared healthy.
     app.resources = app.resources.iter().cycle().take(100).cloned().collect();
     let answer = lab.diagnose(app);
     assert!(
@@ -230,7 +231,7 @@ fn only_a_probe_of_the_back_end_speaks_for_it() {
         silent("the NAS", "172.16.160.100:443"),
     ]));
     let claim = ObjectRef::new("PersistentVolumeClaim", "media", "overseerr-config");
-    // the driver's log names the address, whatever the profile knows
+    // The address comes from the driver's log, regardless of the profile.
     for name in ["neutral", "seed-lab"] {
         lab.profile = profile(name).unwrap();
         let found = diagnose(&lab.case(), &claim).unwrap();

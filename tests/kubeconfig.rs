@@ -1,5 +1,5 @@
-//! Kubeconfigs as kubectl reads them: tokens, files with tokens, plugins, proxies, contexts; and what
-//! is said of one that is wrong.
+//! Kubeconfigs are read as kubectl reads them (tokens, token files, exec plugins, proxies,
+//! contexts), and invalid ones produce useful errors.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/console.rs"]
@@ -31,7 +31,7 @@ use tokio::{
     sync::mpsc,
 };
 
-/// A lab and the parts of its kubeconfig.
+/// A running lab and the parts of its kubeconfig.
 struct Bench {
     folder: tempfile::TempDir,
     cluster: String,
@@ -65,7 +65,8 @@ impl Bench {
         self.folder.path().join(name)
     }
 
-    /// A kubeconfig of one context, with this user and what is added to the cluster.
+    /// Writes a kubeconfig with one context, the given `user` fields and `cluster_extra` appended
+    /// to the cluster.
     fn kubeconfig(&self, user: &str, more: &str) -> PathBuf {
         let text = format!(
             "apiVersion: v1\nkind: Config\ncurrent-context: c\nclusters:\n- name: lab\n  cluster: {{{}{more}}}\nusers:\n- name: me\n  user: {{{user}}}\ncontexts:\n- name: c\n  context: {{cluster: lab, user: me}}\n",
@@ -76,7 +77,7 @@ impl Bench {
         path
     }
 
-    /// A program that may be run.
+    /// Writes an executable shell script.
     fn script(&self, name: &str, body: &str) -> PathBuf {
         use std::os::unix::fs::PermissionsExt;
         let path = self.path(name);
@@ -85,7 +86,7 @@ impl Bench {
         path
     }
 
-    /// Address of the lab, and PEM of its authority.
+    /// Returns the lab's server URL and its CA certificate as PEM.
     fn lab(&self) -> (String, String) {
         let part = |name: &str| {
             let rest = self.cluster.split_once(name).unwrap().1;
@@ -169,7 +170,7 @@ async fn several_kubeconfigs_are_one_and_the_first_says_the_context() {
         "apiVersion: v1\nkind: Config\ncurrent-context: own\ncontexts:\n- name: own\n  context: {cluster: lab, user: me, namespace: media}\n",
     )
     .unwrap();
-    // kubectl passes over a file that is not there, and so does the console
+    // Like kubectl, the console skips missing files.
     let missing = bench.path("not-there");
     let both = format!(
         "{}:{}:{}",
@@ -188,7 +189,7 @@ async fn a_plugin_gets_no_terminal_and_its_complaint_is_passed_on() {
         "{{\"apiVersion\":\"client.authentication.k8s.io/v1\",\"kind\":\"ExecCredential\",\"status\":{{\"token\":\"{}\"}}}}",
         bench.token
     );
-    // it reads nothing, and is told so
+    // The plugin gets no input, and `KUBERNETES_EXEC_INFO` marks it as non-interactive.
     let good = bench.script(
         "good",
         &format!(
@@ -250,7 +251,7 @@ async fn what_is_wrong_is_named_with_its_file_and_field() {
     }
 }
 
-/// A proxy that takes CONNECT, and says when it was used.
+/// Starts a CONNECT proxy. Returns its URL and a channel that reports each request.
 async fn proxy() -> (String, mpsc::Receiver<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());

@@ -1,5 +1,5 @@
-//! The program against the lab over the wire: each role sees the truth about what it may see, a
-//! capture tells the same as the live cluster, what is cured is no incident any more.
+//! End-to-end tests against the lab: each role gets accurate results for the objects it may read, a
+//! capture matches the live cluster, and fixing a fault resolves its incident.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, path::Path, process::Output};
@@ -38,7 +38,7 @@ fn causes(found: &Value) -> BTreeSet<String> {
         .collect()
 }
 
-/// Faults that can be taken back, and the causes that are then over.
+/// Faults that can be switched off, each with the cause that should then disappear.
 const CURABLE: [(&str, &str); 12] = [
     ("csi-unreachable", "provisioner-unreachable-backend"),
     ("csi-api-mismatch", "provisioner-api-version-mismatch"),
@@ -65,7 +65,7 @@ async fn what_is_cured_is_no_incident_any_more() {
         assert!(running.set_fault(fault, false));
     }
     assert!(!running.set_fault("no such fault", false));
-    // the simulation needs some of its steps to heal
+    // The simulation needs a few steps to recover.
     let end = std::time::Instant::now() + std::time::Duration::from_secs(180);
     loop {
         let after = causes(&json(
@@ -77,11 +77,11 @@ async fn what_is_cured_is_no_incident_any_more() {
             .filter(|cause| after.contains(*cause))
             .collect();
         if left.is_empty() {
-            // one machine is bound to its node by design
+            // One VM is not migratable by design.
             assert!(after.contains("not-migratable-rwo"), "{after:?}");
             break;
         }
-        assert!(std::time::Instant::now() < end, "still {left:?}");
+        assert!(std::time::Instant::now() < end, "unresolved causes: {left:?}");
     }
 }
 
@@ -116,12 +116,12 @@ async fn each_role_sees_the_truth_about_what_it_may_see() {
     .await;
     let own = json(&own);
     let text = own.to_string();
-    // of workloads elsewhere Argo CD tells, and nobody of their pods
+    // Argo CD reports workloads in other namespaces, but no source reports their pods.
     assert!(
         text.contains("overseerr") && !text.contains("pod/nautobot"),
         "{text}"
     );
-    // no namespace is named: OpenShift's projects tell which there are for this user
+    // Without a namespace to go by, OpenShift projects show which namespaces this user can read.
     let elsewhere = [
         "--context",
         "nsviewer",
@@ -135,7 +135,7 @@ async fn each_role_sees_the_truth_about_what_it_may_see() {
     assert!(found.contains("overseerr"), "{found}");
     let one = run(folder.path(), &["-n", "media", "report", "-o", "json"]).await;
     let one = json(&one);
-    // who asks for one namespace is told of as much as who may see no other
+    // Selecting one namespace gives the same counts as being restricted to it.
     assert_eq!(one["counts"]["claims"], own["counts"]["claims"], "{one}");
     let troubles = one["troubles"].to_string();
     assert!(

@@ -1,5 +1,5 @@
-//! Kinds that only discovery knows: followed, captured and accepted as subjects. And the other writer of
-//! a self-heal fight, which `managedFields` names.
+//! Kinds known only through discovery are watched, captured and accepted as subjects. Also tests
+//! that `managedFields` identifies the other writer in a self-heal conflict.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{path::Path, process::Output, time::Duration};
@@ -113,14 +113,14 @@ async fn any_kind_is_a_subject_live_and_in_a_capture() {
         assert_eq!(unknown.status.code(), Some(64), "{message}");
         assert!(message.contains("has no kind `thing`"), "{message}");
     }
-    // Roles are not followed
+    // Roles are not watched.
     let fetched = run(folder, &["diagnose", "role/reader", "-o", "json"]).await;
     assert_eq!(answer(&fetched)["subject"]["namespace"], "default");
     let absent = run(folder, &["diagnose", "role/default/nobody"]).await;
     assert_eq!(absent.status.code(), Some(3));
 }
 
-/// The first cause of an application that self-heal syncs again and again.
+/// Returns the first cause diagnosed for an application that self-heal syncs repeatedly.
 async fn fight(managed_fields: Value) -> Value {
     let deployment = json!({
         "apiVersion": "apps/v1", "kind": "Deployment",

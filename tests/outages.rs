@@ -1,4 +1,5 @@
-//! A back end that fails: said within five seconds, whole again within ten of its return, figures too.
+//! Backend outages are reported within five seconds. All sources, including metrics, recover within
+//! ten seconds after the outage ends.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::time::Duration;
@@ -14,7 +15,7 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-/// Seconds that an outage lasts.
+/// Duration of each outage in seconds.
 const LASTS: u32 = 3;
 
 struct Screen {
@@ -23,7 +24,7 @@ struct Screen {
 }
 
 impl Screen {
-    /// Takes in what comes until something holds; fails when it does not in time.
+    /// Applies updates until `condition` is true. Panics at `deadline`.
     async fn until(&mut self, what: &str, end: Instant, holds: impl Fn(&Inventory) -> bool) {
         while !holds(&self.inventory) {
             let update = timeout_at(end, self.rx.recv()).await;

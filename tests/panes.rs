@@ -1,4 +1,5 @@
-//! Every pane at three sizes, with colours and without; and that no frame is ever overrun.
+//! Renders every pane at three sizes, with and without colours, and checks that content never
+//! overflows a frame.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
@@ -151,7 +152,7 @@ fn why_rows_are_old_stands_above_whatever_is_shown() {
             let above = shown.lines().nth(2).unwrap();
             assert!(above.contains("k8s (rows of"), "{shown}");
             assert!(above.contains("the server failed (500)"), "{shown}");
-            // the keys stay
+            // The key hints remain visible.
             assert_eq!(shown.lines().last(), calm.lines().last(), "{shown}");
         }
     }
@@ -230,7 +231,7 @@ proptest! {
                 let bad = cell.symbol().chars().any(|c| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'));
                 prop_assert!(!bad, "{:?}", cell.symbol());
             }
-            // what a table shows stays within its border
+            // Table content stays within the border.
             if keys == ":pods<enter>" && width >= 40 && height >= 10 {
                 for y in 2..height - 1 {
                     let last = buffer[(width - 1, y)].symbol();

@@ -1,4 +1,4 @@
-//! The rules of the house: a lab that keeps them all, and what each change to it breaks.
+//! Policy checks, tested with a compliant lab and with changes to it that violate each rule.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 const NOW: &str = "2026-01-20T12:00:00Z";
 
-/// The rule, the severity or `-`, and the changes by place.
+/// The rule id, the expected severity (`-` for no finding) and the changes keyed by location.
 type Case = (String, String, serde_json::Map<String, Value>);
 
 fn file(name: &str) -> String {
@@ -27,7 +27,7 @@ fn file(name: &str) -> String {
     std::fs::read_to_string(path).unwrap()
 }
 
-/// The lab in which every rule is kept.
+/// Returns the objects of a lab that complies with the rules.
 fn right() -> Vec<Value> {
     let text = file("right.yaml");
     serde_yaml::Deserializer::from_str(&text)
@@ -68,7 +68,8 @@ fn change(lab: &mut Vec<Value>, place: &str, value: &Value) {
     }
 }
 
-/// Writes a lab as files of a dump: one list, and beside it what is no object of Kubernetes.
+/// Writes a lab as a dump: one list of Kubernetes objects, and a separate file for each other
+/// document.
 fn write(lab: &[Value], folder: &Path) {
     let (objects, others): (Vec<&Value>, Vec<&Value>) =
         lab.iter().partition(|one| one["kind"].is_string());
@@ -111,7 +112,7 @@ fn told(finding: &Finding) -> String {
 #[test]
 fn what_the_house_calls_right_has_only_advice() {
     let found: Vec<String> = judged(&right(), &[]).findings.iter().map(told).collect();
-    // FUSE mounts need the privilege
+    // FUSE mounts need a privileged container.
     assert_eq!(
         found,
         [
@@ -153,7 +154,7 @@ fn each_rule_finds_what_breaks_it_and_lets_its_border_pass() {
         .map(|(id, _)| &**id)
         .filter(|id| !broken.contains(*id) && *id != "suppression-expired")
         .collect();
-    assert!(untried.is_empty(), "no case breaks {untried:?}");
+    assert!(untried.is_empty(), "no test case violates {untried:?}");
 }
 
 #[test]
@@ -290,7 +291,7 @@ fn an_object_that_cannot_be_read_is_said_to_be_not_judged() {
         }])
     );
     assert_eq!(output.status.code(), Some(3));
-    // what could be read is judged all the same
+    // The objects that could be parsed are still checked.
     let other = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "media", "name": "other"}, "data": {"password": "hunter2"}});
     change(&mut lab, "+", &other);
     write(&lab, folder.path());
@@ -325,7 +326,7 @@ fn the_exit_code_tells_the_worst() {
     assert_eq!(
         code("Deployment/web /spec/replicas", json!(2)),
         Some(0),
-        "advice alone"
+        "only low-severity findings"
     );
     assert_eq!(
         code("Deployment/web @0/livenessProbe", Value::Null),

@@ -1,4 +1,4 @@
-//! Proxmox VE: the lab's as other programs see it, and the console on it.
+//! Proxmox VE: the lab's API as other clients see it, and the console connected to it.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "proxmox/console.rs"]
@@ -15,7 +15,7 @@ use redbutton::lab::{Options, PveSetup, Running, start};
 
 async fn lab(pve: PveSetup) -> Running {
     start(&Options {
-        // the cluster beside it is of no interest here
+        // These tests do not use the Kubernetes cluster.
         scale: Some("nodes=1,pods=0,apps=0".parse().unwrap()),
         pve,
         ..Options::default()

@@ -1,5 +1,5 @@
-//! A TLS server with an authority of its own: before the lab, whose door it keeps, or as a provider of
-//! identities.
+//! A TLS server with its own CA, used as an authenticating proxy in front of the lab or as an
+//! identity provider.
 
 use std::{convert::Infallible, sync::Arc};
 
@@ -29,7 +29,7 @@ use tokio_rustls::{
 };
 use tower::service_fn;
 
-/// An authority, and what it signs.
+/// A certificate authority.
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
     certificate: rcgen::Certificate,
@@ -48,12 +48,12 @@ impl Authority {
         }
     }
 
-    /// PEM of its certificate.
+    /// Returns the CA certificate as PEM.
     pub fn pem(&self) -> String {
         self.certificate.pem()
     }
 
-    /// A certificate for a name with its key.
+    /// Issues a certificate for `name` and returns it with its key.
     pub fn sign(&self, name: &str) -> (rcgen::Certificate, KeyPair) {
         let params = CertificateParams::new(vec![name.to_owned()]).unwrap();
         let key = KeyPair::generate().unwrap();
@@ -61,8 +61,8 @@ impl Authority {
     }
 }
 
-/// Serves on 127.0.0.1 with a certificate of the authority; where `clients` names another one, only to
-/// those who show a certificate of that. Gives back the port.
+/// Serves on 127.0.0.1 with a certificate signed by `authority` and returns the port. If `clients`
+/// is set, requires a client certificate signed by that CA.
 pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: Router) -> u16 {
     let provider = Arc::new(ring::default_provider());
     let builder = ServerConfig::builder_with_provider(provider.clone())
@@ -87,7 +87,7 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
         while let Ok((stream, _)) = listener.accept().await {
             let (acceptor, service) = (acceptor.clone(), TowerToHyperService::new(service.clone()));
             tokio::spawn(async move {
-                // who shows no certificate where one is asked for is not served
+                // The handshake fails if a required client certificate is missing.
                 if let Ok(stream) = acceptor.accept(stream).await {
                     let server = auto::Builder::new(TokioExecutor::new());
                     server
@@ -101,7 +101,8 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
     port
 }
 
-/// Passes on to the lab as its administrator what shows this token, or everything where it is `None`.
+/// Forwards requests to the lab as its administrator. If `required_token` is set, requests without
+/// that bearer token get a 401.
 pub fn door(lab: String, trusted: &str, admin: String, wanted: Option<String>) -> Router {
     drop(ring::default_provider().install_default());
     let trusted = reqwest::Certificate::from_pem(trusted.as_bytes()).unwrap();
@@ -146,7 +147,7 @@ async fn pass_on(client: &reqwest::Client, lab: &str, admin: &str, request: Requ
         .unwrap()
 }
 
-/// A token that ends so many seconds from now, as far as its holder can tell.
+/// Returns a JWT whose `exp` claim is `seconds` from now.
 pub fn token(seconds: i64) -> String {
     let part = |text: String| base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(text);
     let end = jiff::Timestamp::now().as_second() + seconds;

@@ -1,4 +1,4 @@
-//! The ways to log in, each through the TLS server that asks for it.
+//! Authentication methods, each tested against a TLS server that requires it.
 
 use std::sync::{Arc, Mutex};
 
@@ -11,7 +11,8 @@ use serde_json::json;
 use super::{Bench, front, words};
 
 impl Bench {
-    /// The lab behind a server that admits who shows this token, or a certificate of this authority.
+    /// Puts the lab behind a proxy that requires the given token or a client certificate signed by
+    /// `clients`. Returns the port.
     async fn behind(
         &self,
         authority: &front::Authority,
@@ -25,7 +26,7 @@ impl Bench {
         front::serve(authority, clients, door).await
     }
 
-    /// A kubeconfig of one context for the server on this port.
+    /// Writes a kubeconfig with one context for the server on `port`.
     pub fn for_port(
         &self,
         port: u16,
@@ -57,7 +58,7 @@ async fn a_client_certificate_is_shown() {
     bench
         .is_content(&bench.for_port(port, &servers, user))
         .await;
-    // one of another authority opens nothing, nor does none
+    // A certificate from another CA is rejected, and so is a missing one.
     let (certificate, key) = servers.sign("lab-admin");
     std::fs::write(bench.path("me.pem"), certificate.pem()).unwrap();
     std::fs::write(bench.path("me.key"), key.serialize_pem()).unwrap();
@@ -88,7 +89,7 @@ async fn an_identity_that_has_ended_is_renewed_with_its_provider() {
             Json(json!({"id_token": issued, "refresh_token": "next", "token_type": "Bearer"}))
         }),
     );
-    // the address is known once it is served
+    // The port is known only once the server has started.
     let token_port = front::serve(&authority, None, provider).await;
     let endpoint = format!("https://127.0.0.1:{token_port}/token");
     let metadata = Router::new().route(
@@ -115,13 +116,13 @@ async fn an_identity_that_has_ended_is_renewed_with_its_provider() {
         has("grant_type", "refresh_token") && has("refresh_token", "first"),
         "{asked:?}"
     );
-    // one that still holds is shown as it is, and nobody is asked
+    // A valid token is sent as is, without contacting the provider.
     bench
         .is_content(&bench.for_port(port, &authority, &user(&fresh)))
         .await;
 }
 
-/// Whether a process may have folders of its own on this machine.
+/// Whether this host lets a process create its own mount namespace.
 fn may_have_own_folders() -> bool {
     std::process::Command::new("unshare")
         .args(["--user", "--map-root-user", "--mount", "true"])
@@ -132,7 +133,7 @@ fn may_have_own_folders() -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn in_a_pod_its_own_account_is_used() {
     if !may_have_own_folders() {
-        crate::skip::skip("unshare gives no folders of one's own here");
+        crate::skip::skip("unshare cannot create a mount namespace here");
         return;
     }
     let bench = Bench::start().await;

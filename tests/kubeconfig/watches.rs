@@ -1,4 +1,5 @@
-//! Clusters on which nothing can be watched: who may only list, and a proxy that ends every stream.
+//! Clusters where watches do not work: a user who may only list, and a proxy that closes every
+//! stream.
 
 use std::sync::{
     Arc,
@@ -20,13 +21,13 @@ use redbutton::{
 
 use super::{Bench, console::Console, front};
 
-/// Requests for pods that are no storm, within the time of a few lists and tries.
+/// Upper limit on pod requests over a few lists and retries. More would be a request storm.
 const FEW: usize = 20;
 
-/// A console on the lab, behind a server that answers every watch itself.
+/// A console connected to the lab through a proxy that answers every watch request itself.
 struct Unwatched {
     console: Console,
-    /// Requests for the pods of all namespaces.
+    /// Number of requests for pods in all namespaces.
     asked: Arc<AtomicUsize>,
     bench: Bench,
 }
@@ -75,7 +76,7 @@ impl Unwatched {
         self.console.until(what, is).await;
     }
 
-    /// Listens as long as it takes to hear three times that the server is there.
+    /// Waits for three status updates that report the server as live.
     async fn a_while(&mut self) {
         for _ in 0..3 {
             let before = self.console.status().cloned();
@@ -111,14 +112,15 @@ async fn who_may_list_and_not_watch_sees_the_rows() {
     lab.a_while().await;
     assert!(is_listed(&lab.console));
     assert!(lab.asked() < FEW, "{} requests", lab.asked());
-    // between two lists it is noticed too that the server fails
+    // A server failure is also detected between two lists.
     lab.bench.running.fail("500", 3);
     lab.until("stale", is_stale).await;
     lab.until("listed again", is_listed).await;
     assert!(lab.asked() < FEW, "{} requests", lab.asked());
 }
 
-/// Lists take the place of watches that do not last, and neither are asked for without end.
+/// Asserts that polling replaces short-lived watches, and that the number of requests stays
+/// bounded.
 async fn is_listed_for_good(lab: &mut Unwatched) {
     lab.until("listed", is_listed).await;
     lab.a_while().await;
@@ -143,6 +145,6 @@ async fn nor_are_those_that_break() {
         let body = Body::from_stream(stream);
         ([(header::CONTENT_TYPE, "application/json")], body).into_response()
     };
-    // the tries are over before the first list, which is never stale
+    // The retries finish before the first list, so the data is never stale.
     is_listed_for_good(&mut Unwatched::open(broken).await).await;
 }
