@@ -1,5 +1,5 @@
-//! The question before a change: how it looks at three sizes and with much to say, and which keys
-//! answer it.
+//! The confirmation dialog: its layout at three sizes and with long content, and the keys that
+//! confirm it.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "question/answers.rs"]
@@ -25,7 +25,7 @@ use redbutton::{
 use screen::{dumped::now, key, press};
 use serde_json::{Value, json};
 
-/// An app on OpenShift whose glass is closed.
+/// Returns an app on OpenShift with the glass closed.
 fn closed(rules: Rules) -> App {
     let mut app = screen::app(true)
         .with_glass(Glass::default(), 15)
@@ -39,7 +39,7 @@ fn closed(rules: Rules) -> App {
     app
 }
 
-/// The same whose glass was broken a moment ago.
+/// Returns an app on OpenShift with the glass just broken.
 fn armed(rules: Rules) -> App {
     let mut app = closed(rules);
     press(&mut app, "Bto look at it");
@@ -50,7 +50,8 @@ fn armed(rules: Rules) -> App {
     app
 }
 
-/// Takes the menu's entry after so many others, up to the question.
+/// Selects a row, picks the action menu entry at index `down` and opens the confirmation dialog
+/// with the given dry-run result.
 fn asked(app: &mut App, row: &str, down: usize, said: DryRun) -> Plan {
     press(app, row);
     press(app, "x");
@@ -62,7 +63,7 @@ fn asked(app: &mut App, row: &str, down: usize, said: DryRun) -> Plan {
             Effect::Preflight(plan) => Some(*plan),
             _ => None,
         })
-        .expect("a plan to be tried dry");
+        .expect("a plan should be sent for a dry run");
     update(app, Msg::Preflighted(Box::new(plan.clone()), said));
     plan
 }
@@ -91,7 +92,7 @@ fn the_question_at_three_sizes() {
     }
 }
 
-/// Puts so many more pods on the node.
+/// Adds `count` pods to the node.
 fn crowd(app: &mut App, count: usize) {
     for nth in 0..count {
         let mut pod = Pod {
@@ -134,7 +135,7 @@ fn thirty_affected_objects_are_all_there_and_the_answer_stays_in_sight() {
         assert!(seen.contains(&name), "{name}\n{seen}");
     }
     assert!(drawn(&mut app, 80, 24).contains("lines above: ↑"));
-    // as far down as it goes is one step from going up again
+    // Scrolling stops at the bottom, so a single Up moves the view again.
     let last = drawn(&mut app, 80, 24);
     key(&mut app, KeyCode::Up);
     assert_ne!(drawn(&mut app, 80, 24), last);
@@ -158,7 +159,7 @@ fn a_batch_of_thirty_is_told_at_a_glance() {
     }
 }
 
-/// Puts an object of a kind that is kept as JSON into the cluster.
+/// Adds a custom resource, which is stored as JSON, to the inventory.
 fn put(app: &mut App, kind: &str, (namespace, name): (&str, &str), body: Value) {
     let mut one = Custom {
         api_version: "velero.io/v1".into(),
@@ -270,14 +271,14 @@ fn executes(effects: &[Effect]) -> bool {
 fn only_a_key_pressed_on_purpose_confirms() {
     let mut app = armed(Rules::default());
     asked(&mut app, HOMER, 0, DryRun::Passed);
-    // typed before it may be answered
+    // Keys typed before the dialog accepts input.
     for code in [KeyCode::Tab, KeyCode::Char('y')] {
         assert!(!executes(&key(&mut app, code)));
     }
     update(&mut app, Msg::Quiet);
-    // Cancel has the focus
+    // Cancel has the focus.
     assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
-    // a burst, as of a paste that is not marked as one, and a key that is held down
+    // A burst of keys, as from an unbracketed paste, and then a key held down.
     for _ in 0..1000 {
         assert!(!executes(&key(&mut app, KeyCode::Tab)));
         assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
@@ -314,7 +315,7 @@ fn a_window_that_ran_out_meanwhile_changes_nothing() {
 fn a_raised_tier_asks_for_more() {
     let raised = BTreeMap::from([("workload.restart".to_owned(), "catastrophe".to_owned())]);
     let mut app = armed(Rules::new(&raised, 30).unwrap());
-    // it stands behind what is milder now
+    // Restart is now listed after the lower-tier actions.
     asked(&mut app, HOMER, 2, DryRun::Passed);
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
@@ -328,7 +329,7 @@ fn runs(effects: &[Effect]) -> bool {
     effects.iter().any(of)
 }
 
-/// Types a command, and has the plan that it comes to tried dry.
+/// Types a command and passes the dry run of the resulting plan.
 fn typed(app: &mut App, line: &str) {
     press(app, ":");
     press(app, line);
@@ -353,7 +354,7 @@ fn a_typed_command_shows_the_damage_that_the_same_change_from_here_would_do() {
             drawn(&mut app, width, height)
         );
     }
-    // the word of the verb is not enough: what is lost is named
+    // Typing the verb is not enough: the confirmation must name the data that is lost.
     press(&mut app, "delete");
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Tick(now() + Duration::from_secs(60)));
@@ -387,10 +388,10 @@ fn a_typed_command_is_answered_on_purpose_and_can_be_learnt() {
         _ => None,
     });
     assert_eq!(learnt, Some("helm upgrade *"));
-    // from now on it is not asked about
+    // From now on the command runs without confirmation.
     press(&mut app, ":helm upgrade plex ./plex");
     let [Effect::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
-        panic!("its tool is looked for");
+        panic!("expected a FindTool effect");
     };
     assert!(runs(&update(&mut app, Msg::ToolFound(line.clone()))));
 }
@@ -409,11 +410,11 @@ fn what_a_command_writes_is_kept_under_other_screens_and_only_its_own_end_stops_
         panic!("{effects:?}");
     };
     update(&mut app, Msg::LogPart(command, "nothing is lost\n".into()));
-    // the program does not end under a command
+    // The program does not quit while a command is running.
     assert!(key(&mut app, KeyCode::Char('q')).is_empty());
     let stops = |effects: &[Effect], id| matches!(effects, [Effect::StopLog(one)] if *one == id);
     assert!(stops(&key(&mut app, KeyCode::Esc), log));
-    // another pane takes the place of the table, not that of the command
+    // Switching panes replaces the table, not the command's screen.
     assert!(key(&mut app, KeyCode::Char('1')).is_empty());
     assert!(key(&mut app, KeyCode::Esc).is_empty());
     let seen = drawn(&mut app, 80, 24);

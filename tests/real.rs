@@ -1,5 +1,6 @@
-//! The program against real servers, from the folder that `KUBEBUILDER_ASSETS` names. A test whose
-//! servers are missing says that it was skipped, or fails where `REDBUTTON_REQUIRE_SERVERS=1`.
+//! Tests against real servers, whose binaries are in the directory named by `KUBEBUILDER_ASSETS`.
+//! If they are missing, a test reports that it was skipped, or fails if
+//! `REDBUTTON_REQUIRE_SERVERS=1`.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/act.rs"]
@@ -74,7 +75,8 @@ async fn pod(cluster: &Cluster, namespace: &str, name: &str) -> Value {
         .await
 }
 
-/// Two namespaces with a pod each, a node, a claim of a class that is not there, rights for the users.
+/// Creates two namespaces with one pod each, a node, a PVC with a missing StorageClass, and RBAC
+/// for the users.
 async fn furnish(cluster: &Cluster) {
     for namespace in ["media", "other"] {
         cluster
@@ -120,7 +122,7 @@ async fn furnish(cluster: &Cluster) {
     cluster.may_list("nsuser", "media").await;
 }
 
-/// Small definitions of kinds that OpenShift's operators would bring, and an application.
+/// Installs minimal CRDs for the kinds that OpenShift operators would provide, and one Application.
 async fn install_operators(cluster: &Cluster) {
     for (group, version, kind) in [
         ("argoproj.io", "v1alpha1", "Application"),
@@ -138,7 +140,7 @@ async fn install_operators(cluster: &Cluster) {
 }
 
 async fn each_user_is_told_the_truth(cluster: &Cluster) {
-    // a claim that was made just now may still be on its way
+    // A newly created PVC may still be provisioning, so evaluate it ten minutes later.
     let later = Timestamp::now() + Span::new().minutes(10);
     for user in ["admin", "reader"] {
         let seen = redbutton(cluster, user, &["--now", &later.to_string(), "report"]).await;
@@ -189,7 +191,7 @@ async fn what_is_written_holds(cluster: &Cluster) {
     assert_eq!(
         get().await.unwrap()["metadata"],
         held["metadata"],
-        "a dry run changes nothing"
+        "a dry run should change nothing"
     );
 
     let mut stale = target(&held, "Pod");
@@ -207,7 +209,7 @@ async fn what_is_written_holds(cluster: &Cluster) {
             json!({"metadata": {"name": "keep"}, "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "precious"}}}}),
         )
         .await;
-    // a budget counts for running pods only, and nobody runs pods here
+    // A PDB only applies to running pods, and no kubelet runs here.
     cluster
         .ask(
             "PATCH",
@@ -223,7 +225,7 @@ async fn what_is_written_holds(cluster: &Cluster) {
         matches!(&outcome, Outcome::Failed(why) if why.contains("disruption budget")),
         "{outcome:?}"
     );
-    assert!(get().await.is_ok(), "the budget keeps the pod");
+    assert!(get().await.is_ok(), "the PDB should block the eviction");
 
     let outcome = carry_out(
         cluster,
@@ -234,7 +236,7 @@ async fn what_is_written_holds(cluster: &Cluster) {
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
 }
 
-/// Each kind of request has its own way to say "dry" and "only in this version".
+/// Each kind of request expresses dry runs and preconditions differently.
 async fn nothing_is_changed_dry_or_in_another_version(cluster: &Cluster) {
     let writer = KubeWriter::connect(&cluster.settings("admin"))
         .await

@@ -1,5 +1,5 @@
-//! The console on an older version, on a cluster whose second host is off, and through everything that
-//! can be wrong with the API.
+//! The console against an older Proxmox VE version, a cluster whose second host is offline, and
+//! each kind of API failure.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use super::{
     wire::{authorization, http, said},
 };
 
-/// What a console tells of guests.
+/// Access to the Proxmox state and guests of a console.
 trait Guests {
     fn state(&self) -> &PveState;
     fn guest(&self, id: u32) -> &Guest;
@@ -36,12 +36,12 @@ impl Guests for Console {
     }
 }
 
-/// A console that is told of no change.
+/// Starts a console that receives no change notifications.
 fn on(settings: ProxmoxSettings) -> Console {
     told_by(settings, &watch::Sender::new(()))
 }
 
-/// A console that is told when a guest was changed.
+/// Starts a console that is notified through `changes` when a guest changes.
 fn told_by(settings: ProxmoxSettings, changes: &watch::Sender<()>) -> Console {
     let changed = changes.subscribe();
     Console::on(SourceId::Proxmox("prox".into()), |tx| {
@@ -49,7 +49,7 @@ fn told_by(settings: ProxmoxSettings, changes: &watch::Sender<()>) -> Console {
     })
 }
 
-/// One that has read the guests.
+/// Starts a console and waits until it has read the guests.
 async fn first(settings: ProxmoxSettings) -> Console {
     let mut console = on(settings);
     console
@@ -76,7 +76,7 @@ async fn an_older_version_says_less_and_the_console_says_what_is_missing() {
     let refused = said(get("/lxc/999/config")).await;
     assert_eq!(
         refused.body, "{\"data\":null}",
-        "the words are in the status line alone"
+        "the message should be in the status line only"
     );
     let list = said(get("/lxc")).await.json();
     assert!(list["data"][0]["vmid"].is_string(), "{list}");
@@ -88,8 +88,8 @@ async fn an_older_version_says_less_and_the_console_says_what_is_missing() {
     assert_eq!(&*console.state().version, "8.1.4");
     let proxy = console.guest(210);
     assert_eq!(&*proxy.addresses.as_ref().unwrap()[0], "172.16.100.10");
-    assert!(console.guest(215).addresses.is_some(), "the agent is asked");
-    // the role for auditors has no right to ask agents here
+    assert!(console.guest(215).addresses.is_some(), "the guest agent should be queried");
+    // In this version the auditor role has no permission to query guest agents.
     let auditor = first(settings(&lab, PveAccount::Auditor)).await;
     assert!(
         auditor
@@ -128,9 +128,9 @@ async fn a_host_that_is_off_hides_its_guests_and_not_the_others() {
         ("unknown", None)
     );
     assert!(console.guest(210).addresses.is_some());
-    // what the other host stores by itself cannot be asked for, and hides nothing of the rest
+    // The offline host's local storage cannot be queried, which does not affect the other storages.
     assert!(console.guest(210).last_backup.is_some());
-    // the shared storage is told by the host that reaches it
+    // Shared storage is reported by the host that can reach it.
     let shared = state.storages.iter().find(|one| one.shared).unwrap();
     assert_eq!((&*shared.node, shared.active), ("wow-prox1", Some(true)));
     assert_eq!(
@@ -162,7 +162,7 @@ async fn a_user_logs_in_with_a_password_and_is_told_when_it_is_wrong() {
         said.starts_with("refused: 401 authentication failure: check the token"),
         "{said}"
     );
-    assert!(!said.contains("wrong"), "no secret is shown: {said}");
+    assert!(!said.contains("wrong"), "the password must not be shown: {said}");
 }
 
 #[tokio::test]
@@ -185,7 +185,8 @@ async fn an_unknown_certificate_is_refused_and_its_fingerprint_is_offered() {
     assert!(console.inventory.proxmox.is_empty());
 }
 
-/// What the console says during each outage; a word of what to do is a part of it.
+/// Each outage with the expected prefix of the console's status and the advice that the status must
+/// contain.
 const OUTAGES: [(&str, &str, &str); 8] = [
     (
         "401",
@@ -227,7 +228,7 @@ const OUTAGES: [(&str, &str, &str); 8] = [
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_outage_is_named_with_what_to_do_and_the_rows_are_kept() {
-    // all at once, each with a lab of its own: most of this is waiting
+    // The cases mostly wait, so they run concurrently, each with its own lab.
     let all = OUTAGES.map(|(kind, begins, tells)| tokio::spawn(outage(kind, begins, tells)));
     for one in all {
         one.await.unwrap();
@@ -236,7 +237,7 @@ async fn each_outage_is_named_with_what_to_do_and_the_rows_are_kept() {
 
 async fn outage(kind: &str, begins: &str, tells: &str) {
     let lab = lab(PveSetup::default()).await;
-    // what is behind the hop is asked for once a minute: the console is not there yet
+    // Proxied endpoints are polled only once a minute, so break them before the console starts.
     let hop = kind.starts_with("59");
     if hop {
         lab.break_pve(kind, Duration::from_secs(600));
@@ -255,7 +256,7 @@ async fn outage(kind: &str, begins: &str, tells: &str) {
     let status = console.status().unwrap();
     assert!(
         status.heard.is_some(),
-        "{kind}: the age of the rows is known"
+        "{kind}: the age of the rows should be known"
     );
     if kind != "403" {
         assert_eq!(console.state().guests.len(), 12, "{kind}");
@@ -263,7 +264,7 @@ async fn outage(kind: &str, begins: &str, tells: &str) {
         assert_eq!(console.guest(214).last_backup.is_some(), !hop, "{kind}");
     }
     lab.break_pve(kind, Duration::ZERO);
-    // that it is well is told just before what it told
+    // The live status is sent just before the data, so wait for both.
     console
         .until(kind, |console| {
             let mut guests = console.state().guests.iter();
@@ -277,7 +278,7 @@ async fn outage(kind: &str, begins: &str, tells: &str) {
 async fn what_the_console_changed_is_looked_at_again_at_once() {
     let lab = lab(PveSetup::default()).await;
     let changes = watch::Sender::new(());
-    // by itself it would look again after an hour
+    // Without a notification, the next poll would be in an hour.
     let seldom = ProxmoxSettings {
         every: Duration::from_secs(3600),
         ..settings(&lab, PveAccount::Console)
@@ -337,7 +338,7 @@ async fn an_idle_connection_is_closed_by_the_server_and_not_used_again() {
     let (url, ..) = lab.pve(PveAccount::Console);
     let address = url.trim_start_matches("https://").to_owned();
     let mut stream = tokio::net::TcpStream::connect(&address).await.unwrap();
-    // nothing is said in time: the server ends it, without TLS too
+    // The server closes an idle connection, even before the TLS handshake.
     let begun = tokio::time::Instant::now();
     let mut byte = [0];
     let end = tokio::io::AsyncReadExt::read(&mut stream, &mut byte);
@@ -346,11 +347,11 @@ async fn an_idle_connection_is_closed_by_the_server_and_not_used_again() {
         0
     );
     assert!(begun.elapsed() >= Duration::from_secs(4));
-    // the console looks every 8 s, so each look meets a connection that is gone
+    // The console polls every 8 s, so each poll finds its previous connection closed.
     let mut console = first(settings(&lab, PveAccount::Console)).await;
     let first = console.status().unwrap().heard;
     console
-        .until("a second look", |console| {
+        .until("a second poll", |console| {
             console.status().is_some_and(|status| status.heard > first)
         })
         .await;

@@ -1,4 +1,4 @@
-//! Proxmox VE as other programs see the lab's, byte by byte.
+//! Wire-level behaviour of the lab's Proxmox VE API, as other clients see it.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{lab, tell::PATIENCE};
 
 pub fn http() -> reqwest::Client {
-    // another test of this process may have set it already
+    // Another test in this process may have installed the provider already.
     drop(rustls::crypto::ring::default_provider().install_default());
     reqwest::Client::builder()
         .danger_accept_invalid_certs(true)
@@ -76,7 +76,7 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
     };
     let ways: [&dyn Fn(reqwest::RequestBuilder) -> reqwest::RequestBuilder; 2] =
         [&by_token, &by_ticket];
-    // one starts what the other has stopped
+    // The second method starts the container that the first one stopped.
     for (way, action, kind) in [(ways[0], "stop", "vzstop"), (ways[1], "start", "vzstart")] {
         let get = |path: &str| said(way(http.get(format!("{base}{path}"))));
         assert_eq!(get("/nodes").await.json()["data"][0]["node"], "wow-prox1");
@@ -84,7 +84,7 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
             let rows = get(&format!("/nodes/wow-prox1/{list}")).await.json();
             assert_eq!(rows["data"].as_array().unwrap().len(), count, "{list}");
         }
-        // this client sends an empty form
+        // The Python client sends an empty form.
         let path = format!("{base}/nodes/wow-prox1/lxc/210/status/{action}");
         let form = "application/x-www-form-urlencoded";
         let begun = said(way(http.post(path)).header("Content-Type", form).body("")).await;
@@ -94,7 +94,7 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
         let status = get(&format!("{task}/status")).await.json();
         assert_eq!(status["data"]["status"], "running");
         let over = tokio::time::timeout(PATIENCE, async {
-            // as such clients do: there is nothing to wait on but the next answer
+            // Poll as such clients do: there is no completion event to wait for.
             let mut turns = tokio::time::interval(Duration::from_millis(200));
             loop {
                 turns.tick().await;
@@ -199,7 +199,8 @@ async fn requests_are_refused_as_by_the_real_server() {
             400,
             "Parameter verification failed.",
         ),
-        // without the right nothing is told of what is not there, nor of a wrong parameter
+        // Without permission, the response reveals neither the missing guest nor the invalid
+        // parameter.
         (
             post("/lxc/999/status/stop?x=1", &narrow),
             403,
@@ -227,7 +228,7 @@ async fn requests_are_refused_as_by_the_real_server() {
         assert_eq!((answer.status, &*answer.phrase), (status, phrase));
         assert!(
             answer.closes,
-            "{phrase}: no connection goes on after an error"
+            "{phrase}: the connection should close after an error"
         );
         if !answer.body.is_empty() {
             let body = answer.json();
@@ -270,7 +271,7 @@ async fn a_refused_login_comes_late_and_empty() {
         assert_eq!((answer.status, &*answer.phrase), (401, phrase));
         assert!(answer.body.is_empty() && answer.closes);
     }
-    assert_eq!(csrf.status, 401, "a ticket alone changes nothing");
+    assert_eq!(csrf.status, 401, "a write with only a ticket should be rejected");
     assert_eq!(
         (user.status, &*user.phrase),
         (401, "authentication failure")

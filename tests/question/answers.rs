@@ -1,4 +1,5 @@
-//! What is said on the way to an answer: in the menu, at the glass, under the question and after it.
+//! Messages around a confirmation: in the action menu, the break-glass prompt, the dialog and
+//! afterwards.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use super::{
     screen,
 };
 
-/// Restarts a deployment; gives the number of the change.
+/// Restarts a Deployment and returns the id of the change.
 fn restart(app: &mut App) -> u64 {
     asked(app, HOMER, 0, DryRun::Passed);
     update(app, Msg::Quiet);
@@ -41,7 +42,7 @@ fn enter_breaks_the_glass_for_a_reason_and_a_paste_does_not() {
     update(&mut app, Msg::Quiet);
     key(&mut app, KeyCode::Enter);
     assert!(drawn(&mut app, 120, 40).contains("say why"));
-    // as a terminal sends a paste that does not mark it: no moment between the keys
+    // An unbracketed paste arrives as keys with no pause between them.
     press(&mut app, "first<enter>second<enter>");
     let shown = drawn(&mut app, 120, 40);
     assert!(
@@ -131,7 +132,7 @@ fn the_mildest_comes_first_with_the_tier_that_the_question_will_have() {
         line.unwrap().contains("catastrophe")
     };
     assert!(tier(&shown), "{shown}");
-    // a pod can only be made to go: nothing is chosen yet
+    // Every pod action removes the pod, so none is preselected.
     press(&mut app, "<esc>:pods<enter>/sonarr<enter>x");
     assert!(!drawn(&mut app, 120, 40).contains('▶'));
     assert!(key(&mut app, KeyCode::Enter).is_empty());
@@ -165,7 +166,7 @@ fn a_batch_that_takes_all_ready_pods_says_who_falls_silent() {
         let said = facts.any(|fact| fact.text == wanted);
         assert!(said, "{wanted}: {:?}", plan.impact);
     }
-    // evictions ask the budget, which keeps one up
+    // Evictions respect the PDB, which keeps one pod running.
     press(&mut app, "<esc>");
     let plan = asked(&mut app, "", 1, DryRun::Passed);
     let texts: Vec<&str> = plan.impact.iter().map(|fact| &*fact.text).collect();
@@ -180,7 +181,7 @@ fn esc_on_the_overview_puts_away_what_has_ended() {
     let id = restart(&mut app);
     let outcome = Outcome::Unknown("nobody knows".into());
     update(&mut app, Msg::Outcome(id, Ok(outcome)));
-    // the filter, the table
+    // Close the filter, then the table.
     press(&mut app, "<esc><esc>");
     assert!(drawn(&mut app, 120, 40).contains("nobody knows"));
     press(&mut app, "<esc>");
@@ -198,7 +199,7 @@ fn the_change_that_is_under_way_stays_in_sight() {
         }
         let shown = drawn(&mut app, 80, 24);
         assert!(shown.contains("X stops it"), "{shown}");
-        // each of the others is told by its first line at least
+        // Each of the other changes shows at least its first line.
         assert!(shown.contains("✖ the server"), "{shown}");
     }
 }
@@ -239,7 +240,7 @@ fn a_question_that_comes_by_itself_is_hidden_by_nothing() {
         let mut app = armed(Rules::default());
         press(&mut app, ":helm upgrade plex ./plex");
         let [Effect::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
-            panic!("its tool is looked for");
+            panic!("expected a FindTool effect");
         };
         press(&mut app, keys);
         update(&mut app, Msg::ToolFound(line.clone()));
@@ -278,7 +279,7 @@ fn a_reason_may_be_pasted_and_an_answer_may_not() {
     update(&mut app, Msg::Paste("lose the data of plex-config".into()));
     let shown = drawn(&mut app, 80, 24);
     assert!(shown.contains("paste is not taken here"), "{shown}");
-    // what was said takes no key away, and no answer
+    // The message covers neither the key hints nor the prompt.
     let last = shown.lines().last().unwrap();
     assert!(last.contains("tab Cancel or Proceed"), "{shown}");
     assert!(shown.contains("Proceed?"), "{shown}");

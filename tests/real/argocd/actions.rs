@@ -84,7 +84,7 @@ async fn all_actions(via: AppVia) {
     assert!(!results.contains(&false), "{results:?}");
 }
 
-/// Runs a case to its end, so that one failure does not hide the others.
+/// Runs a case and catches its panic, so that one failure does not hide the others.
 async fn passes(case: impl Future<Output = ()>) -> bool {
     let case = AssertUnwindSafe(Box::pin(case));
     case.catch_unwind().await.is_ok()
@@ -348,7 +348,7 @@ async fn a_change_that_self_heal_reverts_is_reported(user: &mut User<'_>) {
     assert_failed(&outcome, "self-heal");
 }
 
-/// The server is set to take a revision only from users with the override permission.
+/// The server is configured to accept a revision only from users with the override permission.
 async fn a_user_who_may_not_pin_gets_a_checked_sync(user: &mut User<'_>) {
     if user.api.is_none() {
         return;

@@ -30,7 +30,7 @@ impl<'a> TestApp<'a> {
         Self::with_paths(argo, name, &["."]).await
     }
 
-    /// The same with a source for each of the two.
+    /// Like `create`, but with separate sources for the ConfigMap and the PVC.
     pub async fn with_two_sources(argo: &'a ArgoCd, name: &str) -> Self {
         Self::with_paths(argo, name, &["config", "storage"]).await
     }
@@ -44,7 +44,7 @@ impl<'a> TestApp<'a> {
         app.write("config/settings.json", &config_map("settings", "1"));
         app.write("storage/keep.json", &config_map("keep", "1"));
         app.write(PVC_FILE, &app.pvc_manifest());
-        // Argo CD cannot compare a source whose folder is gone
+        // Argo CD cannot compare a source whose directory no longer exists.
         app.write("storage/.keep", &Value::Null);
         app.git(&["init", "--quiet", "--initial-branch=main"]);
         app.commit();
@@ -107,7 +107,7 @@ impl<'a> TestApp<'a> {
         self.git(&["rev-parse", "HEAD"])
     }
 
-    /// Commits a manifest and returns the commit. Argo CD is not told.
+    /// Commits a manifest and returns the commit hash, without notifying Argo CD.
     pub fn push(&self, file: &str, manifest: &Value) -> String {
         self.write(file, manifest);
         self.commit()
@@ -207,7 +207,7 @@ impl<'a> TestApp<'a> {
         ])
     }
 
-    /// An object in the application's namespace, unless it is gone or being deleted.
+    /// Returns an object in the application's namespace, unless it is missing or being deleted.
     pub async fn live(&self, plural: &str, name: &str) -> Option<Value> {
         let path = format!("/api/v1/namespaces/{}/{plural}/{name}", self.name);
         let object = self.argo.get(&path).await;
