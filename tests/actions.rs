@@ -1,5 +1,5 @@
-//! What the writer does, against the lab: each action with the change seen in the simulated world,
-//! and each way in which it must not be done.
+//! Tests `KubeWriter` against the lab: each action changes the simulated cluster, and is refused
+//! whenever it must not run.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/act.rs"]
@@ -26,7 +26,7 @@ use world::World;
 const PATIENCE: Duration = Duration::from_secs(180);
 
 impl World {
-    /// Waits until an object is as it is wanted to be.
+    /// Waits until the object at `path` satisfies `condition`.
     async fn until(&self, path: &str, wanted: impl Fn(Option<&Value>) -> bool) {
         let end = Instant::now() + PATIENCE;
         loop {
@@ -53,7 +53,8 @@ impl World {
         act::carry_out(self.folder.path(), writer, plan).await
     }
 
-    /// Tries dry (nothing may change), with a stale identity (refused), then does it.
+    /// Checks that a dry run changes nothing and that the action is refused with a stale UID or
+    /// without permission, then executes it.
     async fn all_ways(&self, verb: Verb, kind: &str, path: &str) -> Outcome {
         let writer = self.writer("admin").await;
         let name = format!("{verb:?} {path}");
@@ -74,7 +75,7 @@ impl World {
             matches!(&denied, Outcome::Failed(why) if why.contains("forbidden") || why.contains("cannot")),
             "{name}: {denied:?}"
         );
-        // controllers write too: the version is taken just before, as the console does
+        // Controllers also write, so read the version just before executing, as the console does.
         let end = Instant::now() + PATIENCE;
         loop {
             let fresh = target(&self.get(path).await.unwrap(), kind);

@@ -1,5 +1,6 @@
-//! Argo CD's actions against the lab, the whole way: an application as the stream told of it, a plan,
-//! the preflight, the gate, the deed, and the change seen in the simulated world.
+//! End-to-end tests of Argo CD actions against the lab: an application from the stream, the plan,
+//! the preflight, the confirmation, the execution and the resulting change in the simulated
+//! cluster.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "argo_actions/bench.rs"]
@@ -84,7 +85,7 @@ async fn a_sync_is_checked_without_an_operation_and_then_done() {
         "{words}"
     );
     assert!(words.contains("is Synced"), "{words}");
-    // a short one may be over before it is looked at again: what is told in between has its own test
+    // A short operation may finish before the next poll. Intermediate progress has its own test.
     assert_eq!(told.first().map(String::as_str), Some("filed"));
     assert_eq!(bench.replicas("nautobot").await, 2);
     let app = bench
@@ -137,7 +138,7 @@ async fn only_chosen_resources_are_synced() {
     assert_eq!(
         after.history.len(),
         app.history.len(),
-        "a part makes no history"
+        "a partial sync adds no history entry"
     );
 }
 
@@ -225,7 +226,8 @@ async fn a_rollback_brings_the_old_image_back_and_is_refused_while_sync_is_autom
     let (plan, said) = bench.writer.preflight(plan).await;
     assert_eq!(said, DryRun::Passed);
     let (outcome, _) = bench.carry_out(plan, said).await;
-    // the revision that it went back to, not the one that it is compared with
+    // The outcome names the rollback revision, not the revision that the application is compared
+    // with.
     let reached = "nautobot is at 81d0c9e, OutOfSync and";
     assert!(done(&outcome).contains(reached), "{outcome:?}");
     let live = bench.deployment("nautobot").await.unwrap();
@@ -256,7 +258,7 @@ async fn an_operation_is_followed_and_can_be_terminated() {
             break;
         }
     }
-    assert!(!told.is_closed(), "it never told what it waits for");
+    assert!(!told.is_closed(), "no progress message named the hook");
     let refused = bench.plan(SYNC, "nautobot").unwrap_err();
     assert!(matches!(refused, Refusal::Busy(_)), "{refused:?}");
 
@@ -275,7 +277,7 @@ async fn an_operation_is_followed_and_can_be_terminated() {
         matches!(&ended, Outcome::Failed(why) if why.contains("Operation terminated")),
         "{ended:?}"
     );
-    // what was shown is over
+    // The operation that was shown has ended.
     let (again, _) = bench.carry_out(plan, DryRun::None).await;
     assert!(
         matches!(&again, Outcome::Failed(why) if why.contains("has ended")),
@@ -302,7 +304,7 @@ async fn automatic_sync_is_switched_off_and_on_and_keeps_what_it_does() {
         app.resting_sync
             .is_some_and(|auto| auto.prune && auto.self_heal)
     );
-    // nobody heals it now
+    // Self-heal no longer reverts drift.
     bench
         .patch_deployment("keycloak", "keycloak", json!({"spec": {"replicas": 4}}))
         .await;
@@ -331,7 +333,7 @@ async fn automatic_sync_is_switched_off_and_on_and_keeps_what_it_does() {
     );
     let live = bench.at("keycloak", "keycloak").await.unwrap();
     assert_eq!(live["spec"]["replicas"], 1);
-    assert_eq!(healed.history.len(), 2, "self-heal makes no history");
+    assert_eq!(healed.history.len(), 2, "self-heal adds no history entry");
 }
 
 #[tokio::test(flavor = "multi_thread")]

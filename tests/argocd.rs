@@ -1,5 +1,5 @@
-//! The source of Argo CD's own API against a server that answers with recorded applications, late
-//! headers, the exact bytes of its streams, and what goes wrong.
+//! Tests the Argo CD API source against a mock server that serves recorded applications, delayed
+//! headers, the exact bytes of real streams, and failures.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
@@ -26,13 +26,13 @@ use tokio::sync::{broadcast, mpsc, watch};
 
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// What the server does.
+/// The behavior of the mock server.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mood {
     Well,
-    /// Answers 401 to everything.
+    /// Responds to every request with 401.
     Refusing,
-    /// Answers 500 to everything.
+    /// Responds to every request with 500.
     Broken,
     /// Sends half a document.
     Half,
@@ -41,10 +41,10 @@ enum Mood {
 struct Server {
     url: String,
     mood: watch::Sender<Mood>,
-    /// The headers of a stream come only once this is true.
+    /// The headers of a stream are sent only once this is true.
     spoken: watch::Sender<bool>,
     events: broadcast::Sender<Bytes>,
-    /// The `Authorization` of each request.
+    /// The `Authorization` header of each request.
     bearers: Arc<Mutex<Vec<String>>>,
 }
 
@@ -62,7 +62,7 @@ fn recorded(name: &str) -> Value {
 }
 
 fn message(kind: &str, application: &Value) -> Bytes {
-    // the bytes of a real server: a blank before the end of the line, and two empty lines
+    // The same bytes as a real server: a space before the end of the line, and two empty lines.
     let text = json!({"result": {"type": kind, "application": application}});
     format!("data: {text} \n\n\n").into()
 }
@@ -142,7 +142,7 @@ async fn answer(State(mut shared): State<Shared>, uri: Uri, headers: HeaderMap) 
     }
 }
 
-/// A follower with what it told so far.
+/// The updates of a running source, and the inventory built from them so far.
 struct Listener {
     inventory: Inventory,
     rx: mpsc::Receiver<Update>,
@@ -167,7 +167,7 @@ impl Listener {
         }
     }
 
-    /// Listens until something is true.
+    /// Applies updates until `condition` holds.
     async fn until(&mut self, what: &str, is: impl Fn(&Inventory) -> bool) {
         let deadline = tokio::time::Instant::now() + PATIENCE;
         while !is(&self.inventory) {
@@ -202,14 +202,15 @@ async fn applications_come_with_the_stream_and_late_headers_are_no_error() {
     let server = serve().await;
     server.spoken.send_replace(false);
     let mut listener = Listener::follow(&server, token());
-    listener.until("live by the list alone", is_live).await;
+    listener.until("live from the list alone", is_live).await;
     assert!(listener.inventory.apps.is_empty());
     server.spoken.send_replace(true);
     listener
         .until("both applications", |inventory| inventory.apps.len() == 2)
         .await;
     let broken = listener.inventory.apps.get(&key("bad-path")).unwrap();
-    // the server calls it healthy: nothing that could not be compared is
+    // The server reports it as healthy, but an application that could not be compared has unknown
+    // health.
     assert_eq!(broken.health, Health::Healthy);
     assert_eq!(broken.true_health(), Health::Unknown);
     assert_eq!(broken.via, AppVia::Api);
@@ -226,7 +227,7 @@ async fn applications_come_with_the_stream_and_late_headers_are_no_error() {
             .resources
             .iter()
             .any(|one| one.health == Some(Health::Degraded)),
-        "the health of single resources is told: {:?}",
+        "the health of each resource is reported: {:?}",
         degraded.resources
     );
     server
@@ -234,7 +235,7 @@ async fn applications_come_with_the_stream_and_late_headers_are_no_error() {
         .send(message("DELETED", &recorded("degraded")))
         .unwrap();
     listener
-        .until("one is gone", |inventory| inventory.apps.len() == 1)
+        .until("one application deleted", |inventory| inventory.apps.len() == 1)
         .await;
 }
 

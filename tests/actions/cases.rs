@@ -1,11 +1,11 @@
-//! Every action of Kubernetes and KubeVirt with an object that it can be done to.
+//! Every Kubernetes and KubeVirt action, paired with an object that it applies to.
 
 use redbutton::{domain::ObjectRef, redbutton::Verb};
 use serde_json::{Value, json};
 
 use super::{World, act, healthy_deployment, path};
 
-/// An action and what it is done to.
+/// An action and its target.
 pub struct Case {
     pub verb: Verb,
     pub kind: &'static str,
@@ -15,7 +15,7 @@ pub struct Case {
 const VIRT: &str = "/apis/kubevirt.io/v1";
 const BATCH: &str = "/apis/batch/v1";
 
-/// All of them, each with an object of its own where one would be in the way of the other.
+/// Returns all cases. Actions that would interfere with each other get separate objects.
 pub async fn all(world: &World) -> Vec<Case> {
     let mut cases = Vec::new();
     let mut add = |verb, kind, at: &str| {
@@ -30,7 +30,7 @@ pub async fn all(world: &World) -> Vec<Case> {
     add(Verb::Restart, "Deployment", &at);
     add(Verb::Scale(2), "Deployment", &at);
     let pods = world.list("/api/v1/namespaces/media/pods").await;
-    // those of the deployment are replaced by what is done to it
+    // Skip the Deployment's pods: the actions on the Deployment replace them.
     let restarted = format!("{}-", deployment["metadata"]["name"].as_str().unwrap());
     let mut running = pods.iter().filter(|pod| {
         let name = pod["metadata"]["name"].as_str().unwrap();
@@ -47,7 +47,7 @@ pub async fn all(world: &World) -> Vec<Case> {
         &path(running.next().unwrap(), "/api/v1", "pods"),
     );
     storage(world, &mut add).await;
-    // a blade that is drained stays closed: no machine can move there
+    // VMs come first: a drained node stays cordoned, so no VM can migrate to it.
     machines(world, &mut add).await;
     nodes(world, &mut add).await;
     jobs(world, &mut add).await;
@@ -57,7 +57,7 @@ pub async fn all(world: &World) -> Vec<Case> {
     cases
 }
 
-/// Makes a claim that no pod uses; it is bound when this comes back.
+/// Creates a PVC that no pod uses, waits until it is bound, and returns its path.
 pub async fn spare_claim(world: &World) -> String {
     let claims = "/api/v1/namespaces/media/persistentvolumeclaims";
     let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "spare", "namespace": "media"}, "spec": {"accessModes": ["ReadWriteOnce"], "storageClassName": "lvms-vg1", "resources": {"requests": {"storage": "1Gi"}}}});
@@ -171,7 +171,7 @@ async fn machines(world: &World, add: &mut impl FnMut(Verb, &'static str, &str))
 }
 
 impl Case {
-    /// The object's identity, by the API's path.
+    /// Reads the object from the API and returns it as an action target.
     pub async fn target(&self, world: &World) -> redbutton::redbutton::Target {
         let found = world.get(&self.at).await;
         act::target(
@@ -180,7 +180,7 @@ impl Case {
         )
     }
 
-    /// Whatever an action may change, and no controller does by itself.
+    /// Returns the state that an action may change and that no controller changes by itself.
     pub async fn seen(&self, world: &World) -> Value {
         let object = world.get(&self.at).await.unwrap_or_default();
         let meta = &object["metadata"];
@@ -214,7 +214,7 @@ impl Case {
         ])
     }
 
-    /// Done to an object that is not there.
+    /// Returns a copy of `target` that names an object that does not exist.
     pub fn nobody(&self, target: &redbutton::redbutton::Target) -> redbutton::redbutton::Target {
         redbutton::redbutton::Target {
             object: ObjectRef::new(self.kind, &target.object.key.namespace, "nobody"),
@@ -222,7 +222,7 @@ impl Case {
         }
     }
 
-    /// Waits until the machine is as its action needs it.
+    /// Waits until the VM is in the state that the action requires.
     pub async fn ready(&self, world: &World) {
         let wanted = match self.verb {
             Verb::Start => "Stopped",

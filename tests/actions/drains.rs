@@ -1,11 +1,11 @@
-//! Several blades that are emptied together.
+//! Draining several nodes together.
 
 use redbutton::redbutton::{Outcome, Plan, Verb};
 use serde_json::Value;
 
 use super::{World, act};
 
-/// A pod of a Deployment on a blade.
+/// Returns a running pod of a Deployment on `node`.
 async fn pod_on(world: &World, node: &Value) -> Value {
     let pods = world.list("/api/v1/pods").await;
     let is_there = |pod: &&Value| {

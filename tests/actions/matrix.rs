@@ -1,4 +1,4 @@
-//! Every action against everything that may be in its way.
+//! Runs every action against every condition that can block it.
 
 use std::time::{Duration, Instant};
 
@@ -9,13 +9,13 @@ use redbutton::{
 
 use super::{PATIENCE, World, act, cases, cases::Case};
 
-/// Those that can be tried as the world is; the others need one before them.
+/// Returns whether the case can run in the initial state. The others need another action first.
 fn by_itself(case: &&Case) -> bool {
     !matches!(case.verb, Verb::Start | Verb::Unpause)
 }
 
-/// A kubelet writes its node again and again, and a pod that crashes is written as often: of these only the
-/// identity counts.
+/// Returns whether only the UID is a precondition, because the target keeps changing: a kubelet
+/// constantly updates its node, and a crashing pod is updated just as often.
 fn changes_by_itself(verb: Verb) -> bool {
     matches!(
         verb,
@@ -37,9 +37,9 @@ async fn what_may_not_be_done_changes_nothing() {
         other.uid = "00000000-0000-4000-8000-000000000000".into();
         for (what, writer, target) in [
             ("changed since shown", &admin, old),
-            ("another of its name", &admin, other),
-            ("gone", &admin, case.nobody(&target)),
-            ("no rights", &viewer, target.clone()),
+            ("recreated with the same name", &admin, other),
+            ("deleted", &admin, case.nobody(&target)),
+            ("no permission", &viewer, target.clone()),
         ] {
             if what == "changed since shown" && changes_by_itself(case.verb) {
                 continue;
@@ -88,7 +88,7 @@ async fn a_dry_run_changes_nothing_and_a_refused_one_shuts_the_gate() {
             "{:?}",
             case.verb
         );
-        // admission that changed its mind after the dry run is told in its words
+        // The action also fails if admission rejects it only after the dry run.
         let outcome = world.carry_out(&admin, plan).await;
         assert!(
             matches!(&outcome, Outcome::Failed(_)),
@@ -99,7 +99,8 @@ async fn a_dry_run_changes_nothing_and_a_refused_one_shuts_the_gate() {
     }
 }
 
-/// A dry run of the object as it is now: controllers write between the look and the question.
+/// Runs a dry run on the current version of the object. Retries on a conflict, because controllers
+/// can write between the read and the request.
 async fn fresh_dry_run(world: &World, case: &Case) -> DryRun {
     let admin = world.writer("admin").await;
     let end = Instant::now() + PATIENCE;
@@ -192,7 +193,7 @@ async fn a_back_end_that_hangs_is_waited_for_no_longer_than_agreed() {
     }
 }
 
-/// Does something to an object as it is now; refused for its version, it is looked at again.
+/// Executes the action on the current version of the object, retrying on a version conflict.
 async fn done(world: &World, case: &Case) -> Outcome {
     let admin = world.writer("admin").await;
     let end = Instant::now() + PATIENCE;
@@ -223,7 +224,7 @@ async fn every_action_is_done_and_seen() {
 
 async fn seen_to_differ(world: &World, case: &Case, before: &serde_json::Value) {
     let end = Instant::now() + PATIENCE;
-    // what a node or a CronJob is told twice changes nothing the second time
+    // Repeating an action on a node or a CronJob changes nothing the second time.
     while case.seen(world).await == *before {
         assert!(Instant::now() < end, "{:?} changed nothing", case.verb);
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -244,7 +245,7 @@ async fn a_lost_answer_is_unknown_and_the_world_is_looked_at() {
             "{:?}: {outcome:?}",
             case.verb
         );
-        // it was done all the same
+        // The action took effect anyway.
         seen_to_differ(&world, case, &before).await;
     }
 }

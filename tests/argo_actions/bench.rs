@@ -1,4 +1,4 @@
-//! The lab with its Argo CD followed, and what is done to both.
+//! Test fixture: a lab, a watch on its Argo CD, and helpers that change both.
 
 use std::{
     sync::{Arc, Mutex},
@@ -23,7 +23,7 @@ use tokio::{sync::mpsc, task::JoinHandle};
 use super::reach::settings;
 
 pub const PATIENCE: Duration = Duration::from_secs(180);
-/// A second deployment of the application that is synced by hand.
+/// The second Deployment of the manually synced application.
 pub const WORKER: &str = "nautobot-worker";
 const APPS: &str = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications";
 
@@ -40,7 +40,7 @@ pub fn application(name: &str) -> ObjectRef {
     ObjectRef::new("Application", "openshift-gitops", name)
 }
 
-/// The impact has a fact of this weight with these words.
+/// Asserts that the plan's impact has a line of this level that contains `text`.
 #[track_caller]
 pub fn says(plan: &Plan, weight: Weight, words: &str) {
     let mut facts = plan.impact.iter();
@@ -49,12 +49,12 @@ pub fn says(plan: &Plan, weight: Weight, words: &str) {
 }
 
 impl Bench {
-    /// A lab in which self-heal waits longer than a test takes.
+    /// Starts a lab in which the self-heal delay is longer than a test.
     pub async fn open() -> Self {
         Self::with(Options::default()).await
     }
 
-    /// A lab in which self-heal acts at once.
+    /// Starts a lab in which self-heal acts immediately.
     pub async fn healing() -> Self {
         Self::with(Options {
             heal_after: Some(0),
@@ -85,7 +85,7 @@ impl Bench {
         bench
     }
 
-    /// Takes in the stream until an application is as it is wanted to be, and gives it.
+    /// Applies updates from the stream until the application satisfies `condition`, and returns it.
     pub async fn until(&mut self, name: &str, wanted: impl Fn(&App) -> bool) -> Arc<App> {
         let key = Key::new("openshift-gitops", name);
         let deadline = tokio::time::Instant::now() + PATIENCE;
@@ -98,7 +98,7 @@ impl Bench {
             match tokio::time::timeout_at(deadline, self.rx.recv()).await {
                 Ok(Some(update)) => self.inventory.apply(update),
                 other => panic!(
-                    "{name}: {other:?}; it is {:#?}",
+                    "{name}: {other:?}; current state: {:#?}",
                     self.inventory.apps.get(&key)
                 ),
             }
@@ -133,7 +133,7 @@ impl Bench {
         )
     }
 
-    /// Goes through the gate as a user would.
+    /// Breaks the glass and confirms the plan, as a user would.
     pub fn confirmed(plan: Plan, said: DryRun) -> Confirmed {
         let now = Time::now();
         let later = now + Duration::from_secs(10);
@@ -160,7 +160,7 @@ impl Bench {
         Self::execute(writer, folder, Self::confirmed(plan, said)).await
     }
 
-    /// Does what was confirmed, and gives what it told on the way.
+    /// Executes a confirmed plan. Returns the outcome and the progress messages.
     pub async fn execute(
         writer: &ArgoWriter,
         folder: &std::path::Path,
@@ -177,7 +177,7 @@ impl Bench {
         (outcome, told.into_inner().unwrap())
     }
 
-    /// Begins something that goes on by itself, and what it tells on the way.
+    /// Executes a plan in the background. Returns the task and a channel of its progress messages.
     pub async fn begin(
         &self,
         plan: Plan,
@@ -199,7 +199,7 @@ impl Bench {
         (under_way, told)
     }
 
-    /// Tells the lab to do something that no API does.
+    /// Calls a control endpoint of the lab, for changes that no real API offers.
     pub async fn control(&self, method: &str, path: &str) {
         let request = http::Request::builder()
             .method(method)
@@ -214,7 +214,7 @@ impl Bench {
         self.client.request(request).await.ok()
     }
 
-    /// An application as Kubernetes has it.
+    /// Returns the Application object from the Kubernetes API.
     pub async fn object(&self, name: &str) -> Option<Value> {
         self.get(&format!("{APPS}/{name}")).await
     }
@@ -229,7 +229,7 @@ impl Bench {
         self.client.request(request).await.unwrap()
     }
 
-    /// Changes an application by its object, as somebody else would.
+    /// Patches the Application object, as another user would.
     pub async fn patch_app(&self, name: &str, patch: Value) {
         let path = format!("{APPS}/{name}");
         self.send("PATCH", &path, "application/merge-patch+json", &patch)
@@ -264,7 +264,7 @@ impl Bench {
             .await;
     }
 
-    /// Another number of pods than Git says.
+    /// Scales a Deployment so that it differs from Git.
     pub async fn scale(&self, name: &str, replicas: i64) {
         let patch = serde_json::json!({"spec": {"replicas": replicas}});
         self.patch_deployment("nautobot", name, patch).await;

@@ -1,4 +1,4 @@
-//! The same actions through the Kubernetes objects, where no API of Argo CD is configured.
+//! The same actions through the Kubernetes objects, used when no Argo CD API is configured.
 
 use futures::StreamExt;
 use kube::core::WatchEvent;
@@ -16,7 +16,7 @@ use super::{
     bench::{Bench, PATIENCE, application, says},
 };
 
-/// An inventory that knows the application by its object alone.
+/// Plans an action from an inventory that has only the Application object.
 async fn planned(bench: &Bench, verb: Verb) -> Plan {
     let object = bench.object("nautobot").await.unwrap();
     let app = argocd::application(&object, AppVia::Kubernetes);
@@ -42,7 +42,7 @@ async fn carry_out(bench: &Bench, writer: &KubeWriter, plan: Plan) -> Outcome {
     outcome.await.unwrap()
 }
 
-/// The object as soon as it is as it is wanted: it is watched.
+/// Watches the Application object and returns it as soon as it satisfies `condition`.
 async fn until(bench: &Bench, wanted: impl Fn(&Value) -> bool) -> Value {
     let path = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications?watch=true&fieldSelector=metadata.name%3Dnautobot";
     let request = http::Request::get(path).body(Vec::new()).unwrap();
@@ -107,7 +107,7 @@ async fn a_rollback_a_switch_and_a_refresh_are_done_to_the_object() {
         matches!(&outcome, Outcome::Done(words) if words.contains("auto-sync of app/") && words.ends_with(" is on")),
         "{outcome:?}"
     );
-    // what is automatic brings the branch back at once
+    // Auto-sync immediately returns to the head of the branch.
     until(&bench, |app| app["status"]["sync"]["status"] == "Synced").await;
     let held = bench.object("nautobot").await.unwrap();
     assert_eq!(held["spec"]["syncPolicy"]["automated"]["enabled"], true);
@@ -134,7 +134,7 @@ async fn terminating_needs_the_operation_that_was_shown() {
         matches!(&outcome, Outcome::Done(words) if words.contains("Operation terminated")),
         "{outcome:?}"
     );
-    // an idle application would stay Terminating for ever
+    // An idle application would stay Terminating forever.
     let again = carry_out(&bench, &admin, plan).await;
     assert!(
         matches!(&again, Outcome::Failed(why) if why.contains("has ended")),

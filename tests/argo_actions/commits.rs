@@ -22,7 +22,7 @@ async fn without_webhook() -> Bench {
     bench
 }
 
-/// The plan that replaces one which its preflight refused as outdated.
+/// Returns the revised plan that replaces one that the preflight refused as outdated.
 async fn revised(bench: &Bench, verb: Verb) -> Plan {
     let outdated = bench.plan(verb, "nautobot").unwrap();
     let (outdated, result) = bench.writer.preflight(outdated).await;
@@ -46,7 +46,7 @@ async fn a_sync_prunes_what_was_shown_and_nothing_that_left_git_later() {
     let plan = revised(&bench, PRUNE).await;
     says(&plan, Weight::Loss, "Deployment nautobot-worker");
     assert!(plan.commands[0].contains(" --prune --revision "));
-    // as after the glass has closed in between
+    // The preflight runs again, as it does if the break-glass window has closed in the meantime.
     let (again, _) = bench.writer.preflight(plan.clone()).await;
     assert_eq!(again, plan);
     bench.control("POST", DROP_PVC).await;

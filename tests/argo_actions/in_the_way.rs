@@ -1,5 +1,5 @@
-//! Everything that may be in the way of an action by the API: nothing may change, and what is said must
-//! be true.
+//! Conditions that block an action through the Argo CD API. Nothing may change, and the reported
+//! result must be accurate.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::{PRUNE, SYNC, bench::Bench, reach::settings};
 
-/// Every action that can be tried as the lab is.
+/// Every action that can run in the lab's initial state.
 const ALL: [Verb; 4] = [SYNC, PRUNE, Verb::Rollback(6), Verb::AutoSync(true)];
 
 async fn drifted() -> Bench {
@@ -23,7 +23,7 @@ async fn drifted() -> Bench {
     bench
 }
 
-/// What an action would change.
+/// Returns the state that an action would change.
 pub async fn seen(bench: &Bench) -> serde_json::Value {
     let app = bench.object("nautobot").await.unwrap_or_default();
     let live = bench.deployment("nautobot").await.unwrap_or_default();
@@ -35,7 +35,8 @@ pub async fn seen(bench: &Bench) -> serde_json::Value {
     ])
 }
 
-/// Neither tried nor done, with these words.
+/// Asserts that both the preflight and the execution are refused with `expected`, and that nothing
+/// changes.
 async fn refused(bench: &Bench, writer: &ArgoWriter, plan: &Plan, words: &str) {
     let name = format!("{:?}", plan.verb);
     let before = seen(bench).await;
@@ -58,7 +59,7 @@ async fn refused(bench: &Bench, writer: &ArgoWriter, plan: &Plan, words: &str) {
         matches!(shut.map_err(|both| both.1), Err(Shut::DryRun(_))),
         "{name}"
     );
-    // and where the preflight saw nothing yet
+    // Execution must also refuse if the problem arose after the preflight.
     let (outcome, _) =
         Bench::carry_out_by(writer, bench.folder.path(), plan.clone(), DryRun::None).await;
     assert!(
@@ -134,7 +135,7 @@ async fn a_closed_window_holds_a_sync_back() {
         matches!(&said, DryRun::Refused(why) if why.contains("deny at 0 0 * * * for 24h")),
         "{said:?}"
     );
-    // one that lets syncs by hand through
+    // A window that allows manual syncs.
     bench
         .control("POST", "argocd/window/default?manual=true")
         .await;
@@ -215,7 +216,7 @@ async fn a_lost_answer_is_unknown_and_the_application_is_looked_at() {
         matches!(&outcome, Outcome::Unknown(why) if why.contains("the answer was lost") && why.contains("now app/openshift-gitops/nautobot is")),
         "{outcome:?}"
     );
-    // it was done all the same
+    // The sync ran anyway.
     bench
         .until("nautobot", |app| app.sync == SyncStatus::Synced)
         .await;
