@@ -1,5 +1,5 @@
-//! The console on the lab's Argo CD: the ways to log in, applications in every state that a real server
-//! had, and everything that can be wrong with the server.
+//! Tests the console against the lab's Argo CD: login methods, applications in every state recorded
+//! from a real server, and every kind of server failure.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/argocd.rs"]
@@ -35,13 +35,13 @@ async fn lab() -> Running {
     lab
 }
 
-/// The applications and projects of a real server, as Kubernetes gave them.
+/// Returns the applications and projects of a real server, as the Kubernetes API returned them.
 fn recorded() -> Vec<Value> {
     let text = std::fs::read_to_string("tests/recordings/argocd/objects.json").unwrap();
     serde_json::from_str(&text).unwrap()
 }
 
-/// How its Argo CD is reached, with a token that may do everything.
+/// Returns the settings for the lab's Argo CD, with a token that has all permissions.
 fn settings(lab: &Running) -> ArgoSettings {
     reach::settings(lab, false)
 }
@@ -52,7 +52,7 @@ fn on(settings: ArgoSettings) -> Console {
     })
 }
 
-/// One that has read all 36 applications.
+/// Starts a console and waits until it has read all 36 applications.
 async fn whole(settings: ArgoSettings) -> Console {
     let mut console = on(settings);
     console
@@ -80,7 +80,7 @@ async fn what_cannot_be_compared_is_never_healthy_and_a_retry_is_a_failure() {
         "missing-repo",
     ] {
         let app = app(&console, "openshift-gitops", name);
-        assert_eq!(app.health, Health::Healthy, "{name}: the server says so");
+        assert_eq!(app.health, Health::Healthy, "{name}: health as reported by the server");
         assert_eq!(app.true_health(), Health::Unknown, "{name}");
         assert_eq!(&*app.error().unwrap().kind, "ComparisonError", "{name}");
     }
@@ -88,7 +88,7 @@ async fn what_cannot_be_compared_is_never_healthy_and_a_retry_is_a_failure() {
     assert_eq!(retrying.operation.as_ref().unwrap().phase, Phase::Running);
     assert!(retrying.is_retrying());
     assert!(!app(&console, "openshift-gitops", "hook-slow").is_retrying());
-    // two of the same name, in two namespaces
+    // Two applications with the same name in different namespaces.
     assert_eq!(
         &*app(&console, "openshift-gitops", "frozen").project,
         "frozen"
@@ -110,11 +110,11 @@ async fn objects_and_api_tell_the_same_of_an_application() {
         assert_eq!(by_api.via, AppVia::Api);
         by_object.via = AppVia::Api;
         by_object.instance = "gitops".into();
-        // nobody asks the API for these
+        // These fields are not requested from the API.
         by_object.meta.generation = by_api.meta.generation;
         by_object.meta.annotations = by_api.meta.annotations.clone();
         by_object.meta.resource_version = by_api.meta.resource_version.clone();
-        // one that was only tried counts as no sync, and none was seen before it
+        // A dry run does not count as a sync, and no earlier sync was seen.
         by_object.operation.take_if(|last| last.dry_run);
         assert_eq!(&by_object, by_api);
     }
@@ -130,12 +130,13 @@ async fn details_are_asked_of_applications_in_any_namespace() {
         .unwrap();
     assert!(told.gaps.is_empty(), "{:?}", told.gaps);
     assert!(!told.windows.unwrap().can_sync);
-    // the same name without its namespace is another one, which is not in this project
+    // The same name in the default namespace is a different application, which is not in this
+    // project.
     let other = Key::new("openshift-gitops", "frozen");
     let told = argocd::details(&settings(&lab), &other, "team")
         .await
         .unwrap();
-    assert_eq!(told.gaps.len(), 1, "one reason for all: {:?}", told.gaps);
+    assert_eq!(told.gaps.len(), 1, "one error covers all requests: {:?}", told.gaps);
 }
 
 #[tokio::test]
@@ -260,7 +261,7 @@ async fn a_new_login_of_the_argocd_command_is_taken_over_without_a_restart() {
     console
         .until("live", |console| console.said() == "live")
         .await;
-    // what is asked beside the stream uses the same session
+    // Requests outside the stream use the same session.
     let key = Key::new("openshift-gitops", "drift");
     let told = argocd::details(&settings, &key, "lab").await.unwrap();
     assert!(!told.tree.is_empty());
@@ -280,7 +281,7 @@ async fn a_stream_that_a_proxy_holds_back_is_replaced_by_lists_and_that_is_said(
             console.inventory.apps.len() == 35 && console.said().starts_with(held)
         })
         .await;
-    // the proxy gives the stream up, which is no outage: it is never told as one
+    // The proxy closes the stream. That is not an outage and must never be reported as one.
     let deadline = tokio::time::Instant::now() + Duration::from_secs(8);
     console
         .until("the next stream", |console| {
@@ -320,7 +321,7 @@ async fn what_the_stream_did_not_tell_is_found_by_the_next_list() {
         ..settings(&lab)
     })
     .await;
-    // the stream stays open and tells nothing any more
+    // The stream stays open but sends no more events.
     lab.break_argocd("mute", Duration::from_secs(600));
     let folder = tempfile::tempdir().unwrap();
     lab.write_files(folder.path()).unwrap();
@@ -349,7 +350,8 @@ async fn what_the_stream_did_not_tell_is_found_by_the_next_list() {
     assert_eq!(console.said(), "live");
 }
 
-/// What the console says during each outage; what to do is a part of it.
+/// For each outage: its kind, the start of the status that the console shows, and the hint in that
+/// status.
 const OUTAGES: [(&str, &str, &str); 6] = [
     (
         "401",
@@ -377,7 +379,7 @@ const OUTAGES: [(&str, &str, &str); 6] = [
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_outage_is_named_with_what_to_do_and_the_rows_are_kept() {
-    // all at once, each with a lab of its own: most of this is waiting
+    // Run concurrently, each with its own lab, because most of the time is spent waiting.
     let all = OUTAGES.map(|(kind, begins, tells)| tokio::spawn(outage(kind, begins, tells)));
     for one in all {
         one.await.unwrap();
@@ -400,7 +402,7 @@ async fn outage(kind: &str, begins: &str, tells: &str) {
         "{kind}: the age of the rows is known"
     );
     assert_eq!(console.inventory.apps.len(), 36, "{kind}");
-    // refused credentials are not tried again for long: wrong ones lock an account out
+    // Rejected credentials are not retried for a long time, because wrong ones lock an account out.
     if kind != "401" {
         lab.break_argocd(kind, Duration::ZERO);
         console

@@ -1,4 +1,5 @@
-//! The lab's Argo CD: the forms and errors of the real one, and the program on top of it.
+//! Tests that the lab's Argo CD has the response formats and errors of a real server, and that the
+//! program works against it.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/argocd.rs"]
@@ -19,10 +20,11 @@ async fn lab() -> Running {
     start(&Options::default()).await.unwrap()
 }
 
-/// A client that takes any certificate of this machine: what is tested is what is said.
+/// Returns a client that accepts any certificate of the local lab. Only the responses are under
+/// test.
 fn http() -> reqwest::Client {
     let provider = rustls::crypto::ring::default_provider();
-    // another test of this process may have set it already
+    // Another test in this process may have installed the provider already.
     drop(provider.install_default());
     reqwest::Client::builder()
         .danger_accept_invalid_certs(true)
@@ -296,10 +298,11 @@ async fn two_instances_with_applications_of_the_same_name_do_not_collide() {
     assert_eq!(&*of(&plain).instance, "gitops");
     assert_eq!(&*of(&apart).instance, "second");
     assert_eq!(of(&apart).namespace_there(), "openshift-gitops");
-    // what is asked about it goes to its own server, under its own name
+    // Requests about the second instance's application go to its own server, under its original
+    // name.
     let told = argocd::details(&other, &apart, "default").await.unwrap();
     assert!(told.gaps.is_empty() && !told.tree.is_empty(), "{told:?}");
-    // its object, which the cluster tells of too, is no second one
+    // The cluster also reports the Application object, which must not appear as a duplicate.
     let mut copy = (*of(&apart)).clone();
     copy.meta.key = plain.clone();
     copy.via = AppVia::Kubernetes;
@@ -321,7 +324,7 @@ fn recorded(name: &str) -> Value {
     serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
 
-/// Names of the fields of an object, without those that a server adds by itself.
+/// Returns the sorted field names of an object.
 fn fields(value: &Value) -> Vec<&String> {
     let mut names: Vec<&String> = value.as_object().unwrap().keys().collect();
     names.sort();
@@ -355,7 +358,7 @@ async fn what_is_filed_has_the_form_of_a_real_servers_and_patches_fail_as_there(
         real["operation"]["sync"]["syncOptions"]
     );
     assert!(filed["status"]["operationState"].is_null());
-    // one that lasts: the dry run may be over by now, or not yet
+    // Start a long-running sync. The dry run may or may not have finished by now.
     lab.hold_sync("nautobot");
     let lasting = || send(post.clone(), "/sync", &token, json!({"revision": "main"}));
     let begun = async { while lasting().await.status != 200 {} };
@@ -397,7 +400,7 @@ async fn what_is_filed_has_the_form_of_a_real_servers_and_patches_fail_as_there(
     let spec =
         json!({"project": "default", "source": {"repoURL": "r", "path": "p"}, "destination": {}});
     let put = send(reqwest::Method::PUT, "/spec", &token, spec.clone()).await;
-    assert_eq!(put.json(), spec, "the answer is the settings alone");
+    assert_eq!(put.json(), spec, "the response contains only the spec");
 }
 
 #[tokio::test]
@@ -411,7 +414,7 @@ async fn thousands_of_applications_are_listed_and_followed() {
     .unwrap();
     let mut listener = follow(settings(&lab));
     listener
-        .until("all of them", |console| console.inventory.apps.len() == 300)
+        .until("all applications", |console| console.inventory.apps.len() == 300)
         .await;
     let one = listener.inventory.apps.iter().next().unwrap();
     assert_eq!((one.resources.len(), one.history.len()), (40, 10));

@@ -1,6 +1,9 @@
-//! The lab's Argo CD against what a real server (3.6) said to the same requests about the same
-//! applications. `transcripts.tsv` has a line for each exchange; `objects.json` the applications and
-//! projects of that server, as Kubernetes gave them; `shapes.txt` every field that its answers had.
+//! Compares the lab's Argo CD with the responses of a real server (3.6) to the same requests about
+//! the same applications.
+//!
+//! `transcripts.tsv` has one line for each exchange. `objects.json` has that server's applications
+//! and projects, as the Kubernetes API returned them. `shapes.txt` lists every field that occurred
+//! in its responses.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, time::Duration};
@@ -10,10 +13,10 @@ use redbutton::lab::{ArgoAccount, ArgoWear, Options, Running, start};
 use serde_json::Value;
 
 const PATIENCE: Duration = Duration::from_secs(180);
-/// So long nothing is heard of a stream that has nothing to say.
+/// Time to wait to confirm that an idle stream sends nothing.
 const SILENCE: Duration = Duration::from_millis(300);
 
-/// An exchange.
+/// A recorded request and its response: one line of `transcripts.tsv`.
 struct Exchange<'t> {
     name: &'t str,
     who: &'t str,
@@ -45,7 +48,7 @@ impl<'t> Exchange<'t> {
             with,
         ] = parts[..]
         else {
-            panic!("eleven columns are expected: {line}");
+            panic!("expected eleven columns: {line}");
         };
         Self {
             name,
@@ -68,7 +71,7 @@ fn table(name: &str) -> String {
 }
 
 fn http() -> reqwest::Client {
-    // another test of this process may have set it already
+    // Another test in this process may have installed the provider already.
     drop(rustls::crypto::ring::default_provider().install_default());
     reqwest::Client::builder()
         .danger_accept_invalid_certs(true)
@@ -153,7 +156,8 @@ fn request(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> reqwest
     }
 }
 
-/// A text without what is another each time: versions, and the time at which a token was made.
+/// Normalizes JSON by masking the values that differ between runs: versions, UIDs and the time at
+/// which a token was issued.
 fn normal(text: &str) -> String {
     let mut value: Value = serde_json::from_str(text).unwrap_or_else(|why| panic!("{why}: {text}"));
     settle(&mut value);
@@ -169,7 +173,7 @@ fn settle(value: &mut Value) {
                 }
                 settle(inner);
             }
-            // nobody reads JSON by the order of its fields
+            // The order of JSON fields is not significant.
             fields.sort_keys();
         }
         Value::Array(all) => all.iter_mut().for_each(settle),
@@ -186,7 +190,7 @@ fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => {
             for (name, inner) in fields {
-                // free texts of the user's, and what is no part of the API
+                // Skip user-defined text and fields that are not part of the API.
                 if ["managedFields", "annotations", "labels", "finalizers"].contains(&name.as_str())
                 {
                     continue;
@@ -203,7 +207,7 @@ fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
     }
 }
 
-/// Fields of an answer that no recorded answer of its kind had.
+/// Returns the fields of a response that no recorded response of its kind had.
 fn invented(kind: &str, answer: &Value) -> Vec<String> {
     let shapes = table("shapes.txt");
     let of = |kind: &str| -> BTreeSet<&str> {
@@ -220,7 +224,7 @@ fn invented(kind: &str, answer: &Value) -> Vec<String> {
         _ => "",
     });
     let own = of(kind);
-    assert!(!own.is_empty(), "no shape of {kind}");
+    assert!(!own.is_empty(), "no recorded shape for {kind}");
     let mut seen = BTreeSet::new();
     paths(answer, "", &mut seen);
     seen.into_iter()
@@ -231,13 +235,13 @@ fn invented(kind: &str, answer: &Value) -> Vec<String> {
         .collect()
 }
 
-/// What is otherwise than it was recorded.
+/// Replays an exchange and returns its differences from the recording.
 async fn compared(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> Vec<String> {
     let sent = request(http, lab, one).send();
     if one.compared == "silent" {
         return match tokio::time::timeout(SILENCE, sent).await {
             Err(_) => Vec::new(),
-            Ok(answer) => vec![format!("it is not silent: {answer:?}")],
+            Ok(answer) => vec![format!("expected no response, got: {answer:?}")],
         };
     }
     let response = tokio::time::timeout(PATIENCE, sent).await.unwrap().unwrap();
@@ -267,7 +271,7 @@ async fn compared(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> 
             &normal(one.with),
             &normal(&response.text().await.unwrap()),
         ),
-        // the answer to HEAD has none
+        // A response to HEAD has no body.
         "text" => differs("body", one.with, response.text().await.unwrap().trim()),
         "shape" => {
             let answer = response.json().await.unwrap();
@@ -287,7 +291,8 @@ async fn compared(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> 
     wrong
 }
 
-/// The first messages of a stream, framed as a real server frames them.
+/// Returns the first `count` messages of a stream, which must be framed as a real server frames
+/// them.
 async fn messages(response: reqwest::Response, is_sse: bool, count: usize) -> Vec<String> {
     let (begin, end) = if is_sse {
         ("data: ", " \n\n\n")
@@ -312,7 +317,7 @@ async fn messages(response: reqwest::Response, is_sse: bool, count: usize) -> Ve
 #[tokio::test]
 async fn each_recorded_exchange_goes_the_same_way_here() {
     let lab = start(&Options {
-        // its own applications would be in the lists
+        // Otherwise the lab's own applications would appear in the lists.
         scale: Some("nodes=1,pods=0,apps=0".parse().unwrap()),
         ..Options::default()
     })
@@ -331,10 +336,10 @@ async fn each_recorded_exchange_goes_the_same_way_here() {
     let mut count = 0;
     for line in transcripts.lines().filter(|line| !line.starts_with('#')) {
         let one = Exchange::read(line);
-        // each finds everything as it was recorded
+        // Restore the recorded state before each exchange.
         lab.bring_in(&objects);
         if !one.name.contains("manual-allowed") {
-            // the freeze let syncs by hand through for some of the time only
+            // The sync window allowed manual syncs during only part of the recording.
             lab.bring_in(&frozen);
         }
         lab.deny_syncs("frozen", one.name.contains("manual-allowed"));

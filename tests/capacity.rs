@@ -1,4 +1,5 @@
-//! Capacity: what fits where, what the loss of a blade leaves behind, and how the answers read.
+//! Tests capacity planning: where workloads fit, which pods the loss of a node strands, and how the
+//! results are reported.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "capacity/advice.rs"]
@@ -28,7 +29,7 @@ use redbutton::{
 };
 use serde_json::{Value, json};
 
-/// A blade with 10 cores, 10 GiB and 10 pods.
+/// Returns a node with capacity for 10 cores, 10 GiB and 10 pods.
 fn node(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Node",
         "metadata": {"name": name, "uid": name, "resourceVersion": "1", "labels": {"kubernetes.io/hostname": name}},
@@ -91,7 +92,7 @@ fn replicas_are_spread_and_the_sums_tell_of_them() {
     assert_eq!((answer.verdict(), landed(&answer)), ("GO", vec![1, 1, 1]));
     assert_eq!(answer.consumes(), "10 % of the cluster's memory");
     assert_eq!(answer.after.cpu.requested.to_string(), "4");
-    // a fourth goes where the least is asked for
+    // A fourth replica goes to the node with the lowest requests.
     let answer = ask(&cluster, &neutral, "4 x 1/1Gi");
     assert_eq!(landed(&answer), [1, 2, 1]);
 }
@@ -199,7 +200,7 @@ fn what_takes_the_reserve_for_a_lost_blade_is_said() {
 fn a_machine_asks_for_what_its_pod_will_ask_for() {
     let neutral = profile("neutral").unwrap();
     let answer = ask(&cluster(vec![node("n1")]), &neutral, "light");
-    // 2 vCPUs at a tenth of a core, 4 GiB with what KubeVirt needs beside them
+    // 2 vCPUs at a tenth of a core each, and 4 GiB plus the KubeVirt overhead.
     assert_eq!(answer.each[0].to_string(), "200m");
     let beside = answer.each[1].value() - (4 << 30);
     assert!((250 << 20..270 << 20).contains(&beside), "{beside}");

@@ -1,4 +1,5 @@
-//! A capture of the running lab, opened as a dump, tells the same as the live lab did.
+//! Tests that a capture of the running lab, opened as a dump, gives the same results as the live
+//! lab.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
@@ -33,7 +34,7 @@ fn serve(folder: &Path) -> Lab {
     Lab(child)
 }
 
-/// The program as a user of this folder's lab.
+/// Returns a command that runs the program against the lab in `folder`.
 fn program(folder: &Path, arguments: &[&str]) -> Command {
     let mut program = Command::new(PROGRAM);
     program
@@ -46,13 +47,13 @@ fn program(folder: &Path, arguments: &[&str]) -> Command {
     program
 }
 
-/// Runs it, and gives what it printed.
+/// Runs the program and returns its standard output.
 fn redbutton(folder: &Path, arguments: &[&str]) -> String {
     let done = program(folder, arguments).output().unwrap();
     String::from_utf8(done.stdout).unwrap()
 }
 
-/// Incidents by their identity: cause and root.
+/// Returns the cause of each incident, keyed by the incident ID (cause and root).
 fn incidents(json: &str) -> BTreeMap<String, String> {
     let answer: serde_json::Value = serde_json::from_str(json).unwrap();
     let found = answer["incidents"].as_array().unwrap();
@@ -65,7 +66,8 @@ fn incidents(json: &str) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Every diagnosis with its causes, checks and quotes; usage and ages move on between two looks.
+/// Returns every diagnosis with its causes, checks and quotes. Numbers are masked, because usage
+/// and ages change between two runs.
 fn without_figures(json: &str) -> Vec<String> {
     let answer: serde_json::Value = serde_json::from_str(json).unwrap();
     let figure = regex::Regex::new(r"[0-9][0-9.]*").unwrap();
@@ -91,22 +93,22 @@ fn a_capture_tells_what_the_live_lab_told() {
     let (live, again) = (incidents(&live), incidents(&again));
     assert!(live.len() > 10, "{live:?}");
     assert_eq!(live, again);
-    // what is there already is not written over
+    // An existing capture is not overwritten.
     let twice = program(folder.path(), &["capture", dump]).status().unwrap();
     assert_eq!(twice.code(), Some(64));
-    // Proxmox VE is part of it
+    // Proxmox VE is included.
     assert!(
         live.values().any(|cause| cause == "guest-stopped"),
         "{live:?}"
     );
-    // a context that reads nothing leaves no folder that looks like a capture
+    // A context that cannot read anything leaves no folder that looks like a capture.
     let none = folder.path().join("none");
     redbutton(
         folder.path(),
         &["--context", "badtoken", "capture", none.to_str().unwrap()],
     );
     assert!(!none.exists());
-    // an Argo CD that refuses is missed aloud
+    // If Argo CD rejects the token, the omission is reported.
     std::fs::write(folder.path().join("argocd-token"), "wrong").unwrap();
     let partial = program(folder.path(), &["capture", none.to_str().unwrap()])
         .output()

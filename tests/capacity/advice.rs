@@ -1,4 +1,4 @@
-//! Advice on a dump of the lab, and without any cluster.
+//! Tests `advise` on a dump of the lab and without a cluster.
 
 use crate::commands::{json, said};
 
@@ -20,7 +20,7 @@ fn advice_comes_from_answers_or_from_what_the_cluster_knows() {
         said(&["advise", "storage", "--answer", "rwx=yes"], 64).contains("there are: existing")
     );
 
-    // the disk of a machine that cannot migrate, because it is on a blade's own disks
+    // The disk of a VM that cannot migrate because the disk is on a node's local storage.
     let found = json(&["advise", "storage", "pvc/vms/win2022-root"], 1);
     assert_eq!(
         (&found["result"], &found["follows"]),

@@ -1,4 +1,4 @@
-//! The commands on a dump of the lab: what they say, and how they end.
+//! Tests the output and exit codes of the commands on a dump of the lab.
 
 use std::process::{Command, Output};
 

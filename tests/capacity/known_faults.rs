@@ -1,4 +1,5 @@
-//! Small clusters (`inputs/`) on which a forecast once disagreed with kube-scheduler or KubeVirt.
+//! Small clusters (`inputs/`) on which a forecast can easily disagree with kube-scheduler or
+//! KubeVirt.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! What if, on the screen.
+//! Tests the what-if overlay.
 
 use crate::{
     drawn::drawn,
@@ -38,7 +38,7 @@ fn a_size_and_a_number_are_picked_or_typed() {
     press(&mut app, "<tab><up><up>");
     holds(&mut app, &["3 x medium"]);
     press(&mut app, "<down>");
-    // a blank adds to what was picked, a letter begins anew
+    // A space appends to the selection; a letter starts a new entry.
     press(&mut app, " lvms-vg1/5Gi");
     holds(
         &mut app,

@@ -398,7 +398,7 @@ fn the_scale_dialog_places_each_new_replica() {
         impact(&inventory, Verb::Scale(replicas), "Deployment", &["a/a"])
     };
     says(&scale("6Gi", json!({}), 3), Weight::Plain, "3 new pods fit");
-    // 24 of 30 Gi, but no node takes two
+    // 24 of 30 Gi in total, but no node has room for two replicas.
     says(
         &scale("6Gi", json!({}), 4),
         Weight::Loss,
@@ -538,7 +538,8 @@ fn a_host_model_vm_needs_the_model_and_features_of_its_first_node() {
     expect(&items(&[MODEL, FEATURE], json!({}), json!({})), "fits");
     let lacking = format!("host-model CPU needs the node label {FEATURE}");
     expect(&items(&[MODEL], json!({}), json!({})), &lacking);
-    // it came from an older node, it has a named model, or it is restarted instead
+    // The VM fits if it came from an older node, has a named CPU model, or is restarted instead of
+    // migrated.
     let older = "cpu-model-migration.node.kubevirt.io/Haswell";
     expect(&items(&[older], json!({older: "true"}), json!({})), "fits");
     expect(
