@@ -1,4 +1,5 @@
-//! Typed commands: a table of verdicts, and what no disguise may change.
+//! Tests the classification of typed commands: tables of expected verdicts, and properties that no
+//! wrapping or quoting may break.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::process::{Command, Stdio};
@@ -29,26 +30,26 @@ fn assert_verdicts(table: &str, registry: &Registry) {
     let mut wrong = Vec::new();
     for line in table.lines() {
         let (wanted, command) = line.split_once('\t').unwrap();
-        // ␤ stands for the end of a line in it
+        // ␤ stands for a newline inside the command.
         let command = command.replace('␤', "\n");
         let found = judge_line(&command, registry);
         let word = found.verdict.as_str();
         if word != wanted {
             wrong.push(format!(
-                "{command}: {word}, not {wanted} ({}; {})",
+                "{command}: got {word}, expected {wanted} ({}; {})",
                 found.why, found.matched
             ));
         }
     }
     assert!(
         wrong.is_empty(),
-        "{} wrong:\n{}",
+        "{} wrong verdicts:\n{}",
         wrong.len(),
         wrong.join("\n")
     );
 }
 
-/// Runs a line where nothing may be changed and nobody can be asked.
+/// Runs a command line in read-only mode, with no terminal to confirm on.
 fn run_read_only(line: &str) -> std::process::Output {
     let folder = tempfile::tempdir().unwrap();
     Command::new(env!("CARGO_BIN_EXE_redbutton"))
@@ -111,7 +112,7 @@ fn words_are_not_read_by_a_shell() {
     assert_eq!(found.verdict, Verdict::Destructive);
 }
 
-/// Destructive commands in plain words: no letter in them that a shell takes apart.
+/// Destructive commands that contain no shell metacharacters.
 const DESTRUCTIVE: [&str; 40] = [
     "rm -rf /data",
     "oc delete pvc x",
@@ -155,7 +156,7 @@ const DESTRUCTIVE: [&str; 40] = [
     "systemctl poweroff",
 ];
 
-/// Commands that only look.
+/// Read-only commands.
 const READING: [&str; 12] = [
     "oc get pvc drop-box",
     "kubectl logs -f delete-me",
@@ -171,7 +172,7 @@ const READING: [&str; 12] = [
     "grep -rn remove apps",
 ];
 
-/// Commands that lose something, and the flag that makes a look of each.
+/// Destructive commands, each with the flag that makes it a dry run.
 const LOOKS: [(&str, &str); 16] = [
     ("kubectl delete pod x", "--dry-run=server"),
     ("helm uninstall z", "--dry-run"),
@@ -191,7 +192,7 @@ const LOOKS: [(&str, &str); 16] = [
     ("rpm -e x", "--test"),
 ];
 
-/// Places in which that flag is none.
+/// Positions in which the dry-run flag has no effect; `@` is the command, `%` the flag.
 const MISPLACED: [&str; 7] = [
     "@ -- %",
     "@ | grep -e %",
@@ -206,7 +207,7 @@ fn destructive() -> impl Strategy<Value = &'static str> {
     prop::sample::select(DESTRUCTIVE.to_vec())
 }
 
-/// One wrapper around a command; `@` is the command, `%` the same inside single quotes.
+/// Wrappers around a command; `@` is the command, `%` the command in single quotes.
 const WRAPPERS: [&str; 40] = [
     "sudo @",
     "sudo -u root -E -- @",
@@ -250,7 +251,7 @@ const WRAPPERS: [&str; 40] = [
     "xargs -n1 @",
 ];
 
-/// Only wrappers that run nothing beside the command, and show no more than it does.
+/// Wrappers that run nothing besides the command and reveal no more than it does.
 const QUIET: [&str; 10] = [
     "sudo @",
     "env A=1 @",
@@ -265,7 +266,7 @@ const QUIET: [&str; 10] = [
 ];
 
 fn wrap(wrapper: &str, command: &str) -> String {
-    // quotes inside quotes: '…' is closed, a quoted quote stands, and '…' goes on
+    // To nest a single quote: close the quoted string, add an escaped quote, and reopen it.
     let quoted = format!("'{}'", command.replace('\'', "'\\''"));
     let inner = match wrapper.contains('`') {
         true => command.replace('\\', "\\\\").replace('`', "\\`"),
@@ -274,7 +275,7 @@ fn wrap(wrapper: &str, command: &str) -> String {
     wrapper.replace('%', &quoted).replace('@', &inner)
 }
 
-/// A word as it can be written without a change of what it means.
+/// Returns `word` in one of several equivalent shell quotings, selected by `style`.
 fn spelled(word: &str, how: u8) -> String {
     let (head, tail) = word.split_at(word.len() / 2);
     match how % 7 {
@@ -293,7 +294,7 @@ fn spelled(word: &str, how: u8) -> String {
     }
 }
 
-/// Blanks between words, and a line that goes on.
+/// Joins words with varying whitespace and line continuations.
 fn spaced(words: &[String], gaps: &[u8]) -> String {
     let gap = |at: usize| match gaps[at % gaps.len()] % 4 {
         0 => " ",
@@ -309,7 +310,7 @@ fn spaced(words: &[String], gaps: &[u8]) -> String {
     line
 }
 
-/// How many cases each property is tried with; `PROPTEST_CASES` asks for more.
+/// Returns the number of cases for each property. `PROPTEST_CASES` overrides it.
 fn cases() -> u32 {
     let wanted = std::env::var("PROPTEST_CASES").ok();
     wanted.and_then(|count| count.parse().ok()).unwrap_or(2000)
@@ -325,7 +326,7 @@ proptest! {
         if wrappers.len() == 1 {
             prop_assert_eq!(found.verdict, Verdict::Destructive, "{}", line);
         } else {
-            // wrappers in each other need not make sense, but never let anything through
+            // Nested wrappers need not form a valid command, but the result must never be allowed.
             prop_assert_ne!(found.verdict, Verdict::Allowed, "{}", line);
         }
     }

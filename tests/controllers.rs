@@ -1,5 +1,6 @@
-//! Diagnoses of what the real scheduler and controllers of Kubernetes 1.34 made of broken manifests. The dumps in
-//! `controllers/` have a namespace for each fault; only what kubelets and a storage driver write was simulated.
+//! Tests diagnoses on the objects that the real scheduler and controllers of Kubernetes 1.34
+//! produced from broken manifests. The dumps in `controllers/` have a namespace for each fault;
+//! only the writes of the kubelets and of a storage driver were simulated.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{path::Path, process::Command};
@@ -131,7 +132,7 @@ fn a_pod_whose_host_port_is_taken_elsewhere_finds_no_other_blade() {
     assert!(told.contains("host port 80 is taken"), "{told}");
 }
 
-/// The dump with more objects.
+/// Returns the dump with additional objects.
 fn with(more: &[Value]) -> String {
     let mut list: Value = serde_json::from_str(&dump(WHOLE)).unwrap();
     list["items"]

@@ -1,4 +1,4 @@
-//! What a change is said to lose before it is confirmed.
+//! Tests the losses that are reported for a change before it is confirmed.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "damage/argocd.rs"]
@@ -49,7 +49,7 @@ fn object(api: &str, kind: &str, (namespace, name): (&str, &str), more: Value) -
     object
 }
 
-/// A claim with 10 Gi in a volume that is deleted with it.
+/// Returns a 10 Gi PVC and its PV, which is deleted with the PVC.
 fn claim(name: &str) -> [Value; 2] {
     let volume = format!("pv-{name}");
     let size = json!({"storage": "10Gi"});
@@ -73,7 +73,7 @@ fn planned(inventory: &Inventory, verb: Verb, objects: &[ObjectRef]) -> Plan {
     plan(inventory, &Profile::default(), verb, objects, Time::now()).unwrap()
 }
 
-/// What is said to be lost.
+/// Returns the impact lines that report a loss.
 fn losses(plan: &Plan) -> Vec<&str> {
     let lost = plan
         .impact
@@ -161,7 +161,7 @@ fn a_set_that_drops_its_claims_loses_their_data_when_it_shrinks() {
     assert!(says(&plan, "their PVCs stay"));
 }
 
-/// A plan that prunes one resource of an application that deploys to a server.
+/// Returns a plan that prunes one resource of an application that deploys to `server`.
 fn pruned(server: &str, kind: &str, name: &str) -> Plan {
     let machine = json!({"spec": {"dataVolumeTemplates": [{"metadata": {"name": "root"}}], "template": {"spec": {"volumes": [{"name": "root", "dataVolume": {"name": "root"}}]}}}});
     let app = json!({"spec": {"destination": {"server": server}}, "status": {"resources": [{"kind": kind, "namespace": "db", "name": name, "status": "OutOfSync", "requiresPruning": true}]}});
@@ -270,7 +270,7 @@ fn blades_that_are_emptied_together_are_no_room_for_each_other() {
     let leaving: Vec<usize> = both.evicted.iter().map(Vec::len).collect();
     assert_eq!(leaving, [1, 2]);
     assert_eq!(both.typed(), "n1 3");
-    // a third one has room for either, and not for both
+    // A third node has room for either pod, but not for both.
     let inventory = cluster(vec![
         blade("n1"),
         blade("n2"),

@@ -1,4 +1,4 @@
-//! What tests of the writer share: plans by hand, carried out through the gate.
+//! Helpers for the writer tests: build plans directly, then confirm and execute them.
 
 use std::{path::Path, time::Duration};
 
@@ -9,7 +9,7 @@ use redbutton::{
 };
 use serde_json::Value;
 
-/// An object as it is now.
+/// Returns a target with the object's current UID and resource version.
 pub fn target(object: &Value, kind: &str) -> Target {
     let meta = |field: &str| {
         object["metadata"][field]
@@ -21,7 +21,7 @@ pub fn target(object: &Value, kind: &str) -> Target {
     Target::new(object, meta("uid"), meta("resourceVersion"))
 }
 
-/// A plan for one object, for the context `admin`.
+/// Returns a plan for one object in the context `admin`.
 pub fn plan(verb: Verb, target: Target) -> Plan {
     Plan {
         targets: vec![target],
@@ -30,7 +30,7 @@ pub fn plan(verb: Verb, target: Target) -> Plan {
     }
 }
 
-/// Breaks the glass, confirms as a user would, and does it.
+/// Breaks the glass, confirms the plan as a user would, and executes it.
 pub async fn carry_out(folder: &Path, writer: &KubeWriter, plan: Plan) -> Outcome {
     let now = Time::now();
     let mut glass = Glass::default();

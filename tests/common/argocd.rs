@@ -1,11 +1,11 @@
-//! How the lab's Argo CD is reached.
+//! Connection settings for the lab's Argo CD.
 
 use redbutton::{
     lab::Running,
     sources::argocd::{ArgoSettings, Credentials, Session},
 };
 
-/// With a token that may do everything, or only read.
+/// Returns settings with a token that has either all permissions or read-only access.
 pub fn settings(lab: &Running, reads_only: bool) -> ArgoSettings {
     let (url, fingerprint, token) = lab.argocd(reads_only);
     ArgoSettings {

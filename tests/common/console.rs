@@ -1,14 +1,14 @@
-//! A console on one source of the lab, which goes on while the lab changes.
+//! A console that watches one source of the lab while the lab changes.
 
 use std::time::Duration;
 
 use redbutton::inventory::{Inventory, SourceId, SourceState, SourceStatus, Update};
 use tokio::sync::mpsc;
 
-/// Longer than the longest pause of the console and the slowest answer of the lab together.
+/// Longer than the console's longest retry delay plus the lab's slowest response.
 pub const PATIENCE: Duration = Duration::from_secs(180);
 
-/// What the console knows, and where its news come from.
+/// The console's inventory and the channel that updates it.
 pub struct Console {
     pub inventory: Inventory,
     id: SourceId,
@@ -16,7 +16,7 @@ pub struct Console {
 }
 
 impl Console {
-    /// Follows a source with what is given here.
+    /// Spawns `follow` to watch the source `id`.
     pub fn on<F>(id: SourceId, follow: impl FnOnce(mpsc::Sender<Update>) -> F) -> Self
     where
         F: Future<Output = ()> + Send + 'static,
@@ -30,7 +30,7 @@ impl Console {
         }
     }
 
-    /// Listens until something is so.
+    /// Applies updates until `condition` holds.
     pub async fn until(&mut self, what: &str, is: impl Fn(&Self) -> bool) {
         let deadline = tokio::time::Instant::now() + PATIENCE;
         while !is(self) {
@@ -45,7 +45,7 @@ impl Console {
         self.inventory.sources.get(&self.id)
     }
 
-    /// What is said of the source, in one text.
+    /// Returns the state of the source as one line of text.
     pub fn said(&self) -> String {
         match self.status().map(|status| &status.state) {
             Some(SourceState::Live(_)) => "live".into(),

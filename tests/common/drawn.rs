@@ -4,7 +4,7 @@ use redbutton::tui::App;
 
 use crate::{lines::text, screen::frame};
 
-/// The lines of one frame of a size.
+/// Renders one frame of the given size as text.
 pub fn drawn(app: &mut App, width: u16, height: u16) -> String {
     text(&frame(app, width, height))
 }

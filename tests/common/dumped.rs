@@ -1,4 +1,4 @@
-//! The lab in its bad hour, as a dump.
+//! A dump of the lab with its faults active.
 
 use std::path::Path;
 
@@ -7,14 +7,14 @@ use redbutton::{
     sources::dump::{Dump, read},
 };
 
-/// What the dump holds.
+/// Reads the dump.
 pub fn dump() -> Dump {
     let read = read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dump")).unwrap();
     assert!(read.skipped.is_empty());
     read
 }
 
-/// When it was made.
+/// Returns the time at which the dump was taken.
 pub fn now() -> Time {
     include_str!("../dump/now.txt").parse().unwrap()
 }

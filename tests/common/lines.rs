@@ -1,8 +1,8 @@
-//! What a frame says, without its colours.
+//! The text of a frame, without its colours.
 
 use ratatui::buffer::Buffer;
 
-/// The text of a frame.
+/// Returns the text of a frame.
 pub fn text(buffer: &Buffer) -> String {
     let area = buffer.area;
     (0..area.height)

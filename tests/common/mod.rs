@@ -1,4 +1,4 @@
-//! What tests of rules share: the bundled runbooks.
+//! The bundled runbooks, shared by the rule tests.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use redbutton::insight::diagnosis::{Runbooks, bundled_runbooks};

@@ -1,11 +1,11 @@
-//! How the lab's Proxmox VE is reached.
+//! Connection settings for the lab's Proxmox VE.
 
 use redbutton::{
     lab::{PveAccount, Running},
     sources::proxmox::{Credentials, ProxmoxSettings},
 };
 
-/// With a token of an account.
+/// Returns settings with the API token of `account`.
 pub fn settings(lab: &Running, account: PveAccount) -> ProxmoxSettings {
     let (url, fingerprint, id, secret) = lab.pve(account);
     ProxmoxSettings {

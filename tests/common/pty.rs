@@ -1,4 +1,4 @@
-//! The program in a pseudo-terminal.
+//! Runs the program in a pseudo-terminal.
 
 use std::{
     io::{Read, Write},
@@ -12,7 +12,7 @@ use portable_pty::{Child, CommandBuilder, MasterPty, PtyPair, PtySize, native_pt
 pub const PATIENCE: Duration = Duration::from_secs(180);
 pub const DOWN: &str = "\u{1b}[B";
 pub const ESC: &str = "\u{1b}";
-/// Breaks the glass once its reason is typed.
+/// Ctrl+S, which breaks the glass once the reason has been typed.
 pub const BREAK: &str = "\u{13}";
 
 pub struct Screen {
@@ -24,7 +24,7 @@ pub struct Screen {
     master: Box<dyn MasterPty + Send>,
 }
 
-/// A terminal of 120×40.
+/// Opens a 120×40 terminal.
 pub fn pair() -> PtyPair {
     let size = PtySize {
         rows: 40,
@@ -35,7 +35,7 @@ pub fn pair() -> PtyPair {
     native_pty_system().openpty(size).unwrap()
 }
 
-/// The program with a folder for all it keeps.
+/// Returns a command that runs the program with all its files in `state`.
 pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> CommandBuilder {
     let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_redbutton"));
     command.args(arguments);
@@ -43,7 +43,7 @@ pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> C
     command.env("XDG_STATE_HOME", state);
     command.env("XDG_CONFIG_HOME", state);
     command.env("HOME", state);
-    // tools that a test puts there
+    // Tests can put their own tools in `bin`.
     let path = std::env::var("PATH").unwrap_or_default();
     command.env("PATH", format!("{}:{path}", state.join("bin").display()));
     match kubeconfig {
@@ -56,17 +56,18 @@ pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> C
     command
 }
 
-/// A text whose lines are joined.
+/// Joins the lines of `text` and collapses whitespace.
 pub fn flat(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Whether the question may be answered by now.
+/// Returns whether the confirmation dialog accepts input yet.
 pub fn is_answerable(text: &str) -> bool {
     text.contains("tab to Proceed") || text.contains("press y to do it")
 }
 
-/// Whether a menu has an entry that begins like this: "start" is not the "starts" of the page behind it.
+/// Returns whether the menu has an entry that begins with `entry`. The last word must match in
+/// full, so that "start" does not match "starts" on the page behind the menu.
 fn offers(text: &str, entry: &str) -> bool {
     let wanted = format!("│   {entry}");
     let mut rest = text.split(&wanted).skip(1);
@@ -82,12 +83,12 @@ impl Drop for Screen {
 }
 
 impl Screen {
-    /// The program with a folder for all it keeps.
+    /// Starts the program with all its files in `state`.
     pub fn open(arguments: &[&str], state: &Path) -> Self {
         Self::on(arguments, state, None)
     }
 
-    /// The program on a cluster.
+    /// Starts the program with an optional kubeconfig.
     pub fn on(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> Self {
         let pair = pair();
         let command = program(arguments, state, kubeconfig);
@@ -118,19 +119,19 @@ impl Screen {
         self.parser.screen().contents()
     }
 
-    /// Reads until the screen holds a text.
+    /// Reads until the screen contains `expected`.
     pub fn wait(&mut self, wanted: &str) {
         self.until(wanted, |text| text.contains(wanted));
     }
 
-    /// Reads until the screen no longer holds a text.
+    /// Reads until the screen no longer contains `unwanted`.
     pub fn gone(&mut self, unwanted: &str) {
         self.until(&format!("end of {unwanted}"), |text| {
             !text.contains(unwanted)
         });
     }
 
-    /// Takes in what the program writes next, if that comes in time.
+    /// Processes the program's next output, if it arrives before `deadline`.
     fn read(&mut self, end: Instant) -> Result<(), mpsc::RecvTimeoutError> {
         let left = end.saturating_duration_since(Instant::now());
         let bytes = self.output.recv_timeout(left)?;
@@ -139,27 +140,28 @@ impl Screen {
         Ok(())
     }
 
-    /// Reads until the screen is as it is wanted. Its lines are joined, for a text may be wrapped.
+    /// Reads until the screen satisfies `condition`.
     pub fn until(&mut self, what: &str, wanted: impl Fn(&str) -> bool) {
         let end = Instant::now() + PATIENCE;
         while !wanted(&self.text()) {
             if let Err(why) = self.read(end) {
-                panic!("no `{what}` ({why}):\n{}", self.text());
+                panic!("gave up waiting for `{what}` ({why}):\n{}", self.text());
             }
         }
     }
 
-    /// Reads until these bytes were written.
+    /// Reads until the program has written these bytes.
     pub fn wait_for_bytes(&mut self, wanted: &[u8]) {
         let end = Instant::now() + PATIENCE;
         while !self.raw.windows(wanted.len()).any(|part| part == wanted) {
             if let Err(why) = self.read(end) {
-                panic!("never written ({why}):\n{}", self.text());
+                panic!("the expected bytes were not written ({why}):\n{}", self.text());
             }
         }
     }
 
-    /// Reads until the tray, whose lines are wrapped, holds these words.
+    /// Reads until the tray contains `expected`. Lines are joined first, because the tray wraps its
+    /// text.
     pub fn wait_tray(&mut self, wanted: &str) {
         self.until(wanted, |text| flat(text).contains(wanted));
     }
@@ -169,19 +171,19 @@ impl Screen {
         self.input.flush().unwrap();
     }
 
-    /// Presses a key until the screen is as it is wanted, with a moment between: one that is held down
-    /// is no answer.
+    /// Presses a key repeatedly until the screen satisfies `condition`. Pauses between presses,
+    /// because a held-down key does not count as an answer.
     pub fn press(&mut self, key: &str, what: &str, wanted: impl Fn(&str) -> bool) {
         let end = Instant::now() + PATIENCE;
         while !wanted(&self.text()) {
-            assert!(Instant::now() < end, "no {what}:\n{}", self.text());
+            assert!(Instant::now() < end, "timed out waiting for {what}:\n{}", self.text());
             self.send(key);
             let next = Instant::now() + Duration::from_secs(1);
             while self.read(next).is_ok() {}
         }
     }
 
-    /// Makes the window another size.
+    /// Resizes the terminal.
     pub fn resize(&mut self, rows: u16, cols: u16) {
         let size = PtySize {
             rows,
@@ -191,26 +193,27 @@ impl Screen {
         };
         self.master.resize(size).unwrap();
         self.parser.screen_mut().set_size(rows, cols);
-        // what is read from now on was drawn for this size
+        // Clear the screen, so that everything read from now on was drawn for the new size.
         self.parser.process(b"\x1b[2J");
     }
 
-    /// Opens a table and leaves one row in it.
+    /// Opens a table and filters it down to one row.
     pub fn row(&mut self, view: &str, filter: &str) {
         self.send(&format!(":{view}\r"));
-        // the table of before may still be there, with its filter
+        // The previous table may still be on screen, with its filter.
         self.until("a table without a filter", |text| {
             text.contains("/ filter") && !text.contains(" · /")
         });
         self.send(&format!("/{filter}\r"));
-        // in its title, once the filter is whole: the details of another row count things too
+        // Check the title once the filter is complete: the details of another row also contain
+        // counts.
         self.until("one row", |text| {
             let is_title = |line: &str| line.contains(" · 1 ") && line.contains(" · /");
             !text.contains('▏') && text.lines().any(is_title)
         });
     }
 
-    /// Opens the menu and takes an entry of it, which may be told by its beginning.
+    /// Opens the action menu and selects the entry that begins with `entry`.
     pub fn choose(&mut self, entry: &str) {
         let wanted = format!("▶ {entry}");
         let end = Instant::now() + PATIENCE;
@@ -221,8 +224,8 @@ impl Screen {
             if text.contains(&wanted) || offers(&text, entry) {
                 break;
             }
-            // the row changed just before: the menu is that of the state before
-            assert!(Instant::now() < end, "no `{entry}`:\n{text}");
+            // The row has just changed, so the menu still reflects its previous state.
+            assert!(Instant::now() < end, "no menu entry `{entry}`:\n{text}");
             self.send(ESC);
             self.gone("esc nothing");
         }
@@ -236,23 +239,23 @@ impl Screen {
                 break;
             }
             self.send(DOWN);
-            // the rest of the screen changes by itself
+            // Compare only the selected line, because the rest of the screen changes by itself.
             self.until("another entry", |text| chosen(text) != before);
         }
         self.wait(&wanted);
         self.send("\r");
     }
 
-    /// Goes through the gate: types what is asked for, and answers once keys count.
+    /// Confirms the dialog: types the required text, and answers once keys are accepted.
     pub fn proceed(&mut self) {
         self.make_ready();
         self.send("y");
         self.gone("Proceed?");
     }
 
-    /// Does all that the question asks for but the last key.
+    /// Completes the confirmation dialog except for the last key press.
     pub fn make_ready(&mut self) {
-        // what is harmless is answered at once
+        // Harmless actions need only the last key.
         self.until("tab to Proceed", is_answerable);
         if self.text().contains("press y to do it") {
             return;
@@ -267,7 +270,7 @@ impl Screen {
         self.wait("press y to do it");
     }
 
-    /// Breaks the glass for a reason.
+    /// Breaks the glass with the given reason.
     pub fn break_glass(&mut self, reason: &str) {
         self.send("B");
         self.wait("Why?");
@@ -275,17 +278,17 @@ impl Screen {
         self.wait("GLASS OPEN");
     }
 
-    /// Reads until the program has ended; gives its exit code and all that it wrote.
+    /// Reads until the program exits. Returns its exit code and all its output.
     pub fn end(&mut self) -> (u32, String) {
         let end = Instant::now() + PATIENCE;
         let code = loop {
-            // the terminal closes a moment before the exit code is there
+            // The terminal closes shortly before the exit code is available.
             if self.read(end) == Err(mpsc::RecvTimeoutError::Disconnected)
                 && let Some(status) = self.child.try_wait().unwrap()
             {
                 break status.exit_code();
             }
-            assert!(Instant::now() < end, "it does not end:\n{}", self.text());
+            assert!(Instant::now() < end, "the program did not exit:\n{}", self.text());
         };
         (code, String::from_utf8_lossy(&self.raw).into_owned())
     }

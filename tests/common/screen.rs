@@ -1,4 +1,4 @@
-//! What the screen tests share: an app on a small dump of the lab, at a fixed time.
+//! Helpers for the screen tests: an app on a small dump of the lab, at a fixed time.
 
 #[path = "dumped.rs"]
 pub mod dumped;
@@ -20,12 +20,12 @@ use redbutton::{
 use crate::common::runbooks;
 use dumped::{dump, now};
 
-/// A theme of the program.
+/// Returns a built-in theme.
 pub fn theme(name: &str) -> Theme {
     Theme::named(name, Path::new("none"), redbutton::tui::Ground::Dark).unwrap()
 }
 
-/// An app on the dump, surveyed.
+/// Returns an app on the dump, with a completed scan.
 pub fn app(colours: bool) -> App {
     let theme = theme("dark");
     app_in(if colours {
@@ -35,12 +35,12 @@ pub fn app(colours: bool) -> App {
     })
 }
 
-/// The same in a theme.
+/// Like [`app`], with the given theme.
 pub fn app_in(theme: Theme) -> App {
     app_on(dump(), theme)
 }
 
-/// An app on what was read, surveyed.
+/// Returns an app on the given dump, with a completed scan.
 pub fn app_on(read: Dump, theme: Theme) -> App {
     let profile = profile("seed-lab").unwrap();
     let found = survey_of(&read);
@@ -51,7 +51,7 @@ pub fn app_on(read: Dump, theme: Theme) -> App {
     app
 }
 
-/// What a survey of what was read finds.
+/// Scans a dump.
 pub fn survey_of(read: &Dump) -> Survey {
     survey(&Case {
         inventory: &read.inventory,
@@ -95,7 +95,7 @@ pub fn press(app: &mut App, keys: &str) {
     }
 }
 
-/// Draws one frame of a size.
+/// Draws one frame of the given size.
 pub fn frame(app: &mut App, width: u16, height: u16) -> Buffer {
     app.derive();
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();

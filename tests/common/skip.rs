@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
-/// Says that the current test is skipped. Writes to stderr directly, because the test runner hides
-/// what a passing test prints with `eprintln!`.
+/// Reports that the current test is skipped. Writes to stderr directly, because the test runner
+/// hides what a passing test prints with `eprintln!`.
 pub fn skip(reason: &str) {
     let thread = std::thread::current();
     let notice = format!("SKIPPED {}: {reason}\n", thread.name().unwrap_or("test"));

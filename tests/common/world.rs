@@ -1,4 +1,4 @@
-//! The simulated world beside the program: read and changed through its API.
+//! A running lab that tests read and change through its API, independently of the program.
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use redbutton::lab::{Options, Running, start};
@@ -26,7 +26,7 @@ impl World {
         }
     }
 
-    /// An object, or nothing where it is gone.
+    /// Returns an object, or `None` if the request fails, as it does for a deleted object.
     pub async fn get(&self, path: &str) -> Option<Value> {
         let request = http::Request::get(path).body(Vec::new()).unwrap();
         self.client.request(request).await.ok()
@@ -39,7 +39,7 @@ impl World {
             .clone()
     }
 
-    /// Makes an object and gives it back.
+    /// Creates an object and returns it.
     pub async fn make(&self, path: &str, object: Value) -> Value {
         let request = http::Request::post(path)
             .header("content-type", "application/json")
@@ -48,12 +48,12 @@ impl World {
         self.client.request(request).await.unwrap()
     }
 
-    /// Begins (POST) or ends (DELETE) an outage of the lab.
+    /// Starts (POST) or ends (DELETE) an outage of the lab.
     pub async fn outage(&self, method: &str, path: &str) {
         self.control(method, &format!("outage{path}")).await;
     }
 
-    /// Asks the lab itself for something.
+    /// Calls a control endpoint of the lab.
     pub async fn control(&self, method: &str, path: &str) {
         let request = http::Request::builder()
             .method(method)

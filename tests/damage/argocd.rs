@@ -1,4 +1,4 @@
-//! Every way in which Argo CD deletes a PVC passes the backup rule.
+//! Tests that the backup rule applies to every way in which Argo CD can delete a PVC.
 
 use redbutton::redbutton::Unsaved;
 use serde_json::{Value, json};
@@ -68,7 +68,7 @@ fn a_pvc_that_matches_git_is_at_risk_only_from_these_commands() {
         ("sync a --prune --local .", true),
         ("sync -l team=x --force --replace", true),
         ("sync --project default --force --replace", true),
-        // a dump has no manifests
+        // A dump has no manifests.
         ("rollback a 1", true),
         ("rollback a 1 --prune", true),
         ("set a --sync-policy auto --auto-prune", false),

@@ -1,4 +1,4 @@
-//! Whether the data of a PVC counts as backed up.
+//! Tests whether the data of a PVC counts as backed up.
 
 use redbutton::tui::{Msg, update};
 use serde_json::{Value, json};
@@ -20,7 +20,7 @@ fn files() -> Objects {
     )
 }
 
-/// The same with a Backup that took one CSI snapshot instead.
+/// Like [`files`], with a Backup that took one CSI snapshot instead.
 fn snapshots() -> Objects {
     files().patch("Backup", json!({"spec": {"defaultVolumesToFsBackup": false}, "status": {"csiVolumeSnapshotsCompleted": 1}}))
 }
@@ -29,7 +29,7 @@ fn spec(objects: Objects, spec: Value) -> Objects {
     objects.patch("Backup", json!({"spec": spec}))
 }
 
-/// The same as [`files`] with the PodVolumeBackup of the PVC.
+/// Like [`files`], with the PodVolumeBackup of the PVC.
 fn recorded() -> Objects {
     let metadata = json!({"labels": {"velero.io/backup-name": "nightly", "velero.io/pvc-uid": PVC_UID}, "annotations": {"velero.io/pvc-name": "data"}});
     let record = json!({"metadata": metadata, "spec": {"pod": {"namespace": "media", "name": "gone"}, "volume": "v"}, "status": {"phase": "Completed"}});

@@ -1,4 +1,4 @@
-//! The PVCs that are deleted with another object.
+//! Tests which PVCs are deleted with another object.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
@@ -239,7 +239,7 @@ fn an_application_that_is_deleted_with_its_owner_takes_its_resources() {
         let mut app = owned_by(&[generator]);
         app["metadata"]["finalizers"] = finalizers;
         app["spec"] = json!({"destination": {"server": "https://kubernetes.default.svc"}});
-        // it also manages the namespace that it lives in
+        // The application also manages its own namespace.
         app["status"] = json!({"resources": [{"kind": PVC, "namespace": "media", "name": "root"}, {"kind": "Namespace", "name": "argocd"}]});
         pvc_of(&[])
             .add(generator.0, "Application", "argocd/plex", app)
