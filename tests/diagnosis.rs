@@ -1,4 +1,4 @@
-//! Surveys of small clusters of the project's own making: one fault at a time, and the healthy look-alikes.
+//! Scans of small synthetic clusters: one fault at a time, and healthy clusters that look similar.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "diagnosis/cluster.rs"]

@@ -1,5 +1,6 @@
-//! Failure cases of this project's own making, one a line in `golden/cases.jsonl`: objects, logs, and
-//! the cause that must come first and the phrases that must be quoted for it, or that nothing is broken.
+//! Synthetic failure cases, one per line in `golden/cases.jsonl`. Each has objects and logs, and
+//! states either the cause that must rank first and the phrases that must be quoted for it, or that
+//! nothing is broken.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
@@ -16,7 +17,7 @@ use serde_json::Value;
 
 const NOW: &str = "2026-03-01T12:00:00Z";
 
-/// What somebody may see of a case.
+/// The parts of a case that the user is permitted to see.
 #[derive(Clone, Copy, PartialEq)]
 enum Sight {
     All,
@@ -80,7 +81,7 @@ fn answer_in(read: &dump::Dump, case: &Value, books: &Runbooks) -> Option<Diagno
     )
 }
 
-/// How often answers of some confidence were right.
+/// The number of diagnoses, and of correct ones, in each confidence band.
 #[derive(Default)]
 struct Calibration([(usize, usize); 5]);
 
@@ -100,7 +101,7 @@ impl Calibration {
     }
 }
 
-/// A word in angle brackets, where a name should be.
+/// Returns the first line that still has a placeholder in angle brackets instead of a name.
 fn gap(cause: &Cause) -> Option<String> {
     let gaps = regex::Regex::new("<[a-z_ ]+>").unwrap();
     std::iter::once(&cause.title)
@@ -110,7 +111,7 @@ fn gap(cause: &Cause) -> Option<String> {
         .cloned()
 }
 
-/// Whether a cause has proof, and each phrase that the case names is in it.
+/// Returns whether a cause has evidence that contains every expected phrase.
 fn tells(cause: &Cause, phrases: &Value) -> bool {
     let said = |phrase: &str| cause.evidence.iter().any(|one| one.quote.contains(phrase));
     let mut phrases = phrases.as_array().into_iter().flatten();
@@ -125,7 +126,7 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
     for case in cases() {
         let name = case["name"].as_str().unwrap();
         let Some(found) = answer(&case, &books, Sight::All) else {
-            wrong.push(format!("{name}: no answer"));
+            wrong.push(format!("{name}: no diagnosis"));
             continue;
         };
         all += 1;
@@ -141,7 +142,7 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
         if let Some(cause) = first {
             calibration.count(cause.confidence, right);
             if let Some(line) = gap(cause) {
-                wrong.push(format!("{name}: a name is missing in: {line}"));
+                wrong.push(format!("{name}: unfilled placeholder in: {line}"));
             }
         }
         if !right || !good_fault || !quoted {
@@ -151,7 +152,7 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
                 .map(|cause| format!("{} {:.2}", cause.id, cause.confidence))
                 .collect();
             wrong.push(format!(
-                "{name}: fault {}, {ids:?}, not {}",
+                "{name}: fault {}, {ids:?}, expected {}",
                 found.fault, case["cause"]
             ));
         }
@@ -166,7 +167,8 @@ fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
     );
 }
 
-/// Cases in folders, each a dump with its answer in `case.json`, where there are some beside the project.
+/// Runs the cases in `../shared/cases`, if that folder exists. Each case is a dump with its
+/// expected result in `case.json`.
 #[test]
 fn nine_of_ten_cases_beside_the_project_have_the_right_cause_first() {
     let Ok(folders) = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/cases"))
@@ -185,7 +187,7 @@ fn nine_of_ten_cases_beside_the_project_have_the_right_cause_first() {
             serde_json::from_slice(&std::fs::read(folder.join("case.json")).unwrap()).unwrap();
         let found = answer_in(&dump::read(&folder).unwrap(), &case, &books).unwrap();
         let first = found.first().unwrap();
-        assert!(!first.evidence.is_empty(), "{}: no proof", case["id"]);
+        assert!(!first.evidence.is_empty(), "{}: no evidence", case["id"]);
         let is_right = |cause: &Cause| case["cause"] == *cause.id;
         all += 1;
         top += usize::from(is_right(first));
@@ -208,7 +210,8 @@ fn every_cause_of_the_vocabulary_has_a_case() {
     assert!(lacking.is_empty(), "{lacking:?}");
 }
 
-/// Who may not see something is told less, and is not told something else with certainty.
+/// A user who cannot see some of the data gets a less complete diagnosis, but never a wrong one
+/// with high confidence.
 #[test]
 fn what_cannot_be_seen_makes_no_wrong_certainty() {
     let books = common::runbooks();
@@ -227,7 +230,7 @@ fn what_cannot_be_seen_makes_no_wrong_certainty() {
                 continue;
             };
             looked += 1;
-            // of some, what can be seen is the nearer cause
+            // In some cases, the visible data shows only the more immediate cause.
             let named = [&case["cause"], &case["nearer"]];
             let right = named.iter().any(|one| one.as_str() == Some(&*first.id));
             calibration.count(first.confidence, right);
@@ -240,7 +243,7 @@ fn what_cannot_be_seen_makes_no_wrong_certainty() {
         }
         println!("{words}:");
         calibration.print();
-        assert!(looked > 50, "{words}: only {looked} answers");
+        assert!(looked > 50, "{words}: only {looked} diagnoses");
     }
     assert!(
         wrong.is_empty(),
@@ -250,12 +253,13 @@ fn what_cannot_be_seen_makes_no_wrong_certainty() {
     );
 }
 
-/// A container that crashed because a service was silent is not told so once that one answers.
+/// If a container crashed because a Service was down, the diagnosis changes once that Service has
+/// recovered.
 #[test]
 fn a_service_that_is_back_is_blamed_no_longer() {
     let books = common::runbooks();
     let case = cases().find(|case| case["name"] == "dependency").unwrap();
-    // the container ended at 11:55
+    // The container exited at 11:55.
     for (since, back) in [("11:56", true), ("11:00", false)] {
         let mut case = case.clone();
         let ready = format!("2026-03-01T{since}:00Z");

@@ -1,5 +1,5 @@
-//! Guests of Proxmox VE in the lab: what is read of them with which rights, and what is done to them,
-//! with everything that can be in the way.
+//! Tests Proxmox VE guests in the lab: the data that each set of privileges can read, the actions
+//! on guests, and the conditions that block them.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "guests/fixed_rows.rs"]
@@ -24,7 +24,7 @@ use redbutton::{
 };
 use tokio::sync::mpsc;
 
-/// Long enough for a task of the lab; a hang fails the test.
+/// Long enough for any task of the lab; a hang fails the test.
 const PATIENCE: Duration = Duration::from_secs(180);
 
 async fn lab() -> lab::Running {
@@ -36,7 +36,7 @@ async fn lab() -> lab::Running {
     .unwrap()
 }
 
-/// Reads until something is as wanted.
+/// Polls the source until the inventory satisfies `condition`.
 async fn read(settings: &ProxmoxSettings, wanted: impl Fn(&Inventory) -> bool) -> Inventory {
     let (tx, mut rx) = mpsc::channel(64);
     let changed = tokio::sync::watch::Sender::new(()).subscribe();
@@ -59,7 +59,7 @@ async fn first(settings: &ProxmoxSettings) -> Inventory {
     read(settings, |inventory| !inventory.proxmox.is_empty()).await
 }
 
-/// What the source says that it cannot tell.
+/// Returns the reason why the source is limited.
 fn limits(inventory: &Inventory) -> String {
     match &inventory.sources.values().next().unwrap().state {
         SourceState::Limited { why, .. } => why.to_string(),
@@ -81,7 +81,7 @@ fn planned(inventory: &Inventory, verb: Verb, object: ObjectRef) -> Result<Plan,
     plan(inventory, &profile, verb, &[object], Time::now())
 }
 
-/// Confirms as a user would, and does it.
+/// Confirms the plan as a user would, and executes it.
 async fn carry_out(writer: &PveWriter, plan: Plan) -> Outcome {
     let folder = tempfile::tempdir().unwrap();
     let shown = Time::now();
@@ -122,12 +122,12 @@ async fn everything_that_the_token_may_see_is_read() {
     );
     assert_eq!(proxy.snapshots.as_ref().unwrap().len(), 1);
     assert!(proxy.config.iter().any(|(name, _)| &**name == "rootfs"));
-    // one of last night, an old one, none
+    // Backups: a guest with one from last night, a guest with an old one, and a guest with none.
     assert!(matches!(proxy.last_backup, Some(Some(_))));
     let old = guest(&inventory, 213).last_backup.unwrap().unwrap();
     assert!(Time::now().duration_since(old).as_hours() > 8 * 24);
     assert_eq!(guest(&inventory, 214).last_backup, Some(None));
-    // the agent inside a machine is asked
+    // A VM's addresses come from its guest agent.
     assert!(guest(&inventory, 215).addresses.is_some());
     let state = inventory.proxmox.values().next().unwrap();
     assert!(state.missing.is_empty(), "{:?}", state.missing);
@@ -187,7 +187,7 @@ async fn a_guest_is_shut_down_and_started_again_and_the_list_is_not_behind() {
     assert_eq!(writer.dry_run(&shutdown).await, DryRun::None);
     assert_eq!(shutdown.commands, ["pct shutdown 210   # on wow-prox1"]);
     assert!(done(carry_out(&writer, shutdown.clone()).await).ends_with("is stopped"));
-    // the same plan again: it is not as it was shown any more
+    // The same plan fails now, because the guest's state has changed since it was shown.
     match carry_out(&writer, shutdown.clone()).await {
         Outcome::Failed(why) => assert!(why.contains("it was running, now it is stopped"), "{why}"),
         other => panic!("{other:?}"),
@@ -219,7 +219,7 @@ async fn a_user_with_a_ticket_changes_guests_too_and_gets_a_new_one_when_his_is_
     let stop = planned(&before, Verb::Stop, container(210)).unwrap();
     let writer = PveWriter::connect(&settings).unwrap();
     assert_eq!(writer.dry_run(&stop).await, DryRun::None);
-    // the host's key is renewed between the question and the answer
+    // The host's key is rotated between the dry run and the confirmation.
     lab.void_pve_tickets();
     assert!(done(carry_out(&writer, stop).await).ends_with("is stopped"));
     let after = first(&settings).await;
@@ -270,7 +270,7 @@ async fn a_snapshot_is_taken_gone_back_to_and_given_up() {
     );
     assert_eq!(back.typed(), format!("{} 1", guest(&taken, 212).name));
     assert_eq!(writer.dry_run(&back).await, DryRun::None);
-    // it ran before, so it runs again
+    // The guest was running, so it is started again.
     assert!(done(carry_out(&writer, back.clone()).await).ends_with("is running"));
 
     let drop = planned(&taken, Verb::DropSnapshot(second), container(212)).unwrap();
@@ -305,7 +305,7 @@ async fn what_is_locked_is_not_touched() {
         Err(Refusal::Locked(_, lock)) => assert_eq!(lock, "backup"),
         other => panic!("{other:?}"),
     }
-    // a lock that came after it was shown is found before the call
+    // A lock that was taken after the plan was shown is detected before the request.
     let mut unlocked = inventory.clone();
     let mut state = redbutton::domain::PveState::clone(unlocked.proxmox.values().next().unwrap());
     for one in &mut state.guests {

@@ -185,7 +185,7 @@ fn the_global_namespace_is_the_default_of_the_command() {
     ];
     let explained = Objects::input("gc-datavolume").run(&arguments);
     assert_eq!(explained["volumes"][0]["pvc"], "media/root");
-    // this dump has no pods
+    // This dump has no pods.
     assert!(
         !explained["impact"]
             .as_array()

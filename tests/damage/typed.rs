@@ -1,4 +1,5 @@
-//! Commands that are typed tell the same damage as the menus, and ask for the same words.
+//! Tests that typed commands report the same impact as the menus and require the same confirmation
+//! text.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -21,7 +22,7 @@ pub fn planned(inventory: &Inventory, line: &str) -> Result<Plan, Refusal> {
     plan.unwrap_or_else(|| panic!("no plan for {line}"))
 }
 
-/// A pod on a blade that has a controller and uses a claim.
+/// Returns a pod on `node` that has a controller and uses a PVC.
 fn user(name: &str, node: &str, claim: &str) -> Value {
     let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]);
     let spec =
@@ -152,7 +153,7 @@ fn pods_that_come_back_ask_for_their_number_and_others_for_more() {
     let both = "oc delete pod pg-0 pg-1 -n db";
     let plan = planned(&cluster(items.clone()), both).unwrap();
     assert_eq!((plan.tier, &*plan.typed()), (Tier::Destroy, "2 pods"));
-    // nobody makes this one anew
+    // This pod has no controller, so it will not be recreated.
     items[1]["metadata"]["ownerReferences"] = json!([]);
     let plan = planned(&cluster(items), both).unwrap();
     assert_eq!((plan.tier, &*plan.typed()), (Tier::Catastrophe, "pg-0 2"));

@@ -1,4 +1,4 @@
-//! A healthy namespace, `shop`, in which `web` calls `api`; and ways to break it.
+//! A healthy namespace, `shop`, in which `web` calls `api`, and ways to break it.
 
 use std::sync::LazyLock;
 
@@ -19,7 +19,7 @@ fn now() -> Time {
     "2026-03-01T12:00:00Z".parse().unwrap()
 }
 
-/// The time so many seconds before the survey.
+/// Returns the time `seconds` before the scan.
 pub fn ago(seconds: i64) -> String {
     (now() - jiff::SignedDuration::from_secs(seconds)).to_string()
 }
@@ -143,7 +143,7 @@ impl Cluster {
         self
     }
 
-    /// Gives the container of an application's pod a status; the pod is ready if it is.
+    /// Sets the container status of an application's pod. The pod is ready if the container is.
     pub fn status(self, name: &str, mut status: Value) -> Self {
         status["name"] = "app".into();
         let ready = status["ready"] == true;
@@ -160,7 +160,7 @@ impl Cluster {
         )
     }
 
-    /// Lets an application crash with exit code 1.
+    /// Makes an application crash with exit code 1.
     pub fn crashing(self, name: &str) -> Self {
         self.status(name, json!({
             "restartCount": 5,
@@ -169,7 +169,7 @@ impl Cluster {
         }))
     }
 
-    /// Adds a Warning event that came five times, last a few seconds ago.
+    /// Adds a Warning event that occurred five times, most recently a few seconds ago.
     pub fn warning(self, kind: &str, name: &str, reason: &str, message: &str) -> Self {
         let event = json!({
             "involvedObject": {"kind": kind, "name": name, "namespace": "shop"},
@@ -217,7 +217,8 @@ impl Cluster {
         self.with_case(|case| diagnose(case, &ObjectRef::new(kind, "shop", name)).unwrap())
     }
 
-    /// Asserts that there is exactly one incident, of this cause and at this `Kind/name`. Returns its cause.
+    /// Asserts that there is exactly one incident, with this cause and this root (`Kind/name`).
+    /// Returns its cause.
     #[track_caller]
     pub fn has_one(&self, cause: &str, root: &str) -> Cause {
         let survey = self.survey();
@@ -238,7 +239,7 @@ impl Cluster {
             .into_iter()
             .chain(&first.fix.steps)
         {
-            assert!(!text.contains(['<', '{']), "a gap in: {text}");
+            assert!(!text.contains(['<', '{']), "unfilled placeholder in: {text}");
         }
         first
     }

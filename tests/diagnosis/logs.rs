@@ -1,4 +1,4 @@
-//! What is quoted from a log, and when a matching line counts as a cause.
+//! Tests which log lines are quoted, and when a matching line counts as a cause.
 
 use serde_json::{Value, json};
 

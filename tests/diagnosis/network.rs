@@ -169,7 +169,7 @@ fn an_address_that_leads_nowhere_is_an_incident_where_more_shows_it() {
     assert_eq!(
         unused.diagnose("Deployment", "web").causes.len(),
         1,
-        "it is a note"
+        "the unused address is reported as a note"
     );
     let cause = unused
         .log("web", "ERROR query to search:9200 failed\n")

@@ -1,4 +1,5 @@
-//! Definite failures show at once, and failures that are over do not show.
+//! Tests that definite failures are reported immediately and that resolved failures are not
+//! reported.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Five VMs on a server that answers with fixed rows, independent of the lab.
+//! Five VMs on a server that responds with fixed rows, independent of the lab.
 
 use axum::{Router, http::Uri};
 use redbutton::insight::policy::{Extras, Question, judge};
@@ -30,7 +30,7 @@ fn backups() -> Value {
         row(102, "vm", "qemu"),
         row(103, "ct", "lxc"),
         row(104, "vm", "qemu"),
-        // only `subtype` shows that this one is of a container
+        // Only `subtype` shows that this backup belongs to a container.
         row(104, "provider", "lxc"),
     ];
     rows[2]["verification"] = json!({"state": "failed"});

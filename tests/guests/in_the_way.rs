@@ -1,8 +1,8 @@
-//! Every action on a guest against what may be in its way.
+//! Runs every guest action against the conditions that can block it.
 
 use super::*;
 
-/// Those that are about a snapshot take the second in which it was made.
+/// Every guest action. The snapshot actions take the snapshot's creation time in seconds.
 const VERBS: [fn(i64) -> Verb; 7] = [
     |_| Verb::Start,
     |_| Verb::Shutdown,
@@ -13,7 +13,7 @@ const VERBS: [fn(i64) -> Verb; 7] = [
     Verb::DropSnapshot,
 ];
 
-/// A plan for a container that this can be done to.
+/// Returns a plan for a container that the action applies to.
 fn plan_of(inventory: &Inventory, verb: fn(i64) -> Verb) -> Plan {
     let kept = &guest(inventory, 212).snapshots.as_ref().unwrap()[0];
     let verb = verb(kept.at.unwrap().as_second());
@@ -56,7 +56,7 @@ async fn each_action_meets_no_right_no_guest_no_daemon_another_configuration_and
         fails(&writer, &plan, "nothing was done").await;
         lab.break_pve("596", Duration::ZERO);
 
-        // a snapshot is written into the configuration, and leaves state and lock as they were
+        // Taking a snapshot changes the configuration, but not the state or the lock.
         let meanwhile = planned(
             &inventory,
             Verb::Snapshot(0),

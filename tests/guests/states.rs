@@ -168,7 +168,7 @@ async fn a_rollback_without_a_usable_backup_needs_the_typed_override() {
         );
     }
     assert_eq!(rollback(&inventory, 215).unsaved, Unsaved::Nothing);
-    // an auditor cannot see backups
+    // An auditor cannot see backups.
     let unknown = first(&reach::settings(&lab, PveAccount::Auditor)).await;
     assert_eq!(rollback(&unknown, 215).unsaved, Unsaved::Lost);
 }
