@@ -1,5 +1,5 @@
-//! The lab's API server against recordings of a real one: the same questions, the same answers but for
-//! names, numbers and times.
+//! Compares the lab's API server with recordings of a real one: the same requests get the same
+//! responses, apart from names, numbers and times.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, path::Path};
@@ -10,7 +10,7 @@ use redbutton::lab::{Options, Running, start};
 use regex::Regex;
 use serde_json::Value;
 
-/// Recording, and the context of the lab whose user asks.
+/// Each recording with the lab context that sends its request.
 const RECORDINGS: [(&str, &str); 18] = [
     ("anonymous-403", "anonymous"),
     ("bad-json-400", "admin"),
@@ -32,7 +32,7 @@ const RECORDINGS: [(&str, &str); 18] = [
     ("version", "admin"),
 ];
 
-/// A question and the answer to it.
+/// A recorded request and its response.
 struct Recording {
     method: String,
     path: String,
@@ -43,7 +43,7 @@ struct Recording {
 }
 
 impl Recording {
-    /// Reads one; what it names is renamed to what the lab has.
+    /// Reads a recording and replaces its object names with those of the lab.
     fn read(name: &str, pod: &str) -> Self {
         let path = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("tests/recordings/kube")
@@ -119,7 +119,7 @@ async fn ask(lab: &Running, context: &str, recording: &Recording) -> (u16, Value
     (code, serde_json::from_slice(&body).unwrap())
 }
 
-/// A failure with what differs from one cluster to the next taken out.
+/// Removes the cluster-specific parts from an error status.
 fn plain(mut status: Value) -> Value {
     let held = if status["type"] == "ERROR" {
         &mut status["object"]
@@ -135,7 +135,7 @@ fn plain(mut status: Value) -> Value {
     status
 }
 
-/// All paths to values; the items of a list count as one.
+/// Collects the paths of all leaf values. The items of an array share one path.
 fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => fields
@@ -150,7 +150,7 @@ fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
     }
 }
 
-/// Fields that the lab has no use for.
+/// Fields that the lab omits because it does not need them.
 const LEFT_OUT: [&str; 8] = [
     "managedFields",
     ".metadata.creationTimestamp",

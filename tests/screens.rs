@@ -1,5 +1,5 @@
-//! The pictures of the README are frames of the program: this holds them against it, and writes
-//! them anew with UPDATE_SCREENS=1.
+//! Checks that the README screenshots match the frames that the program renders. `UPDATE_SCREENS=1`
+//! regenerates them.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
@@ -103,7 +103,7 @@ fn the_pictures_are_the_programs_own_frames() {
         let kept = std::fs::read_to_string(&file).unwrap();
         assert!(
             kept == drawn,
-            "{file} is no longer what the program draws: run UPDATE_SCREENS=1 cargo test --test screens"
+            "{file} differs from what the program renders: run UPDATE_SCREENS=1 cargo test --test screens"
         );
     }
 }

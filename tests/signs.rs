@@ -1,6 +1,7 @@
-//! Each line of `signs/signs.tsv` is a sign as a cluster or a program writes it, and the cause it
-//! stands for: the runbook that hits with the most confidence must name that cause. Of a path that may
-//! not be written the words alone say that it is the image's; what is mounted there is for the golden cases.
+//! Each line of `signs/signs.tsv` holds a message as a cluster or program writes it, and the
+//! expected cause. The runbook that matches with the highest confidence must name that cause. From
+//! the message alone, an unwritable path is attributed to the image; the golden cases cover paths
+//! where a volume is mounted.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use redbutton::insight::diagnosis::{LOG_TOPICS, Runbooks, bundled_runbooks};
@@ -16,7 +17,7 @@ fn every_sign_leads_to_its_cause() {
     let table = include_str!("signs/signs.tsv");
     for line in table.lines().filter(|line| !line.is_empty()) {
         let [topic, kind, cause, text] = line.splitn(4, '\t').collect::<Vec<_>>()[..] else {
-            panic!("four columns: {line}");
+            panic!("expected four columns: {line}");
         };
         let exit = topic.starts_with("ended:").then_some(137);
         let hits = if LOG_TOPICS.contains(&topic) {
@@ -41,7 +42,7 @@ fn every_sign_leads_to_its_cause() {
     }
     assert!(
         wrong.is_empty(),
-        "{} wrong:\n{}",
+        "{} mismatches:\n{}",
         wrong.len(),
         wrong.join("\n")
     );

@@ -1,4 +1,4 @@
-//! How tables are looked at: filters, orders, namespaces, details beside them, and the command bar.
+//! Tables: filtering, sorting, namespace selection, the details panel and the command bar.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod common;
@@ -67,7 +67,7 @@ fn a_namespace_is_chosen_from_a_list_with_counts() {
     press(&mut app, "monit<enter>");
     holds(&mut app, &["only monitoring", "prometheus-0"]);
     let table = shown(&mut app);
-    assert!(!table.contains("NAMESPACE"), "all rows are of one: {table}");
+    assert!(!table.contains("NAMESPACE"), "a single namespace needs no NAMESPACE column: {table}");
     press(&mut app, "N<enter>");
     holds(&mut app, &["NAMESPACE", "all namespaces"]);
 }
@@ -82,7 +82,7 @@ fn a_table_is_sorted_by_any_column_and_says_so() {
     press(&mut app, "s");
     let next = shown(&mut app);
     assert!(next.contains(" · by "), "{next}");
-    // the order stays with the table
+    // Each table remembers its sort order.
     press(&mut app, "<esc>:pods<enter>");
     assert_eq!(shown(&mut app), next);
     press(&mut app, "oown<enter>");
@@ -175,7 +175,7 @@ fn a_click_selects_a_row_and_sorts_by_a_head() {
     click(&mut app, column + 1, head);
     let sorted = drawn(&mut app, 80, 24);
     assert!(sorted.contains("by CLAIMS ↓"), "{sorted}");
-    // the third row; a second click opens it
+    // The first click selects the third row, and the second opens it.
     let third = sorted.lines().nth(head + 3).unwrap().to_owned();
     let name = third.split_whitespace().nth(1).unwrap().to_owned();
     click(&mut app, 10, head + 3);
@@ -254,7 +254,7 @@ fn what_contains_the_word_wins_and_what_is_called_so_comes_first() {
     let mut app = app(false);
     press(&mut app, ":pvc<enter>/prometheus-0<enter>");
     holds(&mut app, &["claims · 1 of", "prometheus-data"]);
-    // letters that are merely somewhere in a row are no reason to keep it
+    // Letters scattered across a row do not make it a match.
     press(&mut app, ":applications<enter>/nfs<enter>");
     holds(&mut app, &["None of 8 passes the filter"]);
     press(&mut app, ":pods<enter>/prmthus<enter>");
@@ -269,7 +269,7 @@ fn what_contains_the_word_wins_and_what_is_called_so_comes_first() {
 fn a_filter_selects_what_fits_best() {
     let mut app = app(false);
     press(&mut app, ":pvc<enter>/media<enter>");
-    // a claim that is merely in the namespace comes after those that are called so
+    // A PVC that matches only by namespace comes after those that match by name.
     let table = shown(&mut app);
     let place = |name: &str| table.find(name).unwrap();
     assert!(place("nautobot-media") < place("media-library"), "{table}");
@@ -297,7 +297,7 @@ fn what_is_sorted_by_is_shown_from_the_top() {
         press(&mut app, "oname<enter>oname<enter>");
         let table = drawn(&mut app, width, height);
         press(&mut app, "<up>");
-        assert_eq!(table, drawn(&mut app, width, height), "at the top");
+        assert_eq!(table, drawn(&mut app, width, height), "the cursor should already be at the top");
     }
 }
 
@@ -372,7 +372,7 @@ fn only_keys_that_do_something_are_named() {
             met.insert(hint);
             press(&mut app, key);
             let after = drawn(&mut app, 200, 50);
-            // that a container never started is an answer
+            // A message that the container never started is a valid result.
             let refused = ["nothing can be done", "there is no", "has a log"];
             let refused = refused.iter().any(|words| after.contains(words));
             assert!(!refused, "{view}: {hint}: {after}");
@@ -382,7 +382,7 @@ fn only_keys_that_do_something_are_named() {
         let foot = narrow.lines().last().unwrap();
         assert!(!foot.contains("details"), "{view}: {foot}");
     }
-    assert_eq!(met.len(), keys.len(), "only {met:?} were met");
+    assert_eq!(met.len(), keys.len(), "only these hints appeared: {met:?}");
 }
 
 #[test]
@@ -402,7 +402,7 @@ fn the_help_can_be_read_to_its_end() {
     assert_ne!(
         drawn(&mut app, 80, 24),
         last,
-        "it went no further than its end"
+        "scrolling should stop at the end"
     );
     press(&mut app, "<esc>");
     assert!(!drawn(&mut app, 80, 24).contains("esc closes"));

@@ -1,4 +1,4 @@
-//! The PVCs that a dialog lists, against those that the real controllers then delete.
+//! Compares the PVCs that a dialog lists with those that the real controllers delete.
 
 use std::collections::BTreeSet;
 
@@ -49,7 +49,8 @@ async fn explain(cluster: &Cluster, command: &str) -> Value {
     report(&redbutton(cluster, "admin", &arguments).await)
 }
 
-/// Asks what a command deletes, sends its request, and waits until exactly those PVCs are gone.
+/// Gets the predicted impact of a command, sends its request, and waits until exactly the listed
+/// PVCs are deleted.
 async fn assert_predicted(
     cluster: &Cluster,
     command: &str,

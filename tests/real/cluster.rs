@@ -17,10 +17,10 @@ use crate::skip::skip;
 const TIMEOUT: Duration = Duration::from_secs(180);
 const JSON: &str = "application/json";
 
-/// Users, their tokens; the last token is nobody's.
+/// User names, from which the tokens are derived. The server does not know the last user's token.
 pub const USERS: [&str; 5] = ["admin", "reader", "nsuser", "nobody", "bad"];
 
-/// A server process, ended when dropped.
+/// A server process, killed when dropped.
 pub struct Server {
     process: Child,
     log: PathBuf,
@@ -56,7 +56,7 @@ impl Drop for Server {
 }
 
 pub struct Cluster {
-    // before `folder`, so that the servers end before their files are removed
+    // Declared before `folder`, so that the servers stop before their files are removed.
     servers: Vec<Server>,
     pub folder: tempfile::TempDir,
     assets: PathBuf,
@@ -81,7 +81,7 @@ pub fn assets(programs: &[&str]) -> Option<PathBuf> {
     None
 }
 
-/// Says that the test is skipped, or fails it where `REDBUTTON_REQUIRE_SERVERS=1`.
+/// Reports the test as skipped, or fails it if `REDBUTTON_REQUIRE_SERVERS=1`.
 pub fn unavailable(reason: &str) {
     let required = std::env::var_os("REDBUTTON_REQUIRE_SERVERS").is_some_and(|value| value == "1");
     assert!(!required, "REDBUTTON_REQUIRE_SERVERS is set, but {reason}");
@@ -160,7 +160,7 @@ impl Cluster {
             &[
                 format!("--etcd-servers={etcd}"),
                 "--bind-address=127.0.0.1".into(),
-                // else it looks for a default route, which a machine need not have
+                // Otherwise the server looks for a default route, which the host may not have.
                 "--advertise-address=127.0.0.1".into(),
                 "--endpoint-reconciler-type=none".into(),
                 format!("--secure-port={port}"),
@@ -212,7 +212,7 @@ impl Cluster {
             "--secure-port=0".into(),
             "--kube-api-qps=300".into(),
             "--kube-api-burst=600".into(),
-            // a busy machine must not cost it the lease
+            // Keep the lease even on a busy host.
             "--leader-elect-lease-duration=600s".into(),
             "--leader-elect-renew-deadline=500s".into(),
         ];
@@ -228,7 +228,7 @@ impl Cluster {
         self
     }
 
-    /// The settings of a user.
+    /// Returns the connection settings for a user.
     pub fn settings(&self, user: &str) -> KubeSettings {
         KubeSettings {
             kubeconfig: Some(self.folder.path().join("kubeconfig")),
@@ -237,7 +237,7 @@ impl Cluster {
         }
     }
 
-    /// A request as admin: the answer, or code and message of the refusal.
+    /// Sends a request as admin. Returns the response, or the error's code and message.
     pub async fn ask(
         &self,
         method: &str,
@@ -268,8 +268,8 @@ impl Cluster {
             .unwrap_or_else(|why| panic!("{path}: {why}"))
     }
 
-    /// Resolves once the server lets a user list pods in a namespace, or everywhere: what was bound just
-    /// now holds when its authorizer has heard of it.
+    /// Waits until a user may list pods in `namespace`, or cluster-wide if it is empty. A new
+    /// binding takes effect only once the authorizer has observed it.
     pub async fn may_list(&self, user: &str, namespace: &str) {
         let review = json!({"apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview", "spec": {"user": user, "resourceAttributes": {"verb": "list", "resource": "pods", "namespace": namespace}}});
         let path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
@@ -281,7 +281,7 @@ impl Cluster {
         .await;
     }
 
-    /// Defines a kind, and resolves once the server has it.
+    /// Creates a CRD and waits until the server serves it.
     pub async fn define(&self, group: &str, version: &str, kind: &str) {
         let singular = kind.to_lowercase();
         let plural = format!("{singular}s");
@@ -305,7 +305,7 @@ impl Cluster {
     }
 }
 
-/// Polls until `ask` succeeds; fails with its last error after the timeout.
+/// Polls until `poll` succeeds. Panics with its last error after the timeout.
 pub async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Result<T, String>) -> T {
     let end = Instant::now() + TIMEOUT;
     let mut turns = tokio::time::interval(Duration::from_millis(50));
@@ -324,11 +324,11 @@ async fn client(folder: &Path) -> Result<kube::Client, Box<dyn std::error::Error
     Ok(kube::Client::try_from(config)?)
 }
 
-/// A client of the server, once it is ready. A process that ends before that is not waited for.
+/// Returns a client once the server is ready. Fails at once if a server process exits first.
 async fn ready(folder: &Path, servers: &mut [Server]) -> kube::Client {
     until("not ready", async || {
         servers.iter_mut().for_each(Server::assert_running);
-        // the certificate is written at the server's start
+        // The server writes its certificate at startup.
         let client = client(folder).await.map_err(|why| why.to_string())?;
         let request = http::Request::get("/readyz").body(Vec::new()).unwrap();
         let answer = client.request_text(request).await;

@@ -1,4 +1,5 @@
-//! CRDs that come and go while the cluster is followed, and `managedFields` as the server writes them.
+//! CRDs that are installed and removed while the cluster is watched, and `managedFields` as a real
+//! server writes them.
 
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use super::{Cluster, assets, container, redbutton, text};
 
 const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const MERGE: &str = "application/merge-patch+json";
-/// More than may have an open watch, so that some take turns.
+/// More kinds than can be watched at once, so that some take turns.
 const KINDS: usize = 28;
 
 async fn until(
@@ -31,7 +32,7 @@ async fn until(
     tokio::time::timeout(patience, wait).await.expect(what);
 }
 
-/// How many of the kinds have an object of this size.
+/// Counts the objects whose `spec.size` is `size`. Each kind has one object.
 fn sized(inventory: &Inventory, size: &str) -> usize {
     let tables = (0..KINDS).filter_map(|nth| inventory.custom(&format!("Thing{nth}")));
     let objects = tables.flat_map(|table| table.iter());

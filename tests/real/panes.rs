@@ -1,4 +1,4 @@
-//! What the panes of the console show each user of a real server.
+//! The console's panes as each user of a real server sees them.
 
 use std::{path::Path, time::Duration};
 
@@ -16,7 +16,7 @@ use crate::{cluster::Cluster, lines::text};
 
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// What came of following the cluster until all was read that may be read.
+/// The result of watching the cluster until every readable kind has loaded.
 struct Seen {
     inventory: Inventory,
     /// Pods of the first screen, as `namespace/name`.
@@ -26,7 +26,7 @@ struct Seen {
 fn is_settled(inventory: &Inventory) -> bool {
     let waits =
         |freshness: &Freshness| matches!(freshness, Freshness::Waiting | Freshness::Loading(..));
-    // who is refused is never told who they are
+    // With rejected credentials, the identity never arrives.
     let is_refused = matches!(
         inventory.freshness(Kind::Pod),
         Freshness::Unreachable { .. }
@@ -61,7 +61,7 @@ async fn look(cluster: &Cluster, user: &str) -> Seen {
     seen
 }
 
-/// The overview, each column of panes below the other: words that are wrapped stay together.
+/// Renders the overview one column of panes after the other, so that wrapped text stays contiguous.
 fn overview(inventory: Inventory) -> String {
     let keys = Keymap::new(&Default::default()).unwrap();
     let theme = Theme::named("dark", Path::new("none"), Ground::Dark).unwrap();
@@ -91,7 +91,7 @@ fn holds(user: &str, screen: &str, wanted: &[&str]) {
     }
 }
 
-/// With and without the kinds of operators.
+/// Checks each user's overview. `operators` says whether the operators' CRDs are installed.
 pub async fn each_user_sees_the_truth(cluster: &Cluster, operators: bool) {
     let machines = if operators {
         "Virtual machines · none"

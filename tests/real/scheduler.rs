@@ -42,7 +42,7 @@ async fn the_pod_of_a_deployment_is_created_and_scheduled() {
     assert_eq!(node, "a");
 }
 
-/// `REDBUTTON_SEEDS` sets another number of clusters.
+/// Set `REDBUTTON_SEEDS` to change the number of random clusters.
 #[tokio::test(flavor = "multi_thread")]
 async fn where_a_loss_fits_the_scheduler_places_every_pod() {
     let Some(assets) = assets(&["kube-scheduler"]) else {
@@ -66,7 +66,7 @@ async fn where_a_loss_fits_the_scheduler_places_every_pod() {
                 &["capacity", "--lose", lost, "-o", "json"],
             )
             .await;
-            assert_eq!(report(&live), forecast, "live and from a dump");
+            assert_eq!(report(&live), forecast, "live and dump forecasts should match");
         }
         let verdict = forecast["verdict"].as_str().unwrap();
         let outcome = drain(&cluster, &random).await;
@@ -83,7 +83,7 @@ async fn where_a_loss_fits_the_scheduler_places_every_pod() {
     for ((verdict, outcome), seeds) in &tally {
         println!("{verdict}, {outcome:?}: {} {seeds:?}", seeds.len());
     }
-    // neither answer may be so rare that the test proves nothing
+    // Neither verdict may be so rare that the test proves nothing.
     for key in [
         ("fits".into(), Outcome::AllPlaced),
         ("no".into(), Outcome::SomePending),
@@ -149,7 +149,7 @@ async fn build(cluster: &Cluster, random: &RandomCluster) {
         set_taints(cluster, node, node["spec"]["unschedulable"] == true).await;
     }
     for pod in &random.pods {
-        // admission may not have heard of a new PriorityClass or RuntimeClass yet
+        // Admission may not have observed a new PriorityClass or RuntimeClass yet.
         until(name(pod), async || {
             cluster.ask("POST", &pods_path(pod), JSON, pod).await
         })
@@ -157,7 +157,7 @@ async fn build(cluster: &Cluster, random: &RandomCluster) {
     }
 }
 
-/// `capacity --lose` on a dump of the cluster.
+/// Runs `capacity --lose` on a dump of the cluster.
 async fn forecast(cluster: &Cluster, node: &str) -> Value {
     let folder = tempfile::tempdir().unwrap();
     for plural in [
@@ -181,8 +181,8 @@ async fn forecast(cluster: &Cluster, node: &str) -> Value {
     )
 }
 
-/// Returns once the scheduler has seen all changes of nodes so far: it has bound a pod to a newer node, which
-/// is full then and belongs to no topology domain.
+/// Waits until the scheduler has seen all node changes so far, by having it bind a pod to a new
+/// marker node. That node is then full and belongs to no topology domain.
 async fn await_nodes(cluster: &Cluster, marker: &str) {
     let node = json!({"metadata": {"name": marker, "labels": {"marker": marker}}, "status": {"allocatable": {"pods": "1"}}});
     cluster.create("/api/v1/nodes", node).await;
@@ -205,7 +205,7 @@ fn is_bound(pod: &Value) -> bool {
     pod["spec"]["nodeName"].is_string()
 }
 
-/// Waits until the scheduler has bound or refused every pod, and returns the pods.
+/// Waits until the scheduler has bound every pod or marked it unschedulable, and returns the pods.
 async fn settled(cluster: &Cluster) -> Vec<Value> {
     until("the scheduler is not done", async || {
         let pods = pods(cluster).await;
@@ -227,8 +227,9 @@ async fn settled(cluster: &Cluster) -> Vec<Value> {
     .await
 }
 
-/// Drains the first node, and acts as the controllers: evicted and preempted pods are recreated. So are Pending
-/// ones, in place of the scheduler's own retry, until a round changes nothing.
+/// Drains the first node and stands in for the controllers by recreating evicted and preempted
+/// pods. Pending pods are also recreated, instead of waiting for the scheduler's retry, until a
+/// round changes nothing.
 async fn drain(cluster: &Cluster, random: &RandomCluster) -> Outcome {
     let lost = name(&random.nodes[0]);
     set_taints(cluster, &random.nodes[0], true).await;

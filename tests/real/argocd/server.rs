@@ -1,4 +1,4 @@
-//! A real Argo CD beside a real control plane: Redis, repo server, API server and controller.
+//! A real Argo CD (Redis, repo server, API server and controller) on a real control plane.
 
 use std::{
     path::{Path, PathBuf},
@@ -23,7 +23,7 @@ const PROGRAMS: [&str; 4] = [
 ];
 
 pub struct ArgoCd {
-    // before `cluster`, which owns their folder
+    // Declared before `cluster`, which owns their directory, so that they are dropped first.
     servers: Vec<Server>,
     pub cluster: Cluster,
     pub assets: PathBuf,
@@ -95,15 +95,15 @@ impl ArgoCd {
         self.cluster.folder.path().join("argocd.token")
     }
 
-    /// The settings of the administrator.
+    /// Returns the administrator's settings.
     pub fn settings(&self) -> ArgoSettings {
         let token = std::fs::read_to_string(self.token_file()).unwrap();
         self.settings_with(Credentials::Token(token.into()))
     }
 
-    /// The settings of the account `dev`, which may sync but not override.
+    /// Returns settings for the account `dev`, which may sync but not override.
     pub async fn user_without_override(&self) -> ArgoSettings {
-        // a local account signs in with a bcrypt hash: it gets that of the administrator
+        // A local account needs a bcrypt password hash, so reuse the administrator's.
         let hash = self
             .secret("argocd-secret", "admin.password")
             .await
@@ -123,7 +123,7 @@ impl ArgoCd {
     fn settings_with(&self, credentials: Credentials) -> ArgoSettings {
         ArgoSettings {
             name: "real".into(),
-            // the certificate names no address
+            // The certificate lists no IP address.
             url: format!("https://localhost:{}", self.port),
             credentials,
             session: Session::default(),
@@ -133,7 +133,7 @@ impl ArgoCd {
         }
     }
 
-    /// An object of the cluster; `None` if it does not exist.
+    /// Returns an object from the cluster, or `None` if it does not exist.
     pub async fn get(&self, path: &str) -> Option<Value> {
         let json = "application/json";
         match self.cluster.ask("GET", path, json, &Value::Null).await {
@@ -201,7 +201,7 @@ fn spawn(assets: &Path, folder: &Path, port: u16) -> Vec<Server> {
             .arg(format!("--metrics-port={}", free_port()))
             .env("ARGOCD_BINARY_NAME", name)
             .env("ARGOCD_FAKE_IN_CLUSTER", "true")
-            // logins are polled until the account exists
+            // Logins are retried until the account exists.
             .env("ARGOCD_SESSION_FAILURE_MAX_FAIL_COUNT", "100000")
             .env("ARGOCD_GPG_ENABLED", "false")
             .env("KUBECONFIG", folder.join("kubeconfig"))
@@ -212,9 +212,9 @@ fn spawn(assets: &Path, folder: &Path, port: u16) -> Vec<Server> {
     };
     let listen = "--address=127.0.0.1 --metrics-address=127.0.0.1";
     let client = format!("--namespace={NAMESPACE} --repo-server=127.0.0.1:{repo}");
-    // nothing listens there: it replaces defaults that name other hosts
+    // Nothing listens on this address. It replaces defaults that name other hosts.
     let unused = "127.0.0.1:1";
-    // no periodic comparison during a test: only a refresh makes Argo CD see a commit
+    // No periodic comparison during a test: only a refresh makes Argo CD see a commit.
     let resync = "--app-resync=3600 --app-resync-jitter=0";
     vec![
         Server::spawn(

@@ -1,4 +1,4 @@
-//! A user of the library, who takes the same steps as the console.
+//! A library client that takes the same steps as the console.
 
 use std::{any::Any, time::Duration};
 
@@ -19,7 +19,7 @@ use crate::cluster::until;
 
 pub struct User<'a> {
     pub argo: &'a ArgoCd,
-    /// `None`: through Kubernetes only.
+    /// `None` if actions go through Kubernetes only.
     pub api: Option<ArgoWriter>,
     kube: KubeWriter,
     inventory: Inventory,
@@ -27,7 +27,7 @@ pub struct User<'a> {
     _source: Box<dyn Any>,
 }
 
-/// What the confirmation dialog shows.
+/// The contents of the confirmation dialog.
 #[derive(Debug)]
 pub struct Dialog {
     pub plan: Plan,
@@ -68,7 +68,7 @@ impl<'a> User<'a> {
         }
     }
 
-    /// Waits until the inventory has the application and its PVC as they are now.
+    /// Waits until the inventory has the current state of the application and its PVC.
     async fn catch_up(&mut self, app: &TestApp<'_>) {
         let by_api = self.api.is_some();
         until("the inventory", async || {
