@@ -1,5 +1,5 @@
-//! The program in a pseudo-terminal: the demo opens, every action goes through the gate, into the
-//! world and into the journal, and the terminal is put back whatever ends it.
+//! The program in a pseudo-terminal: the demo opens, every action passes the gate, takes effect in
+//! the lab and is journalled, and the terminal is restored however the program exits.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "terminal/actions.rs"]
@@ -34,11 +34,11 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
     screen.wait("deployments · 1");
     screen.choose("scale to 2");
     screen.wait("Why?");
-    // a reason may be pasted; the end of its line is no key
+    // A reason can be pasted, and its line break does not count as Enter.
     screen.send("\u{1b}[200~from a ticket: \r\u{1b}[201~");
     screen.send("test of the gate\u{13}");
     screen.wait("CONFIRM");
-    // keys that were typed before it may be answered do not count
+    // Keys typed before the dialog accepts input are ignored.
     screen.send("\ty\ty");
     screen.wait("tab to Proceed");
     screen.send("y\u{1b}[200~y\u{1b}[201~");
@@ -47,7 +47,7 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
     screen.send("q");
     let (code, raw) = screen.end();
     assert_eq!(code, 0);
-    assert!(raw.contains(LEFT), "the screen was not left");
+    assert!(raw.contains(LEFT), "the program did not leave the alternate screen");
     let journal = session.journal();
     assert_eq!(journal.lines().count(), 3, "{journal}");
     assert!(
@@ -65,7 +65,7 @@ fn a_guest_goes_back_to_its_snapshot_and_its_task_tells_so() {
     screen.wait("8 LXC");
     screen.send(":guests\r");
     screen.wait("guests · 12");
-    // its number is what Proxmox VE calls it by
+    // Proxmox VE identifies a guest by its VMID.
     screen.send("/210 traefik\r");
     screen.wait("guests · 1 of 12 · /210 traefik");
     screen.choose("roll back to snapshot pre-upgrade");
@@ -73,7 +73,7 @@ fn a_guest_goes_back_to_its_snapshot_and_its_task_tells_so() {
     screen.send("the upgrade broke it\u{13}");
     screen.wait("is lost");
     screen.wait("pct rollback 210 pre-upgrade");
-    // it can be answered in a window of another size too
+    // The dialog can still be confirmed after a resize.
     screen.resize(24, 80);
     screen.proceed();
     screen.wait_tray("done: 210 traefik is back at pre-upgrade");
@@ -85,7 +85,7 @@ fn a_guest_goes_back_to_its_snapshot_and_its_task_tells_so() {
     screen.wait("TASK OK");
     screen.send("q");
     assert_eq!(screen.end().0, 0);
-    // what is practised in the demo does not stand beside real deeds
+    // Demo actions are not written to the real journal.
     assert!(!state.path().join("redbutton/journal.jsonl").exists());
 }
 
@@ -99,18 +99,19 @@ fn nothing_that_is_typed_held_down_or_pasted_confirms() {
     screen.send("haste\u{13}");
     screen.send(&"\ty".repeat(100));
     screen.wait("CONFIRM");
-    // as a terminal that marks pastes sends it, and as one that does not
+    // Send the paste both bracketed and unbracketed.
     let paste = "y\tyy\r".repeat(2000);
     screen.wait("tab to Proceed");
     screen.send(&format!("\u{1b}[200~{paste}\u{1b}[201~"));
     screen.send(&paste);
     screen.send("\ty");
-    // a key that is held down comes again and again, with no moment between
+    // A held key repeats without a pause.
     for _ in 0..100 {
         screen.send("y");
         std::thread::sleep(std::time::Duration::from_millis(10));
     }
-    // only once all of it is read and the keys rest: it still asks, with Proceed in focus
+    // This appears only once all input is read and the keyboard is idle: the dialog is still open,
+    // with Proceed focused.
     screen.wait("press y to do it");
     screen.send(ESC);
     screen.wait("cancelled: nothing was done");
@@ -143,7 +144,7 @@ fn another_context_begins_anew_and_nothing_of_the_one_before_is_said_to_be_over(
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("blocks ");
-    // who sees less would be told that most of it is over
+    // Without a reset, most incidents would look resolved to a user who sees less.
     screen.send(":ctx nsviewer\r");
     screen.wait("lab-nsviewer");
     screen.wait("blocks ");
@@ -168,7 +169,7 @@ fn a_signal_puts_the_terminal_back() {
         .unwrap();
     assert!(killed.success());
     let (_, raw) = screen.end();
-    let (_, after) = raw.split_once(LEFT).expect("the screen was not left");
+    let (_, after) = raw.split_once(LEFT).expect("the program did not leave the alternate screen");
     assert!(
         after.contains("ended by SIGTERM") && after.contains("redbutton.log"),
         "{after}"
@@ -195,9 +196,9 @@ fn a_light_terminal_gets_the_light_colours_and_its_answer_is_no_key() {
         .raw
         .windows(question.len())
         .any(|part| part == question);
-    assert!(asked, "the terminal was not asked");
+    assert!(asked, "the background colour was not queried");
     screen.send("\u{1b}]11;rgb:fafa/fafa/fafa\u{1b}\\");
-    // the accent of the light theme
+    // The accent colour of the light theme.
     screen.wait_for_bytes(b"38;2;7;87;186");
     screen.send("q");
     assert_eq!(screen.end().0, 0);
@@ -217,11 +218,11 @@ fn a_terminal_that_is_gone_ends_the_program() {
         let count = reader.read(&mut buffer).unwrap();
         seen.extend_from_slice(&buffer[..count]);
     }
-    // as one closes a window: nobody holds the terminal any more
+    // Like closing the window: nothing keeps the terminal open.
     drop((reader, pair.master));
     let end = Instant::now() + pty::PATIENCE;
     while child.try_wait().unwrap().is_none() {
-        assert!(Instant::now() < end, "it goes on without a terminal");
+        assert!(Instant::now() < end, "the program kept running without a terminal");
         std::thread::yield_now();
     }
 }

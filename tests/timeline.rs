@@ -1,4 +1,5 @@
-//! Whose changes a timeline tells: told on a dump of the lab in its bad hour.
+//! The changes that a timeline includes for each subject, tested on a dump of the lab with its
+//! faults active.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 #[path = "common/dumped.rs"]
@@ -67,7 +68,7 @@ fn what_was_done_from_here_stands_in_the_story_of_its_object_and_of_no_other() {
     assert_eq!(
         deeds_of(Some(&app)),
         1,
-        "an application holds its deployments"
+        "an application's timeline should include its Deployments"
     );
     let other = ObjectRef::new("Deployment", "media", "sonarr");
     assert_eq!(deeds_of(Some(&other)), 0);

@@ -1,4 +1,4 @@
-//! A write without a confirmation does not compile, and for the reason that is meant.
+//! Checks that a write without a confirmation fails to compile, with the intended error.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
@@ -8,7 +8,7 @@ use std::{
 
 const USES: &str = "use redbutton::{domain::Time, journal::Journal, redbutton::*};\n";
 
-/// The library as cargo built it beside this test: the newest, where there are several.
+/// Returns the library that Cargo built for this test, or the newest if there are several.
 fn library() -> PathBuf {
     let folder = Path::new(env!("CARGO_BIN_EXE_redbutton")).with_file_name("deps");
     let built = std::fs::read_dir(folder).unwrap().flatten();
@@ -22,7 +22,7 @@ fn library() -> PathBuf {
         .path()
 }
 
-/// Codes of the compiler's errors.
+/// Compiles `program` and returns the compiler's error codes.
 fn errors(program: &str) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
     let source = folder.path().join("written.rs");

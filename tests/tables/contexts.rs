@@ -1,8 +1,8 @@
-//! What begins anew with another context, and what waits for what is still being read.
+//! State that is reset on a context switch, and scans that wait for data to load.
 
 use super::*;
 
-/// Another context of which nothing is known yet.
+/// Returns a switch to a context for which nothing has been loaded yet.
 pub fn another() -> Fresh {
     Fresh {
         context: "work".into(),
@@ -37,7 +37,8 @@ fn what_was_being_typed_is_not_for_another_context() {
     assert!(!shown.contains("oc delete"), "{shown}");
 }
 
-/// A console on a cluster, and whether it asks for a survey at a second.
+/// Returns a live console, and a function that ticks it at a given second and returns whether it
+/// requested a scan.
 fn live() -> (App, impl Fn(&mut App, i64) -> bool) {
     let at = |second| Time::from_second(second).unwrap();
     let keys = Keymap::new(&Default::default()).unwrap();
@@ -67,10 +68,10 @@ fn the_first_survey_of_each_context_waits_for_what_is_being_read() {
     assert!(!asks(&mut app, 0), "there are no pods yet");
     pod_comes(&mut app);
     assert!(!asks(&mut app, 1) && !asks(&mut app, 30));
-    assert!(asks(&mut app, 31), "no longer than that");
+    assert!(asks(&mut app, 31), "the wait should have timed out");
     update(&mut app, Msg::Fresh(Box::new(another())));
     pod_comes(&mut app);
-    assert!(!asks(&mut app, 40), "this one has its own time");
+    assert!(!asks(&mut app, 40), "the wait should restart for the new context");
     assert!(asks(&mut app, 70));
 }
 
@@ -80,7 +81,7 @@ fn where_pods_may_not_be_read_nobody_waits_for_them() {
     let forbidden = Freshness::Forbidden(Default::default());
     let told = Update::Freshness(Kind::Pod, forbidden);
     update(&mut app, Msg::Update(Box::new(told)));
-    assert!(!asks(&mut app, 0), "the other kinds are being read");
+    assert!(!asks(&mut app, 0), "the other kinds are still loading");
     assert!(asks(&mut app, 30));
 }
 
@@ -96,7 +97,7 @@ fn another_context_is_surveyed_though_the_one_before_was_being_surveyed() {
         })
     };
     let before = surveyed(&mut app).unwrap();
-    assert!(surveyed(&mut app).is_none(), "one at a time");
+    assert!(surveyed(&mut app).is_none(), "only one scan should run at a time");
     let effects = update(&mut app, Msg::Fresh(Box::new(another())));
     assert!(matches!(effects[..], [Effect::Arrived]), "{effects:?}");
     let pod = before.pods.iter().next().unwrap().clone();

@@ -1,4 +1,4 @@
-//! What stays in sight, and says what it is, whatever else is told.
+//! Content that must stay visible and correctly labelled as the state changes.
 
 use super::{contexts::another, *};
 
@@ -76,7 +76,7 @@ fn one_namespace_is_looked_at_everywhere_and_said_where_it_counts() {
         let title = table.lines().nth(2).unwrap();
         assert_eq!(title.contains("only monitoring"), is_said, "{title}");
     }
-    // a claim there is held up by what is wrong elsewhere
+    // A PVC in this namespace is blocked by a problem in another one.
     press(&mut app, "Nnautobot<enter>:incidents<enter>");
     holds(&mut app, &["CSI driver truenas-iscsi"]);
 }

@@ -1,5 +1,5 @@
-//! Every action by its keys: the glass, the plan, the question, the tray, and the change as the
-//! world has it afterwards.
+//! Every action, driven by keys: breaking the glass, the plan, the confirmation dialog, the tray
+//! and the resulting state in the lab.
 
 use std::time::Instant;
 
@@ -14,7 +14,8 @@ const VMS_CORE: &str = "/api/v1/namespaces/vms";
 const VMS: &str = "/apis/kubevirt.io/v1/namespaces/vms";
 const APPS: &str = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications";
 
-/// What is done to which row, what the tray says of it, and what the world has then.
+/// The view, row filter, menu entry, expected tray text, API path, and a check of the object at
+/// that path.
 type Step<'s> = (
     &'s str,
     &'s str,
@@ -31,24 +32,25 @@ fn walk(session: &mut Session, steps: &[Step<'_>]) {
     }
 }
 
-/// Each of them wrote its intent and its outcome, and the chain holds.
+/// Asserts that at least `count` actions journalled an intent and an outcome, and that the
+/// journal's chain verifies.
 fn recorded(mut session: Session, count: usize) {
     let end = Instant::now() + PATIENCE;
     loop {
         let journal = session.journal();
         let of = |kind: &str| journal.matches(&format!("\"kind\":\"{kind}\"")).count();
-        // what was refused at the last moment was tried again
+        // An action that was rejected at the last moment was retried, which adds records.
         if of("intent") == of("outcome") && of("intent") >= count {
             break;
         }
-        assert!(Instant::now() < end, "{count}? {journal}");
+        assert!(Instant::now() < end, "expected at least {count} intents, each with an outcome: {journal}");
     }
     session.screen.send("q");
     let (code, words) = session.verified();
     assert_eq!(code, 0, "{words}");
 }
 
-/// A machine runs, and its controller has said all there is to say.
+/// Whether the VM is running and its controller has finished updating its status.
 fn runs(now: Option<&Value>) -> bool {
     let status = &now.unwrap()["status"];
     status["printableStatus"] == "Running" && status["ready"] == true
@@ -58,7 +60,7 @@ fn gone(now: Option<&Value>) -> bool {
     now.is_none()
 }
 
-/// Name of the pod that begins so.
+/// Returns the name of the first pod whose name starts with `prefix`.
 fn pod(session: &Session, start: &str) -> String {
     let pods = session.list(&format!("{MEDIA}/pods"));
     let mut names = pods
@@ -144,7 +146,7 @@ fn workloads_pods_and_nodes() {
             ),
         ],
     );
-    // a machine whose disk no other blade can write to holds the drain up until it is stopped
+    // A VM whose disk no other node can write to blocks the drain until the VM is stopped.
     session.act("nodes", "node4", "drain", "held back: virt-launcher");
     let machine = format!("{VMS}/virtualmachines/build-runner");
     session.patch(&machine, &json!({"spec": {"runStrategy": "Halted"}}));
@@ -159,7 +161,7 @@ fn workloads_pods_and_nodes() {
     recorded(session, 8);
 }
 
-/// A claim with a volume of its own that nobody uses and nobody backed up.
+/// Creates an unused PVC with its own PV and no backup.
 fn claim_without_backup(session: &Session) {
     session.make(
         "/api/v1/persistentvolumes",
@@ -171,7 +173,7 @@ fn claim_without_backup(session: &Session) {
     );
 }
 
-/// Jobs to be deleted and to be freed, a CronJob, a volume that was left over.
+/// Creates a Job to delete, a Job stuck on a finalizer, a CronJob and a released PV.
 fn batch_and_leftovers(session: &Session) {
     let template = json!({"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "one", "image": "busybox"}]}}});
     let job = |name: &str, finalizers: Value| json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name, "namespace": "media", "finalizers": finalizers}, "spec": template});
@@ -313,7 +315,7 @@ fn machines() {
     );
     let moved = session.get(&instance).unwrap()["status"]["nodeName"].clone();
     assert_ne!(moved, before);
-    // who evicts the pod of a machine has it migrate too
+    // Evicting a VM's launcher pod also migrates the VM.
     let launcher = session.list(&format!("{VMS_CORE}/pods"));
     let launcher = launcher.iter().find(|pod| {
         pod["metadata"]["labels"]["vm.kubevirt.io/name"] == "rhel9-idm"
@@ -351,7 +353,7 @@ fn machines() {
 fn guests() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");
-    // a list is read every few seconds: the row is to be as the action before left it
+    // Guests are polled every few seconds, so wait until the row reflects the previous action.
     for (row, entry, says) in [
         (
             "running wow-prox1 -",
@@ -385,7 +387,7 @@ fn guests() {
         session.screen.wait(row);
         session.act("guests", "traefik", entry, says);
     }
-    // its playbook does that
+    // Destroying a guest is left to its Ansible playbook.
     session.screen.row("guests", "traefik");
     session.screen.choose("destroy");
     session.screen.wait("Ansible is the source of truth");
@@ -472,7 +474,7 @@ fn applications() {
     recorded(session, 9);
 }
 
-/// A sync that waits for its hook is ended, and a deletion that waits for a word gets it.
+/// Terminates a sync that waits for its hook, and approves a deletion that waits for confirmation.
 fn stuck(session: &mut Session) {
     let nautobot = format!("{APPS}/nautobot");
     session.control("argocd/hook/nautobot");
@@ -481,7 +483,7 @@ fn stuck(session: &mut Session) {
     session.screen.wait("enter plan it   space mark");
     session.screen.send("\r");
     session.screen.proceed();
-    session.until("a hook", &nautobot, |now| {
+    session.until("the sync to wait for its hook", &nautobot, |now| {
         let state = &now.unwrap()["status"]["operationState"];
         state["message"].as_str().unwrap_or("").contains("hook")
     });
@@ -491,7 +493,7 @@ fn stuck(session: &mut Session) {
         "terminate the operation",
         "· argocd app terminate-op nautobot",
     );
-    session.until("an end", &nautobot, |now| {
+    session.until("the sync to end", &nautobot, |now| {
         now.unwrap()["status"]["operationState"]["phase"] == "Failed"
     });
     let cascades = json!({"metadata": {"finalizers": ["resources-finalizer.argocd.argoproj.io"]}});
@@ -503,7 +505,7 @@ fn stuck(session: &mut Session) {
         "approve the pending deletion",
         "· argocd app confirm-deletion nautobot",
     );
-    session.until("the end of the application", &nautobot, gone);
+    session.until("the application to be deleted", &nautobot, gone);
     let claim = "/api/v1/namespaces/nautobot/persistentvolumeclaims/nautobot-media";
     assert_eq!(session.get(claim), None);
 }

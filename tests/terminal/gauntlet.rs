@@ -1,6 +1,6 @@
-//! Every action against everything that may be in its way, by its keys, each time in a world of its own.
-//! Windows run out and calls time out in real time, so it runs only when asked for:
-//! `cargo test --profile gauntlet --test terminal -- --ignored --test-threads 12`.
+//! Tests every action against every obstacle, driven by keys, each in its own lab. The glass
+//! expires and requests time out in real time, so these tests run only on request: `cargo test
+//! --profile gauntlet --test terminal -- --ignored --test-threads 12`.
 
 #[path = "gauntlet/attempt.rs"]
 mod attempt;
@@ -11,7 +11,7 @@ mod subject;
 
 use subject::Subject;
 
-/// An entry of the menu, and what it is offered for.
+/// A menu entry and the kind of object that it applies to.
 #[derive(Clone, Copy)]
 pub struct Action {
     subject: Subject,
@@ -19,12 +19,13 @@ pub struct Action {
 }
 
 impl Action {
-    /// It needs no glass, and changes nothing that could be seen.
+    /// Whether this is a refresh, which needs no broken glass and makes no observable change.
     fn is_nudge(self) -> bool {
         self.entry.ends_with("refresh")
     }
 
-    /// What changes by itself all the time is held to its identity, not to its version.
+    /// Whether the precondition is the UID rather than the version, as for objects that change
+    /// constantly.
     fn minds_identity_only(self) -> bool {
         use Subject::{Blade, CordonedBlade, DeletedApp, SyncingApp};
         matches!(
@@ -34,7 +35,7 @@ impl Action {
             || self.entry == "evict the pod"
     }
 
-    /// A size or a past deployment means another thing for each object.
+    /// Whether the action cannot be batched: a size or a past deployment is specific to one object.
     fn is_for_one(self) -> bool {
         matches!(self.entry, "expand to" | "roll back …")
     }

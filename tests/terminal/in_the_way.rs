@@ -1,5 +1,4 @@
-//! What stands in the way of a change: each time nothing more is done than is said, and all of it is
-//! said.
+//! Obstacles to a change: in each case the console reports exactly what was done.
 
 use serde_json::json;
 
@@ -10,13 +9,14 @@ use crate::{
 
 const HOMER: &str = "/apis/apps/v1/namespaces/homer/deployments/homer";
 
-/// Leads a restart up to the question.
+/// Opens the confirmation dialog for a restart.
 fn asked(session: &mut Session) {
     session.screen.row("deploy", "homer");
-    // while its last rollout goes on it changes, and what was shown may be old by the time it is tried dry
+    // The Deployment keeps changing during its previous rollout, so the displayed version may be
+    // stale by the time of the dry run.
     for _ in 0..5 {
         session.screen.choose("restart the rollout");
-        session.screen.until("the question", |text| {
+        session.screen.until("the dialog", |text| {
             text.contains("tab to Proceed") || text.contains("the server would refuse it")
         });
         if session.screen.text().contains("tab to Proceed") {
@@ -46,7 +46,7 @@ fn what_changed_what_went_and_what_answers_no_more() {
         .wait_tray("failed: deploy/homer/homer: Operation cannot be fulfilled");
     assert!(!restarted(&session));
 
-    // a terminal of another size asks the same question
+    // The dialog still works after a resize.
     asked(&mut session);
     session.screen.resize(24, 80);
     session.outage("POST", "/lost?seconds=60");
@@ -102,7 +102,7 @@ fn who_may_not_is_told_so_before_it_is_tried() {
     assert!(!restarted(&session));
 }
 
-/// There is nothing to confirm, and who does so all the same changes nothing.
+/// Asserts that the dialog offers no confirmation, and that confirming anyway changes nothing.
 fn refused(session: &mut Session) {
     session.screen.wait("the server would refuse it");
     session.screen.gone("[ Proceed ]");
@@ -122,7 +122,7 @@ fn a_batch_of_restarts_is_done_at_once_though_one_of_them_fails() {
     session.screen.wait("AVAILABLE");
     session.screen.send("/arr\r");
     session.screen.wait("deployments · 5 ");
-    // the first two are broken by themselves; those after them are not
+    // Skip the first two Deployments, which are already broken.
     session.screen.send("jjmmm");
     session.screen.choose("restart the rollout");
     session.screen.wait("3 objects, namespace=media");
@@ -230,7 +230,7 @@ fn a_typed_command_is_asked_for_like_every_other_change_and_can_be_learnt() {
         session.screen.wait("[ Proceed ]");
     };
     ask(&mut session);
-    // a paste that the terminal does not mark, and a key that is held down
+    // Like an unbracketed paste or a held key.
     session.screen.send(&"\ty".repeat(1000));
     session.screen.wait("one moment");
     session.screen.send(ESC);
@@ -280,7 +280,7 @@ fn a_command_at_the_shell_is_asked_for_with_the_damage_it_does() {
             "media",
         ];
         let mut shell = session.command(&line);
-        // typed before there is anything to read
+        // Typed before the prompt appears.
         shell.send(&format!("{answer}\r"));
         shell.until(end, |text| flat(text).contains(end));
         assert_eq!(shell.end().0, 1);
@@ -290,7 +290,7 @@ fn a_command_at_the_shell_is_asked_for_with_the_damage_it_does() {
     for wanted in ["100 Gi", "are deleted", "Type plex-config 1 to run it"] {
         assert!(asked.contains(wanted), "{wanted}\n{asked}");
     }
-    // the right words do not count either before they can have been read
+    // Even the correct text is rejected if it arrives before the prompt could have been read.
     ask("plex-config 1", "not run: answered in less than 3 s");
     let path = "/api/v1/namespaces/media/persistentvolumeclaims/plex-config";
     assert!(session.get(path).is_some());

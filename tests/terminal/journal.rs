@@ -1,5 +1,5 @@
-//! The books: what was cut off is found again, several consoles write at once, and what was reached
-//! can be noted.
+//! The journal and the progress log: recovering interrupted changes, concurrent writers, and
+//! progress notes.
 
 use redbutton::journal::{EntryKind, Journal, Record};
 use serde_json::json;
@@ -23,7 +23,7 @@ fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
         .unwrap();
     let mut screen = session.another();
     screen.wait("never recorded");
-    // what the server has is known once the lists are there
+    // The server's state is known once the lists have loaded.
     screen.wait("blocks ");
     screen.send("r");
     screen.wait("was recreated");
@@ -38,13 +38,13 @@ fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
 #[test]
 fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
     let mut session = Session::open("");
-    // its pods find no blade, so that its rollout does not end
+    // Make the pods unschedulable, so that the rollout never finishes.
     let prowlarr = "/apis/apps/v1/namespaces/media/deployments/prowlarr";
     session.patch(
         prowlarr,
         &json!({"spec": {"template": {"spec": {"nodeSelector": {"no": "where"}}}}}),
     );
-    session.until("its new pod", prowlarr, |now| {
+    session.until("the new pod", prowlarr, |now| {
         let status = &now.unwrap()["status"];
         status["updatedReplicas"] == 1 && status["readyReplicas"].as_i64().unwrap_or(0) == 0
     });
@@ -55,7 +55,7 @@ fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
     session
         .screen
         .wait_tray("◌ oc rollout restart deploy/prowlarr -n media · deploy/media/prowlarr wants");
-    // another console knows that it is under way
+    // A second console sees the change as in progress, not as interrupted.
     let mut second = session.another();
     second.wait("blocks ");
     assert!(
@@ -98,7 +98,7 @@ fn two_consoles_write_at_once_and_keep_one_chain() {
     second.wait("blocks ");
     session.screen.break_glass("the first");
     second.break_glass("the second");
-    // both are open before either is answered
+    // Both dialogs are open before either is confirmed.
     session.screen.row("deploy", "prowlarr");
     second.row("deploy", "grafana");
     session.screen.choose("restart the rollout");
@@ -145,7 +145,7 @@ fn what_was_reached_is_noted_once_and_never_over_lost_history() {
     session.screen.send(BREAK);
     session.screen.wait("it lost content");
     assert_eq!(std::fs::read_to_string(&progress).unwrap(), "# Another\n");
-    // the entry was not written, so it is still offered
+    // The entry was not written, so it is still offered.
     session.screen.send("W");
     session.screen.wait("Scale to 2: deploy/homer/homer");
 }
@@ -166,7 +166,7 @@ fn each_change_without_a_note_is_offered_with_its_own_reason() {
     session.screen.send(":oc label node node2 tier=fast\r");
     session.screen.wait("[exit status: 0]");
 
-    // the oldest first, past the two newer ones
+    // Note the oldest change first by skipping the two newer ones.
     session.screen.send("W");
     session.screen.wait("2 more without a note");
     session.screen.send("\t\t");

@@ -1,4 +1,4 @@
-//! The program on a lab of its own, and the world beside it.
+//! The program running against its own lab, with direct access to that lab.
 
 use std::{path::PathBuf, time::Instant};
 
@@ -14,22 +14,23 @@ pub struct Session {
     pub runtime: Runtime,
     pub world: World,
     pub screen: Screen,
-    /// What the program keeps.
+    /// The program's state directory.
     pub state: tempfile::TempDir,
 }
 
 impl Session {
-    /// The program on the lab, once it knows its world, with more lines for the configuration.
+    /// Starts the program on a new lab and waits until it has loaded. `config` is appended to the
+    /// configuration.
     pub fn open(config: &str) -> Self {
         Self::with(config, &[])
     }
 
-    /// The same, as another of the lab's users.
+    /// Like `open`, with command-line arguments, for example to select another of the lab's users.
     pub fn with(config: &str, arguments: &[&str]) -> Self {
         Self::after(|_| {}, config, arguments)
     }
 
-    /// The same, once something was done to the world and its files.
+    /// Like `with`, but first calls `setup` to modify the lab and its files.
     pub fn after(first: fn(&World), config: &str, arguments: &[&str]) -> Self {
         let runtime = Runtime::new().unwrap();
         let world = runtime.block_on(World::open());
@@ -52,17 +53,17 @@ impl Session {
         }
     }
 
-    /// Another console on the same world with the same books.
+    /// Starts another console on the same lab, with the same journal and state files.
     pub fn another(&self) -> Screen {
         screen(&self.world, &self.state, &[])
     }
 
-    /// A command of the program at a terminal of its own.
+    /// Runs a subcommand of the program in its own terminal.
     pub fn command(&self, arguments: &[&str]) -> Screen {
         screen(&self.world, &self.state, arguments)
     }
 
-    /// Puts a program of this name where the console finds it; it does nothing.
+    /// Installs a no-op program with this name in the console's `PATH`.
     pub fn tool(&self, name: &str) {
         use std::os::unix::fs::PermissionsExt;
         let tools = self.state.path().join("bin");
@@ -84,7 +85,7 @@ impl Session {
         self.runtime.block_on(self.world.make(path, object))
     }
 
-    /// Asks for an object until it is as it is wanted.
+    /// Polls an object until `condition` is true.
     pub fn until(&self, what: &str, path: &str, wanted: impl Fn(Option<&Value>) -> bool) {
         let end = Instant::now() + PATIENCE;
         loop {
@@ -96,7 +97,7 @@ impl Session {
         }
     }
 
-    /// A merge patch, as somebody else would send it.
+    /// Sends a merge patch as another client would.
     pub fn patch(&self, path: &str, patch: &Value) {
         self.call("PATCH", path, patch);
     }
@@ -122,18 +123,18 @@ impl Session {
         assert!(done.is_ok(), "{path}: {done:?}");
     }
 
-    /// Begins an outage of the lab, or ends it.
+    /// Starts or ends an outage of the lab.
     pub fn outage(&self, method: &str, path: &str) {
         self.runtime.block_on(self.world.outage(method, path));
     }
 
-    /// Has the lab do something of its own.
+    /// Sends a request to the lab's control endpoint.
     pub fn control(&self, path: &str) {
         self.runtime.block_on(self.world.control("POST", path));
     }
 
-    /// Takes an entry of the menu for a row, through the gate, and waits for its words in the tray. What
-    /// changed just before is looked at again, as one would.
+    /// Runs a menu action on a row, confirms it and waits for `tray_text` in the tray. Retries, as
+    /// a user would, if the object had just changed.
     pub fn act(&mut self, view: &str, filter: &str, entry: &str, says: &str) {
         let end = Instant::now() + PATIENCE;
         while !self.is_done(view, filter, entry, says) {
@@ -141,18 +142,19 @@ impl Session {
         }
     }
 
-    /// Tries it once; whether it was not refused for what had changed.
+    /// Tries the action once. Returns `false` if it was rejected and should be retried.
     fn is_done(&mut self, view: &str, filter: &str, entry: &str, says: &str) -> bool {
         const REFUSED: &str = "the server would refuse it";
         const LOCKED: &str = "wait until that is over";
-        // the page's own keys, without the menu's: what was chosen could no longer be done by then
+        // The page's key hints are shown instead of the menu's: the chosen action was no longer
+        // available.
         let is_over = |text: &str| text.contains("? keys") && !text.contains("esc nothing");
         let refusals = |text: &str| text.matches("nothing was done").count();
         self.screen.row(view, filter);
-        // the question may stand in front of what was refused before
+        // Count earlier rejections now, because the dialog may cover them.
         let before = refusals(&self.screen.text());
         self.screen.choose(entry);
-        self.screen.until("the question", |text| {
+        self.screen.until("the dialog", |text| {
             text.contains(REFUSED) || text.contains(LOCKED) || is_over(text) || is_answerable(text)
         });
         let text = self.screen.text();
@@ -171,7 +173,7 @@ impl Session {
         refusals(&self.screen.text()) <= before
     }
 
-    /// One of the books that the lab's configuration names.
+    /// Returns the path of a file named in the lab's configuration, such as the journal.
     pub fn book(&self, name: &str) -> PathBuf {
         self.world.folder.path().join(name)
     }
@@ -180,7 +182,7 @@ impl Session {
         std::fs::read_to_string(self.book("journal/journal.jsonl")).unwrap()
     }
 
-    /// What the program itself says of its journal: its exit code and its words.
+    /// Runs `journal verify` and returns its exit code and output.
     pub fn verified(&self) -> (i32, String) {
         let out = std::process::Command::new(env!("CARGO_BIN_EXE_redbutton"))
             .args(["journal", "verify", "--config"])

@@ -1,4 +1,4 @@
-//! One try of an action: the way to its question, and what came of it.
+//! One attempt at an action: opening its confirmation dialog and checking the outcome.
 
 use std::time::Instant;
 
@@ -19,7 +19,7 @@ pub struct Attempt {
 }
 
 impl Attempt {
-    /// With the cursor on the first of the two, and the glass closed.
+    /// Prepares both objects and selects the first. The glass stays closed.
     pub fn new(action: Action, mut session: Session) -> Self {
         let (table, _, names) = action.subject.place();
         for name in names {
@@ -33,7 +33,7 @@ impl Attempt {
         }
     }
 
-    /// With the question on the screen.
+    /// Starts an attempt with the confirmation dialog open.
     pub fn asked(action: Action) -> Self {
         let mut attempt = Self::new(action, Session::open(""));
         attempt.ask();
@@ -44,7 +44,7 @@ impl Attempt {
         let screen = &mut self.session.screen;
         screen.choose(self.action.entry);
         if self.action.entry.ends_with('…') {
-            screen.until("its form", |text| {
+            screen.until("the action's form", |text| {
                 text.contains("space mark") || text.contains("plan the rollback")
             });
             screen.send("\r");
@@ -58,8 +58,8 @@ impl Attempt {
         loop {
             self.choose();
             let screen = &mut self.session.screen;
-            screen.until("the question", asks);
-            // the console may not have heard yet of what was prepared
+            screen.until("the dialog", asks);
+            // The console may not have observed the prepared state yet.
             if !screen.text().contains("it changed since it was shown") {
                 return;
             }
@@ -69,7 +69,7 @@ impl Attempt {
         }
     }
 
-    /// Confirms, and gives the outcome as the journal has it, once the tray shows it too.
+    /// Confirms, and returns the journalled outcome once the tray shows it too.
     pub fn outcome(&mut self) -> String {
         self.session.screen.proceed();
         self.recorded()
@@ -99,7 +99,7 @@ impl Attempt {
         result
     }
 
-    /// The question says one of these, and who answers it all the same begins nothing.
+    /// Asserts that the dialog shows one of `reasons`, and that confirming anyway starts nothing.
     pub fn is_refused(&mut self, words: &[&str]) {
         let screen = &mut self.session.screen;
         screen.wait(REFUSED);
@@ -114,7 +114,7 @@ impl Attempt {
         assert!(!self.session.journal().contains("\"intent\""));
     }
 
-    /// Begins an outage of the server that is asked, or ends it.
+    /// Starts or ends an outage of the server that handles the action.
     pub fn outage(&self, method: &str, kind: &str) {
         let server = self.action.subject.server();
         let server = server.map_or_else(String::new, |name| format!("&server={name}"));

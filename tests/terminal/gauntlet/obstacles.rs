@@ -1,4 +1,4 @@
-//! What may be in the way of an action, and what has to come of it.
+//! Obstacles to an action, and the outcome that each must produce.
 
 use std::fs;
 
@@ -48,7 +48,7 @@ pub fn gone(action: Action) {
     fails(attempt, &NOT_THERE);
 }
 
-/// Gives the console the tokens of Argo CD and Proxmox VE that only read.
+/// Switches the console to read-only Argo CD and Proxmox VE tokens.
 fn demote(world: &World) {
     let file = |name: &str| world.folder.path().join(name);
     fs::write(file("argocd-token"), world.lab.argocd(true).2).unwrap();
@@ -62,7 +62,7 @@ pub fn no_rights(action: Action) {
     let before = attempt.seen();
     attempt.ask();
     if action.is_nudge() {
-        // Argo CD lets everybody refresh what he may read
+        // Argo CD lets users refresh any application that they can read.
         assert!(attempt.outcome().starts_with("done: "));
     } else {
         attempt.is_refused(&["forbidden", "permission denied", "the token lacks"]);
@@ -76,7 +76,7 @@ pub fn hung(action: Action) {
     attempt.outage("POST", "/hang");
     let outcome = attempt.outcome();
     says(&outcome, &["no answer"]);
-    // where the look before the call hangs, the call is not made
+    // If the read before the write hangs, the write is never sent.
     let never_sent = outcome.starts_with("failed: ") && outcome.ends_with("nothing was done");
     assert!(never_sent || outcome.starts_with("unknown: "), "{outcome}");
     attempt.outage("DELETE", "");
@@ -110,7 +110,7 @@ pub fn dry_run_refused(action: Action) {
     assert_eq!(attempt.seen(), before);
 }
 
-/// It is closed at first, and closes again while the question stands.
+/// The glass is closed at first, and expires again while the dialog is open.
 pub fn glass(action: Action) {
     let mut attempt = Attempt::new(action, Session::open("minutes = 1"));
     let before = attempt.seen();
@@ -135,7 +135,7 @@ pub fn resized(action: Action) {
     let before = attempt.seen();
     for (rows, columns) in [(50, 200), (24, 80)] {
         attempt.session.screen.resize(rows, columns);
-        attempt.session.screen.until("the whole question", |text| {
+        attempt.session.screen.until("the complete dialog", |text| {
             let parts = ["Command", "Impact", "Scope", "[ Proceed ]"];
             is_answerable(text) && parts.iter().all(|part| text.contains(part))
         });
@@ -144,25 +144,25 @@ pub fn resized(action: Action) {
     attempt.is_seen_done(&before);
     let end = match action.entry {
         "drain" => {
-            // not all that runs there has another place
+            // Not every pod on the node can be rescheduled.
             attempt.session.screen.wait_tray("X stop");
             attempt.session.screen.send("X");
             "stopped: "
         }
-        // its pod still uses it
+        // A pod still uses the PVC.
         "delete the PVC" => "waiting: ",
         _ => "done: ",
     };
     assert!(attempt.recorded().starts_with(end));
 }
 
-/// The second of two is gone by the time it is its turn.
+/// The second of two objects is deleted before the batch reaches it.
 pub fn half_a_batch(action: Action) {
     let mut attempt = Attempt::new(action, Session::open(""));
     let [first, second] = attempt.names;
     let screen = &mut attempt.session.screen;
     screen.send(&format!("m/\u{15}{second}\r"));
-    screen.until("the second", |text| {
+    screen.until("the second row", |text| {
         text.contains(&format!("/{second}")) && text.contains(" · 1 of ") && !text.contains('▏')
     });
     screen.send("m");
@@ -189,7 +189,8 @@ pub fn half_a_batch(action: Action) {
     attempt.is_seen_done(&before);
 }
 
-/// A pod that is gone is what an eviction wants; one that a new budget holds is not.
+/// An eviction succeeds if the pod is already deleted, so block the second pod with a new PDB
+/// instead.
 fn second_is_held_back(mut attempt: Attempt, before: &Value) {
     let second = attempt.names[1];
     let labels = json!({"held": "yes"});

@@ -1,4 +1,5 @@
-//! What an action is tried on: two objects of a kind, and what somebody else can do to them.
+//! The targets of an action: two objects of one kind, and the changes that another user can make to
+//! them.
 
 use redbutton::lab::PveAccount;
 use serde_json::{Value, json};
@@ -33,7 +34,7 @@ pub enum Subject {
 }
 
 impl Subject {
-    /// Its table in the console, its list in the API, and the names of the two.
+    /// Returns the console view, the API collection path and the names of the two objects.
     pub const fn place(self) -> (&'static str, &'static str, [&'static str; 2]) {
         match self {
             Deployment => (
@@ -61,13 +62,13 @@ impl Subject {
                 "/apis/kubevirt.io/v1/namespaces/vms/virtualmachines",
                 ["rhel9-idm", "technitium"],
             ),
-            // a container and a machine each
+            // One container and one VM each.
             Guest => ("guests", "", ["212 vaultwarden", "221 gitlab"]),
             StoppedGuest => ("guests", "", ["213 netbox", "220 rhel9-test"]),
         }
     }
 
-    /// Who is asked, where that is not the cluster.
+    /// Returns the server that handles the action, unless that is the Kubernetes API server.
     pub const fn server(self) -> Option<&'static str> {
         match self {
             App | SyncingApp | DeletedApp => Some("argocd"),
@@ -84,7 +85,7 @@ impl Subject {
         matches!(self, Guest | StoppedGuest).then(|| &name[..3])
     }
 
-    /// Of what the lab does not have by itself.
+    /// Returns a manifest for the kinds that the lab does not already provide.
     fn manifest(self, name: &str) -> Option<Value> {
         let pod = json!({"containers": [{"name": "one", "image": "busybox"}]});
         let template = json!({"metadata": {"labels": {"app": name}}, "spec": pod});
@@ -111,7 +112,8 @@ impl Subject {
         Some(json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec}))
     }
 
-    /// Brings one of the two into the state in which the action is offered, and lets it come to rest.
+    /// Puts one of the two objects into the state in which the action is offered, and waits for it
+    /// to settle.
     pub fn prepare(self, session: &Session, name: &str) {
         let path = &self.path(name);
         let patch = |patch: Value| session.patch(path, &patch);
@@ -151,14 +153,15 @@ impl Subject {
                 let below = INSTANCES.replace("kubevirt", "subresources.kubevirt");
                 session.call("PUT", &format!("{below}/{name}/pause"), &json!({}));
                 until("/printableStatus", json!("Paused"));
-                // that follows a step later, and would be a change under the question
+                // Readiness changes one step later, which would modify the VM while the dialog is
+                // open.
                 until("/ready", json!(false));
             }
             _ => {}
         }
     }
 
-    /// All that an action would change of it.
+    /// Returns every part of the object's state that an action could change.
     pub fn seen(self, session: &Session, name: &str) -> Value {
         if let Some(id) = self.guest(name) {
             return session.runtime.block_on(tasks(session, id));
@@ -211,10 +214,10 @@ impl Subject {
         if matches!(self, Claim | HeldJob | DeletedApp) {
             session.patch(path, &json!({"metadata": {"finalizers": null}}));
         }
-        session.until("its end", path, |now| now.is_none());
+        session.until("the object to be deleted", path, |now| now.is_none());
     }
 
-    /// Puts another one of the same name in its place.
+    /// Replaces the object with a new one of the same name.
     pub fn replace(self, session: &Session, name: &str) {
         let mut object = session.get(&self.path(name)).unwrap();
         self.remove(session, name);
@@ -223,7 +226,7 @@ impl Subject {
     }
 }
 
-/// Deletes an application one of whose resources goes only when somebody says so.
+/// Deletes an application that has a resource whose deletion needs confirmation.
 fn delete_unconfirmed(session: &Session, path: &str) {
     let app = session.get(path).unwrap();
     let mut resources = app["status"]["resources"].as_array().unwrap().iter();
@@ -238,7 +241,7 @@ fn delete_unconfirmed(session: &Session, path: &str) {
     session.delete(path);
 }
 
-/// How many tasks a guest has had: all that is done to it is one.
+/// Returns the number of tasks of a guest. Every action on a guest creates one.
 async fn tasks(session: &Session, id: &str) -> Value {
     drop(rustls::crypto::ring::default_provider().install_default());
     let (url, _, token, secret) = session.world.lab.pve(PveAccount::Console);
