@@ -1,5 +1,5 @@
-//! End-to-end tests against the lab: each role gets accurate results for the objects it may read, a
-//! capture matches the live cluster, and fixing a fault resolves its incident.
+//! End-to-end tests against the lab: each role gets accurate results for the objects it may read,
+//! the node-loss forecast respects local volumes, and fixing a fault resolves its incident.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{collections::BTreeSet, path::Path, process::Output};
