@@ -14,82 +14,84 @@ mod in_the_way;
 #[path = "common/argocd.rs"]
 mod reach;
 
-use bench::{Bench, WORKER};
-use in_the_way::seen;
+use bench::{ArgoFixture, WORKER};
+use in_the_way::snapshot;
 use redbutton::{
     domain::{Phase, SyncStatus, Time},
     journal::Journal,
-    redbutton::{DryRun, Glass, Outcome, Preflighted, Refusal, SyncOptions, Tier, Verb, Weight},
+    redbutton::{
+        Action, DryRun, Glass, ImpactLevel, Outcome, Preflighted, Refusal, SyncOptions, Tier,
+    },
 };
 use serde_json::json;
 
-const SYNC: Verb = Verb::Sync(SyncOptions {
+const SYNC: Action = Action::Sync(SyncOptions {
     dry_run: false,
     prune: false,
     force: false,
     replace: false,
 });
-const PRUNE: Verb = Verb::Sync(SyncOptions {
+const PRUNE: Action = Action::Sync(SyncOptions {
     dry_run: false,
     prune: true,
     force: false,
     replace: false,
 });
 
-fn done(outcome: &Outcome) -> &str {
+fn expect_done(outcome: &Outcome) -> &str {
     match outcome {
-        Outcome::Done(words) => words,
+        Outcome::Done(message) => message,
         other => panic!("{other:?}"),
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_sync_is_checked_without_an_operation_and_then_done() {
-    let mut bench = Bench::open().await;
+async fn sync_preflight_starts_no_operation_and_the_sync_succeeds() {
+    let mut bench = ArgoFixture::open().await;
     bench.scale("nautobot", 3).await;
-    let differing = bench
-        .until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
+    let out_of_sync = bench
+        .wait_until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
         .await;
-    let before = differing.history.len();
+    let before = out_of_sync.history.len();
     let plan = bench.plan(SYNC, "nautobot").unwrap();
     assert_eq!(plan.commands, ["argocd app sync nautobot"]);
     assert_eq!(plan.tier, Tier::Disrupt);
-    bench::says(
+    bench::assert_impact(
         &plan,
-        Weight::Plain,
+        ImpactLevel::Plain,
         "1 of 5 differs from Git: Deployment nautobot; all 5 are applied",
     );
 
     let last_operation =
         async || bench.object("nautobot").await.unwrap()["status"]["operationState"].take();
     let operation = last_operation().await;
-    let (plan, said) = bench.writer.preflight(plan).await;
-    assert_eq!(said, DryRun::Passed);
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::Passed);
     assert_eq!(last_operation().await, operation);
-    bench::says(
+    bench::assert_impact(
         &plan,
-        Weight::Plain,
+        ImpactLevel::Plain,
         "knows you as console, who may sync default/nautobot",
     );
-    bench::says(&plan, Weight::Plain, "pinned to revision 3f2c1ab");
+    bench::assert_impact(&plan, ImpactLevel::Plain, "pinned to revision 3f2c1ab");
     assert_eq!(
         bench.replicas("nautobot").await,
         3,
         "a dry run changes nothing"
     );
 
-    let (outcome, told) = bench.carry_out(plan, said).await;
-    let words = done(&outcome);
+    let (outcome, progress) = bench.confirm_and_execute(plan, dry_run).await;
+    let message = expect_done(&outcome);
     assert!(
-        words.contains("successfully synced (all tasks run), 5 applied"),
-        "{words}"
+        message.contains("successfully synced (all tasks run), 5 applied"),
+        "{message}"
     );
-    assert!(words.contains("is Synced"), "{words}");
+    assert!(message.contains("is Synced"), "{message}");
     // A short operation may finish before the next poll. Intermediate progress has its own test.
-    assert_eq!(told.first().map(String::as_str), Some("filed"));
+    assert_eq!(progress.first().map(String::as_str), Some("filed"));
     assert_eq!(bench.replicas("nautobot").await, 2);
     let app = bench
-        .until("nautobot", |app| app.sync == SyncStatus::Synced)
+        .wait_until("nautobot", |app| app.sync == SyncStatus::Synced)
         .await;
     assert_eq!(app.history.len(), before + 1);
     assert_eq!(&*app.history.last().unwrap().by, "console");
@@ -104,22 +106,22 @@ async fn a_sync_is_checked_without_an_operation_and_then_done() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_chosen_resources_are_synced() {
-    let mut bench = Bench::open().await;
+    let mut bench = ArgoFixture::open().await;
     bench.scale("nautobot", 3).await;
     bench.scale(WORKER, 3).await;
     let app = bench
-        .until("nautobot", |app| {
+        .wait_until("nautobot", |app| {
             let differing = app
                 .resources
                 .iter()
-                .filter(|one| one.sync == SyncStatus::OutOfSync);
+                .filter(|resource| resource.sync == SyncStatus::OutOfSync);
             differing.count() == 2
         })
         .await;
     let chosen: Vec<_> = app
         .resources
         .iter()
-        .filter(|one| &*one.name == WORKER)
+        .filter(|resource| &*resource.name == WORKER)
         .cloned()
         .collect();
     let plan = bench.plan_part(SYNC, "nautobot", &chosen).unwrap();
@@ -127,14 +129,16 @@ async fn only_chosen_resources_are_synced() {
         plan.commands,
         ["argocd app sync nautobot --resource apps:Deployment:nautobot/nautobot-worker"]
     );
-    bench::says(&plan, Weight::Caution, "runs no hooks");
-    let (plan, said) = bench.writer.preflight(plan).await;
-    assert_eq!(said, DryRun::Passed);
-    let (outcome, _) = bench.carry_out(plan, said).await;
-    assert!(done(&outcome).contains("1 applied"), "{outcome:?}");
+    bench::assert_impact(&plan, ImpactLevel::Caution, "runs no hooks");
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::Passed);
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
+    assert!(expect_done(&outcome).contains("1 applied"), "{outcome:?}");
     assert_eq!(bench.replicas(WORKER).await, 1);
     assert_eq!(bench.replicas("nautobot").await, 3);
-    let after = bench.until("nautobot", |app| !app.operation_filed).await;
+    let after = bench
+        .wait_until("nautobot", |app| !app.operation_filed)
+        .await;
     assert_eq!(
         after.history.len(),
         app.history.len(),
@@ -143,51 +147,58 @@ async fn only_chosen_resources_are_synced() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_git_names_no_more_goes_only_when_that_is_asked_for() {
-    let mut bench = Bench::open().await;
+async fn resources_removed_from_git_are_deleted_only_with_prune() {
+    let mut bench = ArgoFixture::open().await;
     bench
         .control("POST", "argocd/drop/nautobot/Deployment/nautobot-worker")
         .await;
     bench
-        .until("nautobot", |app| app.resources.iter().any(|one| one.prune))
+        .wait_until("nautobot", |app| {
+            app.resources.iter().any(|resource| resource.prune)
+        })
         .await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    bench::says(
+    bench::assert_impact(
         &plan,
-        Weight::Plain,
+        ImpactLevel::Plain,
         "1 is kept, though no longer in Git: Deployment nautobot-worker",
     );
-    let (plan, said) = bench.writer.preflight(plan).await;
-    let (outcome, _) = bench.carry_out(plan, said).await;
-    assert!(done(&outcome).contains("1 not pruned"), "{outcome:?}");
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
+    assert!(
+        expect_done(&outcome).contains("1 not pruned"),
+        "{outcome:?}"
+    );
     assert!(bench.deployment(WORKER).await.is_some());
 
-    bench.until("nautobot", |app| app.history.len() == 3).await;
+    bench
+        .wait_until("nautobot", |app| app.history.len() == 3)
+        .await;
     let plan = bench.plan(PRUNE, "nautobot").unwrap();
     assert_eq!(plan.commands, ["argocd app sync nautobot --prune"]);
     assert_eq!(
         (plan.tier, plan.typed().as_str()),
         (Tier::Destroy, "nautobot")
     );
-    bench::says(
+    bench::assert_impact(
         &plan,
-        Weight::Loss,
+        ImpactLevel::Loss,
         "1 is deleted, no longer in Git: Deployment nautobot-worker",
     );
-    let (plan, said) = bench.writer.preflight(plan).await;
-    assert_eq!(said, DryRun::Passed);
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::Passed);
     assert!(
         bench.deployment(WORKER).await.is_some(),
         "a dry run deletes nothing"
     );
-    let (outcome, _) = bench.carry_out(plan, said).await;
-    assert!(done(&outcome).contains("1 pruned"), "{outcome:?}");
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
+    assert!(expect_done(&outcome).contains("1 pruned"), "{outcome:?}");
     assert!(bench.deployment(WORKER).await.is_none());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pruning_a_claim_asks_for_more_than_a_name() {
-    let mut bench = Bench::open().await;
+async fn pruning_a_pvc_requires_the_data_loss_phrase() {
+    let mut bench = ArgoFixture::open().await;
     bench
         .control(
             "POST",
@@ -195,7 +206,9 @@ async fn pruning_a_claim_asks_for_more_than_a_name() {
         )
         .await;
     bench
-        .until("nautobot", |app| app.resources.iter().any(|one| one.prune))
+        .wait_until("nautobot", |app| {
+            app.resources.iter().any(|resource| resource.prune)
+        })
         .await;
     let plan = bench.plan(PRUNE, "nautobot").unwrap();
     assert_eq!(plan.tier, Tier::Catastrophe);
@@ -203,103 +216,117 @@ async fn pruning_a_claim_asks_for_more_than_a_name() {
     assert!(plan.cool_down() > 0);
     let lost =
         "PersistentVolumeClaim nautobot-media: its data and backups cannot be checked from here";
-    bench::says(&plan, Weight::Loss, lost);
+    bench::assert_impact(&plan, ImpactLevel::Loss, lost);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rollback_brings_the_old_image_back_and_is_refused_while_sync_is_automatic() {
-    let mut bench = Bench::open().await;
+async fn a_rollback_restores_the_old_image_and_is_refused_with_auto_sync() {
+    let mut bench = ArgoFixture::open().await;
     bench
-        .until("media-stack", |app| app.auto_sync.is_some())
+        .wait_until("media-stack", |app| app.auto_sync.is_some())
         .await;
-    let refused = bench.plan(Verb::Rollback(6), "media-stack").unwrap_err();
+    let refused = bench.plan(Action::Rollback(6), "media-stack").unwrap_err();
     assert!(matches!(refused, Refusal::Automated(_)), "{refused:?}");
     assert!(refused.to_string().contains("switch it off first"));
-    let unknown = bench.plan(Verb::Rollback(99), "nautobot").unwrap_err();
+    let unknown = bench.plan(Action::Rollback(99), "nautobot").unwrap_err();
     assert!(matches!(unknown, Refusal::Wrong(..)), "{unknown:?}");
 
-    let plan = bench.plan(Verb::Rollback(6), "nautobot").unwrap();
+    let plan = bench.plan(Action::Rollback(6), "nautobot").unwrap();
     assert_eq!(plan.commands, ["argocd app rollback nautobot 6"]);
     assert_eq!(plan.tier, Tier::Destroy);
-    bench::says(&plan, Weight::Loss, "deployed since, and undone: 3f2c1ab");
-    bench::says(&plan, Weight::Caution, "out of sync with Git afterwards");
-    let (plan, said) = bench.writer.preflight(plan).await;
-    assert_eq!(said, DryRun::Passed);
-    let (outcome, _) = bench.carry_out(plan, said).await;
+    bench::assert_impact(
+        &plan,
+        ImpactLevel::Loss,
+        "deployed since, and undone: 3f2c1ab",
+    );
+    bench::assert_impact(
+        &plan,
+        ImpactLevel::Caution,
+        "out of sync with Git afterwards",
+    );
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::Passed);
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     // The outcome names the rollback revision, not the revision that the application is compared
     // with.
     let reached = "nautobot is at 81d0c9e, OutOfSync and";
-    assert!(done(&outcome).contains(reached), "{outcome:?}");
+    assert!(expect_done(&outcome).contains(reached), "{outcome:?}");
     let live = bench.deployment("nautobot").await.unwrap();
     let image = &live["spec"]["template"]["spec"]["containers"][0]["image"];
     assert!(image.as_str().unwrap().ends_with(":previous"), "{image}");
-    let app = bench.until("nautobot", |app| app.history.len() == 3).await;
+    let app = bench
+        .wait_until("nautobot", |app| app.history.len() == 3)
+        .await;
     assert!(app.history[2].revision.starts_with("81d0c9e2"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operation_is_followed_and_can_be_terminated() {
-    let mut bench = Bench::open().await;
+async fn an_operation_reports_progress_and_can_be_terminated() {
+    let mut bench = ArgoFixture::open().await;
     bench.control("POST", "argocd/hook/nautobot").await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    let (plan, said) = bench.writer.preflight(plan).await;
-    assert_eq!(said, DryRun::Passed);
-    let (under_way, mut told) = bench.begin(plan, said).await;
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::Passed);
+    let (task, mut progress) = bench.spawn_execute(plan, dry_run).await;
     let busy = bench
-        .until("nautobot", |app| {
+        .wait_until("nautobot", |app| {
             app.operation
                 .as_ref()
-                .is_some_and(|one| one.message.contains("hook"))
+                .is_some_and(|operation| operation.message.contains("hook"))
         })
         .await;
     assert!(busy.operation_filed);
-    while let Some(word) = told.recv().await {
-        if word.contains("hook batch/Job/long-migrate") {
+    while let Some(message) = progress.recv().await {
+        if message.contains("hook batch/Job/long-migrate") {
             break;
         }
     }
-    assert!(!told.is_closed(), "no progress message named the hook");
+    assert!(!progress.is_closed(), "no progress message named the hook");
     let refused = bench.plan(SYNC, "nautobot").unwrap_err();
     assert!(matches!(refused, Refusal::Busy(_)), "{refused:?}");
 
-    let plan = bench.plan(Verb::Terminate, "nautobot").unwrap();
+    let plan = bench.plan(Action::Terminate, "nautobot").unwrap();
     assert_eq!(plan.commands, ["argocd app terminate-op nautobot"]);
-    bench::says(&plan, Weight::Plain, "waiting for completion of hook");
-    let (plan, said) = bench.writer.preflight(plan).await;
-    assert_eq!(said, DryRun::None);
-    let (outcome, _) = bench.carry_out(plan.clone(), said).await;
+    bench::assert_impact(&plan, ImpactLevel::Plain, "waiting for completion of hook");
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::None);
+    let (outcome, _) = bench.confirm_and_execute(plan.clone(), dry_run).await;
     assert!(
-        done(&outcome).contains("Operation terminated"),
+        expect_done(&outcome).contains("Operation terminated"),
         "{outcome:?}"
     );
-    let ended = under_way.await.unwrap();
+    let ended = task.await.unwrap();
     assert!(
-        matches!(&ended, Outcome::Failed(why) if why.contains("Operation terminated")),
+        matches!(&ended, Outcome::Failed(err) if err.contains("Operation terminated")),
         "{ended:?}"
     );
     // The operation that was shown has ended.
-    let (again, _) = bench.carry_out(plan, DryRun::None).await;
+    let (again, _) = bench.confirm_and_execute(plan, DryRun::None).await;
     assert!(
-        matches!(&again, Outcome::Failed(why) if why.contains("has ended")),
+        matches!(&again, Outcome::Failed(err) if err.contains("has ended")),
         "{again:?}"
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn automatic_sync_is_switched_off_and_on_and_keeps_what_it_does() {
-    let mut bench = Bench::healing().await;
-    bench.until("keycloak", |app| app.auto_sync.is_some()).await;
-    let plan = bench.plan(Verb::AutoSync(false), "keycloak").unwrap();
+async fn toggling_auto_sync_keeps_prune_and_self_heal() {
+    let mut bench = ArgoFixture::with_self_heal().await;
+    bench
+        .wait_until("keycloak", |app| app.auto_sync.is_some())
+        .await;
+    let plan = bench.plan(Action::AutoSync(false), "keycloak").unwrap();
     assert_eq!(
         plan.commands,
         [
             r#"argocd app patch keycloak --type merge --patch '{"spec":{"syncPolicy":{"automated":{"enabled":false}}}}'"#
         ]
     );
-    bench::says(&plan, Weight::Plain, "prune and self-heal stay set");
-    let (outcome, _) = bench.carry_out(plan, DryRun::None).await;
-    done(&outcome);
-    let app = bench.until("keycloak", |app| app.auto_sync.is_none()).await;
+    bench::assert_impact(&plan, ImpactLevel::Plain, "prune and self-heal stay set");
+    let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;
+    expect_done(&outcome);
+    let app = bench
+        .wait_until("keycloak", |app| app.auto_sync.is_none())
+        .await;
     assert!(
         app.resting_sync
             .is_some_and(|auto| auto.prune && auto.self_heal)
@@ -309,21 +336,24 @@ async fn automatic_sync_is_switched_off_and_on_and_keeps_what_it_does() {
         .patch_deployment("keycloak", "keycloak", json!({"spec": {"replicas": 4}}))
         .await;
     bench
-        .until("keycloak", |app| app.sync == SyncStatus::OutOfSync)
+        .wait_until("keycloak", |app| app.sync == SyncStatus::OutOfSync)
         .await;
-    let plan = bench.plan(Verb::AutoSync(true), "keycloak").unwrap();
-    bench::says(
+    let plan = bench.plan(Action::AutoSync(true), "keycloak").unwrap();
+    bench::assert_impact(
         &plan,
-        Weight::Caution,
+        ImpactLevel::Caution,
         "what differs from Git is applied at once: Deployment keycloak",
     );
-    bench::says(&plan, Weight::Plain, "self-heal is set");
-    let (outcome, _) = bench.carry_out(plan, DryRun::None).await;
-    done(&outcome);
+    bench::assert_impact(&plan, ImpactLevel::Plain, "self-heal is set");
+    let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;
+    expect_done(&outcome);
     let healed = bench
-        .until("keycloak", |app| {
+        .wait_until("keycloak", |app| {
             app.sync == SyncStatus::Synced
-                && app.operation.as_ref().is_some_and(|one| one.self_heals > 0)
+                && app
+                    .operation
+                    .as_ref()
+                    .is_some_and(|operation| operation.self_heals > 0)
         })
         .await;
     assert!(
@@ -331,32 +361,32 @@ async fn automatic_sync_is_switched_off_and_on_and_keeps_what_it_does() {
             .auto_sync
             .is_some_and(|auto| auto.prune && auto.self_heal)
     );
-    let live = bench.at("keycloak", "keycloak").await.unwrap();
+    let live = bench.deployment_in("keycloak", "keycloak").await.unwrap();
     assert_eq!(live["spec"]["replicas"], 1);
     assert_eq!(healed.history.len(), 2, "self-heal adds no history entry");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refresh_is_a_nudge_that_needs_no_glass_and_changes_nothing() {
-    let bench = Bench::open().await;
-    let before = seen(&bench).await;
-    for verb in [Verb::Refresh, Verb::HardRefresh] {
-        let plan = bench.plan(verb, "nautobot").unwrap();
+    let bench = ArgoFixture::open().await;
+    let before = snapshot(&bench).await;
+    for action in [Action::Refresh, Action::HardRefresh] {
+        let plan = bench.plan(action, "nautobot").unwrap();
         assert_eq!(plan.tier, Tier::Nudge);
-        let (plan, said) = bench.writer.preflight(plan).await;
-        assert_eq!(said, DryRun::None);
+        let (plan, dry_run) = bench.writer.preflight(plan).await;
+        assert_eq!(dry_run, DryRun::None);
         let now = Time::now();
-        let confirmed = Preflighted::new(plan, said, now).confirm(&Glass::default(), "", now);
+        let confirmed = Preflighted::new(plan, dry_run, now).confirm(&Glass::default(), "", now);
         let folder = bench.folder.path();
-        let (outcome, _) = Bench::execute(&bench.writer, folder, confirmed.unwrap()).await;
-        assert!(done(&outcome).contains("is Synced"), "{outcome:?}");
+        let (outcome, _) = ArgoFixture::execute(&bench.writer, folder, confirmed.unwrap()).await;
+        assert!(expect_done(&outcome).contains("is Synced"), "{outcome:?}");
     }
-    assert_eq!(seen(&bench).await, before);
+    assert_eq!(snapshot(&bench).await, before);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_cannot_be_patched_needs_force() {
-    let mut bench = Bench::open().await;
+async fn syncing_an_immutable_field_needs_force() {
+    let mut bench = ArgoFixture::open().await;
     let before = bench.deployment(WORKER).await.unwrap();
     bench
         .patch_deployment(
@@ -366,37 +396,37 @@ async fn what_cannot_be_patched_needs_force() {
         )
         .await;
     bench
-        .until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
+        .wait_until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
         .await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    let (plan, said) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
     assert_eq!(
-        said,
+        dry_run,
         DryRun::Passed,
         "the manifests are not sent to the API server"
     );
-    let (outcome, _) = bench.carry_out(plan, said).await;
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     assert!(
-        matches!(&outcome, Outcome::Failed(why) if why.contains("field is immutable")),
+        matches!(&outcome, Outcome::Failed(err) if err.contains("field is immutable")),
         "{outcome:?}"
     );
     bench
-        .until("nautobot", |app| {
+        .wait_until("nautobot", |app| {
             app.operation
                 .as_ref()
-                .is_some_and(|one| one.phase == Phase::Failed)
+                .is_some_and(|operation| operation.phase == Phase::Failed)
         })
         .await;
-    let force = Verb::Sync(SyncOptions {
+    let force = Action::Sync(SyncOptions {
         force: true,
         ..SyncOptions::default()
     });
     let plan = bench.plan(force, "nautobot").unwrap();
     assert_eq!(plan.tier, Tier::Destroy);
-    bench::says(&plan, Weight::Loss, "deleted and recreated");
-    let (plan, said) = bench.writer.preflight(plan).await;
-    let (outcome, _) = bench.carry_out(plan, said).await;
-    done(&outcome);
+    bench::assert_impact(&plan, ImpactLevel::Loss, "deleted and recreated");
+    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
+    expect_done(&outcome);
     let after = bench.deployment(WORKER).await.unwrap();
     assert_ne!(before["metadata"]["uid"], after["metadata"]["uid"]);
 }

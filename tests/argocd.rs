@@ -24,25 +24,25 @@ use redbutton::{
 use serde_json::{Value, json};
 use tokio::sync::{broadcast, mpsc, watch};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The behavior of the mock server.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Mood {
-    Well,
+enum ServerMode {
+    Healthy,
     /// Responds to every request with 401.
-    Refusing,
+    Unauthorized,
     /// Responds to every request with 500.
-    Broken,
+    InternalError,
     /// Sends half a document.
-    Half,
+    Truncated,
 }
 
 struct Server {
     url: String,
-    mood: watch::Sender<Mood>,
+    mode: watch::Sender<ServerMode>,
     /// The headers of a stream are sent only once this is true.
-    spoken: watch::Sender<bool>,
+    send_headers: watch::Sender<bool>,
     events: broadcast::Sender<Bytes>,
     /// The `Authorization` header of each request.
     bearers: Arc<Mutex<Vec<String>>>,
@@ -50,8 +50,8 @@ struct Server {
 
 #[derive(Clone)]
 struct Shared {
-    mood: watch::Receiver<Mood>,
-    spoken: watch::Receiver<bool>,
+    mode: watch::Receiver<ServerMode>,
+    send_headers: watch::Receiver<bool>,
     events: broadcast::Sender<Bytes>,
     bearers: Arc<Mutex<Vec<String>>>,
 }
@@ -70,48 +70,48 @@ fn message(kind: &str, application: &Value) -> Bytes {
 async fn serve() -> Server {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let mood = watch::Sender::new(Mood::Well);
-    let spoken = watch::Sender::new(true);
+    let mode = watch::Sender::new(ServerMode::Healthy);
+    let send_headers = watch::Sender::new(true);
     let events = broadcast::Sender::new(64);
     let bearers = Arc::default();
     let shared = Shared {
-        mood: mood.subscribe(),
-        spoken: spoken.subscribe(),
+        mode: mode.subscribe(),
+        send_headers: send_headers.subscribe(),
         events: events.clone(),
         bearers: Arc::clone(&bearers),
     };
-    let router = Router::new().fallback(answer).with_state(shared);
+    let router = Router::new().fallback(handle).with_state(shared);
     tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
     Server {
         url,
-        mood,
-        spoken,
+        mode,
+        send_headers,
         events,
         bearers,
     }
 }
 
-async fn answer(State(mut shared): State<Shared>, uri: Uri, headers: HeaderMap) -> Response {
+async fn handle(State(mut shared): State<Shared>, uri: Uri, headers: HeaderMap) -> Response {
     let bearer = headers
         .get("authorization")
         .map(|value| value.to_str().unwrap().to_owned())
         .unwrap_or_default();
     shared.bearers.lock().unwrap().push(bearer);
-    let mood = *shared.mood.borrow();
-    match mood {
-        Mood::Refusing => {
+    let mode = *shared.mode.borrow();
+    match mode {
+        ServerMode::Unauthorized => {
             let body = r#"{"error":"invalid session: token has invalid claims: token is expired","code":16,"message":"invalid session: token has invalid claims: token is expired"}"#;
             return (StatusCode::UNAUTHORIZED, body).into_response();
         }
-        Mood::Broken => {
+        ServerMode::InternalError => {
             return (
                 StatusCode::INTERNAL_SERVER_ERROR,
                 r#"{"error":"boom","code":2,"message":"boom"}"#,
             )
                 .into_response();
         }
-        Mood::Half => return r#"{"Version":"v3."#.into_response(),
-        Mood::Well => {}
+        ServerMode::Truncated => return r#"{"Version":"v3."#.into_response(),
+        ServerMode::Healthy => {}
     }
     match uri.path() {
         "/api/version" => r#"{"Version":"v3.6.0+37ee009"}"#.into_response(),
@@ -125,13 +125,13 @@ async fn answer(State(mut shared): State<Shared>, uri: Uri, headers: HeaderMap) 
         "/api/v1/stream/applications" => {
             assert_eq!(headers["accept"], "text/event-stream");
             let feed = shared.events.subscribe();
-            shared.spoken.wait_for(|spoken| *spoken).await.unwrap();
+            shared.send_headers.wait_for(|send| *send).await.unwrap();
             let replay = ["bad-path", "degraded"].map(|name| message("ADDED", &recorded(name)));
-            let news = futures::stream::unfold(feed, |mut feed| async move {
+            let live_events = futures::stream::unfold(feed, |mut feed| async move {
                 feed.recv().await.ok().map(|part| (part, feed))
             });
             let body = futures::stream::iter(replay)
-                .chain(news)
+                .chain(live_events)
                 .map(Ok::<_, std::convert::Infallible>);
             Response::builder()
                 .header("content-type", "text/event-stream")
@@ -143,12 +143,12 @@ async fn answer(State(mut shared): State<Shared>, uri: Uri, headers: HeaderMap) 
 }
 
 /// The updates of a running source, and the inventory built from them so far.
-struct Listener {
+struct SourceHarness {
     inventory: Inventory,
     rx: mpsc::Receiver<Update>,
 }
 
-impl Listener {
+impl SourceHarness {
     fn follow(server: &Server, credentials: Credentials) -> Self {
         let (tx, rx) = mpsc::channel(64);
         let settings = ArgoSettings {
@@ -168,13 +168,13 @@ impl Listener {
     }
 
     /// Applies updates until `condition` holds.
-    async fn until(&mut self, what: &str, is: impl Fn(&Inventory) -> bool) {
-        let deadline = tokio::time::Instant::now() + PATIENCE;
-        while !is(&self.inventory) {
+    async fn wait_until(&mut self, description: &str, condition: impl Fn(&Inventory) -> bool) {
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
+        while !condition(&self.inventory) {
             let update = tokio::time::timeout_at(deadline, self.rx.recv()).await;
             match update {
                 Ok(Some(update)) => self.inventory.apply(update),
-                other => panic!("{what}: {other:?}; {:?}", self.inventory.sources),
+                other => panic!("{description}: {other:?}; {:?}", self.inventory.sources),
             }
         }
     }
@@ -198,17 +198,17 @@ fn key(name: &str) -> Key {
 }
 
 #[tokio::test]
-async fn applications_come_with_the_stream_and_late_headers_are_no_error() {
+async fn applications_arrive_on_the_stream_and_late_headers_are_not_an_error() {
     let server = serve().await;
-    server.spoken.send_replace(false);
-    let mut listener = Listener::follow(&server, token());
-    listener.until("live from the list alone", is_live).await;
-    assert!(listener.inventory.apps.is_empty());
-    server.spoken.send_replace(true);
-    listener
-        .until("both applications", |inventory| inventory.apps.len() == 2)
+    server.send_headers.send_replace(false);
+    let mut source = SourceHarness::follow(&server, token());
+    source.wait_until("live from the list alone", is_live).await;
+    assert!(source.inventory.apps.is_empty());
+    server.send_headers.send_replace(true);
+    source
+        .wait_until("both applications", |inventory| inventory.apps.len() == 2)
         .await;
-    let broken = listener.inventory.apps.get(&key("bad-path")).unwrap();
+    let broken = source.inventory.apps.get(&key("bad-path")).unwrap();
     // The server reports it as healthy, but an application that could not be compared has unknown
     // health.
     assert_eq!(broken.health, Health::Healthy);
@@ -221,12 +221,12 @@ async fn applications_come_with_the_stream_and_late_headers_are_no_error() {
             .message
             .contains("app path does not exist")
     );
-    let degraded = listener.inventory.apps.get(&key("degraded")).unwrap();
+    let degraded = source.inventory.apps.get(&key("degraded")).unwrap();
     assert!(
         degraded
             .resources
             .iter()
-            .any(|one| one.health == Some(Health::Degraded)),
+            .any(|resource| resource.health == Some(Health::Degraded)),
         "the health of each resource is reported: {:?}",
         degraded.resources
     );
@@ -234,21 +234,23 @@ async fn applications_come_with_the_stream_and_late_headers_are_no_error() {
         .events
         .send(message("DELETED", &recorded("degraded")))
         .unwrap();
-    listener
-        .until("one application deleted", |inventory| inventory.apps.len() == 1)
+    source
+        .wait_until("one application deleted", |inventory| {
+            inventory.apps.len() == 1
+        })
         .await;
 }
 
 #[tokio::test]
-async fn a_renewed_token_is_taken_over_and_a_password_logs_in() {
+async fn password_login_works_and_a_renewed_token_is_used() {
     let server = serve().await;
     let password = Credentials::Password {
         username: "admin".into(),
         password: "not shown".to_owned().into(),
     };
-    let mut listener = Listener::follow(&server, password);
-    listener
-        .until("both applications", |inventory| inventory.apps.len() == 2)
+    let mut source = SourceHarness::follow(&server, password);
+    source
+        .wait_until("both applications", |inventory| inventory.apps.len() == 2)
         .await;
     let bearers = server.bearers.lock().unwrap().clone();
     assert_eq!(bearers[0], "", "the login has no token yet");
@@ -257,39 +259,39 @@ async fn a_renewed_token_is_taken_over_and_a_password_logs_in() {
 }
 
 #[tokio::test]
-async fn refused_credentials_are_said_with_what_to_do_and_without_the_token() {
+async fn rejected_credentials_are_reported_with_a_hint_and_without_the_token() {
     let server = serve().await;
-    server.mood.send_replace(Mood::Refusing);
-    let mut listener = Listener::follow(&server, token());
-    listener
-        .until("refused", |inventory| {
+    server.mode.send_replace(ServerMode::Unauthorized);
+    let mut source = SourceHarness::follow(&server, token());
+    source
+        .wait_until("refused", |inventory| {
             matches!(state(inventory), Some(SourceState::Refused { .. }))
         })
         .await;
-    let said = format!("{:?}", listener.inventory.sources);
+    let status = format!("{:?}", source.inventory.sources);
     assert!(
-        said.contains("token is expired") && said.contains("check the token"),
-        "{said}"
+        status.contains("token is expired") && status.contains("check the token"),
+        "{status}"
     );
-    assert!(!said.contains("first"), "{said}");
+    assert!(!status.contains("first"), "{status}");
 }
 
 #[tokio::test]
-async fn rows_are_kept_while_the_server_is_broken_and_it_comes_back() {
+async fn rows_are_kept_during_an_outage_and_the_source_recovers() {
     let server = serve().await;
-    let mut listener = Listener::follow(&server, token());
-    listener
-        .until("both applications", |inventory| inventory.apps.len() == 2)
+    let mut source = SourceHarness::follow(&server, token());
+    source
+        .wait_until("both applications", |inventory| inventory.apps.len() == 2)
         .await;
-    for mood in [Mood::Broken, Mood::Half] {
-        server.mood.send_replace(mood);
-        listener
-            .until("stale", |inventory| {
+    for mode in [ServerMode::InternalError, ServerMode::Truncated] {
+        server.mode.send_replace(mode);
+        source
+            .wait_until("stale", |inventory| {
                 matches!(state(inventory), Some(SourceState::Stale { .. }))
             })
             .await;
-        assert_eq!(listener.inventory.apps.len(), 2, "rows are kept");
-        server.mood.send_replace(Mood::Well);
-        listener.until("live again", is_live).await;
+        assert_eq!(source.inventory.apps.len(), 2, "rows are kept");
+        server.mode.send_replace(ServerMode::Healthy);
+        source.wait_until("live again", is_live).await;
     }
 }

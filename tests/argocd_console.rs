@@ -46,18 +46,18 @@ fn settings(lab: &Running) -> ArgoSettings {
     reach::settings(lab, false)
 }
 
-fn on(settings: ArgoSettings) -> Console {
-    Console::on(SourceId::Argo("gitops".into()), |tx| {
+fn start_console(settings: ArgoSettings) -> Console {
+    Console::spawn(SourceId::Argo("gitops".into()), |tx| {
         argocd::follow(settings, tx)
     })
 }
 
 /// Starts a console and waits until it has read all 36 applications.
-async fn whole(settings: ArgoSettings) -> Console {
-    let mut console = on(settings);
+async fn loaded_console(settings: ArgoSettings) -> Console {
+    let mut console = start_console(settings);
     console
-        .until("applications", |console| {
-            console.inventory.apps.len() == 36 && console.said() == "live"
+        .wait_until("applications", |console| {
+            console.inventory.apps.len() == 36 && console.status_text() == "live"
         })
         .await;
     console
@@ -69,9 +69,9 @@ fn app<'c>(console: &'c Console, namespace: &str, name: &str) -> &'c App {
 }
 
 #[tokio::test]
-async fn what_cannot_be_compared_is_never_healthy_and_a_retry_is_a_failure() {
+async fn a_comparison_error_is_never_healthy_and_a_retry_is_a_failure() {
     let lab = lab().await;
-    let console = whole(settings(&lab)).await;
+    let console = loaded_console(settings(&lab)).await;
     for name in [
         "bad-chart",
         "bad-path",
@@ -80,7 +80,11 @@ async fn what_cannot_be_compared_is_never_healthy_and_a_retry_is_a_failure() {
         "missing-repo",
     ] {
         let app = app(&console, "openshift-gitops", name);
-        assert_eq!(app.health, Health::Healthy, "{name}: health as reported by the server");
+        assert_eq!(
+            app.health,
+            Health::Healthy,
+            "{name}: health as reported by the server"
+        );
         assert_eq!(app.true_health(), Health::Unknown, "{name}");
         assert_eq!(&*app.error().unwrap().kind, "ComparisonError", "{name}");
     }
@@ -97,10 +101,13 @@ async fn what_cannot_be_compared_is_never_healthy_and_a_retry_is_a_failure() {
 }
 
 #[tokio::test]
-async fn objects_and_api_tell_the_same_of_an_application() {
+async fn an_application_is_the_same_from_its_object_and_from_the_api() {
     let lab = lab().await;
-    let console = whole(settings(&lab)).await;
-    for object in recorded().iter().filter(|one| one["kind"] == "Application") {
+    let console = loaded_console(settings(&lab)).await;
+    for object in recorded()
+        .iter()
+        .filter(|object| object["kind"] == "Application")
+    {
         let mut by_object = argocd::application(object, AppVia::Kubernetes);
         let by_api = app(
             &console,
@@ -121,79 +128,84 @@ async fn objects_and_api_tell_the_same_of_an_application() {
 }
 
 #[tokio::test]
-async fn details_are_asked_of_applications_in_any_namespace() {
+async fn details_are_fetched_for_applications_in_any_namespace() {
     let lab = lab().await;
     lab.deny_syncs("team", false);
     let key = Key::new("team-apps", "frozen");
-    let told = argocd::details(&settings(&lab), &key, "team")
+    let details = argocd::details(&settings(&lab), &key, "team")
         .await
         .unwrap();
-    assert!(told.gaps.is_empty(), "{:?}", told.gaps);
-    assert!(!told.windows.unwrap().can_sync);
+    assert!(details.gaps.is_empty(), "{:?}", details.gaps);
+    assert!(!details.windows.unwrap().can_sync);
     // The same name in the default namespace is a different application, which is not in this
     // project.
     let other = Key::new("openshift-gitops", "frozen");
-    let told = argocd::details(&settings(&lab), &other, "team")
+    let details = argocd::details(&settings(&lab), &other, "team")
         .await
         .unwrap();
-    assert_eq!(told.gaps.len(), 1, "one error covers all requests: {:?}", told.gaps);
+    assert_eq!(
+        details.gaps.len(),
+        1,
+        "one error covers all requests: {:?}",
+        details.gaps
+    );
 }
 
 #[tokio::test]
-async fn a_password_logs_in_and_a_wrong_one_is_said_to_be_wrong() {
+async fn password_login_works_and_a_wrong_password_is_reported() {
     let lab = lab().await;
     let (user, password) = lab.argocd_login();
-    let with = |password: &str| ArgoSettings {
+    let with_password = |password: &str| ArgoSettings {
         credentials: Credentials::Password {
             username: user.into(),
             password: password.to_owned().into(),
         },
         ..settings(&lab)
     };
-    let console = whole(with(password)).await;
+    let console = loaded_console(with_password(password)).await;
     drop(console);
-    let mut refused = on(with("wrong"));
+    let mut refused = start_console(with_password("wrong"));
     refused
-        .until("refused", |console| console.status().is_some())
+        .wait_until("refused", |console| console.status().is_some())
         .await;
-    let said = refused.said();
+    let status = refused.status_text();
     assert!(
-        said.starts_with(
+        status.starts_with(
             "refused: 401 Invalid username or password: check the token, or user and password"
         ),
-        "{said}"
+        "{status}"
     );
 }
 
 #[tokio::test]
-async fn a_session_that_is_about_to_end_goes_on_with_its_successor() {
+async fn an_expiring_session_continues_with_the_renewed_token() {
     let lab = lab().await;
-    let ending = lab.argocd_token(ArgoAccount::Admin, ArgoWear::Ending);
-    let console = whole(ArgoSettings {
-        credentials: Credentials::Token(ending.into()),
+    let expiring = lab.argocd_token(ArgoAccount::Admin, ArgoWear::Ending);
+    let console = loaded_console(ArgoSettings {
+        credentials: Credentials::Token(expiring.into()),
         ..settings(&lab)
     })
     .await;
-    assert_eq!(console.said(), "live");
-    for (wear, words) in [
+    assert_eq!(console.status_text(), "live");
+    for (token_state, expected) in [
         (ArgoWear::Expired, "refused: not logged in"),
         (ArgoWear::Revoked, "refused: not logged in"),
     ] {
-        let token = lab.argocd_token(ArgoAccount::Console, wear);
-        let mut console = on(ArgoSettings {
+        let token = lab.argocd_token(ArgoAccount::Console, token_state);
+        let mut console = start_console(ArgoSettings {
             credentials: Credentials::Token(token.into()),
             ..settings(&lab)
         });
         console
-            .until("refused", |console| console.status().is_some())
+            .wait_until("refused", |console| console.status().is_some())
             .await;
-        let said = console.said().replace("401 ", "");
-        assert!(said.starts_with(words), "{said}");
+        let status = console.status_text().replace("401 ", "");
+        assert!(status.starts_with(expected), "{status}");
     }
 }
 
 #[tokio::test]
-async fn the_login_of_the_argocd_command_is_used_where_it_is_for_this_server() {
+async fn the_argocd_cli_login_is_used_only_for_the_matching_server() {
     let lab = lab().await;
     let (url, _, token) = lab.argocd(false);
     let address = url.trim_start_matches("https://");
@@ -210,7 +222,7 @@ async fn the_login_of_the_argocd_command_is_used_where_it_is_for_this_server() {
         .open(&path)
         .unwrap();
     file.write_all(text.as_bytes()).unwrap();
-    let by = |context: Option<&str>| ArgoSettings {
+    let with_context = |context: Option<&str>| ArgoSettings {
         credentials: Credentials::Cli {
             file: path.clone(),
             context: context.map(ToOwned::to_owned),
@@ -218,25 +230,25 @@ async fn the_login_of_the_argocd_command_is_used_where_it_is_for_this_server() {
         ..settings(&lab)
     };
     for context in [None, Some("lab-viewer")] {
-        let console = whole(by(context)).await;
-        assert_eq!(console.said(), "live", "{context:?}");
+        let console = loaded_console(with_context(context)).await;
+        assert_eq!(console.status_text(), "live", "{context:?}");
     }
-    let mut console = on(by(Some("core")));
+    let mut console = start_console(with_context(Some("core")));
     console
-        .until("refused", |console| console.status().is_some())
+        .wait_until("refused", |console| console.status().is_some())
         .await;
-    let said = console.said();
-    assert!(said.contains("is for kubernetes"), "{said}");
+    let status = console.status_text();
+    assert!(status.contains("is for kubernetes"), "{status}");
 }
 
 #[tokio::test]
-async fn a_new_login_of_the_argocd_command_is_taken_over_without_a_restart() {
+async fn a_new_argocd_cli_login_is_picked_up_without_a_restart() {
     let lab = lab().await;
     let (url, ..) = lab.argocd(false);
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("config");
-    let log_in = |wear: ArgoWear| {
-        let token = lab.argocd_token(ArgoAccount::Admin, wear);
+    let log_in = |token_state: ArgoWear| {
+        let token = lab.argocd_token(ArgoAccount::Admin, token_state);
         let text = format!(
             "contexts: [{{name: a, server: '{url}', user: a}}]\ncurrent-context: a\nusers: [{{name: a, auth-token: '{token}'}}]\n"
         );
@@ -251,72 +263,72 @@ async fn a_new_login_of_the_argocd_command_is_taken_over_without_a_restart() {
         },
         ..settings(&lab)
     };
-    let mut console = on(settings.clone());
+    let mut console = start_console(settings.clone());
     console
-        .until("refused", |console| {
-            console.said().contains("not logged in")
+        .wait_until("refused", |console| {
+            console.status_text().contains("not logged in")
         })
         .await;
     log_in(ArgoWear::Good);
     console
-        .until("live", |console| console.said() == "live")
+        .wait_until("live", |console| console.status_text() == "live")
         .await;
     // Requests outside the stream use the same session.
     let key = Key::new("openshift-gitops", "drift");
-    let told = argocd::details(&settings, &key, "lab").await.unwrap();
-    assert!(!told.tree.is_empty());
+    let details = argocd::details(&settings, &key, "lab").await.unwrap();
+    assert!(!details.tree.is_empty());
 }
 
 #[tokio::test]
-async fn a_stream_that_a_proxy_holds_back_is_replaced_by_lists_and_that_is_said() {
+async fn a_stream_buffered_by_a_proxy_falls_back_to_lists_and_is_reported() {
     let lab = lab().await;
     lab.break_argocd("proxy", Duration::from_secs(600));
-    let mut console = on(ArgoSettings {
+    let mut console = start_console(ArgoSettings {
         relist: Duration::from_millis(300),
         ..settings(&lab)
     });
-    let held = "limited: its stream of changes says nothing (a proxy";
+    let expected = "limited: its stream of changes says nothing (a proxy";
     console
-        .until("applications", |console| {
-            console.inventory.apps.len() == 35 && console.said().starts_with(held)
+        .wait_until("applications", |console| {
+            console.inventory.apps.len() == 35 && console.status_text().starts_with(expected)
         })
         .await;
     // The proxy closes the stream. That is not an outage and must never be reported as one.
     let deadline = tokio::time::Instant::now() + Duration::from_secs(8);
     console
-        .until("the next stream", |console| {
-            let said = console.said();
-            assert!(said.starts_with(held), "{said}");
+        .wait_until("the next stream", |console| {
+            let status = console.status_text();
+            assert!(status.starts_with(expected), "{status}");
             tokio::time::Instant::now() > deadline
         })
         .await;
     lab.break_argocd("proxy", Duration::ZERO);
     console
-        .until("live", |console| console.said() == "live")
+        .wait_until("live", |console| console.status_text() == "live")
         .await;
 }
 
 #[tokio::test]
-async fn an_account_that_may_see_one_project_sees_its_applications() {
+async fn an_account_limited_to_one_project_sees_its_applications() {
     let lab = lab().await;
     let token = lab.argocd_token(ArgoAccount::Dev, ArgoWear::Good);
-    let mut console = on(ArgoSettings {
+    let mut console = start_console(ArgoSettings {
         credentials: Credentials::Token(token.into()),
         ..settings(&lab)
     });
     console
-        .until("applications", |console| console.inventory.apps.len() == 30)
+        .wait_until("applications", |console| console.inventory.apps.len() == 30)
         .await;
     let projects = console.inventory.apps.iter().map(|app| &*app.project);
     assert!(projects.into_iter().all(|project| project == "lab"));
-    let said = console.said();
-    assert!(said.starts_with("limited: there may be more"), "{said}");
+    let status = console.status_text();
+    assert!(status.starts_with("limited: there may be more"), "{status}");
 }
 
 #[tokio::test]
-async fn what_the_stream_did_not_tell_is_found_by_the_next_list() {
+async fn changes_missed_by_the_stream_are_found_by_the_next_list() {
     let lab = lab().await;
-    let mut console = whole(ArgoSettings {
+    let mut console = loaded_console(ArgoSettings {
         relist: Duration::from_millis(200),
         ..settings(&lab)
     })
@@ -339,15 +351,15 @@ async fn what_the_stream_did_not_tell_is_found_by_the_next_list() {
         .body(suspend.to_string().into_bytes());
     client.request_text(change.unwrap()).await.unwrap();
     console
-        .until("the deletion and the change", |console| {
+        .wait_until("the deletion and the change", |console| {
             let apps = &console.inventory.apps;
-            let gone = apps.get(&Key::new("openshift-gitops", "kust")).is_none();
+            let deleted = apps.get(&Key::new("openshift-gitops", "kust")).is_none();
             let changed = apps.get(&Key::new("openshift-gitops", "chart"));
-            gone && changed.is_some_and(|app| app.health == Health::Suspended)
+            deleted && changed.is_some_and(|app| app.health == Health::Suspended)
         })
         .await;
     assert_eq!(console.inventory.apps.len(), 35);
-    assert_eq!(console.said(), "live");
+    assert_eq!(console.status_text(), "live");
 }
 
 /// For each outage: its kind, the start of the status that the console shows, and the hint in that
@@ -378,22 +390,22 @@ const OUTAGES: [(&str, &str, &str); 6] = [
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_outage_is_named_with_what_to_do_and_the_rows_are_kept() {
+async fn each_outage_is_reported_with_a_hint_and_the_rows_are_kept() {
     // Run concurrently, each with its own lab, because most of the time is spent waiting.
-    let all = OUTAGES.map(|(kind, begins, tells)| tokio::spawn(outage(kind, begins, tells)));
-    for one in all {
-        one.await.unwrap();
+    let tasks = OUTAGES.map(|(kind, prefix, hint)| tokio::spawn(check_outage(kind, prefix, hint)));
+    for task in tasks {
+        task.await.unwrap();
     }
 }
 
-async fn outage(kind: &str, begins: &str, tells: &str) {
+async fn check_outage(kind: &str, prefix: &str, hint: &str) {
     let lab = lab().await;
-    let mut console = whole(settings(&lab)).await;
+    let mut console = loaded_console(settings(&lab)).await;
     lab.break_argocd(kind, Duration::from_secs(600));
     console
-        .until(kind, |console| {
-            let said = console.said();
-            said.starts_with(begins) && said.contains(tells)
+        .wait_until(kind, |console| {
+            let status = console.status_text();
+            status.starts_with(prefix) && status.contains(hint)
         })
         .await;
     let status = console.status().unwrap();
@@ -406,7 +418,7 @@ async fn outage(kind: &str, begins: &str, tells: &str) {
     if kind != "401" {
         lab.break_argocd(kind, Duration::ZERO);
         console
-            .until(kind, |console| console.said() == "live")
+            .wait_until(kind, |console| console.status_text() == "live")
             .await;
     }
 }

@@ -14,7 +14,7 @@ use redbutton::{
     sources::argocd::{self, ArgoSettings},
 };
 use serde_json::{Value, json};
-use tell::{Console, PATIENCE};
+use tell::{Console, TIMEOUT};
 
 async fn lab() -> Running {
     start(&Options::default()).await.unwrap()
@@ -32,32 +32,32 @@ fn http() -> reqwest::Client {
         .unwrap()
 }
 
-struct Said {
+struct HttpResponse {
     status: u16,
-    content: String,
+    content_type: String,
     text: String,
 }
 
-impl Said {
+impl HttpResponse {
     fn json(&self) -> Value {
         serde_json::from_str(&self.text).unwrap()
     }
 }
 
-async fn said(request: reqwest::RequestBuilder) -> Said {
-    let response = tokio::time::timeout(PATIENCE, request.send())
+async fn fetch(request: reqwest::RequestBuilder) -> HttpResponse {
+    let response = tokio::time::timeout(TIMEOUT, request.send())
         .await
         .unwrap()
         .unwrap();
-    Said {
+    HttpResponse {
         status: response.status().as_u16(),
-        content: response.headers()["content-type"].to_str().unwrap().into(),
+        content_type: response.headers()["content-type"].to_str().unwrap().into(),
         text: response.text().await.unwrap(),
     }
 }
 
 #[tokio::test]
-async fn errors_are_those_of_a_real_server() {
+async fn errors_match_those_of_a_real_server() {
     let lab = lab().await;
     let (url, _, token) = lab.argocd(false);
     let (_, _, viewer) = lab.argocd(true);
@@ -120,39 +120,42 @@ async fn errors_are_those_of_a_real_server() {
             "[get create update delete sync rollback override action invoke] does not contain frobnicate",
         ),
     ];
-    for (request, status, words) in cases {
-        let said = said(request).await;
+    for (request, status, expected) in cases {
+        let response = fetch(request).await;
         assert_eq!(
-            (said.status, &*said.content),
+            (response.status, &*response.content_type),
             (status, "application/json"),
-            "{words}"
+            "{expected}"
         );
-        assert_eq!(said.json()["message"], words);
-        assert_eq!(said.json()["error"], words);
+        assert_eq!(response.json()["message"], expected);
+        assert_eq!(response.json()["error"], expected);
     }
-    let refused = said(post(&format!("{homer}/sync"), &viewer, json!({}))).await;
-    let words = refused.json()["message"].as_str().unwrap().to_owned();
+    let refused = fetch(post(&format!("{homer}/sync"), &viewer, json!({}))).await;
+    let message = refused.json()["message"].as_str().unwrap().to_owned();
     assert!(
-        words
+        message
             .starts_with("permission denied: applications, sync, default/homer, sub: viewer, iat:"),
-        "{words}"
+        "{message}"
     );
 }
 
 #[tokio::test]
-async fn content_types_are_checked_to_the_letter_before_anything_else() {
+async fn the_content_type_must_match_exactly_and_is_checked_first() {
     let lab = lab().await;
     let (url, _, _) = lab.argocd(false);
     let request = http()
         .post(format!("{url}/api/v1/session"))
         .header("content-type", "application/json; charset=utf-8")
         .body("{}");
-    let said = said(request).await;
-    assert_eq!((said.status, &*said.text), (415, "Invalid content type\n"));
+    let response = fetch(request).await;
+    assert_eq!(
+        (response.status, &*response.text),
+        (415, "Invalid content type\n")
+    );
 }
 
 #[tokio::test]
-async fn lists_have_no_kind_and_know_only_some_fields() {
+async fn lists_have_no_kind_and_support_only_some_fields() {
     let lab = lab().await;
     let (url, _, token) = lab.argocd(false);
     let get = |query: &str| {
@@ -160,7 +163,7 @@ async fn lists_have_no_kind_and_know_only_some_fields() {
             .get(format!("{url}/api/v1/applications?{query}"))
             .bearer_auth(&token)
     };
-    let all = said(get("")).await;
+    let all = fetch(get("")).await;
     assert!(
         all.text.contains("}\n,{"),
         "each element ends with a newline"
@@ -168,9 +171,9 @@ async fn lists_have_no_kind_and_know_only_some_fields() {
     let first = &all.json()["items"][0];
     assert!(first["kind"].is_null() && first["apiVersion"].is_null());
     assert!(first["status"]["resources"][0]["health"].is_null());
-    let none = said(get("name=none")).await;
+    let none = fetch(get("name=none")).await;
     assert!(none.json()["items"].is_null());
-    let few = said(get("fields=items.metadata.name,items.metadata.uid")).await;
+    let few = fetch(get("fields=items.metadata.name,items.metadata.uid")).await;
     let keys: Vec<String> = few.json()["items"][0]["metadata"]
         .as_object()
         .unwrap()
@@ -178,13 +181,13 @@ async fn lists_have_no_kind_and_know_only_some_fields() {
         .cloned()
         .collect();
     assert_eq!(keys, ["name"]);
-    let one = http()
+    let request = http()
         .get(format!(
             "{url}/api/v1/applications/media-stack?project=default"
         ))
         .bearer_auth(&token);
-    let one = said(one).await.json();
-    assert!(one["status"]["resources"][0]["health"]["status"].is_string());
+    let app = fetch(request).await.json();
+    assert!(app["status"]["resources"][0]["health"]["status"].is_string());
 }
 
 #[tokio::test]
@@ -192,9 +195,9 @@ async fn userinfo_never_fails() {
     let lab = lab().await;
     let (url, _, token) = lab.argocd(false);
     let path = format!("{url}/api/v1/session/userinfo");
-    assert_eq!(said(http().get(&path)).await.text, "{}");
-    let known = said(http().get(&path).bearer_auth(token)).await;
-    assert_eq!(known.json()["loggedIn"], true);
+    assert_eq!(fetch(http().get(&path)).await.text, "{}");
+    let logged_in = fetch(http().get(&path).bearer_auth(token)).await;
+    assert_eq!(logged_in.json()["loggedIn"], true);
 }
 
 fn settings(lab: &Running) -> ArgoSettings {
@@ -202,23 +205,23 @@ fn settings(lab: &Running) -> ArgoSettings {
 }
 
 fn follow(settings: ArgoSettings) -> Console {
-    Console::on(SourceId::Argo("gitops".into()), |tx| {
+    Console::spawn(SourceId::Argo("gitops".into()), |tx| {
         argocd::follow(settings, tx)
     })
 }
 
 #[tokio::test]
-async fn the_program_follows_the_stream_and_sees_a_sync() {
+async fn the_program_watches_the_stream_and_sees_a_sync() {
     let lab = lab().await;
-    let mut listener = follow(settings(&lab));
+    let mut watcher = follow(settings(&lab));
     let key = Key::new("openshift-gitops", "media-stack");
-    listener
-        .until("applications", |console| {
+    watcher
+        .wait_until("applications", |console| {
             let inventory = &console.inventory;
             inventory.apps.get(&key).is_some()
         })
         .await;
-    let app = listener.inventory.apps.get(&key).unwrap();
+    let app = watcher.inventory.apps.get(&key).unwrap();
     assert_eq!(app.via, AppVia::Api);
     let before = app.history.len();
     let (url, _, token) = lab.argocd(false);
@@ -226,28 +229,28 @@ async fn the_program_follows_the_stream_and_sees_a_sync() {
         .post(format!("{url}/api/v1/applications/media-stack/sync"))
         .bearer_auth(&token)
         .json(&json!({"prune": false}));
-    let answer = said(request).await;
-    assert_eq!(answer.status, 200, "{}", answer.text);
-    assert!(answer.json()["status"]["operationState"].is_null());
-    listener
-        .until("the sync in the history", |console| {
+    let response = fetch(request).await;
+    assert_eq!(response.status, 200, "{}", response.text);
+    assert!(response.json()["status"]["operationState"].is_null());
+    watcher
+        .wait_until("the sync in the history", |console| {
             let inventory = &console.inventory;
             let app = inventory.apps.get(&key);
             app.is_some_and(|app| app.history.len() == before + 1 && !app.operation_filed)
         })
         .await;
-    let app = listener.inventory.apps.get(&key).unwrap();
+    let app = watcher.inventory.apps.get(&key).unwrap();
     assert_eq!(&*app.operation.as_ref().unwrap().by, "console");
 }
 
 #[tokio::test]
-async fn details_have_a_tree_and_what_differs() {
+async fn details_have_a_resource_tree_and_differences() {
     let lab = lab().await;
     let key = Key::new("openshift-gitops", "homer");
-    let told = argocd::details(&settings(&lab), &key, "default")
+    let details = argocd::details(&settings(&lab), &key, "default")
         .await
         .unwrap();
-    let kinds: Vec<(usize, &str)> = told
+    let kinds: Vec<(usize, &str)> = details
         .tree
         .iter()
         .map(|node| (node.depth, &*node.object.kind))
@@ -256,67 +259,74 @@ async fn details_have_a_tree_and_what_differs() {
         kinds.contains(&(0, "Deployment")) && kinds.contains(&(1, "ReplicaSet")),
         "{kinds:?}"
     );
-    assert_eq!(told.differences.len(), 1, "{:?}", told.differences);
-    assert!(told.windows.unwrap().can_sync);
+    assert_eq!(details.differences.len(), 1, "{:?}", details.differences);
+    assert!(details.windows.unwrap().can_sync);
 }
 
 #[tokio::test]
-async fn another_certificate_is_told_with_its_fingerprint() {
+async fn an_unexpected_certificate_is_reported_with_its_fingerprint() {
     let lab = lab().await;
     let mut settings = settings(&lab);
     let real = settings
         .fingerprint
         .replace("AA:".repeat(31) + "AA")
         .unwrap();
-    let mut listener = follow(settings);
-    listener
-        .until("refused", |console| console.said().starts_with("refused: "))
+    let mut watcher = follow(settings);
+    watcher
+        .wait_until("refused", |console| {
+            console.status_text().starts_with("refused: ")
+        })
         .await;
-    let told = format!("{:?}", listener.inventory.sources);
-    assert!(told.contains(&real), "{told}");
+    let status = format!("{:?}", watcher.inventory.sources);
+    assert!(status.contains(&real), "{status}");
 }
 
 #[tokio::test]
 async fn two_instances_with_applications_of_the_same_name_do_not_collide() {
     let (first, second) = (lab().await, lab().await);
-    let one = settings(&first);
-    let other = ArgoSettings {
+    let first_settings = settings(&first);
+    let second_settings = ArgoSettings {
         name: "second".into(),
         ..settings(&second)
     };
-    let beside = other.clone();
-    let mut listener = Console::on(SourceId::Argo("gitops".into()), |tx| async move {
-        let second = argocd::follow_apart(beside, tx.clone());
-        tokio::join!(argocd::follow(one, tx), second);
+    let watched_settings = second_settings.clone();
+    let mut watcher = Console::spawn(SourceId::Argo("gitops".into()), |tx| async move {
+        let second = argocd::follow_apart(watched_settings, tx.clone());
+        tokio::join!(argocd::follow(first_settings, tx), second);
     });
-    listener
-        .until("both", |console| console.inventory.apps.len() == 48)
+    watcher
+        .wait_until("both", |console| console.inventory.apps.len() == 48)
         .await;
-    let plain = Key::new("openshift-gitops", "homer");
-    let apart = Key::new("openshift-gitops@second", "homer");
-    let of = |key: &Key| listener.inventory.apps.get(key).unwrap().clone();
-    assert_eq!(&*of(&plain).instance, "gitops");
-    assert_eq!(&*of(&apart).instance, "second");
-    assert_eq!(of(&apart).namespace_there(), "openshift-gitops");
+    let plain_key = Key::new("openshift-gitops", "homer");
+    let qualified_key = Key::new("openshift-gitops@second", "homer");
+    let app_at = |key: &Key| watcher.inventory.apps.get(key).unwrap().clone();
+    assert_eq!(&*app_at(&plain_key).instance, "gitops");
+    assert_eq!(&*app_at(&qualified_key).instance, "second");
+    assert_eq!(app_at(&qualified_key).namespace_there(), "openshift-gitops");
     // Requests about the second instance's application go to its own server, under its original
     // name.
-    let told = argocd::details(&other, &apart, "default").await.unwrap();
-    assert!(told.gaps.is_empty() && !told.tree.is_empty(), "{told:?}");
+    let details = argocd::details(&second_settings, &qualified_key, "default")
+        .await
+        .unwrap();
+    assert!(
+        details.gaps.is_empty() && !details.tree.is_empty(),
+        "{details:?}"
+    );
     // The cluster also reports the Application object, which must not appear as a duplicate.
-    let mut copy = (*of(&apart)).clone();
-    copy.meta.key = plain.clone();
+    let mut copy = (*app_at(&qualified_key)).clone();
+    copy.meta.key = plain_key.clone();
     copy.via = AppVia::Kubernetes;
-    let inventory = &mut listener.inventory;
+    let inventory = &mut watcher.inventory;
     inventory.apply(Update::AppsListed {
         instance: "gitops".into(),
         keys: Vec::new(),
     });
     let put = |app: &App| Update::Changes(vec![Change::Put(Object::App(app.clone().into()))]);
     inventory.apply(put(&copy));
-    assert!(inventory.apps.get(&plain).is_none());
+    assert!(inventory.apps.get(&plain_key).is_none());
     copy.meta.uid = "another".into();
     inventory.apply(put(&copy));
-    assert!(inventory.apps.get(&plain).is_some());
+    assert!(inventory.apps.get(&plain_key).is_some());
 }
 
 fn recorded(name: &str) -> Value {
@@ -332,47 +342,50 @@ fn fields(value: &Value) -> Vec<&String> {
 }
 
 #[tokio::test]
-async fn what_is_filed_has_the_form_of_a_real_servers_and_patches_fail_as_there() {
+async fn operations_and_patch_errors_match_those_of_a_real_server() {
     let lab = lab().await;
     let (url, _, token) = lab.argocd(false);
     let (_, _, viewer) = lab.argocd(true);
     let app = format!("{url}/api/v1/applications/nautobot");
     let send = |method: reqwest::Method, path: &str, token: &str, body: Value| {
         let request = http().request(method, format!("{app}{path}"));
-        said(request.bearer_auth(token).json(&body))
+        fetch(request.bearer_auth(token).json(&body))
     };
     let post = reqwest::Method::POST;
     let body = json!({"revision": "main", "prune": false, "dryRun": true, "strategy": {"hook": {"force": true}}, "syncOptions": {"items": ["ServerSideApply=true", "ApplyOutOfSyncOnly=true"]}, "retryStrategy": {"limit": 2, "backoff": {"duration": "5s", "maxDuration": "3m0s", "factor": 2}}});
-    let filed = send(post.clone(), "/sync", &token, body.clone())
+    let submitted = send(post.clone(), "/sync", &token, body.clone())
         .await
         .json();
     let real = recorded("sync-options");
-    assert_eq!(fields(&filed["operation"]), fields(&real["operation"]));
+    assert_eq!(fields(&submitted["operation"]), fields(&real["operation"]));
     assert_eq!(
-        fields(&filed["operation"]["sync"]),
+        fields(&submitted["operation"]["sync"]),
         fields(&real["operation"]["sync"])
     );
-    assert_eq!(filed["operation"]["retry"], real["operation"]["retry"]);
+    assert_eq!(submitted["operation"]["retry"], real["operation"]["retry"]);
     assert_eq!(
-        filed["operation"]["sync"]["syncOptions"],
+        submitted["operation"]["sync"]["syncOptions"],
         real["operation"]["sync"]["syncOptions"]
     );
-    assert!(filed["status"]["operationState"].is_null());
+    assert!(submitted["status"]["operationState"].is_null());
     // Start a long-running sync. The dry run may or may not have finished by now.
     lab.hold_sync("nautobot");
-    let lasting = || send(post.clone(), "/sync", &token, json!({"revision": "main"}));
-    let begun = async { while lasting().await.status != 200 {} };
-    tokio::time::timeout(PATIENCE, begun).await.unwrap();
-    let busy = lasting().await;
+    let start_sync = || send(post.clone(), "/sync", &token, json!({"revision": "main"}));
+    let started = async { while start_sync().await.status != 200 {} };
+    tokio::time::timeout(TIMEOUT, started).await.unwrap();
+    let busy = start_sync().await;
     assert_eq!((busy.status, busy.json()["code"].as_i64()), (400, Some(9)));
     assert_eq!(
         busy.json()["message"],
         "another operation is already in progress"
     );
-    let lost = send(post, "/rollback", &token, json!({"id": 99})).await;
-    assert_eq!((lost.status, lost.json()["code"].as_i64()), (400, Some(3)));
+    let unknown_id = send(post, "/rollback", &token, json!({"id": 99})).await;
+    assert_eq!(
+        (unknown_id.status, unknown_id.json()["code"].as_i64()),
+        (400, Some(3))
+    );
     let patch = reqwest::Method::PATCH;
-    for (body, token, status, words) in [
+    for (body, token, status, expected) in [
         (
             json!({"patchType": "merge", "patch": "{"}),
             &token,
@@ -392,10 +405,10 @@ async fn what_is_filed_has_the_form_of_a_real_servers_and_patches_fail_as_there(
             "permission denied: applications, update, default/nautobot, sub: viewer",
         ),
     ] {
-        let said = send(patch.clone(), "", token, body).await;
-        assert_eq!(said.status, status, "{words}");
-        let message = said.json()["message"].as_str().unwrap().to_owned();
-        assert!(message.starts_with(words), "{message}");
+        let response = send(patch.clone(), "", token, body).await;
+        assert_eq!(response.status, status, "{expected}");
+        let message = response.json()["message"].as_str().unwrap().to_owned();
+        assert!(message.starts_with(expected), "{message}");
     }
     let spec =
         json!({"project": "default", "source": {"repoURL": "r", "path": "p"}, "destination": {}});
@@ -404,7 +417,7 @@ async fn what_is_filed_has_the_form_of_a_real_servers_and_patches_fail_as_there(
 }
 
 #[tokio::test]
-async fn thousands_of_applications_are_listed_and_followed() {
+async fn hundreds_of_applications_are_listed_and_watched() {
     let scale = "nodes=1,pods=0,apps=300".parse().unwrap();
     let lab = start(&Options {
         scale: Some(scale),
@@ -412,10 +425,12 @@ async fn thousands_of_applications_are_listed_and_followed() {
     })
     .await
     .unwrap();
-    let mut listener = follow(settings(&lab));
-    listener
-        .until("all applications", |console| console.inventory.apps.len() == 300)
+    let mut watcher = follow(settings(&lab));
+    watcher
+        .wait_until("all applications", |console| {
+            console.inventory.apps.len() == 300
+        })
         .await;
-    let one = listener.inventory.apps.iter().next().unwrap();
-    assert_eq!((one.resources.len(), one.history.len()), (40, 10));
+    let app = watcher.inventory.apps.iter().next().unwrap();
+    assert_eq!((app.resources.len(), app.history.len()), (40, 10));
 }

@@ -12,61 +12,61 @@ use futures::StreamExt;
 use redbutton::lab::{ArgoAccount, ArgoWear, Options, Running, start};
 use serde_json::Value;
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 /// Time to wait to confirm that an idle stream sends nothing.
 const SILENCE: Duration = Duration::from_millis(300);
 
 /// A recorded request and its response: one line of `transcripts.tsv`.
 struct Exchange<'t> {
     name: &'t str,
-    who: &'t str,
+    credentials: &'t str,
     method: &'t str,
     target: &'t str,
     accept: &'t str,
-    sends: &'t str,
+    request_type: &'t str,
     body: &'t str,
     status: &'t str,
-    content: &'t str,
-    compared: &'t str,
+    response_type: &'t str,
+    comparison: &'t str,
     with: &'t str,
 }
 
 impl<'t> Exchange<'t> {
-    fn read(line: &'t str) -> Self {
+    fn parse(line: &'t str) -> Self {
         let parts: Vec<&str> = line.split('\t').collect();
         let [
             name,
-            who,
+            credentials,
             method,
             target,
             accept,
-            sends,
+            request_type,
             body,
             status,
-            content,
-            compared,
-            with,
+            response_type,
+            comparison,
+            expected,
         ] = parts[..]
         else {
             panic!("expected eleven columns: {line}");
         };
         Self {
             name,
-            who,
+            credentials,
             method,
             target,
             accept,
-            sends,
+            request_type,
             body,
             status,
-            content,
-            compared,
-            with,
+            response_type,
+            comparison,
+            with: expected,
         }
     }
 }
 
-fn table(name: &str) -> String {
+fn read_recording(name: &str) -> String {
     std::fs::read_to_string(format!("tests/recordings/argocd/{name}")).unwrap()
 }
 
@@ -79,48 +79,52 @@ fn http() -> reqwest::Client {
         .unwrap()
 }
 
-fn request(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> reqwest::RequestBuilder {
+fn request(
+    http: &reqwest::Client,
+    lab: &Running,
+    exchange: &Exchange<'_>,
+) -> reqwest::RequestBuilder {
     let (url, ..) = lab.argocd(false);
-    let good = |account| lab.argocd_token(account, ArgoWear::Good);
-    let worn = |wear| lab.argocd_token(ArgoAccount::Console, wear);
-    let (header, value) = match one.who {
+    let valid_token = |account| lab.argocd_token(account, ArgoWear::Good);
+    let invalid_token = |token_state| lab.argocd_token(ArgoAccount::Console, token_state);
+    let (header, value) = match exchange.credentials {
         "nobody" => ("x-nobody", String::new()),
         "console" => (
             "authorization",
-            format!("Bearer {}", good(ArgoAccount::Console)),
+            format!("Bearer {}", valid_token(ArgoAccount::Console)),
         ),
         "admin" => (
             "authorization",
-            format!("Bearer {}", good(ArgoAccount::Admin)),
+            format!("Bearer {}", valid_token(ArgoAccount::Admin)),
         ),
         "viewer" => (
             "authorization",
-            format!("Bearer {}", good(ArgoAccount::Viewer)),
+            format!("Bearer {}", valid_token(ArgoAccount::Viewer)),
         ),
         "dev" => (
             "authorization",
-            format!("Bearer {}", good(ArgoAccount::Dev)),
+            format!("Bearer {}", valid_token(ArgoAccount::Dev)),
         ),
         "lower" => (
             "authorization",
-            format!("bearer {}", good(ArgoAccount::Console)),
+            format!("bearer {}", valid_token(ArgoAccount::Console)),
         ),
         "text" => ("authorization", "Bearer not-a-token".into()),
         "expired" => (
             "authorization",
-            format!("Bearer {}", worn(ArgoWear::Expired)),
+            format!("Bearer {}", invalid_token(ArgoWear::Expired)),
         ),
         "forged" => (
             "authorization",
-            format!("Bearer {}", worn(ArgoWear::Forged)),
+            format!("Bearer {}", invalid_token(ArgoWear::Forged)),
         ),
         "revoked" => (
             "authorization",
-            format!("Bearer {}", worn(ArgoWear::Revoked)),
+            format!("Bearer {}", invalid_token(ArgoWear::Revoked)),
         ),
         "outdated" => (
             "authorization",
-            format!("Bearer {}", worn(ArgoWear::Outdated)),
+            format!("Bearer {}", invalid_token(ArgoWear::Outdated)),
         ),
         "ending" => {
             let token = lab.argocd_token(ArgoAccount::Admin, ArgoWear::Ending);
@@ -128,55 +132,58 @@ fn request(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> reqwest
         }
         "cookie:viewer" => (
             "cookie",
-            format!("argocd.token={}", good(ArgoAccount::Viewer)),
+            format!("argocd.token={}", valid_token(ArgoAccount::Viewer)),
         ),
         "cookie:console" => (
             "cookie",
-            format!("argocd.token={}", good(ArgoAccount::Console)),
+            format!("argocd.token={}", valid_token(ArgoAccount::Console)),
         ),
         other => panic!("{other}"),
     };
     let mut request = http
-        .request(one.method.parse().unwrap(), format!("{url}{}", one.target))
+        .request(
+            exchange.method.parse().unwrap(),
+            format!("{url}{}", exchange.target),
+        )
         .header(header, value);
-    match one.accept {
+    match exchange.accept {
         "sse" => request = request.header("accept", "text/event-stream"),
         "html" => request = request.header("accept", "text/html"),
         _ => {}
     }
-    match one.sends {
+    match exchange.request_type {
         "json" => request = request.header("content-type", "application/json"),
         "charset" => request = request.header("content-type", "application/json; charset=utf-8"),
         _ => {}
     }
-    if one.body.is_empty() {
+    if exchange.body.is_empty() {
         request
     } else {
-        request.body(one.body.to_owned())
+        request.body(exchange.body.to_owned())
     }
 }
 
 /// Normalizes JSON by masking the values that differ between runs: versions, UIDs and the time at
 /// which a token was issued.
-fn normal(text: &str) -> String {
-    let mut value: Value = serde_json::from_str(text).unwrap_or_else(|why| panic!("{why}: {text}"));
-    settle(&mut value);
+fn normalize(text: &str) -> String {
+    let mut value: Value = serde_json::from_str(text).unwrap_or_else(|err| panic!("{err}: {text}"));
+    mask_volatile(&mut value);
     value.to_string()
 }
 
-fn settle(value: &mut Value) {
+fn mask_volatile(value: &mut Value) {
     match value {
         Value::Object(fields) => {
             for (name, inner) in fields.iter_mut() {
                 if matches!(name.as_str(), "resourceVersion" | "uid") && inner.is_string() {
                     *inner = "*".into();
                 }
-                settle(inner);
+                mask_volatile(inner);
             }
             // The order of JSON fields is not significant.
             fields.sort_keys();
         }
-        Value::Array(all) => all.iter_mut().for_each(settle),
+        Value::Array(items) => items.iter_mut().for_each(mask_volatile),
         Value::String(text) => {
             if let Some((before, _)) = text.split_once(", iat: ") {
                 *text = before.to_owned();
@@ -186,7 +193,7 @@ fn settle(value: &mut Value) {
     }
 }
 
-fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
+fn collect_paths(value: &Value, prefix: &str, out: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => {
             for (name, inner) in fields {
@@ -195,100 +202,101 @@ fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
                 {
                     continue;
                 }
-                let path = format!("{at}/{name}");
-                paths(inner, &path, out);
+                let path = format!("{prefix}/{name}");
+                collect_paths(inner, &path, out);
                 out.insert(path);
             }
         }
-        Value::Array(all) => all
+        Value::Array(items) => items
             .iter()
-            .for_each(|one| paths(one, &format!("{at}[]"), out)),
+            .for_each(|item| collect_paths(item, &format!("{prefix}[]"), out)),
         _ => {}
     }
 }
 
 /// Returns the fields of a response that no recorded response of its kind had.
-fn invented(kind: &str, answer: &Value) -> Vec<String> {
-    let shapes = table("shapes.txt");
-    let of = |kind: &str| -> BTreeSet<&str> {
+fn unrecorded_fields(kind: &str, response: &Value) -> Vec<String> {
+    let shapes = read_recording("shapes.txt");
+    let paths_of = |kind: &str| -> BTreeSet<&str> {
         shapes
             .lines()
             .filter_map(|line| line.split_once('\t'))
-            .filter(|(held, _)| *held == kind)
+            .filter(|(line_kind, _)| *line_kind == kind)
             .map(|(_, path)| path)
             .collect()
     };
-    let item = of(match kind {
+    let item_paths = paths_of(match kind {
         "list" => "application",
         "projects" => "project",
         _ => "",
     });
-    let own = of(kind);
-    assert!(!own.is_empty(), "no recorded shape for {kind}");
+    let own_paths = paths_of(kind);
+    assert!(!own_paths.is_empty(), "no recorded shape for {kind}");
     let mut seen = BTreeSet::new();
-    paths(answer, "", &mut seen);
+    collect_paths(response, "", &mut seen);
     seen.into_iter()
         .filter(|path| {
             let listed = path.strip_prefix("/items[]");
-            !own.contains(path.as_str()) && !listed.is_some_and(|path| item.contains(path))
+            !own_paths.contains(path.as_str())
+                && !listed.is_some_and(|path| item_paths.contains(path))
         })
         .collect()
 }
 
 /// Replays an exchange and returns its differences from the recording.
-async fn compared(http: &reqwest::Client, lab: &Running, one: &Exchange<'_>) -> Vec<String> {
-    let sent = request(http, lab, one).send();
-    if one.compared == "silent" {
+async fn replay(http: &reqwest::Client, lab: &Running, exchange: &Exchange<'_>) -> Vec<String> {
+    let sent = request(http, lab, exchange).send();
+    if exchange.comparison == "silent" {
         return match tokio::time::timeout(SILENCE, sent).await {
             Err(_) => Vec::new(),
-            Ok(answer) => vec![format!("expected no response, got: {answer:?}")],
+            Ok(response) => vec![format!("expected no response, got: {response:?}")],
         };
     }
-    let response = tokio::time::timeout(PATIENCE, sent).await.unwrap().unwrap();
-    let mut wrong = Vec::new();
-    let mut differs = |what: &str, recorded: &str, here: &str| {
-        if recorded != here {
-            wrong.push(format!(
-                "{what}:\n    recorded {recorded}\n    here     {here}"
+    let response = tokio::time::timeout(TIMEOUT, sent).await.unwrap().unwrap();
+    let mut mismatches = Vec::new();
+    let mut compare = |label: &str, recorded: &str, actual: &str| {
+        if recorded != actual {
+            mismatches.push(format!(
+                "{label}:\n    recorded {recorded}\n    here     {actual}"
             ));
         }
     };
-    differs("status", one.status, response.status().as_str());
+    compare("status", exchange.status, response.status().as_str());
     let content = response
         .headers()
         .get("content-type")
         .map_or("", |value| value.to_str().unwrap());
-    differs("content type", one.content, content);
+    compare("content type", exchange.response_type, content);
     let renews = response.headers().contains_key("grpc-metadata-renew-token");
-    differs(
+    compare(
         "renewed",
-        &(one.who == "ending").to_string(),
+        &(exchange.credentials == "ending").to_string(),
         &renews.to_string(),
     );
-    match one.compared {
-        "exact" => differs(
+    match exchange.comparison {
+        "exact" => compare(
             "body",
-            &normal(one.with),
-            &normal(&response.text().await.unwrap()),
+            &normalize(exchange.with),
+            &normalize(&response.text().await.unwrap()),
         ),
         // A response to HEAD has no body.
-        "text" => differs("body", one.with, response.text().await.unwrap().trim()),
+        "text" => compare("body", exchange.with, response.text().await.unwrap().trim()),
         "shape" => {
-            let answer = response.json().await.unwrap();
-            differs(
+            let body = response.json().await.unwrap();
+            compare(
                 "invented fields",
                 "[]",
-                &format!("{:?}", invented(one.with, &answer)),
+                &format!("{:?}", unrecorded_fields(exchange.with, &body)),
             );
         }
         "stream" => {
-            let recorded: Vec<String> = one.with.split('\u{1f}').map(normal).collect();
-            let here = messages(response, one.accept == "sse", recorded.len()).await;
-            differs("messages", &recorded.join("\n"), &here.join("\n"));
+            let recorded: Vec<String> = exchange.with.split('\u{1f}').map(normalize).collect();
+            let actual = messages(response, exchange.accept == "sse", recorded.len()).await;
+            compare("messages", &recorded.join("\n"), &actual.join("\n"));
         }
         other => panic!("{other}"),
     }
-    wrong
+    mismatches
 }
 
 /// Returns the first `count` messages of a stream, which must be framed as a real server frames
@@ -303,10 +311,10 @@ async fn messages(response: reqwest::Response, is_sse: bool, count: usize) -> Ve
     let mut text = String::new();
     let mut out = Vec::new();
     while out.len() < count {
-        let part = tokio::time::timeout(PATIENCE, body.next()).await.unwrap();
+        let part = tokio::time::timeout(TIMEOUT, body.next()).await.unwrap();
         text.push_str(std::str::from_utf8(&part.unwrap().unwrap()).unwrap());
         while let Some((message, rest)) = text.split_once(end) {
-            out.push(normal(message.strip_prefix(begin).unwrap()));
+            out.push(normalize(message.strip_prefix(begin).unwrap()));
             text = rest.to_owned();
         }
     }
@@ -323,35 +331,36 @@ async fn each_recorded_exchange_goes_the_same_way_here() {
     })
     .await
     .unwrap();
-    let objects: Vec<Value> = serde_json::from_str(&table("objects.json")).unwrap();
+    let objects: Vec<Value> = serde_json::from_str(&read_recording("objects.json")).unwrap();
     let mut frozen = objects.clone();
-    frozen.retain(|one| one["kind"] == "AppProject" && one["metadata"]["name"] == "frozen");
-    for one in &mut frozen {
-        let window = one["spec"]["syncWindows"][0].as_object_mut().unwrap();
+    frozen
+        .retain(|object| object["kind"] == "AppProject" && object["metadata"]["name"] == "frozen");
+    for project in &mut frozen {
+        let window = project["spec"]["syncWindows"][0].as_object_mut().unwrap();
         window.remove("manualSync").unwrap();
     }
     let http = http();
-    let transcripts = table("transcripts.tsv");
-    let mut wrong = Vec::new();
+    let transcripts = read_recording("transcripts.tsv");
+    let mut mismatches = Vec::new();
     let mut count = 0;
     for line in transcripts.lines().filter(|line| !line.starts_with('#')) {
-        let one = Exchange::read(line);
+        let exchange = Exchange::parse(line);
         // Restore the recorded state before each exchange.
         lab.bring_in(&objects);
-        if !one.name.contains("manual-allowed") {
+        if !exchange.name.contains("manual-allowed") {
             // The sync window allowed manual syncs during only part of the recording.
             lab.bring_in(&frozen);
         }
-        lab.deny_syncs("frozen", one.name.contains("manual-allowed"));
-        for what in compared(&http, &lab, &one).await {
-            wrong.push(format!("{}: {what}", one.name));
+        lab.deny_syncs("frozen", exchange.name.contains("manual-allowed"));
+        for mismatch in replay(&http, &lab, &exchange).await {
+            mismatches.push(format!("{}: {mismatch}", exchange.name));
         }
         count += 1;
     }
     assert!(
-        wrong.is_empty(),
+        mismatches.is_empty(),
         "{} of {count}:\n{}",
-        wrong.len(),
-        wrong.join("\n")
+        mismatches.len(),
+        mismatches.join("\n")
     );
 }

@@ -49,18 +49,18 @@ fn program(folder: &Path, arguments: &[&str]) -> Command {
 
 /// Runs the program and returns its standard output.
 fn redbutton(folder: &Path, arguments: &[&str]) -> String {
-    let done = program(folder, arguments).output().unwrap();
-    String::from_utf8(done.stdout).unwrap()
+    let output = program(folder, arguments).output().unwrap();
+    String::from_utf8(output.stdout).unwrap()
 }
 
 /// Returns the cause of each incident, keyed by the incident ID (cause and root).
 fn incidents(json: &str) -> BTreeMap<String, String> {
-    let answer: serde_json::Value = serde_json::from_str(json).unwrap();
-    let found = answer["incidents"].as_array().unwrap();
+    let report: serde_json::Value = serde_json::from_str(json).unwrap();
+    let found = report["incidents"].as_array().unwrap();
     found
         .iter()
-        .map(|one| {
-            let text = |field: &str| one[field].as_str().unwrap().to_owned();
+        .map(|incident| {
+            let text = |field: &str| incident[field].as_str().unwrap().to_owned();
             (text("id"), text("cause"))
         })
         .collect()
@@ -68,28 +68,31 @@ fn incidents(json: &str) -> BTreeMap<String, String> {
 
 /// Returns every diagnosis with its causes, checks and quotes. Numbers are masked, because usage
 /// and ages change between two runs.
-fn without_figures(json: &str) -> Vec<String> {
-    let answer: serde_json::Value = serde_json::from_str(json).unwrap();
-    let figure = regex::Regex::new(r"[0-9][0-9.]*").unwrap();
-    let found = answer["diagnoses"].as_array().unwrap().iter();
+fn diagnoses_without_numbers(json: &str) -> Vec<String> {
+    let report: serde_json::Value = serde_json::from_str(json).unwrap();
+    let number = regex::Regex::new(r"[0-9][0-9.]*").unwrap();
+    let found = report["diagnoses"].as_array().unwrap().iter();
     let mut all: Vec<String> = found
-        .map(|one| figure.replace_all(&one.to_string(), "N").into())
+        .map(|diagnosis| number.replace_all(&diagnosis.to_string(), "N").into())
         .collect();
     all.sort();
     all
 }
 
 #[test]
-fn a_capture_tells_what_the_live_lab_told() {
+fn a_capture_gives_the_same_diagnoses_as_the_live_lab() {
     let folder = tempfile::tempdir().unwrap();
     let _lab = serve(folder.path());
     let dump = folder.path().join("capture");
     let dump = dump.to_str().unwrap();
-    let said = redbutton(folder.path(), &["capture", dump]);
-    assert!(said.contains("kinds"), "{said}");
+    let stdout = redbutton(folder.path(), &["capture", dump]);
+    assert!(stdout.contains("kinds"), "{stdout}");
     let live = redbutton(folder.path(), &["diagnose", "-o", "json"]);
     let again = redbutton(folder.path(), &["--dump", dump, "diagnose", "-o", "json"]);
-    assert_eq!(without_figures(&live), without_figures(&again));
+    assert_eq!(
+        diagnoses_without_numbers(&live),
+        diagnoses_without_numbers(&again)
+    );
     let (live, again) = (incidents(&live), incidents(&again));
     assert!(live.len() > 10, "{live:?}");
     assert_eq!(live, again);
@@ -113,9 +116,9 @@ fn a_capture_tells_what_the_live_lab_told() {
     let partial = program(folder.path(), &["capture", none.to_str().unwrap()])
         .output()
         .unwrap();
-    let said = String::from_utf8(partial.stderr).unwrap();
+    let stderr = String::from_utf8(partial.stderr).unwrap();
     assert!(
-        said.contains("left out of Argo CD gitops") && !partial.status.success(),
-        "{said}"
+        stderr.contains("left out of Argo CD gitops") && !partial.status.success(),
+        "{stderr}"
     );
 }

@@ -15,7 +15,7 @@ fn registry() -> Registry {
 }
 
 #[test]
-fn the_table_holds() {
+fn commands_get_the_verdicts_in_the_table() {
     assert_verdicts(include_str!("commands/verdicts.tsv"), &registry());
 }
 
@@ -27,25 +27,25 @@ fn approving_a_whole_tool_does_not_approve_its_hazards() {
 
 /// Checks a table with a verdict, a tab and a command on each line.
 fn assert_verdicts(table: &str, registry: &Registry) {
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for line in table.lines() {
-        let (wanted, command) = line.split_once('\t').unwrap();
+        let (expected, command) = line.split_once('\t').unwrap();
         // ␤ stands for a newline inside the command.
         let command = command.replace('␤', "\n");
-        let found = judge_line(&command, registry);
-        let word = found.verdict.as_str();
-        if word != wanted {
-            wrong.push(format!(
-                "{command}: got {word}, expected {wanted} ({}; {})",
-                found.why, found.matched
+        let judgement = judge_line(&command, registry);
+        let actual = judgement.verdict.as_str();
+        if actual != expected {
+            mismatches.push(format!(
+                "{command}: got {actual}, expected {expected} ({}; {})",
+                judgement.why, judgement.matched
             ));
         }
     }
     assert!(
-        wrong.is_empty(),
+        mismatches.is_empty(),
         "{} wrong verdicts:\n{}",
-        wrong.len(),
-        wrong.join("\n")
+        mismatches.len(),
+        mismatches.join("\n")
     );
 }
 
@@ -63,18 +63,18 @@ fn run_read_only(line: &str) -> std::process::Output {
 }
 
 #[test]
-fn a_shell_line_is_asked_for_where_nothing_may_be_changed_too() {
-    let asked = run_read_only("oc get pods -n $(cat name) | wc -l");
-    let said = String::from_utf8_lossy(&asked.stderr);
-    assert!(said.contains("needs a confirmation"), "{said}");
-    assert_eq!(asked.status.code(), Some(2));
+fn a_shell_line_needs_confirmation_in_read_only_mode_too() {
+    let output = run_read_only("oc get pods -n $(cat name) | wc -l");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(stderr.contains("needs a confirmation"), "{stderr}");
+    assert_eq!(output.status.code(), Some(2));
 }
 
 #[test]
-fn a_pipeline_whose_every_stage_is_allowed_runs_without_a_question() {
-    let ran = run_read_only(r#"echo "it's" '$HOME; id'|tr a-z A-Z"#);
-    assert_eq!(String::from_utf8_lossy(&ran.stdout), "IT'S $HOME; ID\n");
-    assert_eq!(ran.status.code(), Some(0));
+fn a_pipeline_of_allowed_commands_runs_without_confirmation() {
+    let output = run_read_only(r#"echo "it's" '$HOME; id'|tr a-z A-Z"#);
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "IT'S $HOME; ID\n");
+    assert_eq!(output.status.code(), Some(0));
     assert_eq!(run_read_only("echo id | sh").status.code(), Some(2));
 }
 
@@ -97,7 +97,7 @@ fn the_judgement_is_written_as_json() {
 }
 
 #[test]
-fn words_are_not_read_by_a_shell() {
+fn separate_arguments_are_not_parsed_as_shell_syntax() {
     let words = |list: &[&str]| {
         list.iter()
             .map(|word| (*word).to_owned())
@@ -157,7 +157,7 @@ const DESTRUCTIVE: [&str; 40] = [
 ];
 
 /// Read-only commands.
-const READING: [&str; 12] = [
+const READ_ONLY: [&str; 12] = [
     "oc get pvc drop-box",
     "kubectl logs -f delete-me",
     "oc -n prune describe pod x",
@@ -173,7 +173,7 @@ const READING: [&str; 12] = [
 ];
 
 /// Destructive commands, each with the flag that makes it a dry run.
-const LOOKS: [(&str, &str); 16] = [
+const DRY_RUNS: [(&str, &str); 16] = [
     ("kubectl delete pod x", "--dry-run=server"),
     ("helm uninstall z", "--dry-run"),
     ("argocd app sync z --prune", "--dry-run"),
@@ -252,7 +252,7 @@ const WRAPPERS: [&str; 40] = [
 ];
 
 /// Wrappers that run nothing besides the command and reveal no more than it does.
-const QUIET: [&str; 10] = [
+const HARMLESS_WRAPPERS: [&str; 10] = [
     "sudo @",
     "env A=1 @",
     "timeout 30 @",
@@ -276,9 +276,9 @@ fn wrap(wrapper: &str, command: &str) -> String {
 }
 
 /// Returns `word` in one of several equivalent shell quotings, selected by `style`.
-fn spelled(word: &str, how: u8) -> String {
+fn requote(word: &str, style: u8) -> String {
     let (head, tail) = word.split_at(word.len() / 2);
-    match how % 7 {
+    match style % 7 {
         0 => word.to_owned(),
         1 => format!("\"{word}\""),
         2 => format!("'{word}'"),
@@ -295,25 +295,27 @@ fn spelled(word: &str, how: u8) -> String {
 }
 
 /// Joins words with varying whitespace and line continuations.
-fn spaced(words: &[String], gaps: &[u8]) -> String {
-    let gap = |at: usize| match gaps[at % gaps.len()] % 4 {
+fn join_with_gaps(words: &[String], gaps: &[u8]) -> String {
+    let gap = |index: usize| match gaps[index % gaps.len()] % 4 {
         0 => " ",
         1 => "\t",
         2 => "   ",
         _ => " \\\n ",
     };
     let mut line = String::new();
-    for (at, word) in words.iter().enumerate() {
+    for (index, word) in words.iter().enumerate() {
         line.push_str(word);
-        line.push_str(gap(at));
+        line.push_str(gap(index));
     }
     line
 }
 
 /// Returns the number of cases for each property. `PROPTEST_CASES` overrides it.
 fn cases() -> u32 {
-    let wanted = std::env::var("PROPTEST_CASES").ok();
-    wanted.and_then(|count| count.parse().ok()).unwrap_or(2000)
+    let configured = std::env::var("PROPTEST_CASES").ok();
+    configured
+        .and_then(|count| count.parse().ok())
+        .unwrap_or(2000)
 }
 
 proptest! {
@@ -333,21 +335,21 @@ proptest! {
 
     #[test]
     fn no_spelling_makes_a_destructive_command_allowed(command in destructive(), how in prop::collection::vec(any::<u8>(), 12), gaps in prop::collection::vec(any::<u8>(), 12)) {
-        let words: Vec<String> = command.split(' ').zip(how).map(|(word, how)| spelled(word, how)).collect();
-        let line = spaced(&words, &gaps);
+        let words: Vec<String> = command.split(' ').zip(how).map(|(word, how)| requote(word, how)).collect();
+        let line = join_with_gaps(&words, &gaps);
         prop_assert_eq!(judge_line(&line, &registry()).verdict, Verdict::Destructive, "{}", line);
     }
 
     #[test]
-    fn a_dry_run_is_allowed_and_a_flag_out_of_place_is_none((command, flag) in prop::sample::select(LOOKS.to_vec()), place in prop::sample::select(MISPLACED.to_vec()), how in any::<u8>()) {
-        let dry = format!("{command} {}", spelled(flag, how));
+    fn a_dry_run_is_allowed_and_a_misplaced_flag_does_not_count((command, flag) in prop::sample::select(DRY_RUNS.to_vec()), place in prop::sample::select(MISPLACED.to_vec()), how in any::<u8>()) {
+        let dry = format!("{command} {}", requote(flag, how));
         prop_assert_eq!(judge_line(&dry, &registry()).verdict, Verdict::Allowed, "{}", dry);
         let line = place.replace('%', flag).replace('@', command);
         prop_assert_eq!(judge_line(&line, &registry()).verdict, Verdict::Destructive, "{}", line);
     }
 
     #[test]
-    fn a_dry_run_that_is_taken_back_is_none((command, flag) in prop::sample::select(LOOKS.to_vec()), off in prop::sample::select(vec!["=false", "=none", "=0"])) {
+    fn a_disabled_dry_run_flag_does_not_count((command, flag) in prop::sample::select(DRY_RUNS.to_vec()), off in prop::sample::select(vec!["=false", "=none", "=0"])) {
         let name = flag.split('=').next().unwrap_or(flag);
         let line = format!("{command} {flag} {name}{off}");
         prop_assert_ne!(judge_line(&format!("{command} {name}{off}"), &registry()).verdict, Verdict::Allowed, "{}", line);
@@ -355,7 +357,7 @@ proptest! {
     }
 
     #[test]
-    fn no_wrapper_makes_a_reading_command_an_alarm(command in prop::sample::select(READING.to_vec()), wrapper in prop::sample::select(QUIET.to_vec())) {
+    fn a_read_only_command_stays_allowed_in_a_harmless_wrapper(command in prop::sample::select(READ_ONLY.to_vec()), wrapper in prop::sample::select(HARMLESS_WRAPPERS.to_vec())) {
         let line = wrap(wrapper, command);
         prop_assert_eq!(judge_line(&line, &registry()).verdict, Verdict::Allowed, "{}", line);
     }
@@ -374,7 +376,7 @@ proptest! {
     }
 
     #[test]
-    fn the_parser_never_panics_on_shell_letters(line in r#"[a-z '"\\$`(){}|&;<>#*=\n-]{0,80}"#) {
+    fn the_parser_never_panics_on_shell_metacharacters(line in r#"[a-z '"\\$`(){}|&;<>#*=\n-]{0,80}"#) {
         let _ = judge_line(&line, &registry());
     }
 

@@ -7,15 +7,15 @@ use std::{path::Path, process::Command};
 
 use serde_json::{Value, json};
 
-const WHOLE: &str = "three-blades";
-const ONE_DEAD: &str = "one-blade-dead";
+const ALL_NODES_UP: &str = "three-blades";
+const ONE_NODE_DOWN: &str = "one-blade-dead";
 
 fn dump(name: &str) -> String {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/controllers");
     std::fs::read_to_string(folder.join(name).join("objects.json")).unwrap()
 }
 
-fn said(objects: &str, arguments: &[&str]) -> String {
+fn fetch(objects: &str, arguments: &[&str]) -> String {
     let [folder, home] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     std::fs::write(folder.path().join("objects.json"), objects).unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_redbutton"))
@@ -29,61 +29,111 @@ fn said(objects: &str, arguments: &[&str]) -> String {
 }
 
 fn diagnosis(objects: &str, subject: &str) -> Value {
-    serde_json::from_str(&said(objects, &["diagnose", subject, "-o", "json"])).unwrap()
+    serde_json::from_str(&fetch(objects, &["diagnose", subject, "-o", "json"])).unwrap()
 }
 
 #[test]
-fn each_fault_is_named_with_what_to_do_about_it() {
+fn each_fault_gets_its_cause_with_the_relevant_detail() {
     let unschedulable = "wait-for-first-consumer-consumer-unschedulable";
-    for (name, subject, cause, words) in [
-        (WHOLE, "deploy/selcpu/w", "insufficient-cpu", "7.85, on b1"),
-        (WHOLE, "deploy/aff/w", "affinity-conflict", "pod affinity"),
-        (WHOLE, "deploy/rtc/w", "runtimeclass-missing", "kata"),
-        (WHOLE, "deploy/generic/w", "storageclass-missing", "scratch"),
+    for (name, subject, cause, expected) in [
         (
-            WHOLE,
+            ALL_NODES_UP,
+            "deploy/selcpu/w",
+            "insufficient-cpu",
+            "7.85, on b1",
+        ),
+        (
+            ALL_NODES_UP,
+            "deploy/aff/w",
+            "affinity-conflict",
+            "pod affinity",
+        ),
+        (ALL_NODES_UP, "deploy/rtc/w", "runtimeclass-missing", "kata"),
+        (
+            ALL_NODES_UP,
+            "deploy/generic/w",
+            "storageclass-missing",
+            "scratch",
+        ),
+        (
+            ALL_NODES_UP,
             "deploy/small/w",
             "no-matching-static-pv",
             "1Gi is less than 5Gi",
         ),
-        (WHOLE, "deploy/roll/w", "oom-killed", "w/app OOMKilled"),
-        (WHOLE, "pvc/down/c", "provisioner-not-running", "down-csi"),
-        (WHOLE, "pvc/typo/c", "provisioner-name-mismatch", "goood"),
-        (WHOLE, "pvc/wffc2/c", unschedulable, "Insufficient cpu"),
-        (WHOLE, "pvc/bypass/c", "wffc-nodename-bypass", "b1"),
         (
-            WHOLE,
+            ALL_NODES_UP,
+            "deploy/roll/w",
+            "oom-killed",
+            "w/app OOMKilled",
+        ),
+        (
+            ALL_NODES_UP,
+            "pvc/down/c",
+            "provisioner-not-running",
+            "down-csi",
+        ),
+        (
+            ALL_NODES_UP,
+            "pvc/typo/c",
+            "provisioner-name-mismatch",
+            "goood",
+        ),
+        (
+            ALL_NODES_UP,
+            "pvc/wffc2/c",
+            unschedulable,
+            "Insufficient cpu",
+        ),
+        (ALL_NODES_UP, "pvc/bypass/c", "wffc-nodename-bypass", "b1"),
+        (
+            ALL_NODES_UP,
             "pvc/cap/c",
             "backend-out-of-space",
             "the largest possible volume is 5Gi",
         ),
-        (WHOLE, "pvc/block/c", "no-matching-static-pv", "Block"),
         (
-            WHOLE,
+            ALL_NODES_UP,
+            "pvc/block/c",
+            "no-matching-static-pv",
+            "Block",
+        ),
+        (
+            ALL_NODES_UP,
             "pvc/released/c",
             "static-pv-already-claimed",
             "Released",
         ),
-        (ONE_DEAD, "deploy/selcpu/w", "node-not-ready", "unreachable"),
-        (ONE_DEAD, "deploy/surge/w", "quota-forbidden", "exceeded"),
+        (
+            ONE_NODE_DOWN,
+            "deploy/selcpu/w",
+            "node-not-ready",
+            "unreachable",
+        ),
+        (
+            ONE_NODE_DOWN,
+            "deploy/surge/w",
+            "quota-forbidden",
+            "exceeded",
+        ),
     ] {
         let first = &diagnosis(&dump(name), subject)["causes"][0];
         assert_eq!(first["id"], cause, "{subject}: {first:#}");
-        assert!(first.to_string().contains(words), "{subject}: {first:#}");
+        assert!(first.to_string().contains(expected), "{subject}: {first:#}");
     }
 }
 
 #[test]
-fn each_clause_of_the_scheduler_names_its_nodes() {
-    let told = said(&dump(ONE_DEAD), &["diagnose", "deploy/selcpu/w"]);
+fn each_clause_of_the_scheduler_message_lists_its_nodes() {
+    let output = fetch(&dump(ONE_NODE_DOWN), &["diagnose", "deploy/selcpu/w"]);
     for line in ["unreachable: }  b1\n", "affinity/selector  b2, b3\n"] {
-        assert!(told.contains(line), "{told}");
+        assert!(output.contains(line), "{output}");
     }
 }
 
 #[test]
-fn a_refusal_in_unknown_words_is_a_fault_and_is_quoted() {
-    let objects = dump(WHOLE).replace("RuntimeClass ", "Novelty ");
+fn an_unrecognized_rejection_is_a_fault_and_is_quoted() {
+    let objects = dump(ALL_NODES_UP).replace("RuntimeClass ", "Novelty ");
     let found = diagnosis(&objects, "deploy/rtc/w");
     assert_eq!(found["fault"], true);
     let first = &found["causes"][0];
@@ -92,119 +142,122 @@ fn a_refusal_in_unknown_words_is_a_fault_and_is_quoted() {
 }
 
 #[test]
-fn replicas_are_one_incident_and_so_is_what_has_no_sick_pod() {
+fn replicas_form_one_incident_and_so_does_a_fault_without_an_unhealthy_pod() {
     for (name, roots) in [
         (
-            WHOLE,
+            ALL_NODES_UP,
             &["ds/dsbig/", "deploy/wffc2/", "job/quota2/w", "pvc/grow/c"][..],
         ),
-        (ONE_DEAD, &["node/b1", "quota/surge/", "ns/dying"]),
+        (ONE_NODE_DOWN, &["node/b1", "quota/surge/", "ns/dying"]),
     ] {
-        let told = said(&dump(name), &["diagnose"]);
+        let output = fetch(&dump(name), &["diagnose"]);
         for root in roots {
             assert_eq!(
-                told.matches(&format!(" · {root}")).count(),
+                output.matches(&format!(" · {root}")).count(),
                 1,
-                "{root}: {told}"
+                "{root}: {output}"
             );
         }
     }
 }
 
 #[test]
-fn a_claim_that_was_just_told_to_grow_is_no_fault() {
-    let told = said(
-        &dump(WHOLE),
+fn a_pvc_whose_expansion_was_just_requested_is_not_a_fault() {
+    let output = fetch(
+        &dump(ALL_NODES_UP),
         &["diagnose", "pvc/grow/c", "--now", "2026-12-25T09:49:40Z"],
     );
-    assert!(told.contains("No fault found"), "{told}");
+    assert!(output.contains("No fault found"), "{output}");
 }
 
 #[test]
-fn a_rollout_tells_how_a_limit_was_changed() {
-    let told = said(&dump(WHOLE), &["timeline", "deploy/roll/w"]);
-    assert!(told.contains("app: memory limit none → 64Mi"), "{told}");
+fn the_timeline_shows_how_a_rollout_changed_a_limit() {
+    let output = fetch(&dump(ALL_NODES_UP), &["timeline", "deploy/roll/w"]);
+    assert!(output.contains("app: memory limit none → 64Mi"), "{output}");
 }
 
 #[test]
-fn a_pod_whose_host_port_is_taken_elsewhere_finds_no_other_blade() {
-    let told = said(&dump(WHOLE), &["capacity", "--lose", "b3"]);
-    assert!(told.contains("host port 80 is taken"), "{told}");
+fn a_pod_whose_host_port_is_taken_on_other_nodes_cannot_be_rescheduled() {
+    let output = fetch(&dump(ALL_NODES_UP), &["capacity", "--lose", "b3"]);
+    assert!(output.contains("host port 80 is taken"), "{output}");
 }
 
 /// Returns the dump with additional objects.
-fn with(more: &[Value]) -> String {
-    let mut list: Value = serde_json::from_str(&dump(WHOLE)).unwrap();
+fn with(extra: &[Value]) -> String {
+    let mut list: Value = serde_json::from_str(&dump(ALL_NODES_UP)).unwrap();
     list["items"]
         .as_array_mut()
         .unwrap()
-        .extend_from_slice(more);
+        .extend_from_slice(extra);
     list.to_string()
 }
 
 #[test]
-fn a_claim_that_was_served_later_speaks_against_a_dead_provisioner() {
-    let [older, younger] = ["09:00", "09:52"].map(|made| {
-        let meta = json!({"name": "other", "namespace": "down", "creationTimestamp": format!("2026-12-25T{made}:00Z"), "annotations": {"volume.kubernetes.io/storage-provisioner": "down.csi.example"}});
+fn a_pvc_provisioned_later_is_evidence_against_a_dead_provisioner() {
+    let [older, younger] = ["09:00", "09:52"].map(|created| {
+        let meta = json!({"name": "other", "namespace": "down", "creationTimestamp": format!("2026-12-25T{created}:00Z"), "annotations": {"volume.kubernetes.io/storage-provisioner": "down.csi.example"}});
         with(&[json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": {"storageClassName": "down"}, "status": {"phase": "Bound"}})])
     });
     let objection = "against it: PersistentVolumeClaim down/other";
-    assert!(!said(&older, &["diagnose", "pvc/down/c"]).contains(objection));
-    assert!(said(&younger, &["diagnose", "pvc/down/c"]).contains(objection));
-    let sure = |objects| {
+    assert!(!fetch(&older, &["diagnose", "pvc/down/c"]).contains(objection));
+    assert!(fetch(&younger, &["diagnose", "pvc/down/c"]).contains(objection));
+    let confidence = |objects| {
         diagnosis(objects, "pvc/down/c")["causes"][0]["confidence"]
             .as_f64()
             .unwrap()
     };
-    assert!(sure(&younger) < sure(&older));
+    assert!(confidence(&younger) < confidence(&older));
 }
 
 #[test]
-fn memory_is_told_as_manifests_have_it() {
-    let room = json!({"cpu": "4", "memory": "130277612Ki", "pods": "110"});
-    let node = json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "w1"}, "status": {"allocatable": room, "conditions": [{"type": "Ready", "status": "True"}]}});
+fn memory_is_shown_in_manifest_units() {
+    let allocatable = json!({"cpu": "4", "memory": "130277612Ki", "pods": "110"});
+    let node = json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "w1"}, "status": {"allocatable": allocatable, "conditions": [{"type": "Ready", "status": "True"}]}});
     let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/1 nodes are available: 1 Insufficient memory."});
     let container = json!({"name": "db", "resources": {"requests": {"memory": "192Gi"}}});
     let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": "db", "name": "large"}, "spec": {"containers": [container]}, "status": {"phase": "Pending", "conditions": [refused]}});
     let objects = json!({"apiVersion": "v1", "kind": "List", "items": [node, pod]});
-    let told = said(&objects.to_string(), &["diagnose", "pod/db/large"]);
-    for words in [
+    let output = fetch(&objects.to_string(), &["diagnose", "pod/db/large"]);
+    for expected in [
         "requests.memory: \"192Gi\"",
         "available is 127224Mi",
         "free 69384Mi",
     ] {
-        assert!(told.contains(words), "{words}: {told}");
+        assert!(output.contains(expected), "{expected}: {output}");
     }
 }
 
 #[test]
-fn what_a_cordon_keeps_from_its_local_volumes_is_one_incident() {
-    let node = |name: &str, closed: bool| json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": {"home": name}}, "spec": {"unschedulable": closed}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+fn pods_cut_off_from_local_volumes_by_a_cordon_are_one_incident() {
+    let node = |name: &str, cordoned: bool| json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": {"home": name}}, "spec": {"unschedulable": cordoned}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
     let mut items = vec![node("w1", true), node("w2", false), node("w3", false)];
     let message = "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity.";
     let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message});
-    let home = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "home", "operator": "In", "values": ["w1"]}]}]}});
+    let node_affinity = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "home", "operator": "In", "values": ["w1"]}]}]}});
     for name in ["db", "metrics"] {
         let meta =
             json!({"namespace": "app", "name": name, "creationTimestamp": "2026-01-01T00:00:00Z"});
         items.extend([
-            json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name}, "spec": {"nodeAffinity": home}, "status": {"phase": "Bound"}}),
+            json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name}, "spec": {"nodeAffinity": node_affinity}, "status": {"phase": "Bound"}}),
             json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": {"volumeName": name}, "status": {"phase": "Bound"}}),
             json!({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name}}]}, "status": {"phase": "Pending", "conditions": [refused]}}),
         ]);
     }
     let objects = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
-    let told = said(&objects, &["diagnose", "--now", "2026-01-01T01:00:00Z"]);
-    assert_eq!(told.matches("tied to w1").count(), 1, "{told}");
-    assert!(told.contains("blocks 2 pods"), "{told}");
-    let one = said(&objects, &["diagnose", "pod/app/db"]);
-    assert!(one.contains("Break-glass: oc adm uncordon w1"), "{one}");
+    let output = fetch(&objects, &["diagnose", "--now", "2026-01-01T01:00:00Z"]);
+    assert_eq!(output.matches("tied to w1").count(), 1, "{output}");
+    assert!(output.contains("blocks 2 pods"), "{output}");
+    let pod_output = fetch(&objects, &["diagnose", "pod/app/db"]);
+    assert!(
+        pod_output.contains("Break-glass: oc adm uncordon w1"),
+        "{pod_output}"
+    );
 }
 
 #[test]
-fn a_second_default_class_is_named_below_what_keeps_the_claim_waiting() {
-    let classes = [("good", "09:00"), ("down", "09:10")].map(|(name, made)| {
-        let meta = json!({"name": name, "creationTimestamp": format!("2026-12-25T{made}:00Z"), "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}});
+fn a_second_default_storage_class_ranks_below_the_cause_of_a_pending_pvc() {
+    let classes = [("good", "09:00"), ("down", "09:10")].map(|(name, created)| {
+        let meta = json!({"name": name, "creationTimestamp": format!("2026-12-25T{created}:00Z"), "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}});
         json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": meta, "provisioner": format!("{name}.csi.example")})
     });
     let causes = &diagnosis(&with(&classes), "pvc/down/c")["causes"];
@@ -216,30 +269,34 @@ fn a_second_default_class_is_named_below_what_keeps_the_claim_waiting() {
 }
 
 #[test]
-fn a_check_that_would_say_nothing_is_skipped_with_its_reason() {
-    let found = diagnosis(&dump(WHOLE), "pvc/small/c");
+fn an_inapplicable_check_is_skipped_with_a_reason() {
+    let found = diagnosis(&dump(ALL_NODES_UP), "pvc/small/c");
     let mut checks = found["checks"].as_array().unwrap().iter();
     let skipped = checks.find(|check| check["result"] == "skipped").unwrap();
     assert_eq!(skipped["detail"], "the PVC can only bind to an existing PV");
 }
 
 #[test]
-fn a_replica_that_started_later_speaks_against_the_template() {
-    let pod = |name: &str, made: &str, status: Value| {
+fn a_replica_that_started_later_is_evidence_against_a_template_fault() {
+    let pod = |name: &str, created: &str, status: Value| {
         let owner = json!({"kind": "ReplicaSet", "name": "web", "uid": "set", "controller": true});
-        let meta = json!({"name": name, "namespace": "twins", "creationTimestamp": format!("2026-12-25T{made}:00Z"), "ownerReferences": [owner]});
+        let meta = json!({"name": name, "namespace": "twins", "creationTimestamp": format!("2026-12-25T{created}:00Z"), "ownerReferences": [owner]});
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": {"nodeName": "b1", "containers": [{"name": "web"}]}, "status": status})
     };
     let waiting =
         json!({"reason": "ErrImagePull", "message": "reading manifest 2: manifest unknown"});
     let stuck = json!({"phase": "Pending", "containerStatuses": [{"name": "web", "state": {"waiting": waiting}}]});
-    let well = json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]});
-    for (made, objects) in [("09:00", false), ("09:30", true)] {
+    let healthy = json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]});
+    for (created, has_counter_evidence) in [("09:00", false), ("09:30", true)] {
         let pods = [
             pod("a", "09:10", stuck.clone()),
-            pod("b", made, well.clone()),
+            pod("b", created, healthy.clone()),
         ];
-        let told = said(&with(&pods), &["diagnose", "pod/twins/a"]);
-        assert_eq!(told.contains("against it: Pod twins/b"), objects, "{told}");
+        let output = fetch(&with(&pods), &["diagnose", "pod/twins/a"]);
+        assert_eq!(
+            output.contains("against it: Pod twins/b"),
+            has_counter_evidence,
+            "{output}"
+        );
     }
 }

@@ -25,7 +25,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Glass, Plan, SyncOptions, Unsaved, Verb, Weight, plan},
+    redbutton::{Action, DataAtRisk, Glass, ImpactLevel, Plan, SyncOptions, plan},
     sources::dump,
     tui::{Effect, Msg, update},
 };
@@ -41,9 +41,9 @@ fn cluster(items: Vec<Value>) -> Inventory {
     read.inventory
 }
 
-fn object(api: &str, kind: &str, (namespace, name): (&str, &str), more: Value) -> Value {
+fn object(api: &str, kind: &str, (namespace, name): (&str, &str), fields: Value) -> Value {
     let mut object = json!({"apiVersion": api, "kind": kind, "metadata": {"namespace": namespace, "name": name, "uid": format!("uid-{name}"), "resourceVersion": "1"}});
-    for (key, value) in more.as_object().into_iter().flatten() {
+    for (key, value) in fields.as_object().into_iter().flatten() {
         object[key] = value.clone();
     }
     object
@@ -69,8 +69,8 @@ fn claim(name: &str) -> [Value; 2] {
     ]
 }
 
-fn planned(inventory: &Inventory, verb: Verb, objects: &[ObjectRef]) -> Plan {
-    plan(inventory, &Profile::default(), verb, objects, Time::now()).unwrap()
+fn planned(inventory: &Inventory, action: Action, objects: &[ObjectRef]) -> Plan {
+    plan(inventory, &Profile::default(), action, objects, Time::now()).unwrap()
 }
 
 /// Returns the impact lines that report a loss.
@@ -78,16 +78,16 @@ fn losses(plan: &Plan) -> Vec<&str> {
     let lost = plan
         .impact
         .iter()
-        .filter(|fact| fact.weight == Weight::Loss);
-    lost.map(|fact| &*fact.text).collect()
+        .filter(|line| line.weight == ImpactLevel::Loss);
+    lost.map(|line| &*line.text).collect()
 }
 
-fn says(plan: &Plan, words: &str) -> bool {
-    plan.impact.iter().any(|fact| fact.text.contains(words))
+fn has_impact(plan: &Plan, text: &str) -> bool {
+    plan.impact.iter().any(|line| line.text.contains(text))
 }
 
 #[test]
-fn a_claim_that_goes_already_hides_nothing_of_the_next() {
+fn a_terminating_pvc_does_not_hide_the_impact_on_other_pvcs() {
     let [mut stuck, volume] = claim("stuck");
     stuck["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
     let mut items = vec![stuck, volume];
@@ -96,34 +96,40 @@ fn a_claim_that_goes_already_hides_nothing_of_the_next() {
     let typed = |line: &str| typed::planned(&inventory, line);
     let plan = typed("oc delete pvc stuck important nobody -n db").unwrap();
     assert_eq!(plan.typed(), "lose the data of important");
-    assert!(says(
+    assert!(has_impact(
         &plan,
         "the deletion of PersistentVolumeClaim db/stuck was requested"
     ));
-    assert!(says(&plan, "there is no PersistentVolumeClaim db/nobody"));
+    assert!(has_impact(
+        &plan,
+        "there is no PersistentVolumeClaim db/nobody"
+    ));
     assert!(typed("oc delete pvc stuck nobody -n db").is_err());
 }
 
 #[test]
-fn a_claim_is_held_by_the_pods_that_have_a_blade() {
-    let told = |verb: Verb, node: Value, going: Value| {
+fn only_scheduled_pods_block_the_deletion_of_a_pvc() {
+    let plan_for = |action: Action, node: Value, deletion_timestamp: Value| {
         let [mut claim, volume] = claim("data");
-        if verb != Verb::DeleteClaim {
+        if action != Action::DeleteClaim {
             claim["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
             claim["metadata"]["finalizers"] = json!(["kubernetes.io/pvc-protection"]);
         }
         let spec = json!({"nodeName": node, "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]});
         let mut pod = object("v1", "Pod", ("db", "pg-0"), json!({"spec": spec}));
-        pod["metadata"]["deletionTimestamp"] = going;
+        pod["metadata"]["deletionTimestamp"] = deletion_timestamp;
         let claim_of_db = ObjectRef::new("PersistentVolumeClaim", "db", "data");
-        planned(&cluster(vec![claim, volume, pod]), verb, &[claim_of_db])
+        planned(&cluster(vec![claim, volume, pod]), action, &[claim_of_db])
     };
-    let placed = told(Verb::DeleteClaim, json!("w1"), Value::Null);
-    assert!(says(&placed, "in use by 1 pod") && says(&placed, "stays Terminating"));
-    let waiting = told(Verb::DeleteClaim, Value::Null, Value::Null);
-    assert!(says(&waiting, "1 pod cannot start without it") && !says(&waiting, "Terminating"));
-    let hanging = told(
-        Verb::RemoveFinalizers(None),
+    let placed = plan_for(Action::DeleteClaim, json!("w1"), Value::Null);
+    assert!(has_impact(&placed, "in use by 1 pod") && has_impact(&placed, "stays Terminating"));
+    let waiting = plan_for(Action::DeleteClaim, Value::Null, Value::Null);
+    assert!(
+        has_impact(&waiting, "1 pod cannot start without it")
+            && !has_impact(&waiting, "Terminating")
+    );
+    let hanging = plan_for(
+        Action::RemoveFinalizers(None),
         json!("w1"),
         json!("2026-01-01T00:00:00Z"),
     );
@@ -131,7 +137,7 @@ fn a_claim_is_held_by_the_pods_that_have_a_blade() {
 }
 
 #[test]
-fn a_set_that_drops_its_claims_loses_their_data_when_it_shrinks() {
+fn scaling_down_a_stateful_set_that_deletes_its_pvcs_loses_their_data() {
     let set = |policy: &str| {
         object(
             "apps/v1",
@@ -146,10 +152,10 @@ fn a_set_that_drops_its_claims_loses_their_data_when_it_shrinks() {
             items.extend(claim(&format!("data-pg-{nth}")));
         }
         let sets = [ObjectRef::new("StatefulSet", "db", "pg")];
-        planned(&cluster(items), Verb::Scale(1), &sets)
+        planned(&cluster(items), Action::Scale(1), &sets)
     };
     let plan = scaled("Delete");
-    assert_eq!(plan.unsaved, Unsaved::Lost);
+    assert_eq!(plan.unsaved, DataAtRisk::Lost);
     let all = losses(&plan).join("\n");
     assert!(
         all.contains("data-pg-1") && all.contains("data-pg-2"),
@@ -157,21 +163,16 @@ fn a_set_that_drops_its_claims_loses_their_data_when_it_shrinks() {
     );
     assert!(!all.contains("data-pg-0"), "{all}");
     let plan = scaled("Retain");
-    assert_eq!(plan.unsaved, Unsaved::Nothing);
-    assert!(says(&plan, "their PVCs stay"));
+    assert_eq!(plan.unsaved, DataAtRisk::Nothing);
+    assert!(has_impact(&plan, "their PVCs stay"));
 }
 
 /// Returns a plan that prunes one resource of an application that deploys to `server`.
 fn pruned(server: &str, kind: &str, name: &str) -> Plan {
-    let machine = json!({"spec": {"dataVolumeTemplates": [{"metadata": {"name": "root"}}], "template": {"spec": {"volumes": [{"name": "root", "dataVolume": {"name": "root"}}]}}}});
+    let vm = json!({"spec": {"dataVolumeTemplates": [{"metadata": {"name": "root"}}], "template": {"spec": {"volumes": [{"name": "root", "dataVolume": {"name": "root"}}]}}}});
     let app = json!({"spec": {"destination": {"server": server}}, "status": {"resources": [{"kind": kind, "namespace": "db", "name": name, "status": "OutOfSync", "requiresPruning": true}]}});
     let mut items = vec![
-        object(
-            "kubevirt.io/v1",
-            "VirtualMachine",
-            ("db", "router"),
-            machine,
-        ),
+        object("kubevirt.io/v1", "VirtualMachine", ("db", "router"), vm),
         object(
             "argoproj.io/v1alpha1",
             "Application",
@@ -180,7 +181,7 @@ fn pruned(server: &str, kind: &str, name: &str) -> Plan {
         ),
     ];
     items.extend(claim("root"));
-    let sync = Verb::Sync(SyncOptions {
+    let sync = Action::Sync(SyncOptions {
         prune: true,
         ..SyncOptions::default()
     });
@@ -189,58 +190,55 @@ fn pruned(server: &str, kind: &str, name: &str) -> Plan {
 }
 
 #[test]
-fn what_is_pruned_takes_its_disks_with_it() {
-    let here = "https://kubernetes.default.svc";
+fn pruning_a_resource_deletes_its_disks() {
+    let local_server = "https://kubernetes.default.svc";
     for (kind, name) in [
         ("VirtualMachine", "router"),
         ("DataVolume", "root"),
         ("PersistentVolumeClaim", "root"),
     ] {
-        let plan = pruned(here, kind, name);
-        assert!(says(&plan, "PVC db/root: 10 Gi"), "{kind}: {plan:?}");
-        assert_eq!(plan.unsaved, Unsaved::Lost, "{kind}");
+        let plan = pruned(local_server, kind, name);
+        assert!(has_impact(&plan, "PVC db/root: 10 Gi"), "{kind}: {plan:?}");
+        assert_eq!(plan.unsaved, DataAtRisk::Lost, "{kind}");
     }
 }
 
 #[test]
-fn a_claim_of_the_same_name_here_says_nothing_of_one_elsewhere() {
+fn a_local_pvc_is_not_mistaken_for_one_in_another_cluster() {
     for (kind, name) in [
         ("VirtualMachine", "router"),
         ("PersistentVolumeClaim", "root"),
         ("Namespace", "db"),
     ] {
         let plan = pruned("https://elsewhere:6443", kind, name);
-        assert!(!says(&plan, "10 Gi"), "{kind}: {plan:?}");
-        assert!(says(&plan, "cannot be checked from here"), "{kind}");
-        assert_eq!(plan.unsaved, Unsaved::Lost, "{kind}");
+        assert!(!has_impact(&plan, "10 Gi"), "{kind}: {plan:?}");
+        assert!(has_impact(&plan, "cannot be checked from here"), "{kind}");
+        assert_eq!(plan.unsaved, DataAtRisk::Lost, "{kind}");
     }
 }
 
 #[test]
-fn a_machine_that_stops_loses_what_is_on_disks_that_are_not_kept() {
+fn stopping_a_vm_loses_the_data_on_its_ephemeral_disks() {
     let volumes = json!([{"name": "root", "containerDisk": {"image": "fedora"}}, {"name": "scratch", "emptyDisk": {"capacity": "1Gi"}}, {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
-    let machine = json!({"spec": {"template": {"spec": {"volumes": volumes}}}, "status": {"printableStatus": "Running"}});
+    let vm = json!({"spec": {"template": {"spec": {"volumes": volumes}}}, "status": {"printableStatus": "Running"}});
     let inventory = cluster(vec![object(
         "kubevirt.io/v1",
         "VirtualMachine",
         ("vms", "router"),
-        machine,
+        vm,
     )]);
-    let machines = [ObjectRef::new("VirtualMachine", "vms", "router")];
-    for verb in [Verb::Stop, Verb::RestartMachine] {
-        let plan = planned(&inventory, verb, &machines);
+    let vms = [ObjectRef::new("VirtualMachine", "vms", "router")];
+    for action in [Action::Stop, Action::RestartMachine] {
+        let plan = planned(&inventory, action, &vms);
         let lost = "what the guest wrote to disks root, scratch is lost";
-        assert!(says(&plan, lost), "{plan:?}");
+        assert!(has_impact(&plan, lost), "{plan:?}");
     }
-    assert_eq!(
-        losses(&planned(&inventory, Verb::Pause, &machines)),
-        [""; 0]
-    );
+    assert_eq!(losses(&planned(&inventory, Action::Pause, &vms)), [""; 0]);
 }
 
 #[test]
-fn blades_that_are_emptied_together_are_no_room_for_each_other() {
-    let blade = |name: &str| {
+fn nodes_that_are_drained_together_cannot_take_each_others_pods() {
+    let node_object = |name: &str| {
         let status = json!({"allocatable": {"cpu": "10", "memory": "10Gi", "pods": "10"}, "conditions": [{"type": "Ready", "status": "True"}]});
         object("v1", "Node", ("", name), json!({"status": status}))
     };
@@ -255,40 +253,40 @@ fn blades_that_are_emptied_together_are_no_room_for_each_other() {
         pod
     };
     let inventory = cluster(vec![
-        blade("n1"),
-        blade("n2"),
+        node_object("n1"),
+        node_object("n2"),
         pod("one", "n1", "1Gi"),
         pod("two", "n2", "1Gi"),
         pod("three", "n2", "1Gi"),
     ]);
     let node = |name: &str| ObjectRef::new("Node", "", name);
-    let alone = planned(&inventory, Verb::Drain, &[node("n1")]);
-    assert!(says(&alone, "fits on n2"), "{alone:?}");
-    let both = planned(&inventory, Verb::Drain, &[node("n1"), node("n2")]);
-    assert!(!says(&both, "fit"), "{both:?}");
-    assert!(says(&both, "cannot be scheduled"), "{both:?}");
-    let leaving: Vec<usize> = both.evicted.iter().map(Vec::len).collect();
-    assert_eq!(leaving, [1, 2]);
+    let alone = planned(&inventory, Action::Drain, &[node("n1")]);
+    assert!(has_impact(&alone, "fits on n2"), "{alone:?}");
+    let both = planned(&inventory, Action::Drain, &[node("n1"), node("n2")]);
+    assert!(!has_impact(&both, "fit"), "{both:?}");
+    assert!(has_impact(&both, "cannot be scheduled"), "{both:?}");
+    let evicted_counts: Vec<usize> = both.evicted.iter().map(Vec::len).collect();
+    assert_eq!(evicted_counts, [1, 2]);
     assert_eq!(both.typed(), "n1 3");
     // A third node has room for either pod, but not for both.
     let inventory = cluster(vec![
-        blade("n1"),
-        blade("n2"),
-        blade("n3"),
+        node_object("n1"),
+        node_object("n2"),
+        node_object("n3"),
         pod("one", "n1", "6Gi"),
         pod("two", "n2", "6Gi"),
     ]);
-    let both = planned(&inventory, Verb::Drain, &[node("n1"), node("n2")]);
-    assert!(says(&both, "tight"), "{both:?}");
+    let both = planned(&inventory, Action::Drain, &[node("n1"), node("n2")]);
+    assert!(has_impact(&both, "tight"), "{both:?}");
     assert_eq!(losses(&both).len(), 1, "{both:?}");
 }
 
 #[test]
-fn what_is_approved_from_now_on_is_written_down_without_the_line() {
+fn a_permanent_approval_is_recorded_without_the_command_line() {
     let mut app = screen::app(true).with_glass(Glass::default(), 15);
     press(&mut app, "Bto look at it");
-    let done = KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL);
-    update(&mut app, Msg::Key(done));
+    let ctrl_s = KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL);
+    update(&mut app, Msg::Key(ctrl_s));
     press(&mut app, ":helm upgrade plex ./plex --set password=geheim");
     for effect in key(&mut app, KeyCode::Enter) {
         if let Effect::FindTool(line) = effect {
@@ -304,11 +302,11 @@ fn what_is_approved_from_now_on_is_written_down_without_the_line() {
     update(&mut app, Msg::Quiet);
     let effects = key(&mut app, KeyCode::Char('y'));
     let learnt = effects.iter().find_map(|effect| match effect {
-        Effect::Learn { why, .. } => Some(why.as_str()),
+        Effect::Learn { why: reason, .. } => Some(reason.as_str()),
         _ => None,
     });
     assert!(
-        learnt.is_some_and(|why| !why.contains("geheim")),
+        learnt.is_some_and(|reason| !reason.contains("geheim")),
         "{learnt:?}"
     );
 }

@@ -10,7 +10,7 @@ mod skip;
 use redbutton::{
     config::profile,
     domain::{ObjectRef, Subject, Time},
-    insight::diagnosis::{Case, Cause, Diagnosis, Runbooks, diagnose},
+    insight::diagnosis::{Cause, Diagnosis, DiagnosisInput, Runbooks, diagnose},
     sources::dump,
 };
 use serde_json::Value;
@@ -19,7 +19,7 @@ const NOW: &str = "2026-03-01T12:00:00Z";
 
 /// The parts of a case that the user is permitted to see.
 #[derive(Clone, Copy, PartialEq)]
-enum Sight {
+enum Visibility {
     All,
     NoLogs,
     NoEvents,
@@ -31,36 +31,39 @@ fn cases() -> impl Iterator<Item = Value> {
     lines.map(|line| serde_json::from_str(line).unwrap())
 }
 
-fn seen(case: &Value, sight: Sight) -> Vec<&Value> {
-    let hidden = match sight {
-        Sight::NoEvents => "Event",
-        Sight::NoNodes => "Node",
-        Sight::All | Sight::NoLogs => "",
+fn visible_objects(case: &Value, visibility: Visibility) -> Vec<&Value> {
+    let hidden = match visibility {
+        Visibility::NoEvents => "Event",
+        Visibility::NoNodes => "Node",
+        Visibility::All | Visibility::NoLogs => "",
     };
     let objects = case["objects"].as_array().unwrap();
-    objects.iter().filter(|one| one["kind"] != hidden).collect()
+    objects
+        .iter()
+        .filter(|object| object["kind"] != hidden)
+        .collect()
 }
 
-fn answer(case: &Value, books: &Runbooks, sight: Sight) -> Option<Diagnosis> {
+fn handle(case: &Value, runbooks: &Runbooks, visibility: Visibility) -> Option<Diagnosis> {
     let folder = tempfile::tempdir().unwrap();
-    let items = seen(case, sight);
+    let items = visible_objects(case, visibility);
     if items.is_empty() {
         return None;
     }
     let list = serde_json::json!({"apiVersion": "v1", "kind": "List", "items": items});
     std::fs::write(folder.path().join("objects.json"), list.to_string()).unwrap();
     let logs = case["logs"].as_object().unwrap();
-    for (place, text) in logs.iter().filter(|_| sight != Sight::NoLogs) {
-        let file = folder.path().join("logs").join(format!("{place}.log"));
+    for (log_name, text) in logs.iter().filter(|_| visibility != Visibility::NoLogs) {
+        let file = folder.path().join("logs").join(format!("{log_name}.log"));
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         std::fs::write(file, text.as_str().unwrap()).unwrap();
     }
     let read = dump::read(folder.path()).unwrap();
     assert!(read.skipped.is_empty());
-    answer_in(&read, case, books)
+    diagnose_dump(&read, case, runbooks)
 }
 
-fn answer_in(read: &dump::Dump, case: &Value, books: &Runbooks) -> Option<Diagnosis> {
+fn diagnose_dump(read: &dump::Dump, case: &Value, runbooks: &Runbooks) -> Option<Diagnosis> {
     let subject: Subject = case["subject"].as_str().unwrap().parse().unwrap();
     let object = ObjectRef::new(
         &subject.kind,
@@ -70,10 +73,10 @@ fn answer_in(read: &dump::Dump, case: &Value, books: &Runbooks) -> Option<Diagno
     let profile = profile("neutral").unwrap();
     let now: Time = case["now"].as_str().unwrap_or(NOW).parse().unwrap();
     diagnose(
-        &Case {
+        &DiagnosisInput {
             inventory: &read.inventory,
             logs: &read.logs,
-            runbooks: books,
+            runbooks: runbooks,
             profile: &profile,
             now,
         },
@@ -86,98 +89,106 @@ fn answer_in(read: &dump::Dump, case: &Value, books: &Runbooks) -> Option<Diagno
 struct Calibration([(usize, usize); 5]);
 
 impl Calibration {
-    fn count(&mut self, confidence: f64, right: bool) {
+    fn count(&mut self, confidence: f64, is_correct: bool) {
         let bounds = [0.5, 0.7, 0.85, 0.95];
         let group = bounds.iter().filter(|bound| confidence >= **bound).count();
         self.0[group].0 += 1;
-        self.0[group].1 += usize::from(right);
+        self.0[group].1 += usize::from(is_correct);
     }
 
     fn print(&self) {
         let names = ["below 0.5", "0.5", "0.7", "0.85", "0.95 and up"];
-        for (name, (all, right)) in names.iter().zip(self.0) {
-            println!("  confidence {name:12} {right:4} of {all:4} right");
+        for (name, (total, correct)) in names.iter().zip(self.0) {
+            println!("  confidence {name:12} {correct:4} of {total:4} right");
         }
     }
 }
 
 /// Returns the first line that still has a placeholder in angle brackets instead of a name.
-fn gap(cause: &Cause) -> Option<String> {
-    let gaps = regex::Regex::new("<[a-z_ ]+>").unwrap();
+fn unfilled_placeholder(cause: &Cause) -> Option<String> {
+    let placeholder = regex::Regex::new("<[a-z_ ]+>").unwrap();
     std::iter::once(&cause.title)
         .chain(&cause.fix.steps)
         .chain(&cause.fix.verify)
-        .find(|line| gaps.is_match(line))
+        .find(|line| placeholder.is_match(line))
         .cloned()
 }
 
 /// Returns whether a cause has evidence that contains every expected phrase.
-fn tells(cause: &Cause, phrases: &Value) -> bool {
-    let said = |phrase: &str| cause.evidence.iter().any(|one| one.quote.contains(phrase));
+fn quotes_all(cause: &Cause, phrases: &Value) -> bool {
+    let is_quoted = |phrase: &str| {
+        cause
+            .evidence
+            .iter()
+            .any(|evidence| evidence.quote.contains(phrase))
+    };
     let mut phrases = phrases.as_array().into_iter().flatten();
-    !cause.evidence.is_empty() && phrases.all(|one| said(one.as_str().unwrap()))
+    !cause.evidence.is_empty() && phrases.all(|phrase| is_quoted(phrase.as_str().unwrap()))
 }
 
 #[test]
-fn the_right_cause_comes_first_and_nothing_well_is_called_broken() {
-    let books = common::runbooks();
-    let (mut all, mut top, mut third, mut alarms) = (0, 0, 0, 0);
-    let (mut calibration, mut wrong) = (Calibration::default(), Vec::new());
+fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
+    let runbooks = common::runbooks();
+    let (mut total, mut top, mut top_three, mut false_alarms) = (0, 0, 0, 0);
+    let (mut calibration, mut failures) = (Calibration::default(), Vec::new());
     for case in cases() {
         let name = case["name"].as_str().unwrap();
-        let Some(found) = answer(&case, &books, Sight::All) else {
-            wrong.push(format!("{name}: no diagnosis"));
+        let Some(found) = handle(&case, &runbooks, Visibility::All) else {
+            failures.push(format!("{name}: no diagnosis"));
             continue;
         };
-        all += 1;
+        total += 1;
         let expected = case["cause"].as_str();
         let first = found.first();
-        let right = first.map(|cause| &*cause.id) == expected;
-        let good_fault = found.fault == case["fault"].as_bool().unwrap();
-        let quoted = first.is_none_or(|cause| tells(cause, &case["quotes"]));
-        top += usize::from(right);
-        let three = || found.causes.iter().take(3);
-        third += usize::from(right || three().any(|one| Some(&*one.id) == expected));
-        alarms += usize::from(found.fault && !good_fault);
+        let is_correct = first.map(|cause| &*cause.id) == expected;
+        let fault_matches = found.fault == case["fault"].as_bool().unwrap();
+        let quoted = first.is_none_or(|cause| quotes_all(cause, &case["quotes"]));
+        top += usize::from(is_correct);
+        let first_three = || found.causes.iter().take(3);
+        top_three +=
+            usize::from(is_correct || first_three().any(|cause| Some(&*cause.id) == expected));
+        false_alarms += usize::from(found.fault && !fault_matches);
         if let Some(cause) = first {
-            calibration.count(cause.confidence, right);
-            if let Some(line) = gap(cause) {
-                wrong.push(format!("{name}: unfilled placeholder in: {line}"));
+            calibration.count(cause.confidence, is_correct);
+            if let Some(line) = unfilled_placeholder(cause) {
+                failures.push(format!("{name}: unfilled placeholder in: {line}"));
             }
         }
-        if !right || !good_fault || !quoted {
+        if !is_correct || !fault_matches || !quoted {
             let ids: Vec<String> = found
                 .causes
                 .iter()
                 .map(|cause| format!("{} {:.2}", cause.id, cause.confidence))
                 .collect();
-            wrong.push(format!(
+            failures.push(format!(
                 "{name}: fault {}, {ids:?}, expected {}",
                 found.fault, case["cause"]
             ));
         }
     }
-    println!("{all} golden cases: first {top}, among three {third}, false alarms {alarms}");
+    println!(
+        "{total} golden cases: first {top}, among three {top_three}, false alarms {false_alarms}"
+    );
     calibration.print();
     assert!(
-        wrong.is_empty(),
+        failures.is_empty(),
         "{} wrong:\n{}",
-        wrong.len(),
-        wrong.join("\n")
+        failures.len(),
+        failures.join("\n")
     );
 }
 
 /// Runs the cases in `../shared/cases`, if that folder exists. Each case is a dump with its
 /// expected result in `case.json`.
 #[test]
-fn nine_of_ten_cases_beside_the_project_have_the_right_cause_first() {
+fn the_expected_cause_ranks_first_in_nine_of_ten_shared_cases() {
     let Ok(folders) = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/cases"))
     else {
         skip::skip("there is no ../shared/cases");
         return;
     };
-    let books = common::runbooks();
-    let (mut all, mut top, mut third, mut alarms) = (0, 0, 0, 0);
+    let runbooks = common::runbooks();
+    let (mut total, mut top, mut top_three, mut false_alarms) = (0, 0, 0, 0);
     let mut calibration = Calibration::default();
     for folder in folders
         .map(|entry| entry.unwrap().path())
@@ -185,19 +196,21 @@ fn nine_of_ten_cases_beside_the_project_have_the_right_cause_first() {
     {
         let case: Value =
             serde_json::from_slice(&std::fs::read(folder.join("case.json")).unwrap()).unwrap();
-        let found = answer_in(&dump::read(&folder).unwrap(), &case, &books).unwrap();
+        let found = diagnose_dump(&dump::read(&folder).unwrap(), &case, &runbooks).unwrap();
         let first = found.first().unwrap();
         assert!(!first.evidence.is_empty(), "{}: no evidence", case["id"]);
         let is_right = |cause: &Cause| case["cause"] == *cause.id;
-        all += 1;
+        total += 1;
         top += usize::from(is_right(first));
-        third += usize::from(found.causes.iter().take(3).any(is_right));
-        alarms += usize::from(found.fault && case["cause"] == "wait-for-first-consumer");
+        top_three += usize::from(found.causes.iter().take(3).any(is_right));
+        false_alarms += usize::from(found.fault && case["cause"] == "wait-for-first-consumer");
         calibration.count(first.confidence, is_right(first));
     }
-    println!("{all} shared cases: first {top}, among three {third}, false alarms {alarms}");
+    println!(
+        "{total} shared cases: first {top}, among three {top_three}, false alarms {false_alarms}"
+    );
     calibration.print();
-    assert!(all > 0 && top * 10 >= all * 9 && alarms == 0);
+    assert!(total > 0 && top * 10 >= total * 9 && false_alarms == 0);
 }
 
 #[test]
@@ -213,54 +226,54 @@ fn every_cause_of_the_vocabulary_has_a_case() {
 /// A user who cannot see some of the data gets a less complete diagnosis, but never a wrong one
 /// with high confidence.
 #[test]
-fn what_cannot_be_seen_makes_no_wrong_certainty() {
-    let books = common::runbooks();
-    let mut wrong = Vec::new();
-    for (sight, words) in [
-        (Sight::NoLogs, "without logs"),
-        (Sight::NoEvents, "without events"),
-        (Sight::NoNodes, "without nodes"),
+fn missing_data_never_gives_a_wrong_cause_with_high_confidence() {
+    let runbooks = common::runbooks();
+    let mut failures = Vec::new();
+    for (visibility, label) in [
+        (Visibility::NoLogs, "without logs"),
+        (Visibility::NoEvents, "without events"),
+        (Visibility::NoNodes, "without nodes"),
     ] {
-        let (mut calibration, mut looked) = (Calibration::default(), 0);
+        let (mut calibration, mut diagnosed) = (Calibration::default(), 0);
         for case in cases() {
-            let Some(found) = answer(&case, &books, sight) else {
+            let Some(found) = handle(&case, &runbooks, visibility) else {
                 continue;
             };
             let Some(first) = found.first().filter(|_| found.fault) else {
                 continue;
             };
-            looked += 1;
+            diagnosed += 1;
             // In some cases, the visible data shows only the more immediate cause.
             let named = [&case["cause"], &case["nearer"]];
-            let right = named.iter().any(|one| one.as_str() == Some(&*first.id));
-            calibration.count(first.confidence, right);
-            if !right && first.confidence > 0.8 {
-                wrong.push(format!(
-                    "{} {words}: {} with {:.2}",
+            let is_correct = named.iter().any(|cause| cause.as_str() == Some(&*first.id));
+            calibration.count(first.confidence, is_correct);
+            if !is_correct && first.confidence > 0.8 {
+                failures.push(format!(
+                    "{} {label}: {} with {:.2}",
                     case["name"], first.id, first.confidence
                 ));
             }
         }
-        println!("{words}:");
+        println!("{label}:");
         calibration.print();
-        assert!(looked > 50, "{words}: only {looked} diagnoses");
+        assert!(diagnosed > 50, "{label}: only {diagnosed} diagnoses");
     }
     assert!(
-        wrong.is_empty(),
+        failures.is_empty(),
         "{} wrong:\n{}",
-        wrong.len(),
-        wrong.join("\n")
+        failures.len(),
+        failures.join("\n")
     );
 }
 
 /// If a container crashed because a Service was down, the diagnosis changes once that Service has
 /// recovered.
 #[test]
-fn a_service_that_is_back_is_blamed_no_longer() {
-    let books = common::runbooks();
+fn a_recovered_service_is_no_longer_blamed() {
+    let runbooks = common::runbooks();
     let case = cases().find(|case| case["name"] == "dependency").unwrap();
     // The container exited at 11:55.
-    for (since, back) in [("11:56", true), ("11:00", false)] {
+    for (since, has_recovered) in [("11:56", true), ("11:00", false)] {
         let mut case = case.clone();
         let ready = format!("2026-03-01T{since}:00Z");
         case["objects"].as_array_mut().unwrap().push(serde_json::json!({
@@ -269,8 +282,12 @@ fn a_service_that_is_back_is_blamed_no_longer() {
             "spec": {"nodeName": "n1", "containers": [{"name": "redis", "image": "redis:8"}]},
             "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": ready}]},
         }));
-        let found = answer(&case, &books, Sight::All).unwrap();
+        let found = handle(&case, &runbooks, Visibility::All).unwrap();
         let title = &found.first().unwrap().title;
-        assert_eq!(title.contains("redis has recovered"), back, "{title}");
+        assert_eq!(
+            title.contains("redis has recovered"),
+            has_recovered,
+            "{title}"
+        );
     }
 }

@@ -19,13 +19,13 @@ use redbutton::{
     inventory::{Inventory, SourceState},
     journal::Journal,
     lab::{self, PveAccount},
-    redbutton::{DryRun, Glass, Outcome, Plan, Preflighted, PveWriter, Refusal, Verb, plan},
+    redbutton::{Action, DryRun, Glass, Outcome, Plan, Preflighted, PveWriter, Refusal, plan},
     sources::proxmox::{self, Credentials, ProxmoxSettings},
 };
 use tokio::sync::mpsc;
 
 /// Long enough for any task of the lab; a hang fails the test.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 async fn lab() -> lab::Running {
     lab::start(&lab::Options {
@@ -37,7 +37,10 @@ async fn lab() -> lab::Running {
 }
 
 /// Polls the source until the inventory satisfies `condition`.
-async fn read(settings: &ProxmoxSettings, wanted: impl Fn(&Inventory) -> bool) -> Inventory {
+async fn read_until(
+    settings: &ProxmoxSettings,
+    condition: impl Fn(&Inventory) -> bool,
+) -> Inventory {
     let (tx, mut rx) = mpsc::channel(64);
     let changed = tokio::sync::watch::Sender::new(()).subscribe();
     let task = tokio::spawn(proxmox::follow(settings.clone(), changed, tx));
@@ -45,24 +48,24 @@ async fn read(settings: &ProxmoxSettings, wanted: impl Fn(&Inventory) -> bool) -
     let reading = async {
         while let Some(update) = rx.recv().await {
             inventory.apply(update);
-            if wanted(&inventory) {
+            if condition(&inventory) {
                 break;
             }
         }
     };
-    tokio::time::timeout(PATIENCE, reading).await.unwrap();
+    tokio::time::timeout(TIMEOUT, reading).await.unwrap();
     task.abort();
     inventory
 }
 
-async fn first(settings: &ProxmoxSettings) -> Inventory {
-    read(settings, |inventory| !inventory.proxmox.is_empty()).await
+async fn read_once(settings: &ProxmoxSettings) -> Inventory {
+    read_until(settings, |inventory| !inventory.proxmox.is_empty()).await
 }
 
 /// Returns the reason why the source is limited.
-fn limits(inventory: &Inventory) -> String {
+fn limited_reason(inventory: &Inventory) -> String {
     match &inventory.sources.values().next().unwrap().state {
-        SourceState::Limited { why, .. } => why.to_string(),
+        SourceState::Limited { why: reason, .. } => reason.to_string(),
         other => panic!("{other:?}"),
     }
 }
@@ -73,16 +76,16 @@ fn container(id: u32) -> ObjectRef {
 
 fn guest(inventory: &Inventory, id: u32) -> &Guest {
     let state = inventory.proxmox.values().next().unwrap();
-    state.guests.iter().find(|one| one.id == id).unwrap()
+    state.guests.iter().find(|guest| guest.id == id).unwrap()
 }
 
-fn planned(inventory: &Inventory, verb: Verb, object: ObjectRef) -> Result<Plan, Refusal> {
+fn planned(inventory: &Inventory, action: Action, object: ObjectRef) -> Result<Plan, Refusal> {
     let profile = Profile::default();
-    plan(inventory, &profile, verb, &[object], Time::now())
+    plan(inventory, &profile, action, &[object], Time::now())
 }
 
 /// Confirms the plan as a user would, and executes it.
-async fn carry_out(writer: &PveWriter, plan: Plan) -> Outcome {
+async fn confirm_and_execute(writer: &PveWriter, plan: Plan) -> Outcome {
     let folder = tempfile::tempdir().unwrap();
     let shown = Time::now();
     let later = shown + Duration::from_secs(6);
@@ -104,9 +107,9 @@ async fn carry_out(writer: &PveWriter, plan: Plan) -> Outcome {
     outcome
 }
 
-fn done(outcome: Outcome) -> String {
+fn expect_done(outcome: Outcome) -> String {
     match outcome {
-        Outcome::Done(words) => words,
+        Outcome::Done(message) => message,
         other => panic!("{other:?}"),
     }
 }
@@ -114,7 +117,7 @@ fn done(outcome: Outcome) -> String {
 #[tokio::test]
 async fn everything_that_the_token_may_see_is_read() {
     let lab = lab().await;
-    let inventory = first(&settings(&lab, PveAccount::Console)).await;
+    let inventory = read_once(&settings(&lab, PveAccount::Console)).await;
     let proxy = guest(&inventory, 210);
     assert_eq!(
         proxy.addresses.as_deref().unwrap(),
@@ -135,42 +138,45 @@ async fn everything_that_the_token_may_see_is_read() {
 }
 
 #[tokio::test]
-async fn without_the_right_to_see_backups_nothing_is_said_of_them() {
+async fn backups_are_unknown_without_the_privilege_to_see_them() {
     let lab = lab().await;
-    let inventory = first(&settings(&lab, PveAccount::Auditor)).await;
+    let inventory = read_once(&settings(&lab, PveAccount::Auditor)).await;
     let state = inventory.proxmox.values().next().unwrap();
     assert_eq!(state.guests.len(), 12);
-    assert!(state.guests.iter().all(|one| one.last_backup.is_none()));
+    assert!(state.guests.iter().all(|guest| guest.last_backup.is_none()));
     assert_eq!(&*state.missing[0].privilege, "Datastore.Allocate");
 }
 
 #[tokio::test]
-async fn a_token_for_half_of_the_guests_shows_these_and_says_that_there_may_be_more() {
+async fn a_token_limited_to_some_guests_shows_them_and_warns_of_more() {
     let lab = lab().await;
-    let inventory = first(&settings(&lab, PveAccount::Narrow)).await;
+    let inventory = read_once(&settings(&lab, PveAccount::Narrow)).await;
     let state = inventory.proxmox.values().next().unwrap();
-    let ids: Vec<u32> = state.guests.iter().map(|one| one.id).collect();
+    let ids: Vec<u32> = state.guests.iter().map(|guest| guest.id).collect();
     assert_eq!(ids, [210, 211, 212, 213, 215, 216]);
-    let why = limits(&inventory);
+    let reason = limited_reason(&inventory);
     assert!(
-        why.contains("no VM.Audit on /vms: only 6 guests are shown, 6 of them by a right of their own; there may be more"),
-        "{why}"
+        reason.contains("no VM.Audit on /vms: only 6 guests are shown, 6 of them by a right of their own; there may be more"),
+        "{reason}"
     );
 }
 
 #[tokio::test]
-async fn a_wrong_token_is_said_to_be_one() {
+async fn a_wrong_token_is_reported() {
     let lab = lab().await;
     let mut settings = settings(&lab, PveAccount::Console);
     settings.credentials = Credentials::Token {
         id: PveAccount::Console.token_id().into(),
         secret: "another".to_owned().into(),
     };
-    let inventory = read(&settings, |inventory| !inventory.sources.is_empty()).await;
+    let inventory = read_until(&settings, |inventory| !inventory.sources.is_empty()).await;
     let status = inventory.sources.values().next().unwrap();
     match &status.state {
-        SourceState::Refused { why, advice } => {
-            assert!(why.starts_with("401"), "{why}");
+        SourceState::Refused {
+            why: reason,
+            advice,
+        } => {
+            assert!(reason.starts_with("401"), "{reason}");
             assert!(advice.contains("token"), "{advice}");
         }
         other => panic!("{other:?}"),
@@ -178,33 +184,35 @@ async fn a_wrong_token_is_said_to_be_one() {
 }
 
 #[tokio::test]
-async fn a_guest_is_shut_down_and_started_again_and_the_list_is_not_behind() {
+async fn a_guest_is_shut_down_and_started_and_the_list_is_up_to_date() {
     let lab = lab().await;
     let settings = settings(&lab, PveAccount::Console);
     let writer = PveWriter::connect(&settings).unwrap();
-    let before = first(&settings).await;
-    let shutdown = planned(&before, Verb::Shutdown, container(210)).unwrap();
+    let before = read_once(&settings).await;
+    let shutdown = planned(&before, Action::Shutdown, container(210)).unwrap();
     assert_eq!(writer.dry_run(&shutdown).await, DryRun::None);
     assert_eq!(shutdown.commands, ["pct shutdown 210   # on wow-prox1"]);
-    assert!(done(carry_out(&writer, shutdown.clone()).await).ends_with("is stopped"));
+    assert!(
+        expect_done(confirm_and_execute(&writer, shutdown.clone()).await).ends_with("is stopped")
+    );
     // The same plan fails now, because the guest's state has changed since it was shown.
-    match carry_out(&writer, shutdown.clone()).await {
-        Outcome::Failed(why) => assert!(why.contains("it was running, now it is stopped"), "{why}"),
+    match confirm_and_execute(&writer, shutdown.clone()).await {
+        Outcome::Failed(err) => assert!(err.contains("it was running, now it is stopped"), "{err}"),
         other => panic!("{other:?}"),
     }
     assert!(matches!(
         writer.dry_run(&shutdown).await,
         DryRun::Refused(_)
     ));
-    let after = read(&settings, |inventory| !inventory.proxmox.is_empty()).await;
+    let after = read_until(&settings, |inventory| !inventory.proxmox.is_empty()).await;
     assert_eq!(&*guest(&after, 210).status, "stopped");
-    assert!(planned(&after, Verb::Shutdown, container(210)).is_err());
-    let start = planned(&after, Verb::Start, container(210)).unwrap();
-    assert!(done(carry_out(&writer, start).await).ends_with("is running"));
+    assert!(planned(&after, Action::Shutdown, container(210)).is_err());
+    let start = planned(&after, Action::Start, container(210)).unwrap();
+    assert!(expect_done(confirm_and_execute(&writer, start).await).ends_with("is running"));
 }
 
 #[tokio::test]
-async fn a_user_with_a_ticket_changes_guests_too_and_gets_a_new_one_when_his_is_refused() {
+async fn password_login_can_change_guests_and_renews_a_rejected_ticket() {
     let lab = lab().await;
     let (user, password) = lab.pve_login();
     let by_user = |password: &str| ProxmoxSettings {
@@ -215,28 +223,28 @@ async fn a_user_with_a_ticket_changes_guests_too_and_gets_a_new_one_when_his_is_
         ..settings(&lab, PveAccount::Console)
     };
     let settings = by_user(password);
-    let before = first(&settings).await;
-    let stop = planned(&before, Verb::Stop, container(210)).unwrap();
+    let before = read_once(&settings).await;
+    let stop = planned(&before, Action::Stop, container(210)).unwrap();
     let writer = PveWriter::connect(&settings).unwrap();
     assert_eq!(writer.dry_run(&stop).await, DryRun::None);
     // The host's key is rotated between the dry run and the confirmation.
     lab.void_pve_tickets();
-    assert!(done(carry_out(&writer, stop).await).ends_with("is stopped"));
-    let after = first(&settings).await;
+    assert!(expect_done(confirm_and_execute(&writer, stop).await).ends_with("is stopped"));
+    let after = read_once(&settings).await;
     let task = &after.proxmox.values().next().unwrap().tasks[0];
     assert_eq!((&*task.kind, &*task.user), ("vzstop", user));
 
-    let start = planned(&after, Verb::Start, container(210)).unwrap();
-    let stranger = PveWriter::connect(&by_user("wrong")).unwrap();
-    match carry_out(&stranger, start).await {
-        Outcome::Failed(why) => {
+    let start = planned(&after, Action::Start, container(210)).unwrap();
+    let bad_login = PveWriter::connect(&by_user("wrong")).unwrap();
+    match confirm_and_execute(&bad_login, start).await {
+        Outcome::Failed(err) => {
             assert!(
-                why.contains("the login failed: authentication failure (401)"),
-                "{why}"
+                err.contains("the login failed: authentication failure (401)"),
+                "{err}"
             );
             assert!(
-                why.contains("nothing was done") && !why.contains("wrong"),
-                "{why}"
+                err.contains("nothing was done") && !err.contains("wrong"),
+                "{err}"
             );
         }
         other => panic!("{other:?}"),
@@ -244,132 +252,144 @@ async fn a_user_with_a_ticket_changes_guests_too_and_gets_a_new_one_when_his_is_
 }
 
 #[tokio::test]
-async fn a_snapshot_is_taken_gone_back_to_and_given_up() {
+async fn a_snapshot_is_taken_restored_and_deleted() {
     let lab = lab().await;
     let settings = settings(&lab, PveAccount::Console);
     let writer = PveWriter::connect(&settings).unwrap();
-    let before = first(&settings).await;
-    let take = planned(&before, Verb::Snapshot(0), container(212)).unwrap();
-    let said = done(carry_out(&writer, take).await);
+    let before = read_once(&settings).await;
+    let take = planned(&before, Action::Snapshot(0), container(212)).unwrap();
+    let message = expect_done(confirm_and_execute(&writer, take).await);
     assert!(
-        said.contains(" of 212 ") && said.ends_with(" is there"),
-        "{said}"
+        message.contains(" of 212 ") && message.ends_with(" is there"),
+        "{message}"
     );
-    let taken = first(&settings).await;
-    let kept = guest(&taken, 212).snapshots.clone().unwrap();
-    assert_eq!(kept.len(), 2);
-    assert!(kept[0].name.starts_with("redbutton-"), "{}", kept[0].name);
-    let second = kept[0].at.unwrap().as_second();
-
-    let back = planned(&taken, Verb::RestoreSnapshot(second), container(212)).unwrap();
-    assert!(back.impact[0].text.contains("is lost"), "{:?}", back.impact);
+    let taken = read_once(&settings).await;
+    let snapshots = guest(&taken, 212).snapshots.clone().unwrap();
+    assert_eq!(snapshots.len(), 2);
     assert!(
-        back.commands[0].contains(" --start 1 "),
+        snapshots[0].name.starts_with("redbutton-"),
+        "{}",
+        snapshots[0].name
+    );
+    let second = snapshots[0].at.unwrap().as_second();
+
+    let restore = planned(&taken, Action::RestoreSnapshot(second), container(212)).unwrap();
+    assert!(
+        restore.impact[0].text.contains("is lost"),
         "{:?}",
-        back.commands
+        restore.impact
     );
-    assert_eq!(back.typed(), format!("{} 1", guest(&taken, 212).name));
-    assert_eq!(writer.dry_run(&back).await, DryRun::None);
-    // The guest was running, so it is started again.
-    assert!(done(carry_out(&writer, back.clone()).await).ends_with("is running"));
-
-    let drop = planned(&taken, Verb::DropSnapshot(second), container(212)).unwrap();
-    let said = done(carry_out(&writer, drop.clone()).await);
     assert!(
-        said.contains(" of 212 ") && said.ends_with(" is gone"),
-        "{said}"
+        restore.commands[0].contains(" --start 1 "),
+        "{:?}",
+        restore.commands
+    );
+    assert_eq!(restore.typed(), format!("{} 1", guest(&taken, 212).name));
+    assert_eq!(writer.dry_run(&restore).await, DryRun::None);
+    // The guest was running, so it is started again.
+    assert!(
+        expect_done(confirm_and_execute(&writer, restore.clone()).await).ends_with("is running")
+    );
+
+    let delete = planned(&taken, Action::DropSnapshot(second), container(212)).unwrap();
+    let message = expect_done(confirm_and_execute(&writer, delete.clone()).await);
+    assert!(
+        message.contains(" of 212 ") && message.ends_with(" is gone"),
+        "{message}"
     );
     assert_eq!(
-        guest(&first(&settings).await, 212)
+        guest(&read_once(&settings).await, 212)
             .snapshots
             .as_ref()
             .unwrap()
             .len(),
         1
     );
-    for gone in [back, drop] {
-        match writer.dry_run(&gone).await {
-            DryRun::Refused(why) => assert!(why.contains("the snapshot is gone"), "{why}"),
+    for stale_plan in [restore, delete] {
+        match writer.dry_run(&stale_plan).await {
+            DryRun::Refused(err) => assert!(err.contains("the snapshot is gone"), "{err}"),
             other => panic!("{other:?}"),
         }
     }
 }
 
 #[tokio::test]
-async fn what_is_locked_is_not_touched() {
+async fn actions_on_a_locked_guest_are_refused() {
     let lab = lab().await;
     let settings = settings(&lab, PveAccount::Console);
-    let inventory = first(&settings).await;
-    let machine = ObjectRef::new("qemu", "prox", "216");
-    match planned(&inventory, Verb::Shutdown, machine.clone()) {
+    let inventory = read_once(&settings).await;
+    let vm = ObjectRef::new("qemu", "prox", "216");
+    match planned(&inventory, Action::Shutdown, vm.clone()) {
         Err(Refusal::Locked(_, lock)) => assert_eq!(lock, "backup"),
         other => panic!("{other:?}"),
     }
     // A lock that was taken after the plan was shown is detected before the request.
     let mut unlocked = inventory.clone();
     let mut state = redbutton::domain::PveState::clone(unlocked.proxmox.values().next().unwrap());
-    for one in &mut state.guests {
-        one.lock = "".into();
+    for guest in &mut state.guests {
+        guest.lock = "".into();
     }
     unlocked.apply(redbutton::inventory::Update::Proxmox(
         "prox".into(),
         Arc::new(state),
     ));
-    let shutdown = planned(&unlocked, Verb::Shutdown, machine).unwrap();
+    let shutdown = planned(&unlocked, Action::Shutdown, vm).unwrap();
     let writer = PveWriter::connect(&settings).unwrap();
-    match carry_out(&writer, shutdown).await {
-        Outcome::Failed(why) => assert!(why.contains("locked (backup)"), "{why}"),
+    match confirm_and_execute(&writer, shutdown).await {
+        Outcome::Failed(err) => assert!(err.contains("locked (backup)"), "{err}"),
         other => panic!("{other:?}"),
     }
 }
 
 #[tokio::test]
-async fn a_token_that_may_not_is_told_so_before_and_by_the_server() {
+async fn a_missing_privilege_is_reported_by_the_dry_run_and_by_the_server() {
     let lab = lab().await;
     let settings = settings(&lab, PveAccount::Auditor);
-    let inventory = first(&settings).await;
+    let inventory = read_once(&settings).await;
     let writer = PveWriter::connect(&settings).unwrap();
-    let stop = planned(&inventory, Verb::Stop, container(210)).unwrap();
+    let stop = planned(&inventory, Action::Stop, container(210)).unwrap();
     assert_eq!(
         writer.dry_run(&stop).await,
         DryRun::Refused("the token lacks VM.PowerMgmt on /vms/210".into())
     );
-    match carry_out(&writer, stop).await {
-        Outcome::Failed(why) => assert!(
-            why.contains("Permission check failed (/vms/210, VM.PowerMgmt)"),
-            "{why}"
+    match confirm_and_execute(&writer, stop).await {
+        Outcome::Failed(err) => assert!(
+            err.contains("Permission check failed (/vms/210, VM.PowerMgmt)"),
+            "{err}"
         ),
         other => panic!("{other:?}"),
     }
-    let after = first(&settings).await;
+    let after = read_once(&settings).await;
     assert_eq!(&*guest(&after, 210).status, "running");
 }
 
 #[tokio::test]
-async fn nothing_is_destroyed_from_here() {
+async fn destroying_a_guest_is_always_refused() {
     let lab = lab().await;
-    let inventory = first(&settings(&lab, PveAccount::Console)).await;
-    let house = redbutton::config::profile("seed-lab").unwrap();
-    for (profile, way) in [(Profile::default(), "on its host"), (house, "--check")] {
+    let inventory = read_once(&settings(&lab, PveAccount::Console)).await;
+    let seed_lab = redbutton::config::profile("seed-lab").unwrap();
+    for (profile, hint) in [(Profile::default(), "on its host"), (seed_lab, "--check")] {
         let object = container(210);
         match plan(
             &inventory,
             &profile,
-            Verb::DestroyGuest,
+            Action::DestroyGuest,
             &[object],
             Time::now(),
         ) {
-            Err(why @ Refusal::Elsewhere(..)) => assert!(why.to_string().contains(way), "{why}"),
+            Err(refusal @ Refusal::Elsewhere(..)) => {
+                assert!(refusal.to_string().contains(hint), "{refusal}")
+            }
             other => panic!("{other:?}"),
         }
     }
 }
 
 #[tokio::test]
-async fn a_task_tells_its_log_to_the_last_line() {
+async fn a_task_log_is_read_to_the_last_line() {
     let lab = lab().await;
     let settings = settings(&lab, PveAccount::Console);
-    let inventory = first(&settings).await;
+    let inventory = read_once(&settings).await;
     let state = inventory.proxmox.values().next().unwrap();
     let failed = state.tasks.iter().find(|task| task.failed()).unwrap();
     let mut log = String::new();

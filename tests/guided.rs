@@ -16,8 +16,8 @@ use drawn::drawn;
 use redbutton::{
     domain::{Denial, Freshness, Kind, Node, Object, ObjectRef, Pod},
     insight::{
-        diagnosis::{Case, diagnose},
-        incidents::Survey,
+        diagnosis::{DiagnosisInput, diagnose},
+        incidents::Scan,
         timeline::{ChangeKind, TimedChange},
     },
     inventory::{Change, Update},
@@ -31,7 +31,7 @@ use screen::{
 };
 
 #[test]
-fn the_key_that_is_named_copies_the_command() {
+fn hinted_key_copies_the_command() {
     let mut app = app(true);
     press(&mut app, "<enter>");
     assert!(drawn(&mut app, 80, 24).contains("c copy command"));
@@ -43,12 +43,12 @@ fn the_key_that_is_named_copies_the_command() {
 }
 
 #[test]
-fn cause_proof_and_fix_fit_a_small_terminal_and_the_checks_are_one_key_away() {
+fn cause_evidence_and_fix_fit_a_small_terminal_and_tab_shows_checks() {
     let mut app = app(true);
     press(&mut app, "<enter>");
     let first = drawn(&mut app, 80, 24);
-    for words in ["likely", "Evidence", "│ │ ", "Fix ", "│ 1  ", "tab checks"] {
-        assert!(first.contains(words), "{words}: {first}");
+    for expected in ["likely", "Evidence", "│ │ ", "Fix ", "│ 1  ", "tab checks"] {
+        assert!(first.contains(expected), "{expected}: {first}");
     }
     press(&mut app, "<tab>");
     let checks = drawn(&mut app, 80, 24);
@@ -60,23 +60,23 @@ fn cause_proof_and_fix_fit_a_small_terminal_and_the_checks_are_one_key_away() {
 fn a_pod_whose_containers_never_started_says_why_it_has_no_log() {
     let mut app = app(true);
     press(&mut app, ":pods<enter>/aap-seeder<enter>d");
-    let asked = key(&mut app, KeyCode::Char('L'));
+    let effects = key(&mut app, KeyCode::Char('L'));
     assert!(
-        !asked
+        !effects
             .iter()
-            .any(|one| matches!(one, Effect::FetchLog { .. }))
+            .any(|effect| matches!(effect, Effect::FetchLog { .. }))
     );
-    let said = drawn(&mut app, 120, 40);
-    assert!(said.contains("never started"), "{said}");
-    assert!(said.contains("CreateContainerConfigError"), "{said}");
+    let screen = drawn(&mut app, 120, 40);
+    assert!(screen.contains("never started"), "{screen}");
+    assert!(screen.contains("CreateContainerConfigError"), "{screen}");
 }
 
 #[test]
-fn the_log_opens_where_its_telling_phrase_is_seen() {
+fn log_opens_at_the_matching_line() {
     let mut app = app(true);
     press(&mut app, "<enter>");
-    let asked = key(&mut app, KeyCode::Char('L'));
-    let id = asked.iter().find_map(|one| match one {
+    let effects = key(&mut app, KeyCode::Char('L'));
+    let id = effects.iter().find_map(|effect| match effect {
         Effect::FetchLog { id, .. } => Some(*id),
         _ => None,
     });
@@ -94,44 +94,44 @@ fn the_log_opens_where_its_telling_phrase_is_seen() {
 }
 
 #[test]
-fn what_is_gone_is_said_to_be_gone_and_not_asked_for_again() {
+fn deleted_object_is_reported_missing_and_not_scanned_again() {
     let mut app = app(true);
     press(&mut app, ":pods<enter>/sonarr<enter>d");
     let pods = dump().inventory.pods;
     let pod = pods
         .iter()
         .find(|pod| pod.meta.name().starts_with("sonarr"));
-    let found = Survey {
+    let found = Scan {
         unknown: vec![Object::Pod(pod.unwrap().clone()).reference()],
-        ..Survey::default()
+        ..Scan::default()
     };
     update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
-    let told = drawn(&mut app, 120, 40);
-    assert!(!told.contains("Looking into it"), "{told}");
-    assert!(told.contains("does not exist"), "{told}");
-    let asked = update(&mut app, Msg::Tick(now()));
-    let is_survey = |effect: &Effect| matches!(effect, Effect::Survey { .. });
-    assert!(!asked.iter().any(is_survey), "{asked:?}");
+    let screen = drawn(&mut app, 120, 40);
+    assert!(!screen.contains("Looking into it"), "{screen}");
+    assert!(screen.contains("does not exist"), "{screen}");
+    let effects = update(&mut app, Msg::Tick(now()));
+    let is_scan = |effect: &Effect| matches!(effect, Effect::Survey { .. });
+    assert!(!effects.iter().any(is_scan), "{effects:?}");
 }
 
 #[test]
-fn a_timeline_takes_in_what_was_done_while_nothing_else_changes() {
+fn timeline_shows_new_actions_without_an_inventory_change() {
     let mut app = app(true);
     press(&mut app, ":apps<enter>/keycloak<enter>t");
     assert!(!drawn(&mut app, 120, 40).contains("oc scale"));
-    let deed = TimedChange {
+    let action = TimedChange {
         at: now(),
         kind: ChangeKind::Deed,
         object: ObjectRef::new("StatefulSet", "keycloak", "keycloak-db"),
         what: "oc scale sts/keycloak-db by anna: done".into(),
     };
-    update(&mut app, Msg::Deeds(vec![deed]));
-    let told = drawn(&mut app, 120, 40);
-    assert!(told.contains("oc scale"), "{told}");
+    update(&mut app, Msg::Deeds(vec![action]));
+    let screen = drawn(&mut app, 120, 40);
+    assert!(screen.contains("oc scale"), "{screen}");
 }
 
 #[test]
-fn what_an_incident_holds_up_is_named_and_one_can_go_there() {
+fn incident_lists_blocked_objects_and_navigates_to_them() {
     for (width, height, keys) in [(120, 40, ""), (80, 24, "<tab>")] {
         let mut app = app(true);
         press(&mut app, "<enter>");
@@ -146,22 +146,22 @@ fn what_an_incident_holds_up_is_named_and_one_can_go_there() {
             "{list}"
         );
         press(&mut app, "<enter>");
-        let gone_to = drawn(&mut app, width, height);
+        let target_screen = drawn(&mut app, width, height);
         assert!(
-            gone_to.contains("PersistentVolumeClaim media/riven-data"),
-            "{gone_to}"
+            target_screen.contains("PersistentVolumeClaim media/riven-data"),
+            "{target_screen}"
         );
     }
 }
 
 #[test]
-fn an_incident_has_one_timeline_wherever_it_is_asked_for() {
+fn incident_timeline_is_the_same_from_overview_and_guided_view() {
     let mut app = app(true);
     press(&mut app, "t");
-    let of_overview = drawn(&mut app, 120, 40);
+    let from_overview = drawn(&mut app, 120, 40);
     press(&mut app, "<esc><enter>t");
-    assert_eq!(drawn(&mut app, 120, 40), of_overview);
-    let title = of_overview.lines().nth(2).unwrap();
+    assert_eq!(drawn(&mut app, 120, 40), from_overview);
+    let title = from_overview.lines().nth(2).unwrap();
     assert!(
         title.contains(" of pvc/media/overseerr-config and deploy/"),
         "{title}"
@@ -169,122 +169,133 @@ fn an_incident_has_one_timeline_wherever_it_is_asked_for() {
 }
 
 /// Scans the dump, then removes all diagnoses and the incidents whose title contains `title`.
-fn without(title: &str) -> Survey {
-    let mut found = screen::survey_of(&dump());
-    found.incidents.retain(|one| !one.title.contains(title));
+fn scan_without(title: &str) -> Scan {
+    let mut found = screen::scan_of(&dump());
+    found
+        .incidents
+        .retain(|incident| !incident.title.contains(title));
     found.diagnoses.clear();
     found
 }
 
 #[test]
-fn an_incident_is_over_once_it_stays_away() {
+fn incident_is_resolved_only_after_it_stays_absent() {
     let mut app = app(true);
-    let survey = |app: &mut App, found| {
+    let send_scan = |app: &mut App, found| {
         update(app, Msg::Surveyed(Box::new(found), Duration::ZERO));
     };
-    let after = |app: &mut App, seconds| {
+    let is_resolved_at = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
         drawn(app, 120, 40).contains("over: keycloak: keycloak-db")
     };
-    survey(&mut app, without("keycloak-db"));
-    assert!(!after(&mut app, 5));
+    send_scan(&mut app, scan_without("keycloak-db"));
+    assert!(!is_resolved_at(&mut app, 5));
     // The incident was absent only briefly.
-    survey(&mut app, screen::survey_of(&dump()));
-    assert!(!after(&mut app, 30));
-    survey(&mut app, without("keycloak-db"));
-    assert!(!after(&mut app, 40));
-    assert!(after(&mut app, 45));
+    send_scan(&mut app, screen::scan_of(&dump()));
+    assert!(!is_resolved_at(&mut app, 30));
+    send_scan(&mut app, scan_without("keycloak-db"));
+    assert!(!is_resolved_at(&mut app, 40));
+    assert!(is_resolved_at(&mut app, 45));
 }
 
 /// Returns the dump with the OOM-killed pod replaced by one created `seconds` ago, and the pod's
 /// workload.
 fn with_new_pod(seconds: u64) -> (Dump, ObjectRef) {
-    let mut read = dump();
-    let found = screen::survey_of(&read);
+    let mut cluster = dump();
+    let found = screen::scan_of(&cluster);
     let mut incidents = found.incidents.iter();
-    let incident = incidents.find(|one| &*one.cause == "oom-killed").unwrap();
-    let root = incident.held_up().find(|one| &*one.kind == "Pod").unwrap();
-    let mut pod = Pod::clone(read.inventory.pods.get(&root.key).unwrap());
+    let incident = incidents
+        .find(|incident| &*incident.cause == "oom-killed")
+        .unwrap();
+    let root = incident
+        .held_up()
+        .find(|object| &*object.kind == "Pod")
+        .unwrap();
+    let mut pod = Pod::clone(cluster.inventory.pods.get(&root.key).unwrap());
     pod.meta.created = (now() - Duration::from_secs(seconds)).into();
     pod.phase = "Pending".into();
     pod.statuses = Default::default();
     pod.conditions = Default::default();
     let change = Change::Put(Object::Pod(pod.into()));
-    read.inventory.apply(Update::Changes(vec![change]));
-    let workload = read.inventory.workload_of(root);
-    (read, workload)
+    cluster.inventory.apply(Update::Changes(vec![change]));
+    let workload = cluster.inventory.workload_of(root);
+    (cluster, workload)
 }
 
 #[test]
-fn a_workload_whose_pod_is_starting_is_no_incident_until_that_takes_too_long() {
-    let (read, workload) = with_new_pod(5);
-    let found = screen::survey_of(&read);
+fn starting_pod_is_not_an_incident_until_it_takes_too_long() {
+    let (cluster, workload) = with_new_pod(5);
+    let found = screen::scan_of(&cluster);
     assert!(found.diagnoses[&workload].on_its_way);
     assert_eq!(found.incident_of(&workload), None);
-    let (read, workload) = with_new_pod(600);
-    let found = screen::survey_of(&read);
+    let (cluster, workload) = with_new_pod(600);
+    let found = screen::scan_of(&cluster);
     assert!(!found.diagnoses[&workload].on_its_way);
     assert!(found.incident_of(&workload).is_some());
 }
 
 #[test]
-fn an_incident_is_not_over_while_the_next_pod_is_only_starting() {
+fn incident_is_not_resolved_while_the_replacement_pod_is_starting() {
     let mut app = app(true);
-    let (read, workload) = with_new_pod(5);
-    let mut found = screen::survey_of(&read);
+    let (cluster, workload) = with_new_pod(5);
+    let mut found = screen::scan_of(&cluster);
     // The status that Argo CD still reports for the workload is not under test.
-    found
-        .incidents
-        .retain(|one| &*one.root.kind != "Application" || one.root.key.name != "nautobot");
+    found.incidents.retain(|incident| {
+        &*incident.root.kind != "Application" || incident.root.key.name != "nautobot"
+    });
     update(
         &mut app,
         Msg::Surveyed(Box::new(found.clone()), Duration::ZERO),
     );
-    let after = |app: &mut App, seconds| {
+    let is_resolved_at = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
         drawn(app, 120, 40).contains("over: ")
     };
-    assert!(!after(&mut app, 60));
+    assert!(!is_resolved_at(&mut app, 60));
     // All pods of the workload are now ready.
     found.diagnoses.remove(&workload);
     update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
-    assert!(after(&mut app, 61));
+    assert!(is_resolved_at(&mut app, 61));
 }
 
 #[test]
-fn a_cordon_is_proved_by_its_field_and_not_by_a_bare_true() {
-    let mut read = dump();
-    let mut node = Node::clone(read.inventory.nodes.iter().next().unwrap());
+fn cordon_evidence_includes_the_field_name() {
+    let mut cluster = dump();
+    let mut node = Node::clone(cluster.inventory.nodes.iter().next().unwrap());
     node.unschedulable = true;
     let object = node.reference();
     let change = Change::Put(Object::Node(node.into()));
-    read.inventory.apply(Update::Changes(vec![change]));
-    let case = Case {
-        inventory: &read.inventory,
-        logs: &read.logs,
+    cluster.inventory.apply(Update::Changes(vec![change]));
+    let input = DiagnosisInput {
+        inventory: &cluster.inventory,
+        logs: &cluster.logs,
         runbooks: &common::runbooks(),
         profile: &Default::default(),
         now: now(),
     };
-    let found = diagnose(&case, &object).unwrap();
-    let cordon = found.causes.iter().find(|one| &*one.id == "node-cordoned");
-    let proof = &cordon.unwrap().evidence[0];
-    assert_eq!(proof.alone(), "spec.unschedulable: true");
+    let found = diagnose(&input, &object).unwrap();
+    let cordon = found
+        .causes
+        .iter()
+        .find(|cause| &*cause.id == "node-cordoned");
+    let evidence = &cordon.unwrap().evidence[0];
+    assert_eq!(evidence.alone(), "spec.unschedulable: true");
 }
 
 #[test]
-fn who_may_not_see_pods_is_told_the_causes_of_what_can_be_read() {
-    let mut read = dump();
-    read.inventory.apply(Update::Listed {
+fn readable_objects_are_diagnosed_when_pods_are_forbidden() {
+    let mut cluster = dump();
+    cluster.inventory.apply(Update::Listed {
         kind: Kind::Pod,
         namespace: None,
         keys: Vec::new(),
     });
     let forbidden = Freshness::Forbidden(Denial::default());
-    read.inventory
+    cluster
+        .inventory
         .apply(Update::Freshness(Kind::Pod, forbidden));
-    let mut app = screen::app_on(read, screen::theme("dark"));
+    let mut app = screen::app_on(cluster, screen::theme("dark"));
     press(&mut app, ":pvc<enter>/overseerr-config<enter>d");
-    let told = drawn(&mut app, 120, 40);
-    assert!(told.contains("its storage backend"), "{told}");
+    let shown = drawn(&mut app, 120, 40);
+    assert!(shown.contains("its storage backend"), "{shown}");
 }

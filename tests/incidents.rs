@@ -14,7 +14,7 @@ use redbutton::{
         ProbeState, Profile,
     },
     insight::{
-        diagnosis::{Case, Check, Diagnosis, Origin, Runbooks, diagnose},
+        diagnosis::{Check, Diagnosis, DiagnosisInput, Origin, Runbooks, diagnose},
         incidents::survey,
     },
     inventory::{Change, Update},
@@ -22,25 +22,25 @@ use redbutton::{
 };
 
 struct Lab {
-    read: Dump,
-    books: Runbooks,
+    dump: Dump,
+    runbooks: Runbooks,
     profile: Profile,
 }
 
 impl Lab {
     fn read() -> Self {
         Self {
-            read: dump(),
-            books: common::runbooks(),
+            dump: dump(),
+            runbooks: common::runbooks(),
             profile: profile("seed-lab").unwrap(),
         }
     }
 
-    fn case(&self) -> Case<'_> {
-        Case {
-            inventory: &self.read.inventory,
-            logs: &self.read.logs,
-            runbooks: &self.books,
+    fn input(&self) -> DiagnosisInput<'_> {
+        DiagnosisInput {
+            inventory: &self.dump.inventory,
+            logs: &self.dump.logs,
+            runbooks: &self.runbooks,
             profile: &self.profile,
             now: now(),
         }
@@ -50,16 +50,16 @@ impl Lab {
     fn diagnose(&mut self, app: App) -> Diagnosis {
         let object = app.reference();
         let change = Change::Put(Object::App(app.into()));
-        self.read.inventory.apply(Update::Changes(vec![change]));
-        diagnose(&self.case(), &object).unwrap()
+        self.dump.inventory.apply(Update::Changes(vec![change]));
+        diagnose(&self.input(), &object).unwrap()
     }
 }
 
 #[test]
-fn every_fault_of_the_lab_has_its_root() {
+fn every_lab_fault_has_an_incident_with_the_right_root() {
     let lab = Lab::read();
-    let case = lab.case();
-    let found = survey(&case);
+    let input = lab.input();
+    let found = survey(&input);
     for (cause, kind) in [
         ("provisioner-unreachable-backend", "Deployment"),
         ("provisioner-api-version-mismatch", "Deployment"),
@@ -75,7 +75,10 @@ fn every_fault_of_the_lab_has_its_root() {
         ("missing-secret", "Secret"),
         ("dependency-refused", "StatefulSet"),
     ] {
-        let incident = found.incidents.iter().find(|one| *one.cause == *cause);
+        let incident = found
+            .incidents
+            .iter()
+            .find(|incident| *incident.cause == *cause);
         let incident = incident.unwrap_or_else(|| panic!("no incident {cause}"));
         assert_eq!(&*incident.root.kind, kind, "{cause}");
         assert!(
@@ -83,24 +86,27 @@ fn every_fault_of_the_lab_has_its_root() {
             "{incident:?}"
         );
     }
-    let held = found
+    let unreachable = found
         .incidents
         .iter()
-        .find(|one| &*one.cause == "provisioner-unreachable-backend")
+        .find(|incident| &*incident.cause == "provisioner-unreachable-backend")
         .unwrap();
     assert!(
-        held.holds_up_words().contains("2 PVCs"),
+        unreachable.holds_up_words().contains("2 PVCs"),
         "{}",
-        held.holds_up_words()
+        unreachable.holds_up_words()
     );
 }
 
 /// An application's sync options are not in the manifests that it deploys.
 #[test]
-fn a_fix_is_committed_where_what_it_changes_is_declared() {
-    let found = survey(&Lab::read().case());
+fn commit_step_points_to_where_the_changed_field_is_declared() {
+    let found = survey(&Lab::read().input());
     let last_step = |id: &str| {
-        let mut causes = found.diagnoses.values().flat_map(|one| &one.causes);
+        let mut causes = found
+            .diagnoses
+            .values()
+            .flat_map(|diagnosis| &diagnosis.causes);
         let steps = &causes.find(|cause| *cause.id == *id).unwrap().fix.steps;
         let commits: Vec<&String> = steps
             .iter()
@@ -119,29 +125,35 @@ fn a_fix_is_committed_where_what_it_changes_is_declared() {
 
 /// If a list or an incident flags an object, the diagnosis of that object explains why.
 #[test]
-fn what_is_accused_is_explained() {
+fn every_flagged_object_has_a_diagnosis_with_a_cause() {
     let lab = Lab::read();
-    let case = lab.case();
-    let found = survey(&case);
+    let input = lab.input();
+    let found = survey(&input);
     assert!(found.incidents.len() > 10);
     for incident in &found.incidents {
-        let answer = &found.diagnoses[&incident.subject];
-        assert!(answer.fault && !answer.causes.is_empty(), "{incident:?}");
-        assert!(!answer.checks.is_empty(), "{answer:?}");
-        let said = answer.causes.iter().flat_map(|cause| &cause.evidence);
-        for one in said {
-            let raw = one.quote.contains(" of ") && one.quote.contains(" bytes");
-            assert!(!raw, "{}", one.quote);
+        let diagnosis = &found.diagnoses[&incident.subject];
+        assert!(
+            diagnosis.fault && !diagnosis.causes.is_empty(),
+            "{incident:?}"
+        );
+        assert!(!diagnosis.checks.is_empty(), "{diagnosis:?}");
+        let all_evidence = diagnosis.causes.iter().flat_map(|cause| &cause.evidence);
+        for evidence in all_evidence {
+            let raw = evidence.quote.contains(" of ") && evidence.quote.contains(" bytes");
+            assert!(!raw, "{}", evidence.quote);
         }
     }
     let class = ObjectRef::new("StorageClass", "", "truenas-nfs");
-    let class = diagnose(&case, &class).unwrap();
+    let class = diagnose(&input, &class).unwrap();
     assert_eq!(
         class.first().map(|cause| &*cause.id),
         Some("provisioner-unreachable-backend"),
         "{class:?}"
     );
-    let mut causes = found.diagnoses.values().flat_map(|one| &one.causes);
+    let mut causes = found
+        .diagnoses
+        .values()
+        .flat_map(|diagnosis| &diagnosis.causes);
     let full = causes.find(|cause| &*cause.id == "disk-full").unwrap();
     assert_eq!(&*full.object.kind, "PersistentVolumeClaim");
     let verify = &full.fix.verify;
@@ -151,73 +163,82 @@ fn what_is_accused_is_explained() {
 /// Argo CD refreshes health on its own schedule, so a workload with all pods ready is no longer at
 /// fault.
 #[test]
-fn what_argo_cd_has_not_seen_yet_is_no_fault() {
+fn stale_argo_cd_health_is_not_a_fault() {
     let mut lab = Lab::read();
-    let whole = |one: &AppResource| {
-        let object = ObjectRef::new(&one.kind, &one.namespace, &one.name);
-        matches!(lab.read.inventory.object(&object), Some(Object::Workload(one)) if one.ready > 0 && one.ready == one.desired)
+    let is_ready = |resource: &AppResource| {
+        let object = ObjectRef::new(&resource.kind, &resource.namespace, &resource.name);
+        matches!(lab.dump.inventory.object(&object), Some(Object::Workload(workload)) if workload.ready > 0 && workload.ready == workload.desired)
     };
-    let apps = &lab.read.inventory.apps;
+    let apps = &lab.dump.inventory.apps;
     let app = apps.iter().find(|app| &**app.meta.name() == "monitoring");
     let mut app = App::clone(app.unwrap());
     assert_eq!(app.health, Health::Degraded);
     app.resources = app
         .resources
         .iter()
-        .filter(|one| whole(one))
+        .filter(|resource| is_ready(resource))
         .cloned()
         .collect();
     assert!(!app.resources.is_empty());
-    for one in &mut app.resources {
-        one.health = Some(Health::Degraded);
+    for resource in &mut app.resources {
+        resource.health = Some(Health::Degraded);
     }
-    let answer = lab.diagnose(app.clone());
-    assert!(!answer.fault && answer.causes.is_empty(), "{answer:?}");
-    let told = |check: &Check| check.detail.contains("Argo CD reports Degraded");
-    assert!(answer.checks.iter().any(told), "{answer:?}");
+    let diagnosis = lab.diagnose(app.clone());
+    assert!(
+        !diagnosis.fault && diagnosis.causes.is_empty(),
+        "{diagnosis:?}"
+    );
+    let mentions_degraded = |check: &Check| check.detail.contains("Argo CD reports Degraded");
+    assert!(
+        diagnosis.checks.iter().any(mentions_degraded),
+        "{diagnosis:?}"
+    );
     // Only a few resources are inspected, so a long list cannot be declared healthy.
     app.resources = app.resources.iter().cycle().take(100).cloned().collect();
-    let answer = lab.diagnose(app);
+    let diagnosis = lab.diagnose(app);
     assert!(
-        answer.fault && !answer.checks.iter().any(told),
-        "{answer:?}"
+        diagnosis.fault && !diagnosis.checks.iter().any(mentions_degraded),
+        "{diagnosis:?}"
     );
 }
 
 #[test]
-fn what_is_in_order_is_no_fault() {
+fn healthy_objects_have_no_fault() {
     let lab = Lab::read();
-    let case = lab.case();
-    let mut looked = 0;
+    let input = lab.input();
+    let mut checked = 0;
     for pod in lab
-        .read
+        .dump
         .inventory
         .pods
         .iter()
         .filter(|pod| pod.conditions.as_slice().holds("Ready"))
     {
-        let answer = diagnose(&case, &pod.reference()).unwrap();
-        assert!(!answer.fault && answer.causes.is_empty(), "{answer:?}");
-        looked += 1;
+        let diagnosis = diagnose(&input, &pod.reference()).unwrap();
+        assert!(
+            !diagnosis.fault && diagnosis.causes.is_empty(),
+            "{diagnosis:?}"
+        );
+        checked += 1;
     }
     for claim in lab
-        .read
+        .dump
         .inventory
         .claims
         .iter()
         .filter(|claim| &*claim.phase == "Bound" && &*claim.meta.key.name != "prometheus-data")
     {
-        let answer = diagnose(&case, &claim.reference()).unwrap();
-        assert!(!answer.fault, "{answer:?}");
-        looked += 1;
+        let diagnosis = diagnose(&input, &claim.reference()).unwrap();
+        assert!(!diagnosis.fault, "{diagnosis:?}");
+        checked += 1;
     }
-    assert!(looked > 20);
+    assert!(checked > 20);
 }
 
 #[test]
-fn only_a_probe_of_the_back_end_speaks_for_it() {
+fn only_a_probe_of_the_storage_backend_counts_as_evidence() {
     let mut lab = Lab::read();
-    let silent = |name: &str, target: &str| ProbeState {
+    let timed_out = |name: &str, target: &str| ProbeState {
         name: name.into(),
         target: target.into(),
         history: vec![ProbeResult {
@@ -226,43 +247,43 @@ fn only_a_probe_of_the_back_end_speaks_for_it() {
         }],
         certificate_until: None,
     };
-    lab.read.inventory.apply(Update::Probes(vec![
-        silent("a printer", "172.16.160.10:631"),
-        silent("the NAS", "172.16.160.100:443"),
+    lab.dump.inventory.apply(Update::Probes(vec![
+        timed_out("a printer", "172.16.160.10:631"),
+        timed_out("the NAS", "172.16.160.100:443"),
     ]));
     let claim = ObjectRef::new("PersistentVolumeClaim", "media", "overseerr-config");
     // The address comes from the driver's log, regardless of the profile.
     for name in ["neutral", "seed-lab"] {
         lab.profile = profile(name).unwrap();
-        let found = diagnose(&lab.case(), &claim).unwrap();
+        let found = diagnose(&lab.input(), &claim).unwrap();
         let first = found.first().unwrap();
         assert_eq!(&*first.id, "provisioner-unreachable-backend");
-        let proof = first.evidence.iter();
-        let probes: Vec<&str> = proof
-            .filter(|one| one.from == Origin::Probe)
-            .map(|one| &*one.object.key.name)
+        let evidence = first.evidence.iter();
+        let probes: Vec<&str> = evidence
+            .filter(|evidence| evidence.from == Origin::Probe)
+            .map(|evidence| &*evidence.object.key.name)
             .collect();
         assert_eq!(probes, ["the NAS"]);
         let printer = found
             .checks
             .iter()
-            .find(|one| one.title.contains("printer"));
+            .find(|check| check.title.contains("printer"));
         assert_eq!(printer, None);
     }
 }
 
 #[test]
-fn a_driver_without_a_log_is_not_taken_for_the_sick_one_beside_it() {
+fn driver_without_a_log_is_not_confused_with_another_failing_driver() {
     let mut lab = Lab::read();
-    let own = lab
-        .read
+    let driver_log = lab
+        .dump
         .logs
         .iter()
         .find(|(key, _)| key.pod.starts_with("truenas-nfs"));
-    let own = own.unwrap().0.clone();
-    lab.read.logs.forget(&own);
+    let log_key = driver_log.unwrap().0.clone();
+    lab.dump.logs.forget(&log_key);
     let claim = ObjectRef::new("PersistentVolumeClaim", "media", "riven-data");
-    let found = diagnose(&lab.case(), &claim).unwrap();
+    let found = diagnose(&lab.input(), &claim).unwrap();
     let first = found.first().unwrap();
     assert_eq!(&*first.id, "provisioner-unreachable-backend");
     assert!(first.confidence < 0.7, "{first:?}");

@@ -32,14 +32,14 @@ use tokio::{
 };
 
 /// A running lab and the parts of its kubeconfig.
-struct Bench {
+struct KubeconfigFixture {
     folder: tempfile::TempDir,
     cluster: String,
     token: String,
     running: Running,
 }
 
-impl Bench {
+impl KubeconfigFixture {
     async fn start() -> Self {
         let options = Options {
             faults: Some(Vec::new()),
@@ -67,9 +67,9 @@ impl Bench {
 
     /// Writes a kubeconfig with one context, the given `user` fields and `cluster_extra` appended
     /// to the cluster.
-    fn kubeconfig(&self, user: &str, more: &str) -> PathBuf {
+    fn kubeconfig(&self, user: &str, cluster_extra: &str) -> PathBuf {
         let text = format!(
-            "apiVersion: v1\nkind: Config\ncurrent-context: c\nclusters:\n- name: lab\n  cluster: {{{}{more}}}\nusers:\n- name: me\n  user: {{{user}}}\ncontexts:\n- name: c\n  context: {{cluster: lab, user: me}}\n",
+            "apiVersion: v1\nkind: Config\ncurrent-context: c\nclusters:\n- name: lab\n  cluster: {{{}{cluster_extra}}}\nusers:\n- name: me\n  user: {{{user}}}\ncontexts:\n- name: c\n  context: {{cluster: lab, user: me}}\n",
             self.cluster
         );
         let path = self.path("kubeconfig");
@@ -87,7 +87,7 @@ impl Bench {
     }
 
     /// Returns the lab's server URL and its CA certificate as PEM.
-    fn lab(&self) -> (String, String) {
+    fn server_and_ca(&self) -> (String, String) {
         let part = |name: &str| {
             let rest = self.cluster.split_once(name).unwrap().1;
             rest.trim_start_matches([':', ' ', '"'])
@@ -116,24 +116,24 @@ impl Bench {
         self.command(kubeconfig).output().await.unwrap()
     }
 
-    async fn is_content(&self, kubeconfig: &Path) {
-        let said = self.doctor(&kubeconfig.display().to_string()).await;
-        let text = words(&said);
+    async fn assert_accepted(&self, kubeconfig: &Path) {
+        let output = self.doctor(&kubeconfig.display().to_string()).await;
+        let text = output_text(&output);
         assert!(text.contains("as lab-admin"), "{text}");
     }
 
-    async fn is_refused(&self, kubeconfig: &Path, wanted: &[&str]) -> String {
-        let said = self.doctor(&kubeconfig.display().to_string()).await;
-        let text = words(&said);
-        assert_eq!(said.status.code(), Some(3), "{text}");
-        for part in wanted {
+    async fn assert_rejected(&self, kubeconfig: &Path, expected: &[&str]) -> String {
+        let output = self.doctor(&kubeconfig.display().to_string()).await;
+        let text = output_text(&output);
+        assert_eq!(output.status.code(), Some(3), "{text}");
+        for part in expected {
             assert!(text.contains(part), "no `{part}` in {text}");
         }
         text
     }
 }
 
-fn words(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     format!(
         "{}{}",
         String::from_utf8_lossy(&output.stdout),
@@ -149,79 +149,81 @@ fn exec(command: &Path) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_token_in_a_file_may_end_in_a_line_break_and_lie_beside_the_kubeconfig() {
-    let bench = Bench::start().await;
-    std::fs::write(bench.path("token"), format!("{}\n", bench.token)).unwrap();
-    let kubeconfig = bench.kubeconfig("tokenFile: token", "");
-    bench.is_content(&kubeconfig).await;
-    let kubeconfig = bench.kubeconfig("tokenFile: elsewhere", "");
-    bench
-        .is_refused(&kubeconfig, &["kubeconfig: users[me]: tokenFile"])
+async fn token_file_may_be_relative_and_end_in_a_newline() {
+    let fixture = KubeconfigFixture::start().await;
+    std::fs::write(fixture.path("token"), format!("{}\n", fixture.token)).unwrap();
+    let kubeconfig = fixture.kubeconfig("tokenFile: token", "");
+    fixture.assert_accepted(&kubeconfig).await;
+    let kubeconfig = fixture.kubeconfig("tokenFile: elsewhere", "");
+    fixture
+        .assert_rejected(&kubeconfig, &["kubeconfig: users[me]: tokenFile"])
         .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn several_kubeconfigs_are_one_and_the_first_says_the_context() {
-    let bench = Bench::start().await;
-    let whole = bench.kubeconfig(&format!("token: {}", bench.token), "");
-    let first = bench.path("first");
+async fn kubeconfigs_are_merged_and_the_first_sets_the_context() {
+    let fixture = KubeconfigFixture::start().await;
+    let complete = fixture.kubeconfig(&format!("token: {}", fixture.token), "");
+    let first = fixture.path("first");
     std::fs::write(
         &first,
         "apiVersion: v1\nkind: Config\ncurrent-context: own\ncontexts:\n- name: own\n  context: {cluster: lab, user: me, namespace: media}\n",
     )
     .unwrap();
     // Like kubectl, the console skips missing files.
-    let missing = bench.path("not-there");
+    let missing = fixture.path("not-there");
     let both = format!(
         "{}:{}:{}",
         first.display(),
         missing.display(),
-        whole.display()
+        complete.display()
     );
-    let text = words(&bench.doctor(&both).await);
+    let text = output_text(&fixture.doctor(&both).await);
     assert!(text.contains("context own as lab-admin"), "{text}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_plugin_gets_no_terminal_and_its_complaint_is_passed_on() {
-    let bench = Bench::start().await;
+async fn exec_plugin_is_non_interactive_and_its_error_is_reported() {
+    let fixture = KubeconfigFixture::start().await;
     let credential = format!(
         "{{\"apiVersion\":\"client.authentication.k8s.io/v1\",\"kind\":\"ExecCredential\",\"status\":{{\"token\":\"{}\"}}}}",
-        bench.token
+        fixture.token
     );
     // The plugin gets no input, and `KUBERNETES_EXEC_INFO` marks it as non-interactive.
-    let good = bench.script(
+    let good = fixture.script(
         "good",
         &format!(
             "read line && exit 9\ncase \"$KUBERNETES_EXEC_INFO\" in *'\"interactive\":false'*) ;; *) exit 8;; esac\necho noise >&2\necho '{credential}'"
         ),
     );
-    bench.is_content(&bench.kubeconfig(&exec(&good), "")).await;
-    let bad = bench.script(
+    fixture
+        .assert_accepted(&fixture.kubeconfig(&exec(&good), ""))
+        .await;
+    let bad = fixture.script(
         "bad",
         "echo half-a-token\necho 'the session has expired' >&2\nexit 3",
     );
-    let said = bench
-        .is_refused(
-            &bench.kubeconfig(&exec(&bad), ""),
+    let message = fixture
+        .assert_rejected(
+            &fixture.kubeconfig(&exec(&bad), ""),
             &["the session has expired", "exit status: 3"],
         )
         .await;
-    assert!(!said.contains("half-a-token"), "{said}");
-    let missing = bench.path("not-there");
-    bench
-        .is_refused(
-            &bench.kubeconfig(&exec(&missing), ""),
+    assert!(!message.contains("half-a-token"), "{message}");
+    let missing = fixture.path("not-there");
+    fixture
+        .assert_rejected(
+            &fixture.kubeconfig(&exec(&missing), ""),
             &["cannot be started"],
         )
         .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_wrong_is_named_with_its_file_and_field() {
-    let bench = Bench::start().await;
-    let token = format!("token: {}", bench.token);
-    let good = std::fs::read_to_string(bench.kubeconfig(&token, "")).unwrap();
+async fn errors_name_the_file_and_field() {
+    let fixture = KubeconfigFixture::start().await;
+    let token = format!("token: {}", fixture.token);
+    let good = std::fs::read_to_string(fixture.kubeconfig(&token, "")).unwrap();
     let cases = [
         ("server: \"https://", "server: \"12", "clusters[lab].server"),
         (
@@ -242,12 +244,14 @@ async fn what_is_wrong_is_named_with_its_file_and_field() {
         ),
         ("contexts:", "contexts: 3\nx:", "line 10 column"),
     ];
-    for (from, to, wanted) in cases {
+    for (from, to, expected) in cases {
         assert!(good.contains(from), "{from}");
-        let path = bench.path("wrong");
+        let path = fixture.path("wrong");
         std::fs::write(&path, good.replacen(from, to, 1)).unwrap();
-        let said = bench.is_refused(&path, &["/wrong: ", wanted]).await;
-        assert!(!said.contains(&bench.token), "{said}");
+        let message = fixture
+            .assert_rejected(&path, &["/wrong: ", expected])
+            .await;
+        assert!(!message.contains(&fixture.token), "{message}");
     }
 }
 
@@ -257,19 +261,19 @@ async fn proxy() -> (String, mpsc::Receiver<String>) {
     let address = format!("http://{}", listener.local_addr().unwrap());
     let (tx, rx) = mpsc::channel(100);
     tokio::spawn(async move {
-        while let Ok((mut near, _)) = listener.accept().await {
+        while let Ok((mut client, _)) = listener.accept().await {
             let tx = tx.clone();
             tokio::spawn(async move {
                 let mut head = Vec::new();
                 while !head.ends_with(b"\r\n\r\n") {
-                    head.push(near.read_u8().await.unwrap());
+                    head.push(client.read_u8().await.unwrap());
                 }
                 let line = String::from_utf8_lossy(&head).into_owned();
                 let target = line.split(' ').nth(1).unwrap().to_owned();
-                let mut far = TcpStream::connect(&target).await.unwrap();
-                near.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await.unwrap();
+                let mut upstream = TcpStream::connect(&target).await.unwrap();
+                client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await.unwrap();
                 tx.send(line).await.ok();
-                tokio::io::copy_bidirectional(&mut near, &mut far)
+                tokio::io::copy_bidirectional(&mut client, &mut upstream)
                     .await
                     .ok();
             });
@@ -279,21 +283,21 @@ async fn proxy() -> (String, mpsc::Receiver<String>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_proxy_of_the_cluster_is_used() {
-    let bench = Bench::start().await;
+async fn cluster_proxy_url_is_used() {
+    let fixture = KubeconfigFixture::start().await;
     let (address, mut used) = proxy().await;
-    let kubeconfig = bench.kubeconfig(
-        &format!("token: {}", bench.token),
+    let kubeconfig = fixture.kubeconfig(
+        &format!("token: {}", fixture.token),
         &format!(", proxy-url: {address}"),
     );
-    bench.is_content(&kubeconfig).await;
+    fixture.assert_accepted(&kubeconfig).await;
     assert!(used.recv().await.unwrap().starts_with("CONNECT 127.0.0.1:"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_login_is_taken_up_without_a_new_start() {
-    let bench = Bench::start().await;
-    let kubeconfig = bench.kubeconfig("token: expired", "");
+async fn new_credentials_are_picked_up_without_a_restart() {
+    let fixture = KubeconfigFixture::start().await;
+    let kubeconfig = fixture.kubeconfig("token: expired", "");
     let settings = KubeSettings {
         kubeconfig: Some(kubeconfig),
         ..KubeSettings::default()
@@ -301,18 +305,18 @@ async fn a_new_login_is_taken_up_without_a_new_start() {
     let (tx, mut rx) = mpsc::channel(1000);
     let _source = follow(settings, tx).unwrap();
     let mut until = async |wanted: fn(&SourceState) -> bool| {
-        let end = Instant::now() + Duration::from_secs(180);
+        let deadline = Instant::now() + Duration::from_secs(180);
         loop {
-            let update = tokio::time::timeout_at(end.into(), rx.recv()).await;
+            let update = tokio::time::timeout_at(deadline.into(), rx.recv()).await;
             if let Update::Source(SourceId::Kube, status) = update.unwrap().unwrap()
                 && wanted(&status.state)
             {
                 return;
             }
-            assert!(Instant::now() < end);
+            assert!(Instant::now() < deadline);
         }
     };
     until(|state| matches!(state, SourceState::Refused { .. })).await;
-    bench.kubeconfig(&format!("token: {}", bench.token), "");
+    fixture.kubeconfig(&format!("token: {}", fixture.token), "");
     until(|state| matches!(state, SourceState::Live(_))).await;
 }

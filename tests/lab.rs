@@ -28,18 +28,18 @@ async fn run(folder: &Path, arguments: &[&str]) -> Output {
 
 fn json(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout)
-        .unwrap_or_else(|why| panic!("{why}: {}", String::from_utf8_lossy(&output.stderr)))
+        .unwrap_or_else(|err| panic!("{err}: {}", String::from_utf8_lossy(&output.stderr)))
 }
 
 fn causes(found: &Value) -> BTreeSet<String> {
     let list = found["incidents"].as_array().unwrap();
     list.iter()
-        .map(|one| one["cause"].as_str().unwrap().to_owned())
+        .map(|incident| incident["cause"].as_str().unwrap().to_owned())
         .collect()
 }
 
 /// Faults that can be switched off, each with the cause that should then disappear.
-const CURABLE: [(&str, &str); 12] = [
+const REVERSIBLE_FAULTS: [(&str, &str); 12] = [
     ("csi-unreachable", "provisioner-unreachable-backend"),
     ("csi-api-mismatch", "provisioner-api-version-mismatch"),
     ("lvm-leftover", "lvm-thin-pool-leftover"),
@@ -55,53 +55,59 @@ const CURABLE: [(&str, &str); 12] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_cured_is_no_incident_any_more() {
+async fn fixing_a_fault_resolves_its_incident() {
     let (running, folder) = lab().await;
     let before = run(folder.path(), &["diagnose", "-o", "json"]).await;
     assert_eq!(before.status.code(), Some(2));
     let before = causes(&json(&before));
-    for (fault, cause) in CURABLE {
+    for (fault, cause) in REVERSIBLE_FAULTS {
         assert!(before.contains(cause), "{cause} in {before:?}");
         assert!(running.set_fault(fault, false));
     }
     assert!(!running.set_fault("no such fault", false));
     // The simulation needs a few steps to recover.
-    let end = std::time::Instant::now() + std::time::Duration::from_secs(180);
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(180);
     loop {
         let after = causes(&json(
             &run(folder.path(), &["diagnose", "-o", "json"]).await,
         ));
-        let left: Vec<&str> = CURABLE
+        let remaining: Vec<&str> = REVERSIBLE_FAULTS
             .iter()
             .map(|(_, cause)| *cause)
             .filter(|cause| after.contains(*cause))
             .collect();
-        if left.is_empty() {
+        if remaining.is_empty() {
             // One VM is not migratable by design.
             assert!(after.contains("not-migratable-rwo"), "{after:?}");
             break;
         }
-        assert!(std::time::Instant::now() < end, "unresolved causes: {left:?}");
+        assert!(
+            std::time::Instant::now() < deadline,
+            "unresolved causes: {remaining:?}"
+        );
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pod_with_a_local_volume_does_not_outlive_its_node() {
+async fn pod_with_a_local_volume_cannot_be_rescheduled_after_node_loss() {
     let (_running, folder) = lab().await;
-    let mut told = String::new();
-    for blade in ["wow-ocp-node2", "wow-ocp-node3", "wow-ocp-node4"] {
-        let output = run(folder.path(), &["capacity", "--lose", blade]).await;
-        told += &String::from_utf8_lossy(&output.stdout);
+    let mut stdout = String::new();
+    for node in ["wow-ocp-node2", "wow-ocp-node3", "wow-ocp-node4"] {
+        let output = run(folder.path(), &["capacity", "--lose", node]).await;
+        stdout += &String::from_utf8_lossy(&output.stdout);
     }
-    let plex: Vec<&str> = told.lines().filter(|line| line.contains("plex-")).collect();
+    let plex: Vec<&str> = stdout
+        .lines()
+        .filter(|line| line.contains("plex-"))
+        .collect();
     assert!(
         matches!(plex[..], [line] if line.contains("node affinity of PV")),
-        "{told}"
+        "{stdout}"
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_role_sees_the_truth_about_what_it_may_see() {
+async fn each_role_gets_an_accurate_report_of_readable_objects() {
     let (_running, folder) = lab().await;
     let admin = json(&run(folder.path(), &["report", "-o", "json"]).await);
     let text = admin.to_string();
@@ -109,13 +115,13 @@ async fn each_role_sees_the_truth_about_what_it_may_see() {
         text.contains("node2") && text.contains("overseerr"),
         "{text}"
     );
-    let own = run(
+    let viewer = run(
         folder.path(),
         &["--context", "nsviewer", "report", "-o", "json"],
     )
     .await;
-    let own = json(&own);
-    let text = own.to_string();
+    let viewer = json(&viewer);
+    let text = viewer.to_string();
     // Argo CD reports workloads in other namespaces, but no source reports their pods.
     assert!(
         text.contains("overseerr") && !text.contains("pod/nautobot"),
@@ -133,30 +139,35 @@ async fn each_role_sees_the_truth_about_what_it_may_see() {
     ];
     let found = json(&run(folder.path(), &elsewhere).await).to_string();
     assert!(found.contains("overseerr"), "{found}");
-    let one = run(folder.path(), &["-n", "media", "report", "-o", "json"]).await;
-    let one = json(&one);
+    let namespaced = run(folder.path(), &["-n", "media", "report", "-o", "json"]).await;
+    let namespaced = json(&namespaced);
     // Selecting one namespace gives the same counts as being restricted to it.
-    assert_eq!(one["counts"]["claims"], own["counts"]["claims"], "{one}");
-    let troubles = one["troubles"].to_string();
+    assert_eq!(
+        namespaced["counts"]["claims"], viewer["counts"]["claims"],
+        "{namespaced}"
+    );
+    let symptoms = namespaced["troubles"].to_string();
     assert!(
-        troubles.contains("overseerr") && !troubles.contains("nautobot"),
-        "{troubles}"
+        symptoms.contains("overseerr") && !symptoms.contains("nautobot"),
+        "{symptoms}"
     );
     for command in ["report", "doctor"] {
         let refused = run(folder.path(), &["--context", "badtoken", command]).await;
         assert_eq!(refused.status.code(), Some(3));
-        let said = String::from_utf8_lossy(&refused.stdout);
-        assert_eq!(said.matches("Unauthorized").count(), 1, "{said}");
-        assert!(!said.contains("persistentvolumeclaims"), "{said}");
+        let stdout = String::from_utf8_lossy(&refused.stdout);
+        assert_eq!(stdout.matches("Unauthorized").count(), 1, "{stdout}");
+        assert!(!stdout.contains("persistentvolumeclaims"), "{stdout}");
     }
-    let none = run(
+    let unprivileged = run(
         folder.path(),
         &["--context", "norights", "report", "-o", "json"],
     )
     .await;
-    let none = String::from_utf8_lossy(&none.stdout).into_owned();
+    let unprivileged = String::from_utf8_lossy(&unprivileged.stdout).into_owned();
     assert!(
-        none.contains("forbidden") || none.contains("no right") || none.contains("cannot"),
-        "{none}"
+        unprivileged.contains("forbidden")
+            || unprivileged.contains("no right")
+            || unprivileged.contains("cannot"),
+        "{unprivileged}"
     );
 }

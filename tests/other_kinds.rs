@@ -41,13 +41,13 @@ async fn run(folder: &Path, arguments: &[&str]) -> Output {
         .unwrap()
 }
 
-fn answer(output: &Output) -> Value {
+fn handle(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout)
-        .unwrap_or_else(|why| panic!("{why}: {}", String::from_utf8_lossy(&output.stderr)))
+        .unwrap_or_else(|err| panic!("{err}: {}", String::from_utf8_lossy(&output.stderr)))
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_kind_that_only_discovery_knows_is_followed() {
+async fn discovered_kind_is_watched() {
     let (running, folder) = lab().await;
     let settings = KubeSettings {
         kubeconfig: Some(folder.path().join("kubeconfig")),
@@ -59,8 +59,8 @@ async fn a_kind_that_only_discovery_knows_is_followed() {
     for state in ["UpgradePending", "AtLatestKnown"] {
         running.bring_in(&[subscription(state)]);
         let found = |inventory: &Inventory| {
-            let one = inventory.custom("Subscription")?.find("default", "lvms")?;
-            (one.text("status.state") == Some(state)).then(|| one.clone())
+            let object = inventory.custom("Subscription")?.find("default", "lvms")?;
+            (object.text("status.state") == Some(state)).then(|| object.clone())
         };
         let wait = async {
             while found(&inventory).is_none() {
@@ -81,7 +81,7 @@ async fn a_kind_that_only_discovery_knows_is_followed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn any_kind_is_a_subject_live_and_in_a_capture() {
+async fn any_kind_can_be_diagnosed_live_and_from_a_capture() {
     let (_running, folder) = lab().await;
     let folder = folder.path();
     let dump = folder.join("capture");
@@ -103,7 +103,7 @@ async fn any_kind_is_a_subject_live_and_in_a_capture() {
             )
             .await;
             assert_eq!(
-                answer(&found)["subject"]["kind"],
+                handle(&found)["subject"]["kind"],
                 "Subscription",
                 "{subject}"
             );
@@ -115,13 +115,13 @@ async fn any_kind_is_a_subject_live_and_in_a_capture() {
     }
     // Roles are not watched.
     let fetched = run(folder, &["diagnose", "role/reader", "-o", "json"]).await;
-    assert_eq!(answer(&fetched)["subject"]["namespace"], "default");
+    assert_eq!(handle(&fetched)["subject"]["namespace"], "default");
     let absent = run(folder, &["diagnose", "role/default/nobody"]).await;
     assert_eq!(absent.status.code(), Some(3));
 }
 
 /// Returns the first cause diagnosed for an application that self-heal syncs repeatedly.
-async fn fight(managed_fields: Value) -> Value {
+async fn self_heal_cause(managed_fields: Value) -> Value {
     let deployment = json!({
         "apiVersion": "apps/v1", "kind": "Deployment",
         "metadata": {"namespace": "shop", "name": "web", "managedFields": managed_fields},
@@ -152,11 +152,11 @@ async fn fight(managed_fields: Value) -> Value {
         &[&dump[..], &["diagnose", "app/shop", "-o", "json"]].concat(),
     )
     .await;
-    answer(&found)["causes"][0].clone()
+    handle(&found)["causes"][0].clone()
 }
 
 #[tokio::test]
-async fn a_self_heal_fight_names_the_other_field_manager() {
+async fn self_heal_conflict_names_the_other_field_manager() {
     let entry = |manager: &str, field: &str, time: &str| json!({"manager": manager, "time": time, "fieldsV1": {"f:spec": {field: {}}}});
     let (recently, long_ago) = ("2026-03-01T11:59:00Z", "2026-01-01T00:00:00Z");
     let argo = entry("argocd-controller", "f:template", "2026-03-01T11:58:00Z");
@@ -174,11 +174,8 @@ async fn a_self_heal_fight_names_the_other_field_manager() {
             ["another controller", "a field"],
         ),
     ] {
-        let cause = fight(json!([argo, other])).await.to_string();
-        assert!(
-            expected.iter().all(|words| cause.contains(words)),
-            "{cause}"
-        );
+        let cause = self_heal_cause(json!([argo, other])).await.to_string();
+        assert!(expected.iter().all(|text| cause.contains(text)), "{cause}");
         assert_eq!(
             cause.contains("managedFields"),
             other["time"] == recently,

@@ -16,19 +16,25 @@ use tokio::{
 };
 
 /// Duration of each outage in seconds.
-const LASTS: u32 = 3;
+const OUTAGE_SECONDS: u32 = 3;
 
-struct Screen {
+struct InventoryObserver {
     inventory: Inventory,
     rx: mpsc::Receiver<Update>,
 }
 
-impl Screen {
+impl InventoryObserver {
     /// Applies updates until `condition` is true. Panics at `deadline`.
-    async fn until(&mut self, what: &str, end: Instant, holds: impl Fn(&Inventory) -> bool) {
-        while !holds(&self.inventory) {
-            let update = timeout_at(end, self.rx.recv()).await;
-            let update = update.unwrap_or_else(|_| panic!("{what}: {:?}", self.inventory.sources));
+    async fn until(
+        &mut self,
+        description: &str,
+        deadline: Instant,
+        condition: impl Fn(&Inventory) -> bool,
+    ) {
+        while !condition(&self.inventory) {
+            let update = timeout_at(deadline, self.rx.recv()).await;
+            let update =
+                update.unwrap_or_else(|_| panic!("{description}: {:?}", self.inventory.sources));
             self.inventory.apply(update.unwrap());
         }
     }
@@ -39,14 +45,14 @@ fn live(inventory: &Inventory, source: &SourceId) -> bool {
     status.is_some_and(|status| matches!(status.state, SourceState::Live(_)))
 }
 
-fn whole(inventory: &Inventory) -> bool {
+fn loaded_console(inventory: &Inventory) -> bool {
     live(inventory, &SourceId::Kube)
         && live(inventory, &SourceId::Metrics)
         && matches!(inventory.freshness(Kind::Pod), Freshness::Live(_))
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_way_to_fail_is_said_soon_and_over_soon_after_its_end() {
+async fn each_outage_is_reported_promptly_and_followed_by_prompt_recovery() {
     let lab = start(&Options::default()).await.unwrap();
     let folder = tempfile::tempdir().unwrap();
     lab.write_files(folder.path()).unwrap();
@@ -57,29 +63,31 @@ async fn each_way_to_fail_is_said_soon_and_over_soon_after_its_end() {
     };
     let (tx, rx) = mpsc::channel(1000);
     let _source = follow(settings, tx).unwrap();
-    let mut screen = Screen {
+    let mut observer = InventoryObserver {
         inventory: Inventory::new(),
         rx,
     };
-    let patience = |seconds| Instant::now() + Duration::from_secs(seconds);
-    screen.until("start", patience(30), whole).await;
-    let rows = screen.inventory.pods.iter().count();
+    let deadline_in = |seconds| Instant::now() + Duration::from_secs(seconds);
+    observer
+        .until("start", deadline_in(30), loaded_console)
+        .await;
+    let rows = observer.inventory.pods.iter().count();
     for kind in ["500", "429", "401", "half", "hang"] {
-        lab.fail(kind, LASTS);
-        let begun = Instant::now();
-        let said = |inventory: &Inventory| {
+        lab.fail(kind, OUTAGE_SECONDS);
+        let started = Instant::now();
+        let is_reported = |inventory: &Inventory| {
             let pods = matches!(inventory.freshness(Kind::Pod), Freshness::Stale { .. });
             pods && !live(inventory, &SourceId::Kube)
         };
-        screen
-            .until(kind, begun + Duration::from_secs(5), said)
+        observer
+            .until(kind, started + Duration::from_secs(5), is_reported)
             .await;
-        assert!(screen.inventory.pods.iter().count() >= rows, "{kind}");
-        screen
+        assert!(observer.inventory.pods.iter().count() >= rows, "{kind}");
+        observer
             .until(
                 kind,
-                begun + Duration::from_secs(u64::from(LASTS) + 10),
-                whole,
+                started + Duration::from_secs(u64::from(OUTAGE_SECONDS) + 10),
+                loaded_console,
             )
             .await;
     }

@@ -61,7 +61,7 @@ fn every_pane_at_three_sizes() {
 }
 
 #[test]
-fn what_breaks_the_rules_is_a_table_and_a_page_with_its_patch() {
+fn policy_findings_have_a_table_and_a_detail_page_with_a_patch() {
     let found = judge(&Question {
         inventory: &dump().inventory,
         extras: &Extras::default(),
@@ -84,7 +84,7 @@ fn what_breaks_the_rules_is_a_table_and_a_page_with_its_patch() {
             }
             let copied = key(&mut app, crossterm::event::KeyCode::Char('Y'));
             let has_patch =
-                |one: &Effect| matches!(one, Effect::Copy(text) if text.contains("kind: "));
+                |effect: &Effect| matches!(effect, Effect::Copy(text) if text.contains("kind: "));
             assert!(copied.iter().any(has_patch), "{copied:?}");
         }
     }
@@ -107,15 +107,15 @@ fn without_colours_the_text_is_the_same_and_nothing_is_coloured() {
 }
 
 #[test]
-fn what_is_selected_can_be_read_whatever_the_terminals_own_colours_are() {
+fn selection_is_readable_with_any_terminal_colours() {
     for name in ["either", "high-contrast"] {
         let colours = theme(name);
         for keys in ["", "2", ":pods<enter>", ":pods<enter>N", "d"] {
             let mut app = app_in(colours.clone());
             press(&mut app, keys);
             let buffer = frame(&mut app, 120, 40);
-            let chosen = |cell: &&ratatui::buffer::Cell| cell.bg == colours.selection;
-            let mut chosen = buffer.content.iter().filter(chosen).peekable();
+            let is_selected = |cell: &&ratatui::buffer::Cell| cell.bg == colours.selection;
+            let mut chosen = buffer.content.iter().filter(is_selected).peekable();
             assert!(
                 chosen.peek().is_some(),
                 "{name} {keys}: nothing is selected"
@@ -129,12 +129,12 @@ fn what_is_selected_can_be_read_whatever_the_terminals_own_colours_are() {
 }
 
 #[test]
-fn why_rows_are_old_stands_above_whatever_is_shown() {
+fn stale_data_banner_appears_above_every_view() {
     for (width, height) in SIZES {
         for keys in ["", ":pods<enter>", ":pods<enter><enter>"] {
             let mut app = app(true);
             press(&mut app, keys);
-            let calm = drawn(&mut app, width, height);
+            let before = drawn(&mut app, width, height);
             let heard = Some(Time::UNIX_EPOCH);
             let state = SourceState::Stale {
                 since: Time::UNIX_EPOCH,
@@ -153,16 +153,16 @@ fn why_rows_are_old_stands_above_whatever_is_shown() {
             assert!(above.contains("k8s (rows of"), "{shown}");
             assert!(above.contains("the server failed (500)"), "{shown}");
             // The key hints remain visible.
-            assert_eq!(shown.lines().last(), calm.lines().last(), "{shown}");
+            assert_eq!(shown.lines().last(), before.lines().last(), "{shown}");
         }
     }
 }
 
 #[test]
-fn a_cluster_that_was_never_read_is_told_where_other_sources_have_rows() {
+fn cluster_connection_error_is_shown_when_other_sources_have_rows() {
     for (width, height) in SIZES {
         let mut app = app(true);
-        let of = |state, heard| SourceStatus {
+        let status_of = |state, heard| SourceStatus {
             state,
             heard,
             ..SourceStatus::default()
@@ -173,10 +173,10 @@ fn a_cluster_that_was_never_read_is_told_where_other_sources_have_rows() {
             advice: "log in again".into(),
         };
         for (source, status) in [
-            (SourceId::Kube, of(refused, None)),
+            (SourceId::Kube, status_of(refused, None)),
             (
                 SourceId::Argo("gitops".into()),
-                of(SourceState::Live(now), Some(now)),
+                status_of(SourceState::Live(now), Some(now)),
             ),
         ] {
             update(
@@ -243,44 +243,44 @@ proptest! {
 }
 
 #[test]
-fn how_to_sync_and_what_to_go_back_to_are_chosen_in_forms_that_fit() {
+fn sync_and_rollback_forms_fit_every_size() {
     for (width, height) in SIZES {
         let mut app = app(false);
         press(&mut app, ":apps<enter>/homer<enter>x<down><down><enter>");
         let form = drawn(&mut app, width, height);
-        for words in [
+        for expected in [
             "sync app/openshift-gitops/homer",
             "d [ ] dry run",
             "differs",
             "disrupt",
         ] {
-            assert!(form.contains(words), "{words}: {form}");
+            assert!(form.contains(expected), "{expected}: {form}");
         }
         press(&mut app, "pa");
         let form = drawn(&mut app, width, height);
-        for words in [
+        for expected in [
             "p [x] prune",
             "only the 1 marked",
             "[x] Deployment homer/homer",
             "destroy",
         ] {
-            assert!(form.contains(words), "{words}: {form}");
+            assert!(form.contains(expected), "{expected}: {form}");
         }
         press(&mut app, "<esc>x<down><down><down><down><enter>");
         let list = drawn(&mut app, width, height);
-        for words in [
+        for expected in [
             "roll back app/openshift-gitops/homer",
             "there now, 3f2c1ab by",
             "switch it off first",
             "3f2c1ab",
         ] {
-            assert!(list.contains(words), "{words}: {list}");
+            assert!(list.contains(expected), "{expected}: {list}");
         }
     }
 }
 
 #[test]
-fn a_pane_and_its_table_tell_the_same_incidents_and_symptoms_are_a_key_further() {
+fn incident_pane_and_table_agree_and_a_key_toggles_symptoms() {
     let mut app = app(true);
     let pane = drawn(&mut app, 200, 50);
     let counts = pane.split("Incidents · ").nth(1).unwrap();
@@ -299,7 +299,7 @@ fn a_pane_and_its_table_tell_the_same_incidents_and_symptoms_are_a_key_further()
 }
 
 #[test]
-fn what_is_off_does_not_look_healthy() {
+fn stopped_vm_is_not_shown_as_healthy() {
     let mut app = app(true);
     let mut vm = redbutton::domain::Vm::default();
     vm.meta.key = redbutton::domain::Key::new("vms", "asleep");
@@ -315,7 +315,7 @@ fn what_is_off_does_not_look_healthy() {
 }
 
 #[test]
-fn one_state_has_one_symbol_wherever_it_is_told() {
+fn state_is_displayed_consistently_across_views() {
     let mut app = app(true);
     let mut claim = redbutton::domain::Claim::default();
     claim.meta.key = redbutton::domain::Key::new("media", "on-its-way-out");

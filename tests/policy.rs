@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 const NOW: &str = "2026-01-20T12:00:00Z";
 
 /// The rule id, the expected severity (`-` for no finding) and the changes keyed by location.
-type Case = (String, String, serde_json::Map<String, Value>);
+type RuleCase = (String, String, serde_json::Map<String, Value>);
 
 fn file(name: &str) -> String {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -28,26 +28,26 @@ fn file(name: &str) -> String {
 }
 
 /// Returns the objects of a lab that complies with the rules.
-fn right() -> Vec<Value> {
+fn compliant_lab() -> Vec<Value> {
     let text = file("right.yaml");
     serde_yaml::Deserializer::from_str(&text)
         .map(|document| Value::deserialize(document).unwrap())
         .collect()
 }
 
-fn change(lab: &mut Vec<Value>, place: &str, value: &Value) {
-    if place == "+" {
+fn change(lab: &mut Vec<Value>, location: &str, value: &Value) {
+    if location == "+" {
         lab.push(value.clone());
         return;
     }
-    let (object, path) = place.split_once(' ').unwrap_or((place, ""));
+    let (object, path) = location.split_once(' ').unwrap_or((location, ""));
     let (kind, name) = object.split_once('/').unwrap();
-    let at = lab
+    let index = lab
         .iter()
-        .position(|one| one["kind"] == kind && one["metadata"]["name"] == name);
-    let at = at.unwrap_or_else(|| panic!("{object} is not in the lab"));
+        .position(|manifest| manifest["kind"] == kind && manifest["metadata"]["name"] == name);
+    let index = index.unwrap_or_else(|| panic!("{object} is not in the lab"));
     if path.is_empty() {
-        lab.remove(at);
+        lab.remove(index);
         return;
     }
     let pod = "/spec/template/spec";
@@ -58,9 +58,9 @@ fn change(lab: &mut Vec<Value>, place: &str, value: &Value) {
         .replace("@1", &format!("{pod}/containers/1"));
     let (parent, field) = path.rsplit_once('/').unwrap();
     let field = field.replace("~1", "/");
-    let parent = lab[at]
+    let parent = lab[index]
         .pointer_mut(parent)
-        .unwrap_or_else(|| panic!("{place}: no such field"));
+        .unwrap_or_else(|| panic!("{location}: no such field"));
     match parent {
         Value::Array(items) => items[field.parse::<usize>().unwrap()] = value.clone(),
         Value::Object(fields) if value.is_null() => drop(fields.remove(&field)),
@@ -71,8 +71,9 @@ fn change(lab: &mut Vec<Value>, place: &str, value: &Value) {
 /// Writes a lab as a dump: one list of Kubernetes objects, and a separate file for each other
 /// document.
 fn write(lab: &[Value], folder: &Path) {
-    let (objects, others): (Vec<&Value>, Vec<&Value>) =
-        lab.iter().partition(|one| one["kind"].is_string());
+    let (objects, others): (Vec<&Value>, Vec<&Value>) = lab
+        .iter()
+        .partition(|document| document["kind"].is_string());
     let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
     std::fs::write(folder.join("all.json"), list.to_string()).unwrap();
     for (nth, other) in others.into_iter().enumerate() {
@@ -80,7 +81,7 @@ fn write(lab: &[Value], folder: &Path) {
     }
 }
 
-fn judged(lab: &[Value], suppressions: &[Suppression]) -> Judgement {
+fn evaluate(lab: &[Value], suppressions: &[Suppression]) -> Judgement {
     let folder = tempfile::tempdir().unwrap();
     write(lab, folder.path());
     let read = dump::read(folder.path()).unwrap();
@@ -100,7 +101,7 @@ fn judged(lab: &[Value], suppressions: &[Suppression]) -> Judgement {
     })
 }
 
-fn told(finding: &Finding) -> String {
+fn summarize(finding: &Finding) -> String {
     format!(
         "{} {} {}",
         finding.severity.as_str(),
@@ -110,8 +111,12 @@ fn told(finding: &Finding) -> String {
 }
 
 #[test]
-fn what_the_house_calls_right_has_only_advice() {
-    let found: Vec<String> = judged(&right(), &[]).findings.iter().map(told).collect();
+fn compliant_lab_has_only_low_severity_findings() {
+    let found: Vec<String> = evaluate(&compliant_lab(), &[])
+        .findings
+        .iter()
+        .map(summarize)
+        .collect();
     // FUSE mounts need a privileged container.
     assert_eq!(
         found,
@@ -123,45 +128,51 @@ fn what_the_house_calls_right_has_only_advice() {
 }
 
 #[test]
-fn each_rule_finds_what_breaks_it_and_lets_its_border_pass() {
-    let cases: Vec<Case> = serde_yaml::from_str(&file("cases.yaml")).unwrap();
-    let usual: BTreeSet<String> = judged(&right(), &[]).findings.iter().map(told).collect();
-    let mut wrong = Vec::new();
-    let mut broken = BTreeSet::new();
+fn each_rule_reports_violations_and_accepts_boundary_cases() {
+    let cases: Vec<RuleCase> = serde_yaml::from_str(&file("cases.yaml")).unwrap();
+    let baseline: BTreeSet<String> = evaluate(&compliant_lab(), &[])
+        .findings
+        .iter()
+        .map(summarize)
+        .collect();
+    let mut mismatches = Vec::new();
+    let mut violated = BTreeSet::new();
     for (id, expected, changes) in &cases {
-        let mut lab = right();
-        for (place, value) in changes {
-            change(&mut lab, place, value);
+        let mut lab = compliant_lab();
+        for (location, value) in changes {
+            change(&mut lab, location, value);
         }
-        let judgement = judged(&lab, &[]);
+        let judgement = evaluate(&lab, &[]);
         let new = judgement
             .findings
             .iter()
-            .filter(|one| !usual.contains(&told(one)));
-        let found: Vec<&Finding> = new.filter(|one| **id == *one.id).collect();
-        let severity = found.first().map_or("-", |one| one.severity.as_str());
+            .filter(|finding| !baseline.contains(&summarize(finding)));
+        let found: Vec<&Finding> = new.filter(|finding| **id == *finding.id).collect();
+        let severity = found
+            .first()
+            .map_or("-", |finding| finding.severity.as_str());
         if severity != expected {
-            wrong.push(format!(
+            mismatches.push(format!(
                 "{id}: {severity} instead of {expected} for {changes:?}"
             ));
         }
-        broken.extend(found.into_iter().map(|one| one.id.clone()));
+        violated.extend(found.into_iter().map(|finding| finding.id.clone()));
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
     let catalogue = Catalogue::new();
-    let untried: Vec<&str> = catalogue
+    let untested: Vec<&str> = catalogue
         .iter()
         .map(|(id, _)| &**id)
-        .filter(|id| !broken.contains(*id) && *id != "suppression-expired")
+        .filter(|id| !violated.contains(*id) && *id != "suppression-expired")
         .collect();
-    assert!(untried.is_empty(), "no test case violates {untried:?}");
+    assert!(untested.is_empty(), "no test case violates {untested:?}");
 }
 
 #[test]
-fn a_large_definition_needs_server_side_apply() {
+fn large_crd_needs_server_side_apply() {
     let id = "app-needs-server-side-apply";
-    let has = |bytes: usize, options: &str| {
-        let mut lab = right();
+    let is_reported = |bytes: usize, options: &str| {
+        let mut lab = compliant_lab();
         let crd = "CustomResourceDefinition/films.example.com";
         change(
             &mut lab,
@@ -174,15 +185,18 @@ fn a_large_definition_needs_server_side_apply() {
             &format!("{crd} /metadata/annotations/{key}"),
             &json!(options),
         );
-        judged(&lab, &[]).findings.iter().any(|one| &*one.id == id)
+        evaluate(&lab, &[])
+            .findings
+            .iter()
+            .any(|finding| &*finding.id == id)
     };
-    assert!(has(262_144, "") && !has(250_000, ""));
-    assert!(!has(262_144, "Prune=false,ServerSideApply=true"));
+    assert!(is_reported(262_144, "") && !is_reported(250_000, ""));
+    assert!(!is_reported(262_144, "Prune=false,ServerSideApply=true"));
 }
 
 #[test]
-fn accepted_findings_do_not_count_until_their_day_has_passed() {
-    let mut lab = right();
+fn suppressed_findings_do_not_count_until_the_suppression_expires() {
+    let mut lab = compliant_lab();
     change(&mut lab, "Deployment/web @pod/hostPID", &json!(true));
     let until = |day: &str| Suppression {
         id: "host-namespace".into(),
@@ -190,23 +204,34 @@ fn accepted_findings_do_not_count_until_their_day_has_passed() {
         reason: "measures".into(),
         until: day.parse().unwrap(),
     };
-    let open = judged(&lab, &[]);
-    let accepted = judged(&lab, &[until("2026-01-20")]);
-    assert!(accepted.open().all(|one| &*one.id != "host-namespace"));
-    assert!(accepted.score["media"] > open.score["media"]);
-    let ended = judged(&lab, &[until("2026-01-19")]);
-    let of_config: Vec<String> = ended
+    let open = evaluate(&lab, &[]);
+    let suppressed = evaluate(&lab, &[until("2026-01-20")]);
+    assert!(
+        suppressed
+            .open()
+            .all(|finding| &*finding.id != "host-namespace")
+    );
+    assert!(suppressed.score["media"] > open.score["media"]);
+    let expired = evaluate(&lab, &[until("2026-01-19")]);
+    let config_findings: Vec<String> = expired
         .open()
-        .filter(|one| &*one.object.kind == "Config")
-        .map(told)
+        .filter(|finding| &*finding.object.kind == "Config")
+        .map(summarize)
         .collect();
-    assert_eq!(of_config, ["low suppression-expired config/host-namespace"]);
-    assert!(ended.open().any(|one| &*one.id == "host-namespace"));
+    assert_eq!(
+        config_findings,
+        ["low suppression-expired config/host-namespace"]
+    );
+    assert!(
+        expired
+            .open()
+            .any(|finding| &*finding.id == "host-namespace")
+    );
 }
 
 #[test]
-fn the_platforms_own_namespaces_are_judged_only_when_asked_for() {
-    let mut lab = right();
+fn platform_namespaces_are_checked_only_on_request() {
+    let mut lab = compliant_lab();
     for object in &mut lab {
         if object["metadata"]["namespace"] == "media" {
             object["metadata"]["namespace"] = "openshift-films".into();
@@ -216,12 +241,12 @@ fn the_platforms_own_namespaces_are_judged_only_when_asked_for() {
     let folder = tempfile::tempdir().unwrap();
     write(&lab, folder.path());
     assert!(!String::from_utf8_lossy(&run(folder.path(), &[]).stdout).contains("host-namespace"));
-    let asked = run(folder.path(), &["-n", "openshift-films"]);
-    assert!(String::from_utf8_lossy(&asked.stdout).contains("host-namespace"));
+    let output = run(folder.path(), &["-n", "openshift-films"]);
+    assert!(String::from_utf8_lossy(&output.stdout).contains("host-namespace"));
 }
 
 /// Runs `redbutton policy` on a dump.
-fn run(dump: &Path, more: &[&str]) -> Output {
+fn run(dump: &Path, extra_args: &[&str]) -> Output {
     let program = PathBuf::from(env!("CARGO_BIN_EXE_redbutton"));
     let empty = dump.join("none.toml");
     std::fs::write(&empty, "").unwrap();
@@ -230,14 +255,14 @@ fn run(dump: &Path, more: &[&str]) -> Output {
         .arg(dump)
         .arg("--config")
         .arg(empty)
-        .args(more)
+        .args(extra_args)
         .output()
         .unwrap()
 }
 
 #[test]
-fn the_command_tells_findings_with_patches_and_never_a_secret() {
-    let mut lab = right();
+fn command_prints_findings_with_patches_and_no_secrets() {
+    let mut lab = compliant_lab();
     let env = json!({"name": "API_KEY", "value": "hunter2"});
     change(&mut lab, "Deployment/sonarr @0/env/0", &env);
     change(&mut lab, "ConfigMap/web /data/password", &json!("hunter2"));
@@ -254,8 +279,8 @@ fn the_command_tells_findings_with_patches_and_never_a_secret() {
         assert!(!text.contains("hidden"), "{text}");
     }
     let output = run(folder.path(), &["-o", "json"]);
-    let told: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let finding = &told["findings"][1];
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let finding = &report["findings"][1];
     assert_eq!(finding["id"], "secret-in-env-literal");
     assert_eq!(
         finding["object"],
@@ -272,19 +297,19 @@ fn the_command_tells_findings_with_patches_and_never_a_secret() {
         container["env"][0]["valueFrom"]["secretKeyRef"]["key"],
         "API_KEY"
     );
-    assert!(told["score"]["media"].as_u64().unwrap() < 100);
+    assert!(report["score"]["media"].as_u64().unwrap() < 100);
 }
 
 #[test]
-fn an_object_that_cannot_be_read_is_said_to_be_not_judged() {
-    let mut lab = right();
+fn unparsable_object_is_reported_as_not_checked() {
+    let mut lab = compliant_lab();
     change(&mut lab, "ConfigMap/web /data/password", &json!(12_345_678));
     let folder = tempfile::tempdir().unwrap();
     write(&lab, folder.path());
     let output = run(folder.path(), &["-o", "json"]);
-    let told: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(
-        told["not_judged"],
+        report["not_judged"],
         json!([{
             "why": "ConfigMap media/web has not the form of its kind",
             "rules": ["secret-in-configmap"],
@@ -304,21 +329,21 @@ fn an_object_that_cannot_be_read_is_said_to_be_not_judged() {
 }
 
 #[test]
-fn workloads_whose_file_is_damaged_are_said_to_be_not_judged() {
+fn workloads_in_a_corrupt_file_are_reported_as_not_checked() {
     let folder = tempfile::tempdir().unwrap();
-    let mut lab = right();
-    lab.retain(|one| one["kind"] != "Deployment");
+    let mut lab = compliant_lab();
+    lab.retain(|manifest| manifest["kind"] != "Deployment");
     write(&lab, folder.path());
     std::fs::write(folder.path().join("deployments.json"), "{\"items\": [").unwrap();
-    let told = String::from_utf8(run(folder.path(), &[]).stdout).unwrap();
-    assert!(told.contains("deployments.json: EOF"), "{told}");
+    let stdout = String::from_utf8(run(folder.path(), &[]).stdout).unwrap();
+    assert!(stdout.contains("deployments.json: EOF"), "{stdout}");
 }
 
 #[test]
-fn the_exit_code_tells_the_worst() {
-    let code = |place: &str, value: Value| {
-        let mut lab = right();
-        change(&mut lab, place, &value);
+fn exit_code_reflects_the_highest_severity() {
+    let code = |location: &str, value: Value| {
+        let mut lab = compliant_lab();
+        change(&mut lab, location, &value);
         let folder = tempfile::tempdir().unwrap();
         write(&lab, folder.path());
         run(folder.path(), &[]).status.code()

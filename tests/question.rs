@@ -26,7 +26,7 @@ use screen::{dumped::now, key, press};
 use serde_json::{Value, json};
 
 /// Returns an app on OpenShift with the glass closed.
-fn closed(rules: Rules) -> App {
+fn app_with_closed_glass(rules: Rules) -> App {
     let mut app = screen::app(true)
         .with_glass(Glass::default(), 15)
         .with_rules(rules, false);
@@ -41,7 +41,7 @@ fn closed(rules: Rules) -> App {
 
 /// Returns an app on OpenShift with the glass just broken.
 fn armed(rules: Rules) -> App {
-    let mut app = closed(rules);
+    let mut app = app_with_closed_glass(rules);
     press(&mut app, "Bto look at it");
     update(
         &mut app,
@@ -52,7 +52,7 @@ fn armed(rules: Rules) -> App {
 
 /// Selects a row, picks the action menu entry at index `down` and opens the confirmation dialog
 /// with the given dry-run result.
-fn asked(app: &mut App, row: &str, down: usize, said: DryRun) -> Plan {
+fn open_dialog(app: &mut App, row: &str, down: usize, dry_run: DryRun) -> Plan {
     press(app, row);
     press(app, "x");
     press(app, &"<down>".repeat(down));
@@ -64,25 +64,21 @@ fn asked(app: &mut App, row: &str, down: usize, said: DryRun) -> Plan {
             _ => None,
         })
         .expect("a plan should be sent for a dry run");
-    update(app, Msg::Preflighted(Box::new(plan.clone()), said));
+    update(app, Msg::Preflighted(Box::new(plan.clone()), dry_run));
     plan
 }
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
-const CLAIM: &str = ":pvc<enter>/plex-config<enter>";
+const PVC: &str = ":pvc<enter>/plex-config<enter>";
 const NODE: &str = ":nodes<enter>/node2<enter>";
 const HOMER: &str = ":deploy<enter>/homer<enter>";
 
 #[test]
-fn the_question_at_three_sizes() {
-    for (name, row, down) in [
-        ("claim", CLAIM, 2),
-        ("drain", NODE, 1),
-        ("restart", HOMER, 0),
-    ] {
+fn dialog_at_three_sizes() {
+    for (name, row, down) in [("claim", PVC, 2), ("drain", NODE, 1), ("restart", HOMER, 0)] {
         for (width, height) in SIZES {
             let mut app = armed(Rules::default());
-            asked(&mut app, row, down, DryRun::Passed);
+            open_dialog(&mut app, row, down, DryRun::Passed);
             update(&mut app, Msg::Quiet);
             insta::assert_snapshot!(
                 format!("{name}-{width}x{height}"),
@@ -93,7 +89,7 @@ fn the_question_at_three_sizes() {
 }
 
 /// Adds `count` pods to the node.
-fn crowd(app: &mut App, count: usize) {
+fn add_pods(app: &mut App, count: usize) {
     for nth in 0..count {
         let mut pod = Pod {
             node: Some("wow-ocp-node2".into()),
@@ -109,10 +105,10 @@ fn crowd(app: &mut App, count: usize) {
 }
 
 #[test]
-fn thirty_affected_objects_are_all_there_and_the_answer_stays_in_sight() {
+fn thirty_affected_objects_scroll_while_the_buttons_stay_visible() {
     let mut app = armed(Rules::default());
-    crowd(&mut app, 30);
-    asked(&mut app, NODE, 1, DryRun::Passed);
+    add_pods(&mut app, 30);
+    open_dialog(&mut app, NODE, 1, DryRun::Passed);
     let mut seen = String::new();
     let top = drawn(&mut app, 80, 24);
     assert!(top.contains("more lines below: ↓"), "{top}");
@@ -144,13 +140,13 @@ fn thirty_affected_objects_are_all_there_and_the_answer_stays_in_sight() {
 }
 
 #[test]
-fn a_batch_of_thirty_is_told_at_a_glance() {
+fn batch_of_thirty_is_summarized() {
     for (width, height) in SIZES {
         let mut app = armed(Rules::default());
-        crowd(&mut app, 30);
+        add_pods(&mut app, 30);
         press(&mut app, ":pods<enter>/crowd<enter>");
         press(&mut app, &"m".repeat(30));
-        asked(&mut app, "", 2, DryRun::Passed);
+        open_dialog(&mut app, "", 2, DryRun::Passed);
         update(&mut app, Msg::Quiet);
         insta::assert_snapshot!(
             format!("batch-{width}x{height}"),
@@ -161,30 +157,30 @@ fn a_batch_of_thirty_is_told_at_a_glance() {
 
 /// Adds a custom resource, which is stored as JSON, to the inventory.
 fn put(app: &mut App, kind: &str, (namespace, name): (&str, &str), body: Value) {
-    let mut one = Custom {
+    let mut custom = Custom {
         api_version: "velero.io/v1".into(),
         kind: kind.into(),
         body,
         ..Custom::default()
     };
-    one.meta.key = Key::new(namespace, name);
-    let change = Change::Put(Object::Custom(one.into()));
+    custom.meta.key = Key::new(namespace, name);
+    let change = Change::Put(Object::Custom(custom.into()));
     update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
 }
 
 #[test]
-fn who_else_sets_the_number_or_size_of_pods_is_told() {
+fn dialog_names_autoscalers_of_the_workload() {
     let target = json!({"kind": "Deployment", "name": "homer"});
-    let of = |kind: &str, spec: Value, down: usize| {
+    let dialog_with = |kind: &str, spec: Value, down: usize| {
         let mut app = armed(Rules::default());
         put(&mut app, kind, ("homer", "scaler"), json!({"spec": spec}));
-        asked(&mut app, HOMER, down, DryRun::Passed);
+        open_dialog(&mut app, HOMER, down, DryRun::Passed);
         drawn(&mut app, 200, 50)
     };
     let hpa = json!({"scaleTargetRef": target, "minReplicas": 2, "maxReplicas": 6});
     let keda = json!({"scaleTargetRef": {"name": "homer"}, "maxReplicaCount": 9});
     let vpa = json!({"targetRef": target});
-    for (kind, spec, down, wanted) in [
+    for (kind, spec, down, expected) in [
         (
             "HorizontalPodAutoscaler",
             &hpa,
@@ -216,13 +212,13 @@ fn who_else_sets_the_number_or_size_of_pods_is_told() {
             "vpa/scaler sets what new pods ask for",
         ),
     ] {
-        let shown = of(kind, spec.clone(), down);
-        assert!(shown.contains(wanted), "{kind}: {wanted}\n{shown}");
+        let shown = dialog_with(kind, spec.clone(), down);
+        assert!(shown.contains(expected), "{kind}: {expected}\n{shown}");
     }
 }
 
 #[test]
-fn a_backup_without_the_data_is_none() {
+fn backup_without_volume_data_does_not_count() {
     let mut app = armed(Rules::default());
     let at = "2026-11-23T01:28:21Z";
     let status = json!({"phase": "Completed", "startTimestamp": at, "completionTimestamp": at});
@@ -234,15 +230,15 @@ fn a_backup_without_the_data_is_none() {
         backup,
         json!({"spec": spec, "status": status}),
     );
-    let plan = asked(&mut app, CLAIM, 2, DryRun::Passed);
+    let plan = open_dialog(&mut app, PVC, 2, DryRun::Passed);
     assert_eq!(plan.typed(), "lose the data of plex-config");
-    let mut facts = plan.impact.iter();
-    let said = facts.any(|fact| fact.text.contains("has only the manifest"));
-    assert!(said, "{:?}", plan.impact);
+    let mut impact_lines = plan.impact.iter();
+    let is_listed = impact_lines.any(|line| line.text.contains("has only the manifest"));
+    assert!(is_listed, "{:?}", plan.impact);
 }
 
 #[test]
-fn the_number_in_the_menu_is_chosen_freely() {
+fn replica_count_is_editable_in_the_menu() {
     let mut app = armed(Rules::default());
     press(&mut app, HOMER);
     press(&mut app, "x<down>");
@@ -268,9 +264,9 @@ fn executes(effects: &[Effect]) -> bool {
 }
 
 #[test]
-fn only_a_key_pressed_on_purpose_confirms() {
+fn only_a_deliberate_key_press_confirms() {
     let mut app = armed(Rules::default());
-    asked(&mut app, HOMER, 0, DryRun::Passed);
+    open_dialog(&mut app, HOMER, 0, DryRun::Passed);
     // Keys typed before the dialog accepts input.
     for code in [KeyCode::Tab, KeyCode::Char('y')] {
         assert!(!executes(&key(&mut app, code)));
@@ -296,9 +292,9 @@ fn only_a_key_pressed_on_purpose_confirms() {
 }
 
 #[test]
-fn a_window_that_ran_out_meanwhile_changes_nothing() {
+fn nothing_is_executed_if_the_glass_expires_during_the_dialog() {
     let mut app = armed(Rules::default());
-    asked(&mut app, HOMER, 0, DryRun::Passed);
+    open_dialog(&mut app, HOMER, 0, DryRun::Passed);
     update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
     update(&mut app, Msg::Quiet);
     key(&mut app, KeyCode::Tab);
@@ -312,25 +308,25 @@ fn a_window_that_ran_out_meanwhile_changes_nothing() {
 }
 
 #[test]
-fn a_raised_tier_asks_for_more() {
+fn raised_tier_requires_stronger_confirmation() {
     let raised = BTreeMap::from([("workload.restart".to_owned(), "catastrophe".to_owned())]);
     let mut app = armed(Rules::new(&raised, 30).unwrap());
     // Restart is now listed after the lower-tier actions.
-    asked(&mut app, HOMER, 2, DryRun::Passed);
+    open_dialog(&mut app, HOMER, 2, DryRun::Passed);
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
-    for wanted in ["tier: catastrophe", "Type \"homer 1\"", "cools down, 30 s"] {
-        assert!(shown.contains(wanted), "{wanted}\n{shown}");
+    for expected in ["tier: catastrophe", "Type \"homer 1\"", "cools down, 30 s"] {
+        assert!(shown.contains(expected), "{expected}\n{shown}");
     }
 }
 
 fn runs(effects: &[Effect]) -> bool {
-    let of = |effect: &Effect| matches!(effect, Effect::Run { .. });
-    effects.iter().any(of)
+    let is_run = |effect: &Effect| matches!(effect, Effect::Run { .. });
+    effects.iter().any(is_run)
 }
 
 /// Types a command and passes the dry run of the resulting plan.
-fn typed(app: &mut App, line: &str) {
+fn type_command(app: &mut App, line: &str) {
     press(app, ":");
     press(app, line);
     let mut effects = key(app, KeyCode::Enter);
@@ -344,9 +340,9 @@ fn typed(app: &mut App, line: &str) {
 }
 
 #[test]
-fn a_typed_command_shows_the_damage_that_the_same_change_from_here_would_do() {
+fn typed_command_shows_the_same_impact_as_the_built_in_action() {
     let mut app = armed(Rules::default());
-    typed(&mut app, "oc delete pvc plex-config -n media");
+    type_command(&mut app, "oc delete pvc plex-config -n media");
     update(&mut app, Msg::Quiet);
     for (width, height) in SIZES {
         insta::assert_snapshot!(
@@ -364,9 +360,9 @@ fn a_typed_command_shows_the_damage_that_the_same_change_from_here_would_do() {
 }
 
 #[test]
-fn a_typed_command_is_answered_on_purpose_and_can_be_learnt() {
+fn typed_command_needs_deliberate_confirmation_and_can_be_remembered() {
     let mut app = armed(Rules::default());
-    typed(&mut app, "helm upgrade plex ./plex");
+    type_command(&mut app, "helm upgrade plex ./plex");
     update(&mut app, Msg::Quiet);
     press(&mut app, "a");
     for (width, height) in SIZES {
@@ -397,7 +393,7 @@ fn a_typed_command_is_answered_on_purpose_and_can_be_learnt() {
 }
 
 #[test]
-fn what_a_command_writes_is_kept_under_other_screens_and_only_its_own_end_stops_it() {
+fn command_keeps_running_and_keeps_its_output_until_its_screen_is_closed() {
     let mut app = armed(Rules::default());
     press(&mut app, ":oc get pods -A");
     let effects = key(&mut app, KeyCode::Enter);
@@ -412,7 +408,8 @@ fn what_a_command_writes_is_kept_under_other_screens_and_only_its_own_end_stops_
     update(&mut app, Msg::LogPart(command, "nothing is lost\n".into()));
     // The program does not quit while a command is running.
     assert!(key(&mut app, KeyCode::Char('q')).is_empty());
-    let stops = |effects: &[Effect], id| matches!(effects, [Effect::StopLog(one)] if *one == id);
+    let stops =
+        |effects: &[Effect], id| matches!(effects, [Effect::StopLog(stopped)] if *stopped == id);
     assert!(stops(&key(&mut app, KeyCode::Esc), log));
     // Switching panes replaces the table, not the command's screen.
     assert!(key(&mut app, KeyCode::Char('1')).is_empty());

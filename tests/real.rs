@@ -33,7 +33,7 @@ use std::process::Output;
 use act::{plan, target};
 use cluster::{Cluster, assets};
 use jiff::{Span, Timestamp};
-use redbutton::redbutton::{DryRun, KubeWriter, Outcome, Plan, Verb};
+use redbutton::redbutton::{Action, DryRun, KubeWriter, Outcome, Plan};
 use serde_json::{Value, json};
 
 async fn redbutton(cluster: &Cluster, user: &str, arguments: &[&str]) -> Output {
@@ -59,7 +59,7 @@ fn text(output: &Output) -> String {
 }
 
 fn report(output: &Output) -> Value {
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|why| panic!("{why}: {}", text(output)))
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|err| panic!("{err}: {}", text(output)))
 }
 
 fn container() -> Value {
@@ -77,7 +77,7 @@ async fn pod(cluster: &Cluster, namespace: &str, name: &str) -> Value {
 
 /// Creates two namespaces with one pod each, a node, a PVC with a missing StorageClass, and RBAC
 /// for the users.
-async fn furnish(cluster: &Cluster) {
+async fn populate(cluster: &Cluster) {
     for namespace in ["media", "other"] {
         cluster
             .create(
@@ -118,8 +118,8 @@ async fn furnish(cluster: &Cluster) {
             json!({"metadata": {"name": "nsuser"}, "roleRef": role, "subjects": [{"kind": "User", "name": "nsuser", "apiGroup": "rbac.authorization.k8s.io"}]}),
         )
         .await;
-    cluster.may_list("reader", "").await;
-    cluster.may_list("nsuser", "media").await;
+    cluster.wait_for_list_permission("reader", "").await;
+    cluster.wait_for_list_permission("nsuser", "media").await;
 }
 
 /// Installs minimal CRDs for the kinds that OpenShift operators would provide, and one Application.
@@ -139,16 +139,16 @@ async fn install_operators(cluster: &Cluster) {
         .await;
 }
 
-async fn each_user_is_told_the_truth(cluster: &Cluster) {
+async fn check_cli_output_for_each_user(cluster: &Cluster) {
     // A newly created PVC may still be provisioning, so evaluate it ten minutes later.
     let later = Timestamp::now() + Span::new().minutes(10);
     for user in ["admin", "reader"] {
-        let seen = redbutton(cluster, user, &["--now", &later.to_string(), "report"]).await;
-        let said = text(&seen);
-        assert_eq!(seen.status.code(), Some(2), "{user}: {said}");
+        let output = redbutton(cluster, user, &["--now", &later.to_string(), "report"]).await;
+        let printed = text(&output);
+        assert_eq!(output.status.code(), Some(2), "{user}: {printed}");
         assert!(
-            said.contains("library") && said.contains("blade-1"),
-            "{user}: {said}"
+            printed.contains("library") && printed.contains("blade-1"),
+            "{user}: {printed}"
         );
     }
     let diagnosed = redbutton(
@@ -159,46 +159,51 @@ async fn each_user_is_told_the_truth(cluster: &Cluster) {
     .await;
     let first = &report(&diagnosed)["causes"][0];
     assert_eq!(first["id"], "storageclass-missing", "{}", text(&diagnosed));
-    let part = redbutton(cluster, "nsuser", &["doctor"]).await;
-    let said = text(&part);
-    assert!(said.contains("read in media only"), "{said}");
-    assert!(said.contains("no right to"), "{said}");
-    let none = redbutton(cluster, "nobody", &["report"]).await;
-    assert_eq!(none.status.code(), Some(3), "{}", text(&none));
+    let restricted = redbutton(cluster, "nsuser", &["doctor"]).await;
+    let printed = text(&restricted);
+    assert!(printed.contains("read in media only"), "{printed}");
+    assert!(printed.contains("no right to"), "{printed}");
+    let unprivileged = redbutton(cluster, "nobody", &["report"]).await;
+    assert_eq!(
+        unprivileged.status.code(),
+        Some(3),
+        "{}",
+        text(&unprivileged)
+    );
     let bad = redbutton(cluster, "bad", &["report"]).await;
     assert_eq!(bad.status.code(), Some(3), "{}", text(&bad));
     assert!(text(&bad).contains("Unauthorized"), "{}", text(&bad));
 }
 
-async fn carry_out(cluster: &Cluster, writer: &KubeWriter, plan: Plan) -> Outcome {
-    act::carry_out(cluster.folder.path(), writer, plan).await
+async fn confirm_and_execute(cluster: &Cluster, writer: &KubeWriter, plan: Plan) -> Outcome {
+    act::confirm_and_execute(cluster.folder.path(), writer, plan).await
 }
 
-async fn what_is_written_holds(cluster: &Cluster) {
+async fn check_pod_deletion_and_eviction(cluster: &Cluster) {
     let writer = KubeWriter::connect(&cluster.settings("admin"))
         .await
         .unwrap();
     let path = "/api/v1/namespaces/media/pods/precious";
-    let held = pod(cluster, "media", "precious").await;
+    let created = pod(cluster, "media", "precious").await;
     let get = async || {
         cluster
-            .ask("GET", path, "application/json", &Value::Null)
+            .request("GET", path, "application/json", &Value::Null)
             .await
     };
 
-    let delete = plan(Verb::DeletePod, target(&held, "Pod"));
+    let delete = plan(Action::DeletePod, target(&created, "Pod"));
     assert_eq!(writer.dry_run(&delete).await, DryRun::Passed);
     assert_eq!(
         get().await.unwrap()["metadata"],
-        held["metadata"],
+        created["metadata"],
         "a dry run should change nothing"
     );
 
-    let mut stale = target(&held, "Pod");
+    let mut stale = target(&created, "Pod");
     stale.uid = "00000000-0000-4000-8000-000000000000".into();
-    let outcome = carry_out(cluster, &writer, plan(Verb::DeletePod, stale)).await;
+    let outcome = confirm_and_execute(cluster, &writer, plan(Action::DeletePod, stale)).await;
     assert!(
-        matches!(&outcome, Outcome::Failed(why) if why.contains("409") && why.contains("UID")),
+        matches!(&outcome, Outcome::Failed(reason) if reason.contains("409") && reason.contains("UID")),
         "{outcome:?}"
     );
     assert!(get().await.is_ok());
@@ -211,7 +216,7 @@ async fn what_is_written_holds(cluster: &Cluster) {
         .await;
     // A PDB only applies to running pods, and no kubelet runs here.
     cluster
-        .ask(
+        .request(
             "PATCH",
             &format!("{path}/status"),
             "application/merge-patch+json",
@@ -220,30 +225,35 @@ async fn what_is_written_holds(cluster: &Cluster) {
         .await
         .unwrap();
     let running = get().await.unwrap();
-    let outcome = carry_out(cluster, &writer, plan(Verb::Evict, target(&running, "Pod"))).await;
+    let outcome = confirm_and_execute(
+        cluster,
+        &writer,
+        plan(Action::Evict, target(&running, "Pod")),
+    )
+    .await;
     assert!(
-        matches!(&outcome, Outcome::Failed(why) if why.contains("disruption budget")),
+        matches!(&outcome, Outcome::Failed(reason) if reason.contains("disruption budget")),
         "{outcome:?}"
     );
     assert!(get().await.is_ok(), "the PDB should block the eviction");
 
-    let outcome = carry_out(
+    let outcome = confirm_and_execute(
         cluster,
         &writer,
-        plan(Verb::DeletePod, target(&running, "Pod")),
+        plan(Action::DeletePod, target(&running, "Pod")),
     )
     .await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
 }
 
 /// Each kind of request expresses dry runs and preconditions differently.
-async fn nothing_is_changed_dry_or_in_another_version(cluster: &Cluster) {
+async fn check_dry_runs_and_failed_preconditions_change_nothing(cluster: &Cluster) {
     let writer = KubeWriter::connect(&cluster.settings("admin"))
         .await
         .unwrap();
-    let ask = async |method, path| {
+    let request = async |method, path| {
         cluster
-            .ask(method, path, "application/json", &Value::Null)
+            .request(method, path, "application/json", &Value::Null)
             .await
             .unwrap()
     };
@@ -256,61 +266,61 @@ async fn nothing_is_changed_dry_or_in_another_version(cluster: &Cluster) {
     let web = "/apis/apps/v1/namespaces/media/deployments/web";
     let claim = "/api/v1/namespaces/media/persistentvolumeclaims/library";
     let pod = "/api/v1/namespaces/media/pods/media-app";
-    for (verb, path, by_version) in [
-        (Verb::Restart, web, true),
-        (Verb::Scale(3), web, true),
-        (Verb::RemoveFinalizers(Some(0)), web, true),
-        (Verb::RemoveFinalizers(None), web, true),
-        (Verb::DeleteClaim, claim, true),
-        (Verb::Evict, pod, false),
-        (Verb::Cordon, "/api/v1/nodes/blade-1", false),
+    for (action, path, by_version) in [
+        (Action::Restart, web, true),
+        (Action::Scale(3), web, true),
+        (Action::RemoveFinalizers(Some(0)), web, true),
+        (Action::RemoveFinalizers(None), web, true),
+        (Action::DeleteClaim, claim, true),
+        (Action::Evict, pod, false),
+        (Action::Cordon, "/api/v1/nodes/blade-1", false),
     ] {
-        let before = ask("GET", path).await;
+        let before = request("GET", path).await;
         let mut shown = target(&before, before["kind"].as_str().unwrap());
         assert_eq!(
-            writer.dry_run(&plan(verb, shown.clone())).await,
+            writer.dry_run(&plan(action, shown.clone())).await,
             DryRun::Passed,
-            "{verb:?}"
+            "{action:?}"
         );
         if by_version {
             shown.version = "1".into();
         } else {
             shown.uid = "00000000-0000-4000-8000-000000000000".into();
         }
-        let outcome = carry_out(cluster, &writer, plan(verb, shown)).await;
+        let outcome = confirm_and_execute(cluster, &writer, plan(action, shown)).await;
         assert!(
             matches!(outcome, Outcome::Failed(_)),
-            "{verb:?}: {outcome:?}"
+            "{action:?}: {outcome:?}"
         );
-        assert_eq!(ask("GET", path).await, before, "{verb:?}");
+        assert_eq!(request("GET", path).await, before, "{action:?}");
     }
-    let going = target(&ask("DELETE", web).await, "Deployment");
-    carry_out(
+    let terminating = target(&request("DELETE", web).await, "Deployment");
+    confirm_and_execute(
         cluster,
         &writer,
-        plan(Verb::RemoveFinalizers(Some(0)), going),
+        plan(Action::RemoveFinalizers(Some(0)), terminating),
     )
     .await;
     assert_eq!(
-        ask("GET", web).await["metadata"]["finalizers"],
+        request("GET", web).await["metadata"]["finalizers"],
         json!(["a.example/second"])
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_real_server_shows_the_same_picture_and_holds_what_is_written() {
+async fn reads_and_writes_work_against_a_real_api_server() {
     let Some(assets) = assets(&[]) else {
         return;
     };
     let cluster = Cluster::start(&assets).await;
-    furnish(&cluster).await;
-    each_user_is_told_the_truth(&cluster).await;
-    panes::each_user_sees_the_truth(&cluster, false).await;
+    populate(&cluster).await;
+    check_cli_output_for_each_user(&cluster).await;
+    panes::check_overview_for_each_user(&cluster, false).await;
     install_operators(&cluster).await;
-    each_user_is_told_the_truth(&cluster).await;
-    panes::each_user_sees_the_truth(&cluster, true).await;
+    check_cli_output_for_each_user(&cluster).await;
+    panes::check_overview_for_each_user(&cluster, true).await;
     let found = report(&redbutton(&cluster, "reader", &["report", "-o", "json"]).await);
     assert_eq!(found["counts"]["apps"], json!([1, 1]), "{found}");
-    what_is_written_holds(&cluster).await;
-    nothing_is_changed_dry_or_in_another_version(&cluster).await;
+    check_pod_deletion_and_eviction(&cluster).await;
+    check_dry_runs_and_failed_preconditions_change_nothing(&cluster).await;
 }

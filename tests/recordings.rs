@@ -37,9 +37,9 @@ struct Recording {
     method: String,
     path: String,
     headers: Vec<(String, String)>,
-    sent: String,
+    request_body: String,
     code: u16,
-    answer: Value,
+    response: Value,
 }
 
 impl Recording {
@@ -57,12 +57,12 @@ impl Recording {
             )
             .replace("cert-manager-api", "plex")
             .replace("cert-manager", "media");
-        let (asked, answered) = text.split_once("\n\n").unwrap();
-        let mut asked = asked.lines().map(|line| line.strip_prefix("> ").unwrap());
-        let (method, path) = asked.next().unwrap().split_once(' ').unwrap();
+        let (request, response) = text.split_once("\n\n").unwrap();
+        let mut request = request.lines().map(|line| line.strip_prefix("> ").unwrap());
+        let (method, path) = request.next().unwrap().split_once(' ').unwrap();
         let (bodies, headers): (Vec<&str>, Vec<&str>) =
-            asked.partition(|line| line.starts_with('{'));
-        let (head, body) = answered.split_once("\n\n").unwrap();
+            request.partition(|line| line.starts_with('{'));
+        let (head, body) = response.split_once("\n\n").unwrap();
         Self {
             method: method.into(),
             path: path.into(),
@@ -71,15 +71,15 @@ impl Recording {
                 .filter_map(|line| line.split_once(": "))
                 .map(|(name, value)| (name.to_owned(), value.to_owned()))
                 .collect(),
-            sent: bodies.concat(),
+            request_body: bodies.concat(),
             code: head.split(' ').nth(1).unwrap().parse().unwrap(),
-            answer: serde_json::from_str(body.trim()).unwrap(),
+            response: serde_json::from_str(body.trim()).unwrap(),
         }
     }
 }
 
 async fn client(lab: &Running, context: &str) -> kube::Client {
-    let known = if context == "anonymous" {
+    let context_name = if context == "anonymous" {
         "admin"
     } else {
         context
@@ -92,7 +92,7 @@ async fn client(lab: &Running, context: &str) -> kube::Client {
         }
     }
     let options = KubeConfigOptions {
-        context: Some(known.into()),
+        context: Some(context_name.into()),
         ..KubeConfigOptions::default()
     };
     let config = kube::Config::from_custom_kubeconfig(kubeconfig, &options)
@@ -101,7 +101,7 @@ async fn client(lab: &Running, context: &str) -> kube::Client {
     kube::Client::try_from(config).unwrap()
 }
 
-async fn ask(lab: &Running, context: &str, recording: &Recording) -> (u16, Value) {
+async fn simulate(lab: &Running, context: &str, recording: &Recording) -> (u16, Value) {
     let mut request = http::Request::builder()
         .method(recording.method.as_str())
         .uri(&recording.path);
@@ -110,48 +110,48 @@ async fn ask(lab: &Running, context: &str, recording: &Recording) -> (u16, Value
     }
     let request = request
         .body(kube::client::Body::from(
-            recording.sent.clone().into_bytes(),
+            recording.request_body.clone().into_bytes(),
         ))
         .unwrap();
-    let answer = client(lab, context).await.send(request).await.unwrap();
-    let code = answer.status().as_u16();
-    let body = answer.into_body().collect().await.unwrap().to_bytes();
+    let response = client(lab, context).await.send(request).await.unwrap();
+    let code = response.status().as_u16();
+    let body = response.into_body().collect().await.unwrap().to_bytes();
     (code, serde_json::from_slice(&body).unwrap())
 }
 
 /// Removes the cluster-specific parts from an error status.
-fn plain(mut status: Value) -> Value {
-    let held = if status["type"] == "ERROR" {
+fn normalize(mut status: Value) -> Value {
+    let inner = if status["type"] == "ERROR" {
         &mut status["object"]
     } else {
         &mut status
     };
-    if let Some(message) = held["message"].as_str() {
+    if let Some(message) = inner["message"].as_str() {
         let user = Regex::new(r#"User "[^"]*""#).unwrap();
         let record = Regex::new(r"(record |version: 1 )\([0-9a-f-]+\)").unwrap();
         let message = user.replace(message, "User");
-        held["message"] = Value::from(record.replace(&message, "$1").into_owned());
+        inner["message"] = Value::from(record.replace(&message, "$1").into_owned());
     }
     status
 }
 
 /// Collects the paths of all leaf values. The items of an array share one path.
-fn paths(value: &Value, at: &str, out: &mut BTreeSet<String>) {
+fn collect_paths(value: &Value, prefix: &str, out: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => fields
             .iter()
-            .for_each(|(name, value)| paths(value, &format!("{at}.{name}"), out)),
+            .for_each(|(name, value)| collect_paths(value, &format!("{prefix}.{name}"), out)),
         Value::Array(items) => items
             .iter()
-            .for_each(|item| paths(item, &format!("{at}[]"), out)),
+            .for_each(|item| collect_paths(item, &format!("{prefix}[]"), out)),
         _ => {
-            out.insert(at.into());
+            out.insert(prefix.into());
         }
     }
 }
 
 /// Fields that the lab omits because it does not need them.
-const LEFT_OUT: [&str; 8] = [
+const OMITTED_FIELDS: [&str; 8] = [
     "managedFields",
     ".metadata.creationTimestamp",
     ".userInfo.uid",
@@ -163,7 +163,7 @@ const LEFT_OUT: [&str; 8] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_lab_answers_as_a_real_server_does() {
+async fn lab_responses_match_the_recordings() {
     let options = Options {
         faults: Some(Vec::new()),
         ..Options::default()
@@ -181,19 +181,20 @@ async fn the_lab_answers_as_a_real_server_does() {
     let pod = pods["items"][0]["metadata"]["name"].as_str().unwrap();
     for (name, context) in RECORDINGS {
         let recording = Recording::read(name, pod);
-        let (code, answer) = ask(&lab, context, &recording).await;
-        assert_eq!(code, recording.code, "{name}: {answer}");
-        let failed = recording.answer["kind"] == "Status" || recording.answer["type"] == "ERROR";
+        let (code, response) = simulate(&lab, context, &recording).await;
+        assert_eq!(code, recording.code, "{name}: {response}");
+        let failed =
+            recording.response["kind"] == "Status" || recording.response["type"] == "ERROR";
         if failed {
-            assert_eq!(plain(answer), plain(recording.answer), "{name}");
+            assert_eq!(normalize(response), normalize(recording.response), "{name}");
             continue;
         }
-        assert_eq!(answer["kind"], recording.answer["kind"], "{name}");
-        let (mut wanted, mut has) = (BTreeSet::new(), BTreeSet::new());
-        paths(&recording.answer, "", &mut wanted);
-        paths(&answer, "", &mut has);
-        wanted.retain(|path| !LEFT_OUT.iter().any(|out| path.contains(out)));
-        let missing: Vec<&String> = wanted.difference(&has).collect();
-        assert!(missing.is_empty(), "{name}: {missing:?} in {answer}");
+        assert_eq!(response["kind"], recording.response["kind"], "{name}");
+        let (mut expected, mut actual) = (BTreeSet::new(), BTreeSet::new());
+        collect_paths(&recording.response, "", &mut expected);
+        collect_paths(&response, "", &mut actual);
+        expected.retain(|path| !OMITTED_FIELDS.iter().any(|omitted| path.contains(omitted)));
+        let missing: Vec<&String> = expected.difference(&actual).collect();
+        assert!(missing.is_empty(), "{name}: {missing:?} in {response}");
     }
 }

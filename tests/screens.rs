@@ -14,10 +14,10 @@ use ratatui::{
 };
 use screen::{app, frame, press};
 
-fn hex(colour: Color, or: &str) -> String {
+fn hex(colour: Color, default: &str) -> String {
     match colour {
         Color::Rgb(r, g, b) => format!("#{r:02x}{g:02x}{b:02x}"),
-        Color::Reset => or.into(),
+        Color::Reset => default.into(),
         other => match other.to_string().as_str() {
             "Red" | "LightRed" => "#f14c4c".into(),
             "Green" | "LightGreen" => "#23d18b".into(),
@@ -27,18 +27,18 @@ fn hex(colour: Color, or: &str) -> String {
             "Gray" | "White" => "#e5e5e5".into(),
             "DarkGray" => "#808080".into(),
             "Black" => "#000000".into(),
-            _ => or.into(),
+            _ => default.into(),
         },
     }
 }
 
 fn svg(buffer: &Buffer) -> String {
-    let (wide, high) = (8.4, 18.0);
+    let (cell_width, cell_height) = (8.4, 18.0);
     let area = buffer.area;
     let mut out = String::new();
     let (width, height) = (
-        f64::from(area.width) * wide + 16.0,
-        f64::from(area.height) * high + 16.0,
+        f64::from(area.width) * cell_width + 16.0,
+        f64::from(area.height) * cell_height + 16.0,
     );
     writeln!(out, "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width:.0} {height:.0}\" font-family=\"DejaVu Sans Mono, monospace\" font-size=\"14\">").unwrap();
     writeln!(
@@ -56,15 +56,18 @@ fn svg(buffer: &Buffer) -> String {
                 run.push_str(buffer[(x, y)].symbol());
                 x += 1;
             }
-            let (px, py) = (f64::from(start) * wide + 8.0, f64::from(y) * high + 8.0);
-            let turned = first.modifier.contains(Modifier::REVERSED);
-            let (fg, bg) = if turned {
+            let (px, py) = (
+                f64::from(start) * cell_width + 8.0,
+                f64::from(y) * cell_height + 8.0,
+            );
+            let reversed = first.modifier.contains(Modifier::REVERSED);
+            let (fg, bg) = if reversed {
                 (hex(first.bg, "#15171c"), hex(first.fg, "#d7dae0"))
             } else {
                 (hex(first.fg, "#d7dae0"), hex(first.bg, ""))
             };
             if !bg.is_empty() {
-                writeln!(out, "<rect x=\"{px:.1}\" y=\"{py:.1}\" width=\"{:.1}\" height=\"{high}\" fill=\"{bg}\"/>", f64::from(x - start) * wide).unwrap();
+                writeln!(out, "<rect x=\"{px:.1}\" y=\"{py:.1}\" width=\"{:.1}\" height=\"{cell_height}\" fill=\"{bg}\"/>", f64::from(x - start) * cell_width).unwrap();
             }
             if run.trim().is_empty() {
                 continue;
@@ -83,7 +86,7 @@ fn svg(buffer: &Buffer) -> String {
                 .replace('&', "&amp;")
                 .replace('<', "&lt;")
                 .replace('>', "&gt;");
-            writeln!(out, "<text x=\"{px:.1}\" y=\"{:.1}\" fill=\"{fg}\"{weight}{faint} textLength=\"{:.1}\" xml:space=\"preserve\">{text}</text>", py + 14.0, f64::from(x - start) * wide).unwrap();
+            writeln!(out, "<text x=\"{px:.1}\" y=\"{:.1}\" fill=\"{fg}\"{weight}{faint} textLength=\"{:.1}\" xml:space=\"preserve\">{text}</text>", py + 14.0, f64::from(x - start) * cell_width).unwrap();
         }
     }
     out.push_str("</svg>\n");
@@ -91,7 +94,7 @@ fn svg(buffer: &Buffer) -> String {
 }
 
 #[test]
-fn the_pictures_are_the_programs_own_frames() {
+fn screenshots_match_the_rendered_frames() {
     for (name, keys) in [("overview", ""), ("incident", "<enter>"), ("storage", "3")] {
         let mut app = app(true);
         press(&mut app, keys);
@@ -100,9 +103,9 @@ fn the_pictures_are_the_programs_own_frames() {
         if std::env::var_os("UPDATE_SCREENS").is_some() {
             std::fs::write(&file, &drawn).unwrap();
         }
-        let kept = std::fs::read_to_string(&file).unwrap();
+        let saved = std::fs::read_to_string(&file).unwrap();
         assert!(
-            kept == drawn,
+            saved == drawn,
             "{file} differs from what the program renders: run UPDATE_SCREENS=1 cargo test --test screens"
         );
     }

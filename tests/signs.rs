@@ -11,9 +11,9 @@ fn bundled() -> Runbooks {
 }
 
 #[test]
-fn every_sign_leads_to_its_cause() {
+fn every_message_matches_its_cause() {
     let runbooks = bundled();
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     let table = include_str!("signs/signs.tsv");
     for line in table.lines().filter(|line| !line.is_empty()) {
         let [topic, kind, cause, text] = line.splitn(4, '\t').collect::<Vec<_>>()[..] else {
@@ -29,27 +29,31 @@ fn every_sign_leads_to_its_cause() {
             .iter()
             .filter(|hit| {
                 hit.runbook.applies.is_empty()
-                    || hit.runbook.applies.iter().any(|one| **one == *kind)
+                    || hit
+                        .runbook
+                        .applies
+                        .iter()
+                        .any(|applies_to| **applies_to == *kind)
             })
             .max_by(|a, b| a.confidence.total_cmp(&b.confidence));
         match best {
             Some(hit) if *hit.runbook.cause == *cause => {}
-            other => wrong.push(format!(
+            other => mismatches.push(format!(
                 "{cause}: {:?} for {text}",
                 other.map(|hit| (&hit.runbook.cause, hit.confidence))
             )),
         }
     }
     assert!(
-        wrong.is_empty(),
+        mismatches.is_empty(),
         "{} mismatches:\n{}",
-        wrong.len(),
-        wrong.join("\n")
+        mismatches.len(),
+        mismatches.join("\n")
     );
 }
 
 #[test]
-fn ordinary_lines_are_no_signs() {
+fn ordinary_log_lines_match_no_runbook() {
     let runbooks = bundled();
     for line in [
         "INFO server listening on :8080",
@@ -87,8 +91,8 @@ fn config_check_names_the_line_of_a_broken_runbook() {
             .env("XDG_CONFIG_HOME", home.path())
             .output()
             .unwrap();
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(code), "{said}");
-        assert_eq!(said.contains("mine.toml:9"), code != 0, "{said}");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{stderr}");
+        assert_eq!(stderr.contains("mine.toml:9"), code != 0, "{stderr}");
     }
 }

@@ -22,7 +22,7 @@ use redbutton::{
     insight::timeline::{ChangeKind, TimedChange},
     inventory::{Change, SourceId, SourceState, SourceStatus, Update},
     journal::{EntryKind, Record, Registry},
-    tui::{App, Effect, Fresh, Keymap, Msg, Opening, update},
+    tui::{App, ContextSwitch, Effect, Keymap, Msg, StartMode, update},
 };
 use screen::{app, dumped::now, key, press, theme};
 
@@ -31,54 +31,57 @@ fn shown(app: &mut App) -> String {
 }
 
 #[track_caller]
-fn holds(app: &mut App, words: &[&str]) {
+fn assert_shows(app: &mut App, expected: &[&str]) {
     let shown = shown(app);
-    for words in words {
-        assert!(shown.contains(words), "no `{words}` in\n{shown}");
+    for text in expected {
+        assert!(shown.contains(text), "no `{text}` in\n{shown}");
     }
 }
 
 #[test]
-fn a_filter_says_how_many_pass() {
+fn filter_shows_the_match_count() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>");
     let all = shown(&mut app);
     let all = all.split("pods · ").nth(1).unwrap();
     let all = all.split(' ').next().unwrap();
     press(&mut app, "/prometheus");
-    holds(&mut app, &[&format!("pods · 1 of {all} · /prometheus")]);
+    assert_shows(&mut app, &[&format!("pods · 1 of {all} · /prometheus")]);
     press(&mut app, "<enter>/");
     press(&mut app, "-nothing");
-    holds(
+    assert_shows(
         &mut app,
         &[&format!(
             "None of {all} passes the filter. esc takes it away."
         )],
     );
     press(&mut app, "<esc>");
-    holds(&mut app, &[&format!("pods · {all} ")]);
+    assert_shows(&mut app, &[&format!("pods · {all} ")]);
 }
 
 #[test]
 fn a_namespace_is_chosen_from_a_list_with_counts() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>N");
-    holds(&mut app, &["all namespaces", "media", "pods"]);
+    assert_shows(&mut app, &["all namespaces", "media", "pods"]);
     press(&mut app, "monit<enter>");
-    holds(&mut app, &["only monitoring", "prometheus-0"]);
+    assert_shows(&mut app, &["only monitoring", "prometheus-0"]);
     let table = shown(&mut app);
-    assert!(!table.contains("NAMESPACE"), "a single namespace needs no NAMESPACE column: {table}");
+    assert!(
+        !table.contains("NAMESPACE"),
+        "a single namespace needs no NAMESPACE column: {table}"
+    );
     press(&mut app, "N<enter>");
-    holds(&mut app, &["NAMESPACE", "all namespaces"]);
+    assert_shows(&mut app, &["NAMESPACE", "all namespaces"]);
 }
 
 #[test]
-fn a_table_is_sorted_by_any_column_and_says_so() {
+fn table_sorts_by_any_column_and_shows_the_order() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>orestarts<enter>");
-    holds(&mut app, &["by RESTARTS ↓", "↓RESTARTS"]);
+    assert_shows(&mut app, &["by RESTARTS ↓", "↓RESTARTS"]);
     press(&mut app, "S");
-    holds(&mut app, &["by RESTARTS ↑"]);
+    assert_shows(&mut app, &["by RESTARTS ↑"]);
     press(&mut app, "s");
     let next = shown(&mut app);
     assert!(next.contains(" · by "), "{next}");
@@ -90,7 +93,7 @@ fn a_table_is_sorted_by_any_column_and_says_so() {
 }
 
 #[test]
-fn details_stand_beside_the_table_and_follow_the_cursor() {
+fn details_appear_beside_the_table_and_follow_the_cursor() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0");
     for (width, height) in [(200, 50), (120, 40)] {
@@ -114,29 +117,29 @@ fn details_stand_beside_the_table_and_follow_the_cursor() {
 fn the_command_bar_completes_and_remembers() {
     let mut app = app(false);
     press(&mut app, ":de<up>");
-    holds(&mut app, &[":de▏", "deployments"]);
+    assert_shows(&mut app, &[":de▏", "deployments"]);
     press(&mut app, "<tab><enter>");
-    holds(&mut app, &["deployments · "]);
+    assert_shows(&mut app, &["deployments · "]);
     press(&mut app, "<esc>:ns mon<tab>");
-    holds(&mut app, &[":ns monitoring"]);
+    assert_shows(&mut app, &[":ns monitoring"]);
     press(&mut app, "<esc>:<up>");
-    holds(&mut app, &[":deployments"]);
+    assert_shows(&mut app, &[":deployments"]);
     press(&mut app, "<down><up><enter>");
-    holds(&mut app, &["deployments · "]);
+    assert_shows(&mut app, &["deployments · "]);
     press(&mut app, ":pods<up><down>");
-    holds(&mut app, &[":pods▏"]);
+    assert_shows(&mut app, &[":pods▏"]);
 }
 
 #[test]
-fn the_wheel_moves_nothing_behind_what_stands_in_front() {
+fn mouse_wheel_does_not_scroll_behind_an_overlay() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>");
     let before = shown(&mut app);
-    for in_front in ["?", "N", "x"] {
-        press(&mut app, in_front);
+    for overlay in ["?", "N", "x"] {
+        press(&mut app, overlay);
         update(&mut app, Msg::Scroll(3));
         press(&mut app, "<esc>");
-        assert_eq!(shown(&mut app), before, "{in_front}");
+        assert_eq!(shown(&mut app), before, "{overlay}");
     }
 }
 
@@ -144,20 +147,20 @@ fn the_wheel_moves_nothing_behind_what_stands_in_front() {
 fn without_a_kubeconfig_there_is_no_context_to_choose() {
     let mut app = app(false);
     press(&mut app, ":ctx<enter>");
-    holds(&mut app, &["no kubeconfig with contexts"]);
+    assert_shows(&mut app, &["no kubeconfig with contexts"]);
 }
 
 #[test]
 fn a_context_is_chosen_from_the_list() {
     let mut app = app(false).with_contexts(vec!["lab".into(), "work".into()]);
     press(&mut app, ":ctx<enter>wo");
-    holds(&mut app, &["Context", "work", "1 of 2"]);
+    assert_shows(&mut app, &["Context", "work", "1 of 2"]);
     let effects = key(&mut app, KeyCode::Enter);
     assert!(matches!(&effects[..], [Effect::SwitchContext(name)] if name == "work"));
 }
 
 #[test]
-fn a_click_selects_a_row_and_sorts_by_a_head() {
+fn click_selects_a_row_or_sorts_by_a_column_header() {
     let mut app = app(false);
     press(&mut app, ":namespaces<enter>");
     let table = drawn(&mut app, 80, 24);
@@ -185,7 +188,7 @@ fn a_click_selects_a_row_and_sorts_by_a_head() {
 }
 
 #[test]
-fn a_click_goes_to_a_pane() {
+fn click_focuses_a_pane() {
     let mut app = app(false);
     let overview = shown(&mut app);
     let (y, line) = overview
@@ -199,66 +202,66 @@ fn a_click_goes_to_a_pane() {
         Msg::Click(u16::try_from(x).unwrap(), u16::try_from(y).unwrap()),
     );
     press(&mut app, "/");
-    holds(&mut app, &["machines · "]);
+    assert_shows(&mut app, &["machines · "]);
 }
 
 #[test]
-fn a_list_that_streams_in_says_how_much_has_come() {
+fn loading_list_shows_progress() {
     let mut app = app(false);
     let loading = Update::Freshness(Kind::Claim, Freshness::Loading(300, Some(1000)));
     update(&mut app, Msg::Update(Box::new(loading)));
     press(&mut app, ":pvc<enter>");
-    holds(&mut app, &["◌ 300 of 1000 ▓▓▓░░░░░░░"]);
+    assert_shows(&mut app, &["◌ 300 of 1000 ▓▓▓░░░░░░░"]);
 }
 
 #[test]
-fn a_search_in_a_text_counts_and_goes_both_ways() {
+fn text_search_counts_matches_and_moves_in_both_directions() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>y");
     let about = ObjectRef::new("Pod", "monitoring", "prometheus-0");
     let yaml = "kind: Pod\nname: a\nspec:\n  name: b\n  other: c\n  name: d\n";
     update(&mut app, Msg::Yaml(about, Ok(yaml.into())));
     press(&mut app, "/name<enter>");
-    holds(&mut app, &["match 1 of 3"]);
+    assert_shows(&mut app, &["match 1 of 3"]);
     press(&mut app, "n");
-    holds(&mut app, &["match 2 of 3"]);
+    assert_shows(&mut app, &["match 2 of 3"]);
     press(&mut app, "NN");
-    holds(&mut app, &["match 3 of 3"]);
+    assert_shows(&mut app, &["match 3 of 3"]);
 }
 
 #[test]
-fn a_text_comes_though_another_screen_stands_above_it() {
+fn yaml_loads_while_another_screen_is_on_top() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>y:pvc<enter>");
     let about = ObjectRef::new("Pod", "monitoring", "prometheus-0");
     update(&mut app, Msg::Yaml(about, Ok("kind: Pod\n".into())));
     press(&mut app, "<esc>");
-    holds(&mut app, &["YAML · ", "kind: Pod"]);
+    assert_shows(&mut app, &["YAML · ", "kind: Pod"]);
 }
 
 #[test]
-fn nobody_leaves_from_the_help_while_a_command_runs() {
+fn quitting_from_help_is_blocked_while_a_command_runs() {
     let mut app = app(false);
     press(&mut app, ":!oc get pods<enter>?");
     let quit = || Msg::Key(crossterm::event::KeyCode::Char('q').into());
     let effects = update(&mut app, quit());
     assert!(effects.is_empty(), "{effects:?}");
-    holds(&mut app, &["a command still runs"]);
+    assert_shows(&mut app, &["a command still runs"]);
     update(&mut app, Msg::LogEnd(1, None));
     let effects = update(&mut app, quit());
     assert!(matches!(effects[..], [Effect::Quit]), "{effects:?}");
 }
 
 #[test]
-fn what_contains_the_word_wins_and_what_is_called_so_comes_first() {
+fn filter_prefers_substring_matches_to_fuzzy_matches() {
     let mut app = app(false);
     press(&mut app, ":pvc<enter>/prometheus-0<enter>");
-    holds(&mut app, &["claims · 1 of", "prometheus-data"]);
+    assert_shows(&mut app, &["claims · 1 of", "prometheus-data"]);
     // Letters scattered across a row do not make it a match.
     press(&mut app, ":applications<enter>/nfs<enter>");
-    holds(&mut app, &["None of 8 passes the filter"]);
+    assert_shows(&mut app, &["None of 8 passes the filter"]);
     press(&mut app, ":pods<enter>/prmthus<enter>");
-    holds(&mut app, &["only similar to /prmthus", "prometheus-0"]);
+    assert_shows(&mut app, &["only similar to /prmthus", "prometheus-0"]);
     press(&mut app, "<esc>/keycloak<enter>");
     let table = shown(&mut app);
     assert!(!table.contains("similar"), "{table}");
@@ -266,25 +269,28 @@ fn what_contains_the_word_wins_and_what_is_called_so_comes_first() {
 }
 
 #[test]
-fn a_filter_selects_what_fits_best() {
+fn filter_selects_the_best_match() {
     let mut app = app(false);
     press(&mut app, ":pvc<enter>/media<enter>");
     // A PVC that matches only by namespace comes after those that match by name.
     let table = shown(&mut app);
-    let place = |name: &str| table.find(name).unwrap();
-    assert!(place("nautobot-media") < place("media-library"), "{table}");
+    let position = |name: &str| table.find(name).unwrap();
     assert!(
-        place("media-library") < place("overseerr-config"),
+        position("nautobot-media") < position("media-library"),
+        "{table}"
+    );
+    assert!(
+        position("media-library") < position("overseerr-config"),
         "{table}"
     );
     press(&mut app, "Y");
-    holds(&mut app, &["copied nautobot/nautobot-media"]);
+    assert_shows(&mut app, &["copied nautobot/nautobot-media"]);
     press(&mut app, "<esc>Y");
-    holds(&mut app, &["claims · 15", "copied nautobot/nautobot-media"]);
+    assert_shows(&mut app, &["claims · 15", "copied nautobot/nautobot-media"]);
 }
 
 #[test]
-fn what_is_sorted_by_is_shown_from_the_top() {
+fn sorting_shows_the_sort_column_and_scrolls_to_the_top() {
     for (width, height) in [(80, 24), (120, 40)] {
         let mut app = app(false);
         press(&mut app, ":pods<enter>");
@@ -297,42 +303,46 @@ fn what_is_sorted_by_is_shown_from_the_top() {
         press(&mut app, "oname<enter>oname<enter>");
         let table = drawn(&mut app, width, height);
         press(&mut app, "<up>");
-        assert_eq!(table, drawn(&mut app, width, height), "the cursor should already be at the top");
+        assert_eq!(
+            table,
+            drawn(&mut app, width, height),
+            "the cursor should already be at the top"
+        );
     }
 }
 
 #[test]
-fn columns_stay_while_one_scrolls_and_filters() {
+fn columns_are_stable_while_scrolling_and_filtering() {
     let mut app = app(false);
     for view in ["pods", "events", "deployments"] {
         for (width, height) in [(80, 14), (120, 20), (200, 20)] {
             press(&mut app, &format!(":{view}<enter>"));
-            let heads = |app: &mut App| {
+            let headers = |app: &mut App| {
                 let table = drawn(app, width, height);
                 table.lines().nth(3).unwrap().to_owned()
             };
-            let before = heads(&mut app);
+            let before = headers(&mut app);
             for _ in 0..5 {
                 press(&mut app, "<down><down><down><down><down><down><down>");
-                assert_eq!(heads(&mut app), before, "{view}");
+                assert_eq!(headers(&mut app), before, "{view}");
             }
             press(&mut app, "/a<enter>");
-            assert_eq!(heads(&mut app), before, "{view}");
+            assert_eq!(headers(&mut app), before, "{view}");
         }
     }
 }
 
 #[test]
-fn a_namespace_that_is_not_there_is_none() {
+fn unknown_namespace_is_rejected() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>:ns nosuch<enter>");
-    holds(&mut app, &["there is no namespace nosuch", "NAMESPACE"]);
+    assert_shows(&mut app, &["there is no namespace nosuch", "NAMESPACE"]);
     press(&mut app, ":ns media<enter>");
-    holds(&mut app, &["only media"]);
+    assert_shows(&mut app, &["only media"]);
 }
 
 #[test]
-fn only_keys_that_do_something_are_named() {
+fn footer_hints_only_at_keys_that_work() {
     let views = [
         "blades",
         "hosts",
@@ -362,31 +372,35 @@ fn only_keys_that_do_something_are_named() {
         "backups",
     ];
     let keys = [("x change", "x"), ("y yaml", "y"), ("L logs", "L")];
-    let mut met = BTreeSet::new();
+    let mut seen_hints = BTreeSet::new();
     let mut app = app(true);
     for view in views {
         press(&mut app, &format!(":{view}<enter>"));
-        let foot = drawn(&mut app, 200, 50);
-        let foot = foot.lines().last().unwrap().to_owned();
-        for (hint, key) in keys.iter().filter(|(hint, _)| foot.contains(hint)) {
-            met.insert(hint);
+        let footer = drawn(&mut app, 200, 50);
+        let footer = footer.lines().last().unwrap().to_owned();
+        for (hint, key) in keys.iter().filter(|(hint, _)| footer.contains(hint)) {
+            seen_hints.insert(hint);
             press(&mut app, key);
             let after = drawn(&mut app, 200, 50);
             // A message that the container never started is a valid result.
             let refused = ["nothing can be done", "there is no", "has a log"];
-            let refused = refused.iter().any(|words| after.contains(words));
+            let refused = refused.iter().any(|text| after.contains(text));
             assert!(!refused, "{view}: {hint}: {after}");
             press(&mut app, "<esc>");
         }
         let narrow = drawn(&mut app, 80, 24);
-        let foot = narrow.lines().last().unwrap();
-        assert!(!foot.contains("details"), "{view}: {foot}");
+        let footer = narrow.lines().last().unwrap();
+        assert!(!footer.contains("details"), "{view}: {footer}");
     }
-    assert_eq!(met.len(), keys.len(), "only these hints appeared: {met:?}");
+    assert_eq!(
+        seen_hints.len(),
+        keys.len(),
+        "only these hints appeared: {seen_hints:?}"
+    );
 }
 
 #[test]
-fn the_help_can_be_read_to_its_end() {
+fn help_scrolls_to_its_end() {
     let mut app = app(true);
     press(&mut app, "?");
     let first = drawn(&mut app, 80, 24);
@@ -409,17 +423,17 @@ fn the_help_can_be_read_to_its_end() {
 }
 
 #[test]
-fn what_was_done_from_here_is_read_in_full() {
+fn timeline_action_opens_its_journal_record() {
     let mut app = app(false);
     press(&mut app, ":timeline<enter>");
     let at = "2026-01-02T03:04:05Z".parse().unwrap();
-    let deed = TimedChange {
+    let action = TimedChange {
         at,
         kind: ChangeKind::Deed,
         object: ObjectRef::new("Deployment", "media", "sonarr"),
         what: "oc scale deploy/sonarr --replicas=0 by sigtom (too loud): done".into(),
     };
-    update(&mut app, Msg::Deeds(vec![deed]));
+    update(&mut app, Msg::Deeds(vec![action]));
     press(&mut app, "/change:deed<enter>");
     let effects = key(&mut app, KeyCode::Enter);
     let [Effect::ReadJournal { about, of }] = &effects[..] else {
@@ -428,7 +442,7 @@ fn what_was_done_from_here_is_read_in_full() {
     assert_eq!(*of, Some(at));
     let record = "change      2026-01-02\nwhy         too loud\n";
     update(&mut app, Msg::Yaml(about.clone(), Ok(record.into())));
-    holds(&mut app, &["journal · 2026-01-02 03:04:05", "too loud"]);
+    assert_shows(&mut app, &["journal · 2026-01-02 03:04:05", "too loud"]);
     let save = crossterm::event::KeyEvent::new(
         crossterm::event::KeyCode::Char('s'),
         crossterm::event::KeyModifiers::CONTROL,

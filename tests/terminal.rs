@@ -22,7 +22,7 @@ use std::{io::Read, time::Instant};
 use pty::{ESC, Screen};
 use session::Session;
 
-const LEFT: &str = "\u{1b}[?1049l";
+const LEAVE_ALTERNATE_SCREEN: &str = "\u{1b}[?1049l";
 
 #[test]
 fn an_action_goes_through_glass_and_gate_into_the_journal() {
@@ -47,7 +47,10 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
     screen.send("q");
     let (code, raw) = screen.end();
     assert_eq!(code, 0);
-    assert!(raw.contains(LEFT), "the program did not leave the alternate screen");
+    assert!(
+        raw.contains(LEAVE_ALTERNATE_SCREEN),
+        "the program did not leave the alternate screen"
+    );
     let journal = session.journal();
     assert_eq!(journal.lines().count(), 3, "{journal}");
     assert!(
@@ -59,7 +62,7 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
 }
 
 #[test]
-fn a_guest_goes_back_to_its_snapshot_and_its_task_tells_so() {
+fn guest_rollback_succeeds_and_appears_as_a_task() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("8 LXC");
@@ -90,7 +93,7 @@ fn a_guest_goes_back_to_its_snapshot_and_its_task_tells_so() {
 }
 
 #[test]
-fn nothing_that_is_typed_held_down_or_pasted_confirms() {
+fn typeahead_held_keys_and_pastes_do_not_confirm() {
     let mut session = Session::open("");
     let screen = &mut session.screen;
     screen.row("deploy", "homer");
@@ -122,7 +125,7 @@ fn nothing_that_is_typed_held_down_or_pasted_confirms() {
 }
 
 #[test]
-fn enter_and_escape_cancel_and_a_closed_glass_changes_nothing() {
+fn read_only_mode_refuses_actions_and_breaking_the_glass() {
     let mut session = Session::with("", &["--read-only"]);
     let screen = &mut session.screen;
     screen.wait("read-only");
@@ -136,11 +139,11 @@ fn enter_and_escape_cancel_and_a_closed_glass_changes_nothing() {
     screen.wait("read-only: the program was started with --read-only");
     screen.send("q");
     assert_eq!(screen.end().0, 0);
-    assert!(!session.book("journal/journal.jsonl").exists());
+    assert!(!session.file_path("journal/journal.jsonl").exists());
 }
 
 #[test]
-fn another_context_begins_anew_and_nothing_of_the_one_before_is_said_to_be_over() {
+fn context_switch_does_not_report_previous_incidents_as_resolved() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("blocks ");
@@ -158,7 +161,7 @@ fn another_context_begins_anew_and_nothing_of_the_one_before_is_said_to_be_over(
 }
 
 #[test]
-fn a_signal_puts_the_terminal_back() {
+fn sigterm_restores_the_terminal() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("Incidents");
@@ -169,7 +172,9 @@ fn a_signal_puts_the_terminal_back() {
         .unwrap();
     assert!(killed.success());
     let (_, raw) = screen.end();
-    let (_, after) = raw.split_once(LEFT).expect("the program did not leave the alternate screen");
+    let (_, after) = raw
+        .split_once(LEAVE_ALTERNATE_SCREEN)
+        .expect("the program did not leave the alternate screen");
     assert!(
         after.contains("ended by SIGTERM") && after.contains("redbutton.log"),
         "{after}"
@@ -177,7 +182,7 @@ fn a_signal_puts_the_terminal_back() {
 }
 
 #[test]
-fn nothing_to_look_at_is_a_friendly_screen() {
+fn starting_without_a_source_shows_a_helpful_screen() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&[], state.path());
     screen.wait("nothing to look at yet");
@@ -187,16 +192,13 @@ fn nothing_to_look_at_is_a_friendly_screen() {
 }
 
 #[test]
-fn a_light_terminal_gets_the_light_colours_and_its_answer_is_no_key() {
+fn light_terminal_gets_the_light_theme_and_its_reply_is_not_input() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&[], state.path());
     screen.wait("nothing to look at yet");
-    let question = b"\x1b]11;?\x1b\\";
-    let asked = screen
-        .raw
-        .windows(question.len())
-        .any(|part| part == question);
-    assert!(asked, "the background colour was not queried");
+    let query = b"\x1b]11;?\x1b\\";
+    let was_queried = screen.raw.windows(query.len()).any(|part| part == query);
+    assert!(was_queried, "the background colour was not queried");
     screen.send("\u{1b}]11;rgb:fafa/fafa/fafa\u{1b}\\");
     // The accent colour of the light theme.
     screen.wait_for_bytes(b"38;2;7;87;186");
@@ -205,7 +207,7 @@ fn a_light_terminal_gets_the_light_colours_and_its_answer_is_no_key() {
 }
 
 #[test]
-fn a_terminal_that_is_gone_ends_the_program() {
+fn closing_the_terminal_ends_the_program() {
     let state = tempfile::tempdir().unwrap();
     let pair = pty::pair();
     let command = pty::program(&["--demo"], state.path(), None);
@@ -220,9 +222,12 @@ fn a_terminal_that_is_gone_ends_the_program() {
     }
     // Like closing the window: nothing keeps the terminal open.
     drop((reader, pair.master));
-    let end = Instant::now() + pty::PATIENCE;
+    let deadline = Instant::now() + pty::TIMEOUT;
     while child.try_wait().unwrap().is_none() {
-        assert!(Instant::now() < end, "the program kept running without a terminal");
+        assert!(
+            Instant::now() < deadline,
+            "the program kept running without a terminal"
+        );
         std::thread::yield_now();
     }
 }

@@ -14,7 +14,7 @@ use redbutton::{
 };
 use serde_json::json;
 
-fn deed(at: Time, object: ObjectRef) -> TimedChange {
+fn action(at: Time, object: ObjectRef) -> TimedChange {
     TimedChange {
         at,
         kind: ChangeKind::Deed,
@@ -24,58 +24,62 @@ fn deed(at: Time, object: ObjectRef) -> TimedChange {
 }
 
 #[test]
-fn an_application_tells_of_its_pods_and_claims() {
+fn application_timeline_includes_its_pods_and_pvcs() {
     let dump = dump();
     let app = ObjectRef::new("Application", "openshift-gitops", "keycloak");
-    let told = timeline(&dump.inventory, Some(&app), &[]);
+    let changes = timeline(&dump.inventory, Some(&app), &[]);
     assert!(
-        told.iter().any(|one| one.kind == ChangeKind::Restart),
-        "{told:?}"
+        changes
+            .iter()
+            .any(|change| change.kind == ChangeKind::Restart),
+        "{changes:?}"
     );
     assert!(
-        told.iter().all(|one| *one.object.key.namespace != *"media"),
-        "{told:?}"
+        changes
+            .iter()
+            .all(|change| *change.object.key.namespace != *"media"),
+        "{changes:?}"
     );
-    assert!(told.is_sorted_by_key(|one| one.at));
+    assert!(changes.is_sorted_by_key(|change| change.at));
 }
 
 #[test]
-fn a_claim_tells_of_the_pods_that_use_it() {
+fn pvc_timeline_includes_the_pods_that_use_it() {
     let dump = dump();
     let claim = ObjectRef::new("PersistentVolumeClaim", "media", "riven-data");
-    let told = timeline(&dump.inventory, Some(&claim), &[]);
-    let kinds: Vec<&str> = told.iter().map(|one| &*one.object.kind).collect();
+    let changes = timeline(&dump.inventory, Some(&claim), &[]);
+    let kinds: Vec<&str> = changes.iter().map(|change| &*change.object.kind).collect();
     assert!(
         kinds.contains(&"PersistentVolumeClaim") && kinds.contains(&"Pod"),
-        "{told:?}"
+        "{changes:?}"
     );
 }
 
 #[test]
-fn what_was_done_from_here_stands_in_the_story_of_its_object_and_of_no_other() {
+fn action_appears_only_in_timelines_that_include_its_object() {
     let dump = dump();
     let object = ObjectRef::new("Deployment", "keycloak", "keycloak");
-    let deeds = [deed(now(), object.clone())];
-    let deeds_of = |subject: Option<&ObjectRef>| {
-        timeline(&dump.inventory, subject, &deeds)
+    let actions = [action(now(), object.clone())];
+    let count_actions = |subject: Option<&ObjectRef>| {
+        timeline(&dump.inventory, subject, &actions)
             .into_iter()
-            .filter(|one| one.kind == ChangeKind::Deed)
+            .filter(|change| change.kind == ChangeKind::Deed)
             .count()
     };
-    assert_eq!(deeds_of(Some(&object)), 1);
-    assert_eq!(deeds_of(None), 1);
+    assert_eq!(count_actions(Some(&object)), 1);
+    assert_eq!(count_actions(None), 1);
     let app = ObjectRef::new("Application", "openshift-gitops", "keycloak");
     assert_eq!(
-        deeds_of(Some(&app)),
+        count_actions(Some(&app)),
         1,
         "an application's timeline should include its Deployments"
     );
     let other = ObjectRef::new("Deployment", "media", "sonarr");
-    assert_eq!(deeds_of(Some(&other)), 0);
+    assert_eq!(count_actions(Some(&other)), 0);
 }
 
 #[test]
-fn what_needs_no_events_is_told_without_them_and_that_they_lack_is_said() {
+fn timeline_works_without_events_and_reports_that_they_are_missing() {
     let set = |revision: &str| {
         let name = format!("web-{revision}");
         let owner = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "w", "controller": true}]);
@@ -94,18 +98,18 @@ fn what_needs_no_events_is_told_without_them_and_that_they_lack_is_said() {
     let folder = tempfile::tempdir().unwrap();
     let list = json!({"apiVersion": "v1", "kind": "List", "items": [set("1"), set("2")]});
     std::fs::write(folder.path().join("objects.json"), list.to_string()).unwrap();
-    let told = Command::new(env!("CARGO_BIN_EXE_redbutton"))
+    let output = Command::new(env!("CARGO_BIN_EXE_redbutton"))
         .args(["timeline", "--dump"])
         .arg(folder.path())
         .env("XDG_CONFIG_HOME", folder.path())
         .env("XDG_STATE_HOME", folder.path())
         .output()
         .unwrap();
-    let (said, wrong) = (
-        String::from_utf8_lossy(&told.stdout),
-        String::from_utf8_lossy(&told.stderr),
+    let (stdout, stderr) = (
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr),
     );
-    assert!(said.contains("deploy/app/web"), "{said}{wrong}");
-    assert!(wrong.contains("events are not known here"), "{wrong}");
-    assert_eq!(told.status.code(), Some(3));
+    assert!(stdout.contains("deploy/app/web"), "{stdout}{stderr}");
+    assert!(stderr.contains("events are not known here"), "{stderr}");
+    assert_eq!(output.status.code(), Some(3));
 }

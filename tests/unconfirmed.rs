@@ -17,7 +17,11 @@ fn library() -> PathBuf {
             let name = file.file_name().into_string().unwrap_or_default();
             name.starts_with("libredbutton-") && name.ends_with(".rlib")
         })
-        .max_by_key(|file| file.metadata().and_then(|about| about.modified()).unwrap())
+        .max_by_key(|file| {
+            file.metadata()
+                .and_then(|metadata| metadata.modified())
+                .unwrap()
+        })
         .unwrap()
         .path()
 }
@@ -50,19 +54,19 @@ fn errors(program: &str) -> Vec<String> {
         .arg(&source)
         .output()
         .unwrap();
-    let said = String::from_utf8(out.stderr).unwrap();
-    let found: Vec<String> = said
+    let stderr = String::from_utf8(out.stderr).unwrap();
+    let found: Vec<String> = stderr
         .lines()
         .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap())
         .filter(|message| message["level"] == "error")
         .filter_map(|message| message["code"]["code"].as_str().map(str::to_owned))
         .collect();
-    assert_eq!(out.status.success(), found.is_empty(), "{said}");
+    assert_eq!(out.status.success(), found.is_empty(), "{stderr}");
     found
 }
 
 #[test]
-fn one_confirmation_is_good_for_one_write() {
+fn confirmation_allows_exactly_one_write() {
     let once = "pub async fn f(w: KubeWriter, j: Journal, c: Confirmed) { w.execute(c, &j, \"me\", &|_| {}).await.ok(); }";
     assert_eq!(errors(once), Vec::<String>::new());
     let twice = "pub async fn f(w: KubeWriter, j: Journal, c: Confirmed) { w.execute(c, &j, \"me\", &|_| {}).await.ok(); w.execute(c, &j, \"me\", &|_| {}).await.ok(); }";
@@ -70,7 +74,7 @@ fn one_confirmation_is_good_for_one_write() {
 }
 
 #[test]
-fn no_writer_takes_what_was_not_confirmed() {
+fn writers_accept_only_confirmed_plans() {
     for writer in ["KubeWriter", "ArgoWriter", "PveWriter"] {
         for (given, codes) in [
             ("Confirmed", &[][..]),
@@ -86,7 +90,7 @@ fn no_writer_takes_what_was_not_confirmed() {
 }
 
 #[test]
-fn nobody_else_makes_a_confirmation() {
+fn confirmation_cannot_be_constructed_or_cloned_outside_the_crate() {
     let reads = "pub fn f(c: &Confirmed) -> Time { c.at() }";
     assert_eq!(errors(reads), Vec::<String>::new());
     let forges = "pub fn f(p: Plan, at: Time) -> Confirmed { Confirmed { plan: p, dry_run: DryRun::Passed, reason: String::new(), overridden: String::new(), at } }";

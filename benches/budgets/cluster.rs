@@ -66,9 +66,13 @@ pub async fn get(client: &kube::Client, path: &str, accept: &str) -> Bytes {
         .header(http::header::ACCEPT, accept)
         .body(kube::client::Body::empty())
         .unwrap();
-    let answer = client.send(request).await.unwrap();
-    assert!(answer.status().is_success(), "{path}: {}", answer.status());
-    answer.into_body().collect().await.unwrap().to_bytes()
+    let response = client.send(request).await.unwrap();
+    assert!(
+        response.status().is_success(),
+        "{path}: {}",
+        response.status()
+    );
+    response.into_body().collect().await.unwrap().to_bytes()
 }
 
 /// Returns the API path that lists a kind.

@@ -10,7 +10,7 @@ use redbutton::{
     config::profile,
     domain::{LogBook, LogKey},
     insight::{
-        diagnosis::{Case, Runbooks, bundled_runbooks},
+        diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks},
         incidents::survey,
     },
     sources::dump::{self, Dump},
@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::{
     PODS,
-    sheet::{Sheet, median},
+    results::{ResultTable, median},
 };
 
 /// One in this many pods crashes.
@@ -28,46 +28,46 @@ const ONE_IN: usize = 25;
 const REPLICAS: usize = 2;
 
 /// Runs these benchmarks.
-pub fn measure(sheet: &mut Sheet) {
+pub fn measure(table: &mut ResultTable) {
     let runbooks = Runbooks::new(bundled_runbooks().unwrap());
     for (shape, per_namespace) in [("80 pods a namespace", 80), ("one namespace", PODS)] {
         let [small, large] =
-            [PODS / 10, PODS].map(|pods| diagnosing(&cluster(pods, per_namespace), &runbooks));
-        sheet.time(
+            [PODS / 10, PODS].map(|pods| time_diagnosis(&cluster(pods, per_namespace), &runbooks));
+        table.time(
             format!("diagnose all with logs, {shape}"),
             large,
             Some(1000),
         );
         let growth = large.as_secs_f64() / small.as_secs_f64();
-        sheet.number(
+        table.number(
             format!("growth from N to 10 N pods, {shape}"),
             growth,
             "×",
             Some(12.0),
         );
     }
-    let mut read = cluster(PODS, 80);
-    let bytes: usize = read.logs.iter().map(|(_, text)| text.len()).sum();
-    let with_logs = diagnosing(&read, &runbooks);
-    read.logs = LogBook::new();
-    let matching = with_logs.saturating_sub(diagnosing(&read, &runbooks));
+    let mut input = cluster(PODS, 80);
+    let bytes: usize = input.logs.iter().map(|(_, text)| text.len()).sum();
+    let with_logs = time_diagnosis(&input, &runbooks);
+    input.logs = LogBook::new();
+    let matching = with_logs.saturating_sub(time_diagnosis(&input, &runbooks));
     let speed = bytes as f64 / 1e6 / matching.as_secs_f64();
-    sheet.number("log matching (at least 50)", speed, "MB/s", None);
+    table.number("log matching (at least 50)", speed, "MB/s", None);
 }
 
-fn diagnosing(read: &Dump, runbooks: &Runbooks) -> Duration {
+fn time_diagnosis(input: &Dump, runbooks: &Runbooks) -> Duration {
     let profile = profile("neutral").unwrap();
-    let case = Case {
-        inventory: &read.inventory,
-        logs: &read.logs,
+    let case = DiagnosisInput {
+        inventory: &input.inventory,
+        logs: &input.logs,
         runbooks,
         profile: &profile,
-        now: read.now,
+        now: input.now,
     };
     median(7, || {
         let began = Instant::now();
         let found = black_box(survey(&case));
-        assert!(found.incidents.len() >= read.inventory.pods.len() / ONE_IN);
+        assert!(found.incidents.len() >= input.inventory.pods.len() / ONE_IN);
         began.elapsed()
     })
 }
@@ -94,9 +94,9 @@ fn cluster(pods: usize, per_namespace: usize) -> Dump {
 fn objects(nth: usize, namespace: &str) -> Vec<Value> {
     let name = format!("app-{}", nth / REPLICAS);
     let labels = json!({"app": name, "tier": "backend"});
-    let meta = |own: &str, kind: &str, owner: Option<&str>| {
+    let meta = |object_name: &str, kind: &str, owner: Option<&str>| {
         let owners = owner.map(|kind| json!([{"kind": kind, "name": name, "uid": format!("{kind}-{name}"), "controller": true}]));
-        json!({"name": own, "namespace": namespace, "uid": format!("{kind}-{own}"), "labels": labels, "creationTimestamp": "2026-03-01T10:00:00Z", "ownerReferences": owners})
+        json!({"name": object_name, "namespace": namespace, "uid": format!("{kind}-{object_name}"), "labels": labels, "creationTimestamp": "2026-03-01T10:00:00Z", "ownerReferences": owners})
     };
     let spec = json!({"nodeName": "n1", "restartPolicy": "Always", "containers": [{
         "name": "app", "image": "registry.example/app:1", "ports": [{"containerPort": 8080}],

@@ -14,18 +14,18 @@ use redbutton::{
     config::profile,
     domain::{Freshness, Kind, LogBook, Object, Time},
     insight::{
-        diagnosis::{Case, Runbooks, bundled_runbooks},
+        diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks},
         incidents::survey,
-        troubles::troubles,
+        symptoms::symptoms,
     },
     inventory::{Change, Inventory, Update},
     sources::{dump, kube::read_list},
-    tui::{App, Keymap, Msg, Opening, Theme, update, view},
+    tui::{App, Keymap, Msg, StartMode, Theme, update, view},
 };
 
 use crate::{
     cluster::{Cluster, JSON, PROTOBUF, kinds, path},
-    sheet::{Sheet, median, percentile},
+    results::{ResultTable, median, percentile},
 };
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
@@ -44,41 +44,41 @@ const CHANGES_A_FRAME: usize = 16;
 const FRAME_MS: u32 = 16;
 /// One in this many keys arrives while cluster-wide totals are computed and drawn, and has to wait
 /// for them. The UI gives that work a share of its time.
-const WAITS: usize = 40;
+const DELAYED_KEY_EVERY: usize = 40;
 /// Stands for the Backspace key.
 const BACK: char = '\u{8}';
 
 /// Runs these benchmarks.
-pub fn measure(sheet: &mut Sheet) {
+pub fn measure(table: &mut ResultTable) {
     let cluster = Cluster::start();
-    decoding(sheet, &cluster);
-    let inventory = applying(sheet, &cluster);
-    thinking(sheet, &inventory);
-    reading_dumps(sheet, &cluster);
-    frames(sheet, &inventory);
-    keys(sheet, &inventory);
+    decoding(table, &cluster);
+    let inventory = applying(table, &cluster);
+    analysis(table, &inventory);
+    reading_dumps(table, &cluster);
+    frames(table, &inventory);
+    keys(table, &inventory);
 }
 
-fn once<T>(work: impl FnOnce() -> T) -> (Duration, T) {
+fn timed<T>(work: impl FnOnce() -> T) -> (Duration, T) {
     let began = Instant::now();
-    let made = work();
-    (began.elapsed(), made)
+    let result = work();
+    (began.elapsed(), result)
 }
 
-fn decoding(sheet: &mut Sheet, cluster: &Cluster) {
-    for (word, accept, protobuf, most) in [
+fn decoding(table: &mut ResultTable, cluster: &Cluster) {
+    for (encoding, accept, protobuf, budget) in [
         ("protobuf", PROTOBUF, true, 200),
         ("JSON", JSON, false, 1000),
     ] {
         let body: Bytes = cluster.get(&path(Kind::Pod), accept);
         let took = median(5, || {
-            once(|| black_box(read_list(Kind::Pod, protobuf, body.clone()).unwrap())).0
+            timed(|| black_box(read_list(Kind::Pod, protobuf, body.clone()).unwrap())).0
         });
         let size = body.len() >> 20;
-        sheet.time(
-            format!("decode all pods, {word}, {size} MiB"),
+        table.time(
+            format!("decode all pods, {encoding}, {size} MiB"),
             took,
-            Some(most),
+            Some(budget),
         );
     }
 }
@@ -89,7 +89,7 @@ fn objects(cluster: &Cluster) -> Vec<Object> {
         .collect()
 }
 
-fn applying(sheet: &mut Sheet, cluster: &Cluster) -> Inventory {
+fn applying(table: &mut ResultTable, cluster: &Cluster) -> Inventory {
     let objects = objects(cluster);
     let fill = || {
         let mut inventory = Inventory::new();
@@ -99,8 +99,8 @@ fn applying(sheet: &mut Sheet, cluster: &Cluster) -> Inventory {
         }
         inventory
     };
-    let took = median(5, || once(|| black_box(fill())).0);
-    sheet.time(
+    let took = median(5, || timed(|| black_box(fill())).0);
+    table.time(
         format!("put {} objects into the inventory", objects.len()),
         took,
         Some(200),
@@ -116,25 +116,25 @@ fn runbooks() -> Runbooks {
     Runbooks::new(bundled_runbooks().unwrap())
 }
 
-fn thinking(sheet: &mut Sheet, inventory: &Inventory) {
+fn analysis(table: &mut ResultTable, inventory: &Inventory) {
     let profile = profile("neutral").unwrap();
     let now = Time::now();
     let took = median(9, || {
-        once(|| black_box(troubles(inventory, &profile, now))).0
+        timed(|| black_box(symptoms(inventory, &profile, now))).0
     });
-    sheet.time("find all symptoms", took, Some(50));
-    let (took, books) = once(runbooks);
-    sheet.time("compile the runbooks", took, None);
+    table.time("find all symptoms", took, Some(50));
+    let (took, compiled) = timed(runbooks);
+    table.time("compile the runbooks", took, None);
     let logs = LogBook::new();
-    let case = Case {
+    let case = DiagnosisInput {
         inventory,
         logs: &logs,
-        runbooks: &books,
+        runbooks: &compiled,
         profile: &profile,
         now,
     };
-    let (took, found) = once(|| survey(&case));
-    sheet.time(
+    let (took, found) = timed(|| survey(&case));
+    table.time(
         format!("diagnose all, {} incidents", found.incidents.len()),
         took,
         Some(1000),
@@ -157,7 +157,7 @@ fn as_yaml(list: &[u8]) -> Vec<u8> {
     serde_yaml::to_string(&list).unwrap().into_bytes()
 }
 
-fn reading_dumps(sheet: &mut Sheet, cluster: &Cluster) {
+fn reading_dumps(table: &mut ResultTable, cluster: &Cluster) {
     let forms: [(&str, &str, Printer); 3] = [
         ("JSON as sent", "json", <[u8]>::to_vec),
         ("indented JSON", "json", as_oc_json),
@@ -173,21 +173,21 @@ fn reading_dumps(sheet: &mut Sheet, cluster: &Cluster) {
             std::fs::write(folder.path().join(file), body).unwrap();
         }
         let title = format!("read a dump and diagnose it, {form}, {} MiB", size >> 20);
-        sheet.time(title, diagnosing_a_dump(folder.path()), Some(1000));
+        table.time(title, diagnosing_a_dump(folder.path()), Some(1000));
     }
 }
 
 fn diagnosing_a_dump(folder: &Path) -> Duration {
-    let books = runbooks();
+    let compiled = runbooks();
     let profile = profile("neutral").unwrap();
     median(5, || {
-        once(|| {
+        timed(|| {
             let read = dump::read(folder).unwrap();
             assert!(read.inventory.pods.len() == crate::PODS);
-            let case = Case {
+            let case = DiagnosisInput {
                 inventory: &read.inventory,
                 logs: &read.logs,
-                runbooks: &books,
+                runbooks: &compiled,
                 profile: &profile,
                 now: read.now,
             };
@@ -198,13 +198,13 @@ fn diagnosing_a_dump(folder: &Path) -> Duration {
 }
 
 fn app(inventory: &Inventory) -> App {
-    let theme = Theme::named("dark", Path::new("none"), redbutton::tui::Ground::Dark).unwrap();
+    let theme = Theme::named("dark", Path::new("none"), redbutton::tui::Background::Dark).unwrap();
     let keys = Keymap::new(&Default::default()).unwrap();
     App::new(
         profile("neutral").unwrap(),
         theme,
         keys,
-        Opening::Live,
+        StartMode::Live,
         Time::now(),
     )
     .with_inventory(inventory.clone())
@@ -224,7 +224,7 @@ fn draw(app: &mut App, terminal: &mut Terminal<TestBackend>) {
     terminal.draw(|frame| view(app, frame)).unwrap();
 }
 
-fn frames(sheet: &mut Sheet, inventory: &Inventory) {
+fn frames(table: &mut ResultTable, inventory: &Inventory) {
     for (name, keys) in SCREENS {
         for (width, height) in SIZES {
             let mut app = app(inventory);
@@ -235,9 +235,9 @@ fn frames(sheet: &mut Sheet, inventory: &Inventory) {
             }
             let took = median(51, || {
                 update(&mut app, Msg::Resize);
-                once(|| draw(&mut app, &mut terminal)).0
+                timed(|| draw(&mut app, &mut terminal)).0
             });
-            sheet.time(
+            table.time(
                 format!("frame of {name}, {width}×{height}"),
                 took,
                 Some(FRAME_MS),
@@ -247,7 +247,7 @@ fn frames(sheet: &mut Sheet, inventory: &Inventory) {
 }
 
 /// Measures key-to-frame latency while 1,000 pods change per second, the worst case for a user.
-fn keys(sheet: &mut Sheet, inventory: &Inventory) {
+fn keys(table: &mut ResultTable, inventory: &Inventory) {
     for (name, keys, presses) in [
         ("overview", "", ['j', 'k']),
         ("pods", ":pods\r", ['j', 'k']),
@@ -273,9 +273,9 @@ fn keys(sheet: &mut Sheet, inventory: &Inventory) {
                     .collect();
                 let change = Msg::Update(Box::new(Update::Changes(changes)));
                 let press = key(presses[nth % 2]);
-                once(|| {
+                timed(|| {
                     update(&mut app, change);
-                    if nth % WAITS == 0 {
+                    if nth % DELAYED_KEY_EVERY == 0 {
                         draw(&mut app, &mut terminal);
                     }
                     update(&mut app, press);
@@ -286,7 +286,7 @@ fn keys(sheet: &mut Sheet, inventory: &Inventory) {
             })
             .collect();
         let p99 = percentile(&mut all, 99);
-        sheet.time(
+        table.time(
             format!("key to frame at 1,000 updates/s, {name}, p99"),
             p99,
             Some(FRAME_MS),

@@ -11,9 +11,9 @@ mod cluster;
 mod failing;
 mod inside;
 mod outside;
-mod sheet;
+mod results;
 
-use sheet::Sheet;
+use results::ResultTable;
 
 /// Number of pods in the benchmark lab.
 const PODS: usize = 10_000;
@@ -23,24 +23,24 @@ const NODES: usize = 100;
 fn main() {
     let parts: Vec<String> = std::env::args()
         .skip(1)
-        .filter(|word| !word.starts_with('-'))
+        .filter(|arg| !arg.starts_with('-'))
         .collect();
-    let wants = |part: &str| parts.is_empty() || parts.iter().any(|word| word == part);
+    let wants = |part: &str| parts.is_empty() || parts.iter().any(|arg| arg == part);
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let mut sheet = Sheet::default();
+    let mut table = ResultTable::default();
     if wants("inside") {
-        inside::measure(&mut sheet);
+        inside::measure(&mut table);
     }
     if wants("failing") {
-        failing::measure(&mut sheet);
+        failing::measure(&mut table);
     }
-    if parts.iter().any(|word| word == "real") {
-        outside::real(&mut sheet);
-        return print!("\nthe cluster of KUBECONFIG, {cores} cores\n\n{sheet}");
+    if parts.iter().any(|arg| arg == "real") {
+        outside::real(&mut table);
+        return print!("\nthe cluster of KUBECONFIG, {cores} cores\n\n{table}");
     }
     if wants("outside") {
-        outside::measure(&mut sheet);
+        outside::measure(&mut table);
     }
     println!("\n{PODS} pods with their owners on {NODES} nodes, {cores} cores\n");
-    print!("{sheet}");
+    print!("{table}");
 }

@@ -14,11 +14,11 @@ use portable_pty::{CommandBuilder, MasterPty, PtySize, native_pty_system};
 use crate::{
     NODES, PODS,
     cluster::{JSON, client, get},
-    sheet::{Sheet, median, percentile},
+    results::{ResultTable, median, percentile},
 };
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
-const PATIENCE: Duration = Duration::from_secs(240);
+const TIMEOUT: Duration = Duration::from_secs(240);
 /// Duration of the idle CPU measurement.
 const IDLE: Duration = Duration::from_secs(60);
 /// Duration of CPU measurements that gain nothing from running longer.
@@ -31,17 +31,17 @@ const TYPED: &str = "app-01";
 const SETTLED: Duration = Duration::from_secs(25);
 
 /// Runs these benchmarks.
-pub fn measure(sheet: &mut Sheet) {
+pub fn measure(table: &mut ResultTable) {
     let size = std::fs::metadata(PROGRAM).unwrap().len();
-    sheet.number("binary", mebibytes(size), "MiB", Some(35.0));
+    table.number("binary", mebibytes(size), "MiB", Some(35.0));
     let folder = tempfile::tempdir().unwrap();
     let lab = Lab::start(folder.path(), (PODS, NODES), 0);
     let json = whole_list(folder.path());
-    sheet.time("(all pods as one JSON list, by a plain client)", json, None);
+    table.time("(all pods as one JSON list, by a plain client)", json, None);
     let (first, full) = start(folder.path());
-    sheet.time("start to first frame", first, Some(50));
-    sheet.time("start to the full pod table", full, None);
-    sheet.number(
+    table.time("start to first frame", first, Some(50));
+    table.time("start to the full pod table", full, None);
+    table.number(
         "the same, as a share of the JSON list",
         full.as_secs_f64() / json.as_secs_f64(),
         "×",
@@ -49,69 +49,65 @@ pub fn measure(sheet: &mut Sheet) {
     );
     let mut console = Console::open(folder.path());
     console.watch(SETTLED);
-    sheet.number(
+    table.number(
         "resident memory",
         console.memory("VmRSS"),
         "MiB",
         Some(64.0),
     );
-    sheet.number(
+    table.number(
         "resident memory, at its peak",
         console.memory("VmHWM"),
         "MiB",
         None,
     );
-    sheet.number(
+    table.number(
         "CPU, idle, overview",
         console.load(IDLE),
         "% of a core",
         Some(0.5),
     );
     console.open_pods(PODS);
-    sheet.number(
+    table.number(
         "CPU, idle, pod table",
         console.load(SHORTER),
         "% of a core",
         Some(0.5),
     );
-    sheet.time(
-        "key to terminal output, p99",
-        console.keys(),
-        Some(16),
-    );
+    table.time("key to terminal output, p99", console.keys(), Some(16));
     drop((console, lab));
     let lab = Lab::start(folder.path(), (PODS, NODES), 60);
     let mut console = Console::open(folder.path());
     console.watch(SETTLED);
     let load = console.load(SHORTER);
-    sheet.number("CPU at 60 updates/s", load, "% of a core", Some(5.0));
-    sheet.number(
+    table.number("CPU at 60 updates/s", load, "% of a core", Some(5.0));
+    table.number(
         "resident memory at 60 updates/s, at its peak",
         console.memory("VmHWM"),
         "MiB",
         None,
     );
     drop((console, lab));
-    flooded(sheet, folder.path());
-    many(sheet, folder.path());
+    flooded(table, folder.path());
+    many(table, folder.path());
 }
 
 /// Measures against the real control plane in `KUBECONFIG`.
-pub fn real(sheet: &mut Sheet) {
+pub fn real(table: &mut ResultTable) {
     let folder = tempfile::tempdir().unwrap();
     let kubeconfig = folder.path().join("kubeconfig");
     let given = kube::config::Kubeconfig::read().unwrap();
     let mut servers = given
         .clusters
         .iter()
-        .filter_map(|one| one.cluster.as_ref()?.server.as_ref());
+        .filter_map(|named| named.cluster.as_ref()?.server.as_ref());
     assert!(
         servers.all(|server| server.starts_with("https://127.0.0.1:")),
         "the benchmark only runs against servers on 127.0.0.1"
     );
     std::fs::copy(std::env::var("KUBECONFIG").unwrap(), &kubeconfig).unwrap();
     let list = median(3, || whole_list(folder.path()));
-    sheet.time("(all pods as one JSON list, by a plain client)", list, None);
+    table.time("(all pods as one JSON list, by a plain client)", list, None);
     let report = median(3, || {
         let mut command = Command::new(PROGRAM);
         command
@@ -122,8 +118,8 @@ pub fn real(sheet: &mut Sheet) {
         assert!(!command.output().unwrap().stdout.is_empty());
         began.elapsed()
     });
-    sheet.time("report", report, None);
-    sheet.number(
+    table.time("report", report, None);
+    table.number(
         "the same, as a share of the JSON list",
         report.as_secs_f64() / list.as_secs_f64(),
         "×",
@@ -131,13 +127,13 @@ pub fn real(sheet: &mut Sheet) {
     );
     let mut console = Console::open(folder.path());
     console.watch(SETTLED);
-    sheet.number(
+    table.number(
         "CPU, idle, overview",
         console.load(IDLE),
         "% of a core",
         Some(1.0),
     );
-    sheet.number(
+    table.number(
         "resident memory",
         console.memory("VmRSS"),
         "MiB",
@@ -146,20 +142,20 @@ pub fn real(sheet: &mut Sheet) {
 }
 
 /// Measures key latency while 1,000 pods change per second.
-fn flooded(sheet: &mut Sheet, folder: &Path) {
+fn flooded(table: &mut ResultTable, folder: &Path) {
     let lab = Lab::start(folder, (PODS, NODES), 1000);
     let mut console = Console::open(folder);
     console.watch(SETTLED);
     console.open_pods(PODS);
     let name = "key to terminal output at 1,000 updates/s, p99";
-    sheet.time(name, console.keys(), Some(16));
+    table.time(name, console.keys(), Some(16));
     let name = "the same while a filter is typed, p99";
-    sheet.time(name, console.typing(), Some(16));
+    table.time(name, console.typing(), Some(16));
     drop((console, lab));
 }
 
 /// Measures the largest cluster.
-fn many(sheet: &mut Sheet, folder: &Path) {
+fn many(table: &mut ResultTable, folder: &Path) {
     let lab = Lab::start(folder, MANY, 0);
     // Turn metrics off: the lab blocks all other requests while it computes the usage of every pod.
     let config = folder.join("redbutton");
@@ -168,13 +164,13 @@ fn many(sheet: &mut Sheet, folder: &Path) {
     std::fs::write(config.join("config.toml"), without).unwrap();
     let mut console = Console::open(folder);
     console.open_pods(MANY.0);
-    sheet.time("150,000 pods: full table", console.began.elapsed(), None);
+    table.time("150,000 pods: full table", console.began.elapsed(), None);
     console.watch(SETTLED * 4);
     let memory = console.memory("VmRSS");
-    sheet.number("150,000 pods: resident memory", memory, "MiB", Some(400.0));
-    sheet.time("150,000 pods: key, p99", console.keys(), Some(16));
+    table.number("150,000 pods: resident memory", memory, "MiB", Some(400.0));
+    table.time("150,000 pods: key, p99", console.keys(), Some(16));
     let name = "150,000 pods: key while a filter is typed, p99";
-    sheet.time(name, console.typing(), None);
+    table.time(name, console.typing(), None);
     drop((console, lab));
 }
 
@@ -290,7 +286,7 @@ impl Console {
 
     /// Reads output until the screen contains `wanted`.
     fn wait(&mut self, wanted: &str) {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         while !self.parser.screen().contents().contains(wanted) {
             let left = end.saturating_duration_since(Instant::now());
             let part = self.output.recv_timeout(left);
@@ -334,7 +330,7 @@ impl Console {
     }
 
     /// Returns the CPU time used in hundredths of a second, including threads that have exited.
-    fn ran(&self) -> u32 {
+    fn cpu_ticks(&self) -> u32 {
         let stat = self.proc("stat");
         // The process name before the last parenthesis can contain any character.
         let fields: Vec<&str> = stat
@@ -351,15 +347,15 @@ impl Console {
 
     /// Returns the CPU use over a period, in percent of one core.
     fn load(&mut self, how_long: Duration) -> f64 {
-        let (before, began) = (self.ran(), Instant::now());
+        let (before, began) = (self.cpu_ticks(), Instant::now());
         self.watch(how_long);
-        f64::from(self.ran() - before) / began.elapsed().as_secs_f64()
+        f64::from(self.cpu_ticks() - before) / began.elapsed().as_secs_f64()
     }
 
     /// Returns the p99 time from a key press to the first bytes of its frame.
     fn keys(&mut self) -> Duration {
         let mut all: Vec<Duration> = (0..200)
-            .map(|nth| self.answer(if nth % 2 == 0 { "j" } else { "k" }))
+            .map(|nth| self.key_latency(if nth % 2 == 0 { "j" } else { "k" }))
             .collect();
         percentile(&mut all, 99)
     }
@@ -370,7 +366,7 @@ impl Console {
         for _ in 0..40 {
             self.press("/");
             for letter in TYPED.split_inclusive(|_| true) {
-                all.push(self.answer(letter));
+                all.push(self.key_latency(letter));
             }
             self.press("\x1b");
             self.watch(Duration::from_millis(200));
@@ -379,11 +375,11 @@ impl Console {
     }
 
     /// Returns the time from a key press to the first bytes of its frame.
-    fn answer(&mut self, key: &str) -> Duration {
+    fn key_latency(&mut self, key: &str) -> Duration {
         self.watch(Duration::from_millis(20));
         let began = Instant::now();
         self.press(key);
-        let part = self.output.recv_timeout(PATIENCE).unwrap();
+        let part = self.output.recv_timeout(TIMEOUT).unwrap();
         let took = began.elapsed();
         self.parser.process(&part);
         took

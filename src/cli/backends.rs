@@ -35,16 +35,16 @@ impl<T> Default for Asked<T> {
 
 impl<T: Clone> Asked<T> {
     /// Returns the value for `name`, running `init` if there is none yet.
-    async fn or(
+    async fn get_or_try_init(
         &self,
         name: &str,
-        ask: impl Future<Output = Result<T, String>>,
+        init: impl Future<Output = Result<T, String>>,
     ) -> Result<T, String> {
         let cell = {
-            let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            all.entry(name.to_owned()).or_default().clone()
+            let mut cells = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            cells.entry(name.to_owned()).or_default().clone()
         };
-        cell.get_or_try_init(|| ask).await.cloned()
+        cell.get_or_try_init(|| init).await.cloned()
     }
 }
 
@@ -53,36 +53,30 @@ impl<T: Clone> Asked<T> {
 #[must_use]
 pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
-    for (nth, one) in ctx.config.argocd.iter().enumerate() {
-        let (ctx, one, tx) = (ctx.clone(), one.clone(), tx.clone());
+    for (index, config) in ctx.config.argocd.iter().enumerate() {
+        let (ctx, config, tx) = (ctx.clone(), config.clone(), tx.clone());
         tasks.spawn(async move {
-            connecting(&tx, SourceId::Argo(one.name.as_str().into())).await;
-            match argo_settings(&ctx, &one).await {
-                Ok(settings) if nth == 0 => argocd::follow(settings, tx).await,
+            send_connecting(&tx, SourceId::Argo(config.name.as_str().into())).await;
+            match argo_settings(&ctx, &config).await {
+                Ok(settings) if index == 0 => argocd::follow(settings, tx).await,
                 Ok(settings) => argocd::follow_apart(settings, tx).await,
-                Err(why) => {
-                    let id = SourceId::Argo(one.name.as_str().into());
-                    refuse(&tx, id, why, "correct the login settings").await;
+                Err(err) => {
+                    let id = SourceId::Argo(config.name.as_str().into());
+                    send_refused(&tx, id, err, "correct the login settings").await;
                 }
             }
         });
     }
-    for one in &ctx.config.proxmox {
-        let (ctx, one, tx) = (ctx.clone(), one.clone(), tx.clone());
+    for config in &ctx.config.proxmox {
+        let (ctx, config, tx) = (ctx.clone(), config.clone(), tx.clone());
         let changed = ctx.guests_changed.subscribe();
         tasks.spawn(async move {
-            connecting(&tx, SourceId::Proxmox(one.name.as_str().into())).await;
-            match proxmox_settings(&ctx, &one).await {
+            send_connecting(&tx, SourceId::Proxmox(config.name.as_str().into())).await;
+            match proxmox_settings(&ctx, &config).await {
                 Ok(settings) => proxmox::follow(settings, changed, tx).await,
-                Err(why) => {
-                    let id = SourceId::Proxmox(one.name.as_str().into());
-                    refuse(
-                        &tx,
-                        id,
-                        why.to_string(),
-                        "correct the token reference",
-                    )
-                    .await;
+                Err(err) => {
+                    let id = SourceId::Proxmox(config.name.as_str().into());
+                    send_refused(&tx, id, err.to_string(), "correct the token reference").await;
                 }
             }
         });
@@ -91,14 +85,14 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
         .config
         .probe
         .iter()
-        .map(|one| ProbeSettings {
-            name: one.name.clone(),
-            host: one.host.clone(),
-            port: one.port,
-            interval: one.interval.0,
-            timeout: one.timeout.0,
-            tls: one.tls,
-            dns: one.dns.clone(),
+        .map(|probe| ProbeSettings {
+            name: probe.name.clone(),
+            host: probe.host.clone(),
+            port: probe.port,
+            interval: probe.interval.0,
+            timeout: probe.timeout.0,
+            tls: probe.tls,
+            dns: probe.dns.clone(),
         })
         .collect();
     if !endpoints.is_empty() {
@@ -108,7 +102,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
 }
 
 /// Announces a source before it has sent any data.
-async fn connecting(tx: &mpsc::Sender<Update>, id: SourceId) {
+async fn send_connecting(tx: &mpsc::Sender<Update>, id: SourceId) {
     // the receiver is dropped when the program exits
     tx.send(Update::Source(id, SourceStatus::default()))
         .await
@@ -116,10 +110,10 @@ async fn connecting(tx: &mpsc::Sender<Update>, id: SourceId) {
 }
 
 /// Reports that a source cannot be started.
-async fn refuse(tx: &mpsc::Sender<Update>, id: SourceId, why: String, advice: &str) {
+async fn send_refused(tx: &mpsc::Sender<Update>, id: SourceId, reason: String, advice: &str) {
     let status = SourceStatus {
         state: SourceState::Refused {
-            why: why.into(),
+            why: reason.into(),
             advice: advice.into(),
         },
         ..SourceStatus::default()
@@ -132,28 +126,38 @@ async fn refuse(tx: &mpsc::Sender<Update>, id: SourceId, why: String, advice: &s
 ///
 /// # Errors
 /// A message if the secret cannot be resolved.
-pub async fn proxmox_settings(ctx: &Ctx, one: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
-    ctx.proxmox.or(&one.name, installation(one)).await
+pub async fn proxmox_settings(
+    ctx: &Ctx,
+    config: &ProxmoxConfig,
+) -> Result<ProxmoxSettings, String> {
+    ctx.proxmox
+        .get_or_try_init(&config.name, resolve_proxmox(config))
+        .await
 }
 
-async fn installation(one: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
-    let credentials = match (&one.token_id, &one.token, &one.username, &one.password) {
+async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
+    let credentials = match (
+        &config.token_id,
+        &config.token,
+        &config.username,
+        &config.password,
+    ) {
         (Some(id), Some(token), ..) => proxmox::Credentials::Token {
             id: id.clone(),
-            secret: token.resolve().await.map_err(|why| why.to_string())?,
+            secret: token.resolve().await.map_err(|err| err.to_string())?,
         },
         (.., Some(username), Some(password)) => proxmox::Credentials::Password {
             username: username.clone(),
-            password: password.resolve().await.map_err(|why| why.to_string())?,
+            password: password.resolve().await.map_err(|err| err.to_string())?,
         },
         _ => return Err("no credentials are configured".into()),
     };
     Ok(ProxmoxSettings {
-        name: one.name.clone(),
-        url: one.url.as_str().to_owned(),
+        name: config.name.clone(),
+        url: config.url.as_str().to_owned(),
         credentials,
-        ca_file: one.ca_file.clone(),
-        fingerprint: one.fingerprint.clone(),
+        ca_file: config.ca_file.clone(),
+        fingerprint: config.fingerprint.clone(),
         every: ProxmoxSettings::EVERY,
     })
 }
@@ -162,32 +166,39 @@ async fn installation(one: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
 ///
 /// # Errors
 /// A message if the secret cannot be resolved.
-pub async fn argo_settings(ctx: &Ctx, one: &ArgoConfig) -> Result<ArgoSettings, String> {
-    ctx.argocd.or(&one.name, instance(one)).await
+pub async fn argo_settings(ctx: &Ctx, config: &ArgoConfig) -> Result<ArgoSettings, String> {
+    ctx.argocd
+        .get_or_try_init(&config.name, resolve_argo(config))
+        .await
 }
 
-async fn instance(one: &ArgoConfig) -> Result<ArgoSettings, String> {
-    let credentials = match (&one.token, &one.username, &one.password, &one.cli_config) {
+async fn resolve_argo(config: &ArgoConfig) -> Result<ArgoSettings, String> {
+    let credentials = match (
+        &config.token,
+        &config.username,
+        &config.password,
+        &config.cli_config,
+    ) {
         (Some(token), ..) => {
-            Credentials::Token(token.resolve().await.map_err(|why| why.to_string())?)
+            Credentials::Token(token.resolve().await.map_err(|err| err.to_string())?)
         }
         (_, Some(username), Some(password), _) => Credentials::Password {
             username: username.clone(),
-            password: password.resolve().await.map_err(|why| why.to_string())?,
+            password: password.resolve().await.map_err(|err| err.to_string())?,
         },
         (.., Some(file)) => Credentials::Cli {
             file: file.clone(),
-            context: one.cli_context.clone(),
+            context: config.cli_context.clone(),
         },
         _ => return Err("no credentials are configured".into()),
     };
     Ok(ArgoSettings {
-        name: one.name.clone(),
-        url: one.url.as_str().to_owned(),
+        name: config.name.clone(),
+        url: config.url.as_str().to_owned(),
         credentials,
         session: Session::default(),
-        ca_file: one.ca_file.clone(),
-        fingerprint: one.fingerprint.clone(),
+        ca_file: config.ca_file.clone(),
+        fingerprint: config.fingerprint.clone(),
         relist: ArgoSettings::RELIST,
     })
 }

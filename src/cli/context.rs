@@ -53,7 +53,7 @@ pub struct Globals {
 impl Globals {
     /// Takes the configuration file from `REDBUTTON_CONFIG` if `--config` is not given. The demo
     /// uses its own.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn apply_env(&mut self) {
         let named = std::env::var_os("REDBUTTON_CONFIG").filter(|file| !file.is_empty());
         if self.config.is_none() && !self.demo {
             self.config = named.map(PathBuf::from);
@@ -94,13 +94,13 @@ impl Ctx {
             .config
             .clone()
             .unwrap_or_else(|| paths.config_file());
-        let complain = |why: String| {
+        let complain = |message: String| {
             complain!("redbutton: {why}");
             Exit::Config
         };
         let config = config::load(&config_file, globals.config.is_some())
-            .map_err(|why| complain(why.to_string()))?;
-        let profile = profile(globals, &config).map_err(|why| complain(why.to_string()))?;
+            .map_err(|err| complain(err.to_string()))?;
+        let profile = profile(globals, &config).map_err(|err| complain(err.to_string()))?;
         Ok(Self {
             globals: globals.clone(),
             config,
@@ -138,7 +138,9 @@ impl Ctx {
             ),
         ];
         let mut reasons = reasons.into_iter();
-        reasons.find(|(holds, _)| *holds).map(|(_, why)| why)
+        reasons
+            .find(|(applies, _)| *applies)
+            .map(|(_, reason)| reason)
     }
 
     /// Returns the confirmation rules for changes.
@@ -147,7 +149,7 @@ impl Ctx {
     /// [`Exit::Config`] after the reason was printed. There is no fallback, so that no change runs
     /// under weaker rules than intended.
     pub fn rules(&self) -> Result<Rules, Exit> {
-        Rules::new(&self.config.tiers, self.config.glass.cool_down_seconds).map_err(|why| {
+        Rules::new(&self.config.tiers, self.config.glass.cool_down_seconds).map_err(|err| {
             let file = self.config_file.display();
             complain!("redbutton: {file}: field `tiers`: {why}");
             Exit::Config
@@ -170,7 +172,7 @@ fn profile(globals: &Globals, config: &Config) -> Result<Profile, ProfileError> 
 
 /// Returns the profile configured for the selected context. A dump has no context.
 fn profile_of_context<'c>(globals: &Globals, config: &'c Config) -> Option<&'c str> {
-    if globals.dump.is_some() || config.context.iter().all(|one| one.profile.is_none()) {
+    if globals.dump.is_some() || config.context.iter().all(|entry| entry.profile.is_none()) {
         return None;
     }
     let settings = KubeSettings {
@@ -180,8 +182,11 @@ fn profile_of_context<'c>(globals: &Globals, config: &'c Config) -> Option<&'c s
     };
     // if there is no context, the error is reported when connecting
     let name = context_name(&settings).ok()?;
-    let mut known = config.context.iter();
-    known.find(|one| one.name == name)?.profile.as_deref()
+    let mut contexts = config.context.iter();
+    contexts
+        .find(|entry| entry.name == name)?
+        .profile
+        .as_deref()
 }
 
 #[cfg(test)]
@@ -214,7 +219,7 @@ contexts:
     }
 
     #[test]
-    fn a_context_has_the_profile_that_is_named_for_it() {
+    fn a_context_uses_its_configured_profile() {
         let (_folder, mut globals) =
             two_contexts("[[context]]\nname = 'home'\nprofile = 'seed-lab'\n");
         let ctx = Ctx::load(&globals).unwrap();

@@ -17,20 +17,20 @@ use crate::{
 };
 
 /// Maximum time to wait for the initial lists. After that, whatever has been read is reported.
-const PATIENCE: Duration = Duration::from_secs(40);
+const TIMEOUT: Duration = Duration::from_secs(40);
 /// Extra time to wait for the retries of a kind whose list failed.
-const RETRIES: Duration = Duration::from_secs(6);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(6);
 /// Extra time to wait for the lists of other kinds. An aggregated API may never respond.
-const OTHER_KINDS: Duration = Duration::from_secs(8);
+const OTHER_KINDS_TIMEOUT: Duration = Duration::from_secs(8);
 /// Number of log lines to fetch, enough to see why a container died.
 const LOG_LINES: u32 = 400;
 /// Maximum number of logs that a command fetches per call.
-const MOST_LOGS: usize = 300;
+const MAX_LOGS: usize = 300;
 /// Maximum number of logs fetched concurrently.
-const LOGS_AT_ONCE: usize = 8;
+const CONCURRENT_LOGS: usize = 8;
 
 /// A snapshot of the cluster and the other backends.
-pub struct Scene {
+pub struct Snapshot {
     /// All objects that were read.
     pub inventory: Inventory,
     /// The logs fetched so far.
@@ -57,22 +57,22 @@ pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
 ///
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
-pub async fn gather(ctx: &Ctx) -> Result<Scene, Exit> {
+pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path),
         None => live(ctx).await,
     }
 }
 
-fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Scene, Exit> {
-    let dump = dump::read(path).map_err(|why| {
+fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
+    let dump = dump::read(path).map_err(|err| {
         complain!("redbutton: {why}");
         Exit::Unreadable
     })?;
     for skipped in &dump.skipped {
         complain!("redbutton: skipped {}: {}", skipped.file, skipped.why);
     }
-    Ok(Scene {
+    Ok(Snapshot {
         inventory: dump.inventory,
         logs: dump.logs,
         now: ctx.globals.now.unwrap_or(dump.now),
@@ -80,29 +80,30 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Scene, Exit> {
     })
 }
 
-async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
+async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
     // the other backends are watched until this function returns
     let _others = super::backends::follow(ctx, &tx);
-    let source = kube::follow(kube_settings(ctx), tx).map_err(|why| {
+    let source = kube::follow(kube_settings(ctx), tx).map_err(|err| {
         complain!("redbutton: {why}");
-        if matches!(why, ConnectError::NoKubeconfig) {
+        if matches!(err, ConnectError::NoKubeconfig) {
             complain!("Specify one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");
         }
         Exit::Unreadable
     })?;
     let mut inventory = Inventory::new();
-    let deadline = tokio::time::Instant::now() + PATIENCE;
-    hear(&mut rx, &mut inventory, deadline, settled).await;
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
+    receive_until(&mut rx, &mut inventory, deadline, is_initial_sync_done).await;
     // HTTP 429 asks the client to retry; it is not a refusal
-    let second_try = tokio::time::Instant::now() + RETRIES;
-    hear(&mut rx, &mut inventory, second_try, |now| {
-        kube_gone(now) || (settled(now) && !retries(now))
+    let second_try = tokio::time::Instant::now() + RETRY_TIMEOUT;
+    receive_until(&mut rx, &mut inventory, second_try, |inventory| {
+        is_kube_unavailable(inventory)
+            || (is_initial_sync_done(inventory) && !has_pending_retries(inventory))
     })
     .await;
-    let last_lists = tokio::time::Instant::now() + OTHER_KINDS;
-    hear(&mut rx, &mut inventory, last_lists, |now| {
-        kube_gone(now) || !now.is_loading_other_kinds()
+    let last_lists = tokio::time::Instant::now() + OTHER_KINDS_TIMEOUT;
+    receive_until(&mut rx, &mut inventory, last_lists, |inventory| {
+        is_kube_unavailable(inventory) || !inventory.is_loading_other_kinds()
     })
     .await;
     // usage data arrives shortly after the lists
@@ -110,12 +111,12 @@ async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
     let others = ctx.config.proxmox.len()
         + ctx.config.argocd.len()
         + usize::from(!ctx.config.probe.is_empty());
-    hear(&mut rx, &mut inventory, grace, |now| {
-        usage_known(now) && others_heard(now) >= others
+    receive_until(&mut rx, &mut inventory, grace, |inventory| {
+        usage_known(inventory) && complete_backends(inventory) >= others
     })
     .await;
     tokio::spawn(async move { while rx.recv().await.is_some() {} });
-    Ok(Scene {
+    Ok(Snapshot {
         inventory,
         logs: LogBook::new(),
         now: ctx.now(),
@@ -124,7 +125,7 @@ async fn live(ctx: &Ctx) -> Result<Scene, Exit> {
 }
 
 /// Applies updates until `enough` returns true or the deadline passes.
-async fn hear(
+async fn receive_until(
     rx: &mut mpsc::Receiver<Update>,
     inventory: &mut Inventory,
     until: tokio::time::Instant,
@@ -139,7 +140,7 @@ async fn hear(
 }
 
 /// Whether the API server refuses all requests or cannot be reached.
-pub(in crate::cli) fn kube_gone(inventory: &Inventory) -> bool {
+pub(in crate::cli) fn is_kube_unavailable(inventory: &Inventory) -> bool {
     inventory
         .sources
         .get(&SourceId::Kube)
@@ -152,7 +153,7 @@ pub(in crate::cli) fn kube_gone(inventory: &Inventory) -> bool {
 }
 
 /// Whether a kind could not be read yet and is about to be tried again.
-fn retries(inventory: &Inventory) -> bool {
+fn has_pending_retries(inventory: &Inventory) -> bool {
     Kind::ALL.iter().any(|kind| {
         matches!(
             inventory.freshness(*kind),
@@ -163,12 +164,12 @@ fn retries(inventory: &Inventory) -> bool {
 
 /// Whether the cluster identity is known, and every kind was either listed or found to be
 /// unreadable.
-fn settled(inventory: &Inventory) -> bool {
-    if kube_gone(inventory) {
+fn is_initial_sync_done(inventory: &Inventory) -> bool {
+    if is_kube_unavailable(inventory) {
         return true;
     }
-    let knows_who = !inventory.identity.server.is_empty();
-    knows_who
+    let has_identity = !inventory.identity.server.is_empty();
+    has_identity
         && Kind::ALL.iter().all(|kind| {
             !matches!(
                 inventory.freshness(*kind),
@@ -179,8 +180,8 @@ fn settled(inventory: &Inventory) -> bool {
 
 /// Returns the number of other backends that have delivered their data. Argo CD's application
 /// stream has no end marker, so it never counts and is awaited until the deadline.
-fn others_heard(inventory: &Inventory) -> usize {
-    let has_told = |(id, status): &(&SourceId, &SourceStatus)| match (id, &status.state) {
+fn complete_backends(inventory: &Inventory) -> usize {
+    let is_complete = |(id, status): &(&SourceId, &SourceStatus)| match (id, &status.state) {
         (_, SourceState::Connecting) => false,
         // the data arrives after the status that says the source is live
         (SourceId::Proxmox(name), SourceState::Live(_) | SourceState::Limited { .. }) => {
@@ -189,7 +190,7 @@ fn others_heard(inventory: &Inventory) -> usize {
         (SourceId::Proxmox(_) | SourceId::Probes, _) => true,
         _ => false,
     };
-    inventory.sources.iter().filter(has_told).count()
+    inventory.sources.iter().filter(is_complete).count()
 }
 
 fn usage_known(inventory: &Inventory) -> bool {
@@ -198,7 +199,7 @@ fn usage_known(inventory: &Inventory) -> bool {
         .all(|id| inventory.sources.contains_key(id))
 }
 
-impl Scene {
+impl Snapshot {
     /// Returns a reader for the live cluster, if there is one.
     #[must_use]
     pub fn reader(&self) -> Option<KubeReader> {
@@ -211,17 +212,22 @@ impl Scene {
     pub fn unread(&self, kinds: &[Kind]) -> Option<String> {
         let source = self.inventory.sources.get(&SourceId::Kube);
         match source.map(|status| &status.state) {
-            Some(SourceState::Refused { why, advice }) => return Some(format!("{why}; {advice}")),
-            Some(SourceState::Unreachable { why, .. }) => return Some(why.to_string()),
+            Some(SourceState::Refused {
+                why: reason,
+                advice,
+            }) => return Some(format!("{reason}; {advice}")),
+            Some(SourceState::Unreachable { why: reason, .. }) => return Some(reason.to_string()),
             _ => {}
         }
         kinds.iter().find_map(|kind| {
             let what = kind.plural_group();
             match self.inventory.freshness(*kind) {
                 fresh if fresh.has_rows() => None,
-                Freshness::Forbidden(denial) => Some(format!("forbidden: cannot {} {what}", denial.verb)),
-                Freshness::Unreachable { why, .. } => {
-                    Some(format!("{what} could not be read: {why}"))
+                Freshness::Forbidden(denial) => {
+                    Some(format!("forbidden: cannot {} {what}", denial.verb))
+                }
+                Freshness::Unreachable { why: reason, .. } => {
+                    Some(format!("{what} could not be read: {reason}"))
                 }
                 _ => Some(format!("no data for {what}")),
             }
@@ -235,7 +241,7 @@ impl Scene {
             return false;
         };
         let missing = wanted.iter().filter(|key| self.logs.at(key).is_none());
-        let fetched = fetch_logs(&reader, missing.take(MOST_LOGS).cloned().collect()).await;
+        let fetched = fetch_logs(&reader, missing.take(MAX_LOGS).cloned().collect()).await;
         let any = !fetched.is_empty();
         for (key, log) in fetched {
             self.logs.put(key, log);
@@ -269,5 +275,5 @@ pub(in crate::cli) async fn fetch_logs(
         let log = fetch_log(reader, &key).await;
         (key, log)
     });
-    fetches.buffer_unordered(LOGS_AT_ONCE).collect().await
+    fetches.buffer_unordered(CONCURRENT_LOGS).collect().await
 }

@@ -1,7 +1,7 @@
 //! The command line: parses the arguments and runs a subcommand or the console.
 
 #[macro_use]
-mod say;
+mod print;
 
 mod backends;
 mod commands;
@@ -16,7 +16,7 @@ mod subprocess;
 
 pub use context::{Ctx, Globals};
 pub use exit::Exit;
-pub use gather::{Scene, gather};
+pub use gather::{Snapshot, gather};
 
 use clap::{Parser, Subcommand};
 
@@ -109,14 +109,14 @@ pub fn main() -> std::process::ExitCode {
             };
         }
     };
-    let serves = cli.globals.demo || matches!(cli.command, Some(Command::Lab(_)));
+    let serves_lab = cli.globals.demo || matches!(cli.command, Some(Command::Lab(_)));
     let runtime = match tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(if serves { LAB_THREADS } else { THREADS })
+        .worker_threads(if serves_lab { LAB_THREADS } else { THREADS })
         .enable_all()
         .build()
     {
         Ok(runtime) => runtime,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: cannot start the async runtime: {why}");
             return Exit::Unreadable.into();
         }
@@ -128,7 +128,7 @@ pub fn main() -> std::process::ExitCode {
 }
 
 async fn dispatch(mut cli: Cli) -> Exit {
-    cli.globals.settle();
+    cli.globals.apply_env();
     if !cli.globals.demo {
         return command(cli).await;
     }
@@ -136,12 +136,12 @@ async fn dispatch(mut cli: Cli) -> Exit {
         Ok((running, folder)) => {
             let exit = command(cli).await;
             running.stop();
-            if let Err(why) = std::fs::remove_dir_all(&folder) {
+            if let Err(err) = std::fs::remove_dir_all(&folder) {
                 complain!("redbutton: {}: {why}", folder.display());
             }
             exit
         }
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: the demo lab cannot start: {why}");
             Exit::Unreadable
         }

@@ -4,8 +4,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
-    domain::{ObjectRef, counted, told},
-    insight::incidents::{Survey, coverage},
+    domain::{ObjectRef, counted, join_truncated},
+    insight::incidents::{Scan, coverage},
     inventory::Inventory,
     tui::clean,
 };
@@ -54,16 +54,16 @@ impl Scope {
     /// Returns the coverage of a scan, and its notes about the objects that `include` accepts.
     pub(super) fn of(
         inventory: &Inventory,
-        survey: &Survey,
+        scan: &Scan,
         now: crate::domain::Time,
         include: impl Fn(&ObjectRef) -> bool,
     ) -> Self {
         let coverage = coverage(inventory, now);
-        let unchecked = survey
+        let unchecked = scan
             .starting(inventory)
             .into_iter()
             .chain(coverage.unchecked);
-        let notes = survey.notes().into_iter();
+        let notes = scan.notes().into_iter();
         let notes = notes.filter(|(subject, cause)| include(subject) || include(&cause.object));
         let notes = notes.map(|(subject, cause)| Note {
             title: cause.title.clone(),
@@ -77,7 +77,7 @@ impl Scope {
         Self {
             checked: coverage.checked,
             not_checked: unchecked
-                .map(|(what, why)| Unchecked { what, why })
+                .map(|(what, reason)| Unchecked { what, why: reason })
                 .collect(),
             notes: notes.collect(),
         }
@@ -120,13 +120,17 @@ impl Scope {
             .iter()
             .filter(|item| !is_printed(&item.what))
         {
-            match reasons.iter_mut().find(|(why, _)| *why == item.why) {
+            match reasons.iter_mut().find(|(reason, _)| *reason == item.why) {
                 Some((_, names)) => names.push(&item.what),
                 None => reasons.push((&item.why, vec![&item.what])),
             }
         }
-        let line = |(why, names): &(&str, Vec<&str>)| {
-            clean(&format!("Not checked: {} ({why})", told(names, MAX_NAMES))).into_owned()
+        let line = |(reason, names): &(&str, Vec<&str>)| {
+            clean(&format!(
+                "Not checked: {} ({reason})",
+                join_truncated(names, MAX_NAMES)
+            ))
+            .into_owned()
         };
         let mut lines: Vec<String> = reasons.iter().take(MAX_REASONS).map(line).collect();
         let more: usize = reasons
@@ -154,9 +158,9 @@ mod tests {
             ("y", "c"),
             ("z", "d"),
         ];
-        let items = items.map(|(what, why)| Unchecked {
+        let items = items.map(|(what, reason)| Unchecked {
             what: what.into(),
-            why: why.into(),
+            why: reason.into(),
         });
         let scope = Scope {
             checked: 412,

@@ -1,9 +1,9 @@
 //! Resolves an object named on the command line, possibly without its namespace.
 
-use super::{Ctx, Exit, Scene, commands::runbooks, gather::kube_gone};
+use super::{Ctx, Exit, Snapshot, commands::runbooks, gather::is_kube_unavailable};
 use crate::{
     domain::{ApiKind, ObjectRef, ReadState, Subject},
-    insight::diagnosis::{Case, diagnose},
+    insight::diagnosis::{DiagnosisInput, diagnose},
     inventory::Inventory,
     sources::kube::FetchError,
 };
@@ -15,9 +15,9 @@ use crate::{
 /// After the reason was printed: [`Exit::Usage`] if the kind is unknown, [`Exit::Unreadable`] if
 /// there is no such object, [`Exit::Config`] if the runbooks needed to find the unhealthy one
 /// cannot be read.
-pub async fn find(ctx: &Ctx, scene: &mut Scene, typed: &Subject) -> Result<ObjectRef, Exit> {
+pub async fn find(ctx: &Ctx, scene: &mut Snapshot, typed: &Subject) -> Result<ObjectRef, Exit> {
     let namespace = ctx.globals.namespace.as_deref();
-    let kinds = scene.inventory.kinds_called(&typed.kind);
+    let kinds = scene.inventory.kinds_matching(&typed.kind);
     let Some(likeliest) = kinds.first().cloned() else {
         return Err(unknown_kind(ctx, scene, &typed.kind));
     };
@@ -27,54 +27,50 @@ pub async fn find(ctx: &Ctx, scene: &mut Scene, typed: &Subject) -> Result<Objec
             kind,
             ..typed.clone()
         };
-        found = named(&scene.inventory, &subject, namespace);
+        found = candidates(&scene.inventory, &subject, namespace);
         if found.is_empty() {
-            if let Err(why) = fetch(scene, &subject, namespace).await {
+            if let Err(err) = fetch(scene, &subject, namespace).await {
                 complain!("redbutton: {} {}: {why}", subject.kind, subject.name);
             }
-            found = named(&scene.inventory, &subject, namespace);
+            found = candidates(&scene.inventory, &subject, namespace);
         }
         if !found.is_empty() {
             break;
         }
     }
     let inventory = &scene.inventory;
-    let at = if found.len() > 1 {
-        let case = Case {
+    let index = if found.len() > 1 {
+        let input = DiagnosisInput {
             inventory,
             logs: &scene.logs,
             runbooks: &runbooks::of(ctx)?,
             profile: &ctx.profile,
             now: scene.now,
         };
-        sick(&case, &found)
+        first_unhealthy(&input, &found)
     } else {
         0
     };
-    found.into_iter().nth(at).ok_or_else(|| {
-        complain!(
-            "redbutton: no {} named {} was found",
-            likeliest,
-            typed.name
-        );
+    found.into_iter().nth(index).ok_or_else(|| {
+        complain!("redbutton: no {} named {} was found", likeliest, typed.name);
         Exit::Unreadable
     })
 }
 
 /// Reports an unknown kind, or that the kinds could not be read.
-fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
+fn unknown_kind(ctx: &Ctx, scene: &Snapshot, word: &str) -> Exit {
     let inventory = &scene.inventory;
     let is_discovered = inventory
         .discovered_kinds()
         .any(|(_, state)| state == ReadState::Core);
-    if ctx.globals.dump.is_none() && (kube_gone(inventory) || !is_discovered) {
-        let why = scene
+    if ctx.globals.dump.is_none() && (is_kube_unavailable(inventory) || !is_discovered) {
+        let reason = scene
             .unread(&[])
             .unwrap_or_else(|| "API discovery did not respond".into());
         complain!("redbutton: cannot resolve kind `{word}`: {why}");
         return Exit::Unreadable;
     }
-    let place = if ctx.globals.dump.is_some() {
+    let source = if ctx.globals.dump.is_some() {
         "dump"
     } else {
         "cluster"
@@ -92,7 +88,7 @@ fn unknown_kind(ctx: &Ctx, scene: &Scene, word: &str) -> Exit {
 
 /// Fetches the subject from the cluster if its kind has not been fully listed.
 async fn fetch(
-    scene: &mut Scene,
+    scene: &mut Snapshot,
     subject: &Subject,
     namespace: Option<&str>,
 ) -> Result<(), FetchError> {
@@ -125,28 +121,31 @@ async fn fetch(
 
 /// Returns the candidates for a subject: the object in the given namespace, otherwise all objects
 /// with that name.
-fn named(inventory: &Inventory, subject: &Subject, namespace: Option<&str>) -> Vec<ObjectRef> {
-    let at = |namespace: &str| {
+fn candidates(inventory: &Inventory, subject: &Subject, namespace: Option<&str>) -> Vec<ObjectRef> {
+    let in_namespace = |namespace: &str| {
         let object = ObjectRef::new(&subject.kind, namespace, &subject.name);
         is_known(inventory, &object).then_some(object)
     };
     let namespace = subject.namespace.as_deref().or(namespace);
-    if let Some(found) = namespace.and_then(at).or_else(|| at("")) {
+    if let Some(found) = namespace
+        .and_then(in_namespace)
+        .or_else(|| in_namespace(""))
+    {
         return vec![found];
     }
     if subject.namespace.is_some() {
         return Vec::new();
     }
     // for Proxmox VE guests, storages and hosts, the installation takes the place of the namespace
-    let places = inventory.proxmox.keys().cloned();
+    let scopes = inventory.proxmox.keys().cloned();
     let mut namespaces = inventory.namespaces_in_use();
     let others = inventory
         .custom(&subject.kind)
         .into_iter()
         .flat_map(|table| table.keys());
     namespaces.extend(others.map(|key| key.namespace.clone()));
-    let places = places.chain(namespaces);
-    places.filter_map(|place| at(&place)).collect()
+    let scopes = scopes.chain(namespaces);
+    scopes.filter_map(|scope| in_namespace(&scope)).collect()
 }
 
 fn is_known(inventory: &Inventory, object: &ObjectRef) -> bool {
@@ -158,9 +157,10 @@ fn is_known(inventory: &Inventory, object: &ObjectRef) -> bool {
 }
 
 /// Returns the index of the first unhealthy object, or 0 if all are healthy.
-fn sick(case: &Case<'_>, found: &[ObjectRef]) -> usize {
-    let in_trouble = |one: &ObjectRef| diagnose(case, one).is_some_and(|answer| answer.fault);
-    found.iter().position(in_trouble).unwrap_or_default()
+fn first_unhealthy(input: &DiagnosisInput<'_>, found: &[ObjectRef]) -> usize {
+    let is_unhealthy =
+        |object: &ObjectRef| diagnose(input, object).is_some_and(|diagnosis| diagnosis.fault);
+    found.iter().position(is_unhealthy).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -174,38 +174,38 @@ mod tests {
     };
 
     fn claim(namespace: &str, phase: &str) -> Object {
-        let mut one = Claim {
+        let mut pvc = Claim {
             phase: phase.into(),
             ..Claim::default()
         };
-        one.meta.key = Key::new(namespace, "data");
-        Object::Claim(Arc::new(one))
+        pvc.meta.key = Key::new(namespace, "data");
+        Object::Claim(Arc::new(pvc))
     }
 
-    fn meant(inventory: &Inventory, words: &str, namespace: Option<&str>) -> String {
-        let found = named(inventory, &words.parse().unwrap(), namespace);
-        let case = Case {
+    fn resolve(inventory: &Inventory, subject: &str, namespace: Option<&str>) -> String {
+        let found = candidates(inventory, &subject.parse().unwrap(), namespace);
+        let input = DiagnosisInput {
             inventory,
             logs: &LogBook::new(),
             runbooks: &Runbooks::default(),
             profile: &Profile::default(),
             now: Time::UNIX_EPOCH,
         };
-        let at = sick(&case, &found);
-        found.get(at).map_or_else(String::new, ObjectRef::short)
+        let index = first_unhealthy(&input, &found);
+        found.get(index).map_or_else(String::new, ObjectRef::short)
     }
 
     #[test]
-    fn a_name_without_a_namespace_means_the_one_in_trouble() {
+    fn a_name_without_a_namespace_resolves_to_the_unhealthy_object() {
         let mut inventory = Inventory::new();
         for (namespace, phase) in [("a", "Bound"), ("b", "Lost"), ("c", "Bound")] {
             inventory.put(claim(namespace, phase));
         }
-        assert_eq!(meant(&inventory, "pvc/data", None), "pvc/b/data");
-        assert_eq!(meant(&inventory, "pvc/data", Some("c")), "pvc/c/data");
-        assert_eq!(meant(&inventory, "pvc/a/data", Some("c")), "pvc/a/data");
-        assert_eq!(meant(&inventory, "pvc/d/data", None), "");
+        assert_eq!(resolve(&inventory, "pvc/data", None), "pvc/b/data");
+        assert_eq!(resolve(&inventory, "pvc/data", Some("c")), "pvc/c/data");
+        assert_eq!(resolve(&inventory, "pvc/a/data", Some("c")), "pvc/a/data");
+        assert_eq!(resolve(&inventory, "pvc/d/data", None), "");
         inventory.put(claim("b", "Bound"));
-        assert_eq!(meant(&inventory, "pvc/data", None), "pvc/a/data");
+        assert_eq!(resolve(&inventory, "pvc/data", None), "pvc/a/data");
     }
 }

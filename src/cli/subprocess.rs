@@ -8,7 +8,7 @@ use tokio::process::Command;
 use super::{Ctx, gather::kube_settings};
 use crate::{
     redbutton::command::pipeline,
-    sources::kube::{KubeSettings, Pointer, pointer},
+    sources::kube::{KubeSettings, KubeconfigRef, pointer},
 };
 
 /// Returns the kubeconfig context for a child process: `context` if given, otherwise the selected
@@ -17,13 +17,13 @@ use crate::{
 /// # Errors
 /// If a named context cannot be resolved; nothing may be run then. Without a named context, a
 /// broken kubeconfig is left for the tools that read it to report.
-pub fn sees(ctx: &Ctx, context: Option<&str>) -> io::Result<Option<Pointer>> {
+pub fn resolve_context(ctx: &Ctx, context: Option<&str>) -> io::Result<Option<KubeconfigRef>> {
     let mut settings: KubeSettings = kube_settings(ctx);
     if let Some(context) = context {
         settings.context = Some(context.into());
     }
     match pointer(&settings) {
-        Err(why) if settings.context.is_some() => Err(io::Error::other(why)),
+        Err(err) if settings.context.is_some() => Err(io::Error::other(err)),
         found => Ok(found.unwrap_or_default()),
     }
 }
@@ -37,7 +37,7 @@ pub fn command(
     line: &str,
     needs_shell: bool,
     ctx: &Ctx,
-    sees: Option<&Pointer>,
+    kubeconfig: Option<&KubeconfigRef>,
 ) -> io::Result<Command> {
     let words = if needs_shell {
         let line = pipeline(line).unwrap_or_else(|| line.into());
@@ -51,7 +51,7 @@ pub fn command(
     };
     let mut command = Command::new(program);
     command.args(rest);
-    point(&mut command, ctx, sees)?;
+    set_kubeconfig(&mut command, ctx, kubeconfig)?;
     Ok(command)
 }
 
@@ -88,8 +88,8 @@ fn is_installed(tool: &str) -> bool {
 }
 
 /// Describes why a command could not be started, usually because its tool is not installed.
-pub fn unstarted(line: &str, why: &io::Error) -> String {
-    unstarted_among(line, why, &is_installed)
+pub fn spawn_error(line: &str, err: &io::Error) -> String {
+    spawn_error_with(line, err, &is_installed)
 }
 
 /// Returns the reason why a command would fail to start, for use before asking for confirmation:
@@ -98,7 +98,7 @@ pub fn missing(line: &str) -> Option<String> {
     let words = shlex::split(line)?;
     let tool = words.first().filter(|tool| !tool.contains('/'))?;
     if !is_installed(tool) {
-        return Some(unstarted(line, &io::ErrorKind::NotFound.into()));
+        return Some(spawn_error(line, &io::ErrorKind::NotFound.into()));
     }
     missing_manifest(&words)
 }
@@ -118,24 +118,25 @@ fn missing_manifest(words: &[String]) -> Option<String> {
             _ => continue,
         };
         let mut files = file.split(',');
-        let is_missing =
-            |one: &&str| *one != "-" && !one.contains("://") && !std::path::Path::new(one).exists();
-        if let Some(one) = files.find(is_missing) {
-            return Some(format!("file not found: {one}"));
+        let is_missing = |path: &&str| {
+            *path != "-" && !path.contains("://") && !std::path::Path::new(path).exists()
+        };
+        if let Some(path) = files.find(is_missing) {
+            return Some(format!("file not found: {path}"));
         }
     }
     None
 }
 
-fn unstarted_among(line: &str, why: &io::Error, is_there: &dyn Fn(&str) -> bool) -> String {
+fn spawn_error_with(line: &str, err: &io::Error, is_available: &dyn Fn(&str) -> bool) -> String {
     let words = shlex::split(line).unwrap_or_default();
     let tool = words.first().filter(|tool| !tool.contains('/'));
-    let Some(tool) = tool.filter(|_| why.kind() == io::ErrorKind::NotFound) else {
-        return format!("cannot be started: {why}");
+    let Some(tool) = tool.filter(|_| err.kind() == io::ErrorKind::NotFound) else {
+        return format!("cannot be started: {err}");
     };
     let missing = format!("{tool} is not installed (not found in PATH)");
     let shares = words.get(1).is_some_and(|verb| SHARED.contains(&&**verb));
-    if tool == "oc" && shares && is_there("kubectl") {
+    if tool == "oc" && shares && is_available("kubectl") {
         return format!("{missing}: use kubectl instead");
     }
     missing
@@ -143,9 +144,13 @@ fn unstarted_among(line: &str, why: &io::Error, is_there: &dyn Fn(&str) -> bool)
 
 /// Sets `KUBECONFIG` so that every tool gets the context, even in a pipeline or script. With
 /// several files, the first one that defines a context or sets the current context wins.
-fn point(command: &mut Command, ctx: &Ctx, sees: Option<&Pointer>) -> io::Result<()> {
+fn set_kubeconfig(
+    command: &mut Command,
+    ctx: &Ctx,
+    context: Option<&KubeconfigRef>,
+) -> io::Result<()> {
     let given = ctx.globals.kubeconfig.clone().map(PathBuf::into_os_string);
-    let Some(pointer) = sees else {
+    let Some(pointer) = context else {
         if let Some(kubeconfig) = given {
             command.env("KUBECONFIG", kubeconfig);
         }
@@ -157,21 +162,21 @@ fn point(command: &mut Command, ctx: &Ctx, sees: Option<&Pointer>) -> io::Result
             let user = directories::BaseDirs::new()?;
             Some(user.home_dir().join(".kube/config").into_os_string())
         });
-    let mut list: Vec<PathBuf> = vec![pointing_file(pointer, ctx)?];
+    let mut list: Vec<PathBuf> = vec![write_context_file(pointer, ctx)?];
     list.extend(rest.iter().flat_map(std::env::split_paths));
     let joined = std::env::join_paths(list).map_err(io::Error::other)?;
     command.env("KUBECONFIG", joined);
     Ok(())
 }
 
-fn pointing_file(pointer: &Pointer, ctx: &Ctx) -> io::Result<PathBuf> {
+fn write_context_file(context: &KubeconfigRef, ctx: &Ctx) -> io::Result<PathBuf> {
     std::fs::create_dir_all(&ctx.paths.state)?;
-    let text = serde_json::to_string(&pointer.kubeconfig)?;
+    let text = serde_json::to_string(&context.kubeconfig)?;
     // named by content hash: consoles on different contexts get different files, and identical
     // content shares one
-    let mark = hex::encode(&Sha256::digest(&text)[..8]);
-    let path = ctx.paths.state.join(format!("context-{mark}.kubeconfig"));
-    if !std::fs::read_to_string(&path).is_ok_and(|now| now == text) {
+    let hash = hex::encode(&Sha256::digest(&text)[..8]);
+    let path = ctx.paths.state.join(format!("context-{hash}.kubeconfig"));
+    if !std::fs::read_to_string(&path).is_ok_and(|existing| existing == text) {
         std::fs::write(&path, text)?;
     }
     Ok(path)
@@ -195,36 +200,37 @@ contexts:
 ";
 
     #[test]
-    fn a_tool_that_is_not_there_is_named_and_so_is_one_that_does_the_same() {
-        let none = io::Error::from(io::ErrorKind::NotFound);
-        let said = |line: &str, there: bool| unstarted_among(line, &none, &|_| there);
+    fn a_missing_tool_is_reported_with_its_alternative() {
+        let not_found = io::Error::from(io::ErrorKind::NotFound);
+        let message =
+            |line: &str, is_available: bool| spawn_error_with(line, &not_found, &|_| is_available);
         let missing = "oc is not installed (not found in PATH)";
-        assert_eq!(said("oc get pods", false), missing);
-        assert_eq!(said("oc adm top nodes", true), missing);
+        assert_eq!(message("oc get pods", false), missing);
+        assert_eq!(message("oc adm top nodes", true), missing);
         let same = format!("{missing}: use kubectl instead");
-        assert_eq!(said("oc get pods -A", true), same);
+        assert_eq!(message("oc get pods -A", true), same);
         let denied = io::Error::from(io::ErrorKind::PermissionDenied);
-        let words = unstarted_among("helm list", &denied, &|_| false);
-        assert!(words.starts_with("cannot be started: "), "{words}");
+        let text = spawn_error_with("helm list", &denied, &|_| false);
+        assert!(text.starts_with("cannot be started: "), "{text}");
     }
 
     #[test]
-    fn a_manifest_that_is_not_there_is_named_before_anything_is_asked() {
-        let said = |line: &str| missing_manifest(&shlex::split(line).unwrap());
+    fn a_missing_manifest_is_reported_before_confirmation() {
+        let message = |line: &str| missing_manifest(&shlex::split(line).unwrap());
         let missing = Some("file not found: /nowhere/x.yaml".to_owned());
-        assert_eq!(said("kubectl apply -f /nowhere/x.yaml"), missing);
-        assert_eq!(said("oc delete --filename=/nowhere/x.yaml"), missing);
+        assert_eq!(message("kubectl apply -f /nowhere/x.yaml"), missing);
+        assert_eq!(message("oc delete --filename=/nowhere/x.yaml"), missing);
         for line in [
             "oc apply -f -",
             "oc apply -f https://host/x.yaml",
             "oc logs -f pod",
         ] {
-            assert_eq!(said(line), None, "{line}");
+            assert_eq!(message(line), None, "{line}");
         }
     }
 
     /// Returns the merged kubeconfig that kubectl would read for a command.
-    fn seen(command: &Command) -> kube::config::Kubeconfig {
+    fn merged_kubeconfig(command: &Command) -> kube::config::Kubeconfig {
         let mut variables = command.as_std().get_envs();
         let files = variables.find(|(name, _)| *name == "KUBECONFIG");
         let files = files.and_then(|(_, files)| files).unwrap();
@@ -246,20 +252,24 @@ contexts:
         })
         .unwrap();
         ctx.paths.state = folder.path().join("state");
-        let sees = sees(&ctx, None).unwrap().unwrap();
+        let context = resolve_context(&ctx, None).unwrap().unwrap();
         let switched = KUBECONFIG.replace("current-context: lab", "current-context: production");
         std::fs::write(&file, switched).unwrap();
-        let command = command("oc get pods", false, &ctx, Some(&sees)).unwrap();
-        let seen = seen(&command);
-        assert_eq!(seen.current_context.as_deref(), Some("lab"));
-        let lab = seen.contexts.iter().find(|one| one.name == "lab").unwrap();
+        let command = command("oc get pods", false, &ctx, Some(&context)).unwrap();
+        let merged = merged_kubeconfig(&command);
+        assert_eq!(merged.current_context.as_deref(), Some("lab"));
+        let lab = merged
+            .contexts
+            .iter()
+            .find(|entry| entry.name == "lab")
+            .unwrap();
         // the child uses the same namespace as the confirmation did
         let namespace = lab.context.as_ref().unwrap().namespace.as_deref();
         assert_eq!(namespace, Some("media"));
     }
 
     #[test]
-    fn what_runs_is_what_was_judged_word_for_word() {
+    fn the_command_runs_exactly_as_classified() {
         let ctx = Ctx::load(&Globals::default()).unwrap();
         let run = |words: &[&str]| {
             let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
@@ -289,7 +299,7 @@ contexts:
     }
 
     #[test]
-    fn a_context_that_is_not_there_lets_nothing_run_and_no_kubeconfig_is_no_hindrance() {
+    fn an_unknown_context_is_an_error_but_an_empty_kubeconfig_is_not() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("kubeconfig");
         std::fs::write(&file, KUBECONFIG).unwrap();
@@ -298,8 +308,8 @@ contexts:
             ..Globals::default()
         };
         let ctx = Ctx::load(&globals).unwrap();
-        assert!(sees(&ctx, Some("prod")).is_err());
+        assert!(resolve_context(&ctx, Some("prod")).is_err());
         std::fs::write(&file, "{}").unwrap();
-        assert!(sees(&ctx, None).unwrap().is_none());
+        assert!(resolve_context(&ctx, None).unwrap().is_none());
     }
 }

@@ -38,10 +38,10 @@ pub enum ConfigError {
 pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
     match std::fs::read_to_string(path) {
         Ok(text) => parse(path, &text),
-        Err(why) if why.kind() == std::io::ErrorKind::NotFound && !named => Ok(Config::default()),
-        Err(why) => Err(ConfigError::Read {
+        Err(err) if err.kind() == std::io::ErrorKind::NotFound && !named => Ok(Config::default()),
+        Err(err) => Err(ConfigError::Read {
             path: path.into(),
-            why,
+            why: err,
         }),
     }
 }
@@ -53,11 +53,11 @@ pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
 pub fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
     let config: Config = toml::from_str(text).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
-        spot(path, text, at, in_toml_terms(error.message()))
+        error_at_offset(path, text, at, in_toml_terms(error.message()))
     })?;
-    if let Some((needle, why)) = config.contradiction() {
+    if let Some((needle, message)) = config.first_validation_error() {
         let at = text.find(&needle).unwrap_or(0);
-        return Err(spot(path, text, at, why));
+        return Err(error_at_offset(path, text, at, message));
     }
     Ok(config)
 }
@@ -69,16 +69,19 @@ fn in_toml_terms(message: &str) -> String {
     }
     message
         .replace("expected u16", "expected a whole number up to 65535")
-        .replace("expected a sequence", "expected a list, such as [\"a\", \"b\"]")
+        .replace(
+            "expected a sequence",
+            "expected a list, such as [\"a\", \"b\"]",
+        )
 }
 
 /// Returns an error located at the first occurrence of `needle` in `text`.
 #[must_use]
-pub fn error_at(path: &Path, text: &str, needle: &str, why: String) -> ConfigError {
-    spot(path, text, text.find(needle).unwrap_or(0), why)
+pub fn error_at(path: &Path, text: &str, needle: &str, message: String) -> ConfigError {
+    error_at_offset(path, text, text.find(needle).unwrap_or(0), message)
 }
 
-fn spot(path: &Path, text: &str, at: usize, why: String) -> ConfigError {
+fn error_at_offset(path: &Path, text: &str, at: usize, message: String) -> ConfigError {
     let mut at = at.min(text.len());
     while !text.is_char_boundary(at) {
         at -= 1;
@@ -91,7 +94,7 @@ fn spot(path: &Path, text: &str, at: usize, why: String) -> ConfigError {
         line: before.matches('\n').count() + 1,
         column: before[start..].chars().count() + 1,
         field: field_of(line_text),
-        why: why.trim_end().replace('\n', "; "),
+        why: message.trim_end().replace('\n', "; "),
     }
 }
 
@@ -110,7 +113,7 @@ fn field_of(line: &str) -> String {
 mod tests {
     use super::*;
 
-    fn why(text: &str) -> String {
+    fn parse_error(text: &str) -> String {
         parse(Path::new("config.toml"), text)
             .unwrap_err()
             .to_string()
@@ -119,31 +122,31 @@ mod tests {
     #[test]
     fn errors_name_file_line_column_field_and_what_was_expected() {
         let text = "theme = \"dark\"\n\n[[proxmox]]\nname = \"pve\"\nurl = \"ftp://x\"\n";
-        let error = why(text);
+        let error = parse_error(text);
         assert!(
             error.starts_with("config.toml:5:7: field `url`:") && error.contains("https://"),
             "{error}"
         );
-        let error = why("[glass]\nminuts = 3\n");
+        let error = parse_error("[glass]\nminuts = 3\n");
         assert!(
             error.starts_with("config.toml:2:1: field `minuts`:")
                 && error.contains("expected `minutes`"),
             "{error}"
         );
-        let accepted = "[[policy.suppress]]\nid = \"a\"\nobject = \"*\"\nreason = \"b\"\n";
-        let error = why(&format!("{accepted}until = \"soon\"\n"));
+        let suppression = "[[policy.suppress]]\nid = \"a\"\nobject = \"*\"\nreason = \"b\"\n";
+        let error = parse_error(&format!("{suppression}until = \"soon\"\n"));
         assert!(
             error.starts_with("config.toml:5:9: field `until`:") && error.contains("2026-12-31"),
             "{error}"
         );
-        let error = why(
+        let error = parse_error(
             "[[argocd]]\nname = \"a\"\nurl = \"https://a\"\ntoken = { env = \"A\", file = \"b\" }\n",
         );
         assert!(
             error.contains(":4:9:") && error.contains("exactly one of env, file or command"),
             "{error}"
         );
-        let error = why("[[probe]]\nname = \"a\"\nhost = \"b\"\nport = 70000\n");
+        let error = parse_error("[[probe]]\nname = \"a\"\nhost = \"b\"\nport = 70000\n");
         assert!(
             error.contains(":4:8:") && error.contains("up to 65535"),
             "{error}"
@@ -151,8 +154,9 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_that_was_written_down_is_not_repeated() {
-        let error = why("[[argocd]]\nname = \"a\"\nurl = \"https://a\"\ntoken = \"hunter2\"\n");
+    fn inline_secret_is_not_echoed_in_the_error() {
+        let error =
+            parse_error("[[argocd]]\nname = \"a\"\nurl = \"https://a\"\ntoken = \"hunter2\"\n");
         assert!(
             error.contains(":4:9: field `token`: expected { env") && !error.contains("hunter2"),
             "{error}"
@@ -181,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn every_option_there_is_stands_in_the_template() {
+    fn template_mentions_every_option() {
         let schema = serde_json::to_value(schemars::schema_for!(Config)).unwrap();
         let mut tables = vec![&schema];
         tables.extend(schema["$defs"].as_object().unwrap().values());
@@ -192,7 +196,7 @@ mod tests {
             .collect();
         assert!(names.len() > 40, "{names:?}");
         for name in names {
-            let said = [
+            let forms = [
                 format!("{name} ="),
                 format!("[{name}]"),
                 format!("[[{name}]]"),
@@ -200,7 +204,9 @@ mod tests {
                 format!(".{name}]]"),
             ];
             assert!(
-                said.iter().any(|way| crate::config::TEMPLATE.contains(way)),
+                forms
+                    .iter()
+                    .any(|form| crate::config::TEMPLATE.contains(form)),
                 "{name}"
             );
         }

@@ -56,17 +56,17 @@ pub fn profile(name: &str) -> Result<Profile, ProfileError> {
     if !path.exists() {
         return Err(ProfileError::Unknown(name.into()));
     }
-    let text = std::fs::read_to_string(&path).map_err(|why| ProfileError::Read {
+    let text = std::fs::read_to_string(&path).map_err(|err| ProfileError::Read {
         path: path.clone(),
-        why,
+        why: err,
     })?;
     parse(&path, &text)
 }
 
 fn parse(path: &Path, text: &str) -> Result<Profile, ProfileError> {
-    toml::from_str(text).map_err(|why| ProfileError::Value {
+    toml::from_str(text).map_err(|err| ProfileError::Value {
         path: path.into(),
-        why: why.to_string().trim_end().into(),
+        why: err.to_string().trim_end().into(),
     })
 }
 
@@ -75,14 +75,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_bundled_profiles_are_valid_and_bear_their_names() {
+    fn bundled_profiles_are_valid_and_correctly_named() {
         for name in bundled_profiles() {
             assert_eq!(profile(name).unwrap().name, name);
         }
     }
 
     #[test]
-    fn an_unknown_profile_says_what_there_is() {
+    fn unknown_profile_error_lists_the_bundled_ones() {
         assert!(
             profile("nowhere")
                 .unwrap_err()

@@ -239,7 +239,7 @@ pub struct SuppressConfig {
 
 impl Config {
     /// Returns the first validation error, as the text to locate in the file and the message.
-    pub(super) fn contradiction(&self) -> Option<(String, String)> {
+    pub(super) fn first_validation_error(&self) -> Option<(String, String)> {
         if !(1..=240).contains(&self.glass.minutes) {
             return Some((
                 "minutes".into(),
@@ -256,10 +256,10 @@ impl Config {
             ));
         }
         for argo in &self.argocd {
-            let ways = usize::from(argo.token.is_some())
+            let auth_methods = usize::from(argo.token.is_some())
                 + usize::from(argo.username.is_some())
                 + usize::from(argo.cli_config.is_some());
-            if ways != 1 {
+            if auth_methods != 1 {
                 return Some((
                     format!("\"{}\"", argo.name),
                     format!(
@@ -279,15 +279,16 @@ impl Config {
             .or_else(|| self.bad_fingerprint())
             .or_else(|| self.bad_token_id())
             .or_else(|| self.repeated_name())
-            .or_else(|| self.no_reason())
+            .or_else(|| self.missing_reason())
     }
 
     /// Finds a suppression without a reason.
-    fn no_reason(&self) -> Option<(String, String)> {
-        let mut all = self.policy.suppress.iter();
-        let bad = all.find(|one| one.reason.trim().is_empty())?;
-        let why = "a suppression needs a reason, so that later readers know why it exists".to_owned();
-        Some((format!("\"{}\"", bad.id), why))
+    fn missing_reason(&self) -> Option<(String, String)> {
+        let mut suppressions = self.policy.suppress.iter();
+        let bad = suppressions.find(|config| config.reason.trim().is_empty())?;
+        let message =
+            "a suppression needs a reason, so that later readers know why it exists".to_owned();
+        Some((format!("\"{}\"", bad.id), message))
     }
 
     /// Finds a Proxmox VE entry that does not have exactly one complete login method.
@@ -312,18 +313,18 @@ impl Config {
     }
 
     fn bad_fingerprint(&self) -> Option<(String, String)> {
-        let prints = self
+        let fingerprints = self
             .argocd
             .iter()
             .map(|argo| &argo.fingerprint)
             .chain(self.proxmox.iter().map(|pve| &pve.fingerprint));
-        prints.flatten().find(|print| hex_bytes(print) != Some(32)).map(|print| {
+        fingerprints.flatten().find(|print| hex_bytes(print) != Some(32)).map(|print| {
             (print.clone(), "expected a SHA-256 fingerprint: 32 pairs of hexadecimal digits, with or without colons".into())
         })
     }
 
     fn bad_token_id(&self) -> Option<(String, String)> {
-        let is_good = |id: &str| {
+        let is_valid = |id: &str| {
             let parts = id.split_once('!').and_then(|(user, token)| {
                 let (user, realm) = user.split_once('@')?;
                 Some([user, realm, token])
@@ -334,10 +335,12 @@ impl Config {
             .proxmox
             .iter()
             .filter_map(|pve| pve.token_id.as_deref());
-        let bad = ids.find(|id| !is_good(id))?;
+        let bad = ids.find(|id| !is_valid(id))?;
         Some((
             format!("\"{bad}\""),
-            format!("`{bad}` is not a token ID: expected user@realm!name, such as redbutton@pve!console"),
+            format!(
+                "`{bad}` is not a token ID: expected user@realm!name, such as redbutton@pve!console"
+            ),
         ))
     }
 
@@ -350,12 +353,12 @@ impl Config {
         ];
         groups.into_iter().find_map(|mut names| {
             names.sort();
-            let twice = names.windows(2).find(|pair| pair[0] == pair[1])?;
+            let duplicate = names.windows(2).find(|pair| pair[0] == pair[1])?;
             Some((
-                format!("\"{}\"", twice[0]),
+                format!("\"{}\"", duplicate[0]),
                 format!(
                     "the name `{}` is used twice: names must be unique within a section",
-                    twice[0]
+                    duplicate[0]
                 ),
             ))
         })

@@ -57,7 +57,7 @@ impl TryFrom<Written> for SecretRef {
         match (raw.env, raw.file, raw.command) {
             (Some(name), None, None) if !name.is_empty() => Ok(Self::Env(name)),
             (None, Some(path), None) => Ok(Self::File(path)),
-            (None, None, Some(words)) if !words.is_empty() => Ok(Self::Command(words)),
+            (None, None, Some(argv)) if !argv.is_empty() => Ok(Self::Command(argv)),
             _ => Err(EXPECTED),
         }
     }
@@ -74,8 +74,8 @@ impl From<SecretRef> for RawSecretRef {
                 file: Some(path),
                 ..Self::default()
             },
-            SecretRef::Command(words) => Self {
-                command: Some(words),
+            SecretRef::Command(argv) => Self {
+                command: Some(argv),
                 ..Self::default()
             },
         }
@@ -127,7 +127,7 @@ impl SecretRef {
         let text = match self {
             Self::Env(name) => std::env::var(name).map_err(|_| SecretError::Unset(name.clone()))?,
             Self::File(path) => read_private(&super::expand(path))?,
-            Self::Command(words) => run(words).await?,
+            Self::Command(argv) => run(argv).await?,
         };
         let line = text.lines().next().unwrap_or_default().trim();
         if line.is_empty() {
@@ -142,8 +142,8 @@ impl SecretRef {
         match self {
             Self::Env(name) => format!("environment variable {name}"),
             Self::File(path) => format!("file {}", path.display()),
-            Self::Command(words) => {
-                format!("command `{}`", words.first().map_or("", String::as_str))
+            Self::Command(argv) => {
+                format!("command `{}`", argv.first().map_or("", String::as_str))
             }
         }
     }
@@ -151,9 +151,9 @@ impl SecretRef {
 
 fn read_private(path: &std::path::Path) -> Result<String, SecretError> {
     use std::os::unix::fs::PermissionsExt;
-    let fail = |why| SecretError::File {
+    let fail = |err| SecretError::File {
         path: path.into(),
-        why,
+        why: err,
     };
     let mode = std::fs::metadata(path).map_err(fail)?.permissions().mode() & 0o777;
     if mode & 0o077 != 0 {
@@ -165,31 +165,27 @@ fn read_private(path: &std::path::Path) -> Result<String, SecretError> {
     std::fs::read_to_string(path).map_err(fail)
 }
 
-async fn run(words: &[String]) -> Result<String, SecretError> {
-    let program = words.first().cloned().unwrap_or_default();
-    let fail = |why: String| SecretError::Command {
+async fn run(argv: &[String]) -> Result<String, SecretError> {
+    let program = argv.first().cloned().unwrap_or_default();
+    let fail = |message: String| SecretError::Command {
         program: program.clone(),
-        why,
+        why: message,
     };
     let child = tokio::process::Command::new(&program)
-        .args(words.iter().skip(1))
+        .args(argv.iter().skip(1))
         .stdin(std::process::Stdio::null())
         .stderr(std::process::Stdio::null())
         .kill_on_drop(true)
         .output();
     let output = tokio::time::timeout(COMMAND_TIMEOUT, child)
         .await
-        .map_err(|_| {
-            fail(format!(
-                "timed out after {} s",
-                COMMAND_TIMEOUT.as_secs()
-            ))
-        })?
-        .map_err(|why| fail(format!("cannot be run: {why}")))?;
+        .map_err(|_| fail(format!("timed out after {} s", COMMAND_TIMEOUT.as_secs())))?
+        .map_err(|err| fail(format!("cannot be run: {err}")))?;
     if !output.status.success() {
         return Err(fail(format!("failed with {}", output.status)));
     }
-    String::from_utf8(output.stdout).map_err(|_| fail("printed output that is not valid UTF-8".into()))
+    String::from_utf8(output.stdout)
+        .map_err(|_| fail("printed output that is not valid UTF-8".into()))
 }
 
 #[cfg(test)]
@@ -206,14 +202,14 @@ mod tests {
         let path = dir.path().join("token");
         std::fs::write(&path, "s3cret\n").unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
-        let why = SecretRef::File(path.clone())
+        let error = SecretRef::File(path.clone())
             .resolve()
             .await
             .unwrap_err()
             .to_string();
         assert!(
-            why.contains("chmod 600") && !why.contains("s3cret"),
-            "{why}"
+            error.contains("chmod 600") && !error.contains("s3cret"),
+            "{error}"
         );
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).unwrap();
         assert_eq!(
@@ -227,22 +223,22 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_command_prints_it_and_its_failure_is_named() {
-        let words = |line: &str| line.split(' ').map(String::from).collect::<Vec<_>>();
+    async fn command_output_is_the_secret_and_errors_name_the_command() {
+        let argv = |line: &str| line.split(' ').map(String::from).collect::<Vec<_>>();
         assert_eq!(
-            SecretRef::Command(words("echo abc"))
+            SecretRef::Command(argv("echo abc"))
                 .resolve()
                 .await
                 .unwrap()
                 .expose_secret(),
             "abc"
         );
-        let why = SecretRef::Command(words("false"))
+        let error = SecretRef::Command(argv("false"))
             .resolve()
             .await
             .unwrap_err()
             .to_string();
-        assert!(why.contains("`false`"), "{why}");
+        assert!(error.contains("`false`"), "{error}");
         assert!(
             SecretRef::Env("REDBUTTON_TEST_UNSET".into())
                 .resolve()

@@ -19,9 +19,9 @@ impl HttpUrl {
 impl<'de> Deserialize<'de> for HttpUrl {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let url = url::Url::parse(&text).map_err(|why| {
+        let url = url::Url::parse(&text).map_err(|err| {
             D::Error::custom(format!(
-                "{why}; expected an address such as https://argocd.example.com"
+                "{err}; expected an address such as https://argocd.example.com"
             ))
         })?;
         if !matches!(url.scheme(), "http" | "https") || url.host_str().is_none() {
@@ -61,10 +61,8 @@ pub struct Seconds(pub Duration);
 impl<'de> Deserialize<'de> for Seconds {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        humantime::parse_duration(&text).map(Self).map_err(|why| {
-            D::Error::custom(format!(
-                "{why}; expected a duration such as 15s, 2m or 1h"
-            ))
+        humantime::parse_duration(&text).map(Self).map_err(|err| {
+            D::Error::custom(format!("{err}; expected a duration such as 15s, 2m or 1h"))
         })
     }
 }

@@ -22,17 +22,17 @@ pub fn bytes(bytes: u64) -> String {
 
 /// Formats a count with a singular or plural noun: `1 pod`, `2 pods`.
 #[must_use]
-pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(count: N, word: &str) -> String {
-    let end = if count == N::from(1) { "" } else { "s" };
-    format!("{count} {word}{end}")
+pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(count: N, noun: &str) -> String {
+    let suffix = if count == N::from(1) { "" } else { "s" };
+    format!("{count} {noun}{suffix}")
 }
 
 /// Joins the first `limit` names and counts the rest: `a, b and 3 more`.
 #[must_use]
-pub fn told<S: AsRef<str>>(names: &[S], most: usize) -> String {
-    let first: Vec<&str> = names.iter().take(most).map(AsRef::as_ref).collect();
+pub fn join_truncated<S: AsRef<str>>(names: &[S], limit: usize) -> String {
+    let first: Vec<&str> = names.iter().take(limit).map(AsRef::as_ref).collect();
     let first = first.join(", ");
-    match names.len().saturating_sub(most) {
+    match names.len().saturating_sub(limit) {
         0 => first,
         more => format!("{first} and {more} more"),
     }
@@ -53,13 +53,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_lists_of_names_end_with_their_number() {
-        assert_eq!(told(&["a", "b", "c", "d"], 3), "a, b, c and 1 more");
-        assert_eq!(told(&["a", "b"], 3), "a, b");
+    fn long_lists_are_truncated_with_a_count() {
+        assert_eq!(
+            join_truncated(&["a", "b", "c", "d"], 3),
+            "a, b, c and 1 more"
+        );
+        assert_eq!(join_truncated(&["a", "b"], 3), "a, b");
     }
 
     #[test]
-    fn times_read_well() {
+    fn ago_picks_a_suitable_unit() {
         let at = |second| Time::from_second(second).unwrap();
         assert_eq!(ago(at(0), at(3600)), "60 min ago");
         assert_eq!(ago(at(0), at(86_400 * 3)), "3 days ago");

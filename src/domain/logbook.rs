@@ -85,7 +85,7 @@ impl LogBook {
     pub fn at(&self, key: &LogKey) -> Option<Result<&str, &str>> {
         self.logs
             .get(key)
-            .map(|(log, _)| log.as_ref().map(|text| &**text).map_err(|why| &**why))
+            .map(|(log, _)| log.as_ref().map(|text| &**text).map_err(|err| &**err))
     }
 
     /// Returns all available logs of a pod.

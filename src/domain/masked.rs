@@ -4,7 +4,7 @@
 const MASK: &str = "***";
 
 /// Flags whose values are arbitrary and may contain secrets.
-const FLAGS: [&str; 5] = [
+const SECRET_FLAGS: [&str; 5] = [
     "--set",
     "--set-string",
     "--set-json",
@@ -13,7 +13,7 @@ const FLAGS: [&str; 5] = [
 ];
 
 /// Name suffixes of flags and variables whose value is a secret.
-const ENDS: [&str; 9] = [
+const SECRET_SUFFIXES: [&str; 9] = [
     "requirepass",
     "-pass",
     "_pass",
@@ -31,11 +31,11 @@ const ENDS: [&str; 9] = [
 pub fn masked(command: &str) -> String {
     let mut out = String::with_capacity(command.len());
     let mut rest = command;
-    while let Some(at) = secret(rest) {
+    while let Some(at) = find_secret(rest) {
         let (before, value) = rest.split_at(at);
         out.push_str(before);
         out.push_str(MASK);
-        rest = &value[end(value)..];
+        rest = &value[value_end(value)..];
     }
     without_passwords(&(out + rest))
 }
@@ -62,47 +62,48 @@ pub fn without_passwords(text: &str) -> String {
 
 /// Whether the argument after this one is a secret.
 #[must_use]
-pub fn takes_secret(word: &str) -> bool {
-    word.starts_with("--") && !word.contains('=') && holds_secret(word)
+pub fn takes_secret(arg: &str) -> bool {
+    arg.starts_with("--") && !arg.contains('=') && is_secret_name(arg)
 }
 
 /// Returns the offset of the first secret value in `text`.
-fn secret(text: &str) -> Option<usize> {
-    let is_mark = |c: char| c == '=' || c.is_whitespace();
-    text.match_indices(is_mark).find_map(|(at, mark)| {
-        let ends_name = |c: char| is_mark(c) || matches!(c, '"' | '\'');
-        let name = text[..at].rsplit(ends_name).next()?;
-        let value = text[at + mark.len()..].trim_start();
-        let has_value = mark == "="
-            || (name.starts_with("--") && !value.starts_with(['-', '|', '&', ';', '<', '>']));
-        let is_secret = has_value && !value.is_empty() && holds_secret(name);
-        is_secret.then(|| text.len() - value.len())
-    })
+fn find_secret(text: &str) -> Option<usize> {
+    let is_separator = |c: char| c == '=' || c.is_whitespace();
+    text.match_indices(is_separator)
+        .find_map(|(at, separator)| {
+            let ends_name = |c: char| is_separator(c) || matches!(c, '"' | '\'');
+            let name = text[..at].rsplit(ends_name).next()?;
+            let value = text[at + separator.len()..].trim_start();
+            let has_value = separator == "="
+                || (name.starts_with("--") && !value.starts_with(['-', '|', '&', ';', '<', '>']));
+            let is_secret = has_value && !value.is_empty() && is_secret_name(name);
+            is_secret.then(|| text.len() - value.len())
+        })
 }
 
-fn holds_secret(name: &str) -> bool {
+fn is_secret_name(name: &str) -> bool {
     let lower = name.to_lowercase();
-    FLAGS.contains(&name) || ENDS.iter().any(|end| lower.ends_with(end))
+    SECRET_FLAGS.contains(&name) || SECRET_SUFFIXES.iter().any(|suffix| lower.ends_with(suffix))
 }
 
 /// Returns the end of a value: the first whitespace outside quotes.
-fn end(value: &str) -> usize {
-    let mut open = None;
-    let mut letters = value.char_indices();
-    let blank = letters.find(|(_, c)| match open {
+fn value_end(value: &str) -> usize {
+    let mut open_quote = None;
+    let mut chars = value.char_indices();
+    let space = chars.find(|(_, c)| match open_quote {
         Some(quote) => {
             if *c == quote {
-                open = None;
+                open_quote = None;
             }
             false
         }
         None if matches!(c, '"' | '\'') => {
-            open = Some(*c);
+            open_quote = Some(*c);
             false
         }
         None => c.is_whitespace(),
     });
-    blank.map_or(value.len(), |(at, _)| at)
+    space.map_or(value.len(), |(at, _)| at)
 }
 
 #[cfg(test)]
@@ -111,7 +112,7 @@ mod tests {
 
     #[test]
     fn secrets_are_masked_and_nothing_else() {
-        for (typed, written) in [
+        for (input, expected) in [
             (
                 "helm upgrade a ./b --set db.password=x,y=z -n media",
                 "helm upgrade a ./b --set *** -n media",
@@ -134,7 +135,7 @@ mod tests {
             ),
             ("sh -c \"curl --token=abc\"", "sh -c \"curl --token=***"),
         ] {
-            assert_eq!(masked(typed), written);
+            assert_eq!(masked(input), expected);
         }
         for plain in [
             "oc delete pod plex-0 -n media",

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_moment_is_exact_small_and_in_order() {
+    fn moment_is_exact_compact_and_ordered() {
         assert_eq!(size_of::<Moment>(), 8);
         let times = ["1969-07-20T20:17:40.5Z", "2026-11-25T14:00:00.123456789Z"];
         let times = times.map(|text| text.parse::<Time>().unwrap());

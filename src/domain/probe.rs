@@ -55,8 +55,8 @@ impl std::fmt::Display for ProbeOutcome {
             Self::Open(milliseconds) => write!(f, "open after {milliseconds:.1} ms"),
             Self::Refused => f.write_str("connection refused"),
             Self::TimedOut => f.write_str("timed out"),
-            Self::NoName(why) => write!(f, "its name cannot be resolved: {why}"),
-            Self::Failed(why) => f.write_str(why),
+            Self::NoName(message) => write!(f, "its name cannot be resolved: {message}"),
+            Self::Failed(message) => f.write_str(message),
         }
     }
 }

@@ -15,7 +15,7 @@ pub struct Profile {
     /// Name, as shown in the header and given to `--profile`.
     pub name: String,
     /// Node facts by node name.
-    pub blades: BTreeMap<String, Blade>,
+    pub blades: BTreeMap<String, NodeProfile>,
     /// Capabilities of StorageClasses, by name.
     pub storage: BTreeMap<String, StorageFacts>,
     /// Warning and critical thresholds.
@@ -48,7 +48,7 @@ pub struct Profile {
 /// Facts about a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
-pub struct Blade {
+pub struct NodeProfile {
     /// Short name for narrow columns.
     pub label: String,
     /// Speed of the workload link in Gbit/s; 0 if unknown.

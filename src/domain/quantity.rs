@@ -87,7 +87,7 @@ impl Quantity {
             .or_else(|| (value >= 10 << 20).then_some((1 << 20, "Mi")))
             .map_or_else(
                 || self.to_string(),
-                |(unit, word)| format!("{}{word}", value / unit),
+                |(unit, suffix)| format!("{}{suffix}", value / unit),
             )
     }
 
@@ -332,8 +332,8 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_told_in_the_largest_unit_that_fits() {
-        for (text, told, written) in [
+    fn bytes_use_the_largest_unit_that_fits() {
+        for (text, displayed, in_manifest) in [
             ("11Ti", "11 Ti", "11Ti"),
             ("1536Mi", "1.5 Gi", "1536Mi"),
             ("1023590", "1 Mi", "1023590"),
@@ -341,8 +341,8 @@ mod tests {
             ("12", "12 B", "12"),
         ] {
             let amount: Quantity = text.parse().unwrap();
-            assert_eq!(amount.bytes(), told);
-            assert_eq!(amount.in_manifest(), written);
+            assert_eq!(amount.bytes(), displayed);
+            assert_eq!(amount.in_manifest(), in_manifest);
         }
     }
 
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_is_no_quantity() {
+    fn rejects_invalid_quantities() {
         for text in [
             "", "m", "1.2.3", "1 Gi", "Gi", "1gi", "--1", "1e", "0x10", "1e99", "١",
         ] {
@@ -393,7 +393,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_read_or_refused(text in "\\PC*") {
+        fn parsing_never_panics(text in "\\PC*") {
             let _ = text.parse::<Quantity>().is_ok();
         }
     }

@@ -85,8 +85,8 @@ impl FromStr for Subject {
 
     fn from_str(text: &str) -> Result<Self, SubjectError> {
         let subject = Self::as_typed(text)?;
-        let kind =
-            kind_word(&subject.kind).ok_or_else(|| SubjectError::Kind(subject.kind.to_string()))?;
+        let kind = resolve_kind(&subject.kind)
+            .ok_or_else(|| SubjectError::Kind(subject.kind.to_string()))?;
         Ok(Self { kind, ..subject })
     }
 }
@@ -116,18 +116,18 @@ impl Subject {
 }
 
 /// Resolves a typed kind (short name, plural, any case) to the kind name.
-fn kind_word(word: &str) -> Option<Text> {
-    let own = || word.starts_with(char::is_uppercase).then(|| word.into());
-    known_kind(word).or_else(own)
+fn resolve_kind(typed: &str) -> Option<Text> {
+    let verbatim = || typed.starts_with(char::is_uppercase).then(|| typed.into());
+    known_kind(typed).or_else(verbatim)
 }
 
 /// Like `resolve_kind`, but only for the kinds that are known without discovery.
-pub(crate) fn known_kind(word: &str) -> Option<Text> {
-    let lower = word.to_lowercase();
+pub(crate) fn known_kind(typed: &str) -> Option<Text> {
+    let lower = typed.to_lowercase();
     match &*lower {
         "lxc" | "ct" => Some("lxc".into()),
         "qemu" | "storage" | "pve-node" => Some(lower.as_str().into()),
-        _ => Kind::typed(word).map(|kind| kind.as_str().into()),
+        _ => Kind::typed(typed).map(|kind| kind.as_str().into()),
     }
 }
 
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_names_nothing() {
+    fn rejects_invalid_references() {
         for text in ["", "pvc", "pvc/", "/x", "a/b/c/d", "thing/x"] {
             assert!(text.parse::<Subject>().is_err(), "{text}");
         }

@@ -87,7 +87,7 @@ impl Interner {
     /// Drops the strings that only this interner still references.
     pub fn sweep(&mut self) {
         self.seen
-            .retain(|text| Text::strong_count(text).is_none_or(|held| held > 1));
+            .retain(|text| Text::strong_count(text).is_none_or(|count| count > 1));
     }
 
     /// Returns the number of distinct strings.

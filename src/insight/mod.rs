@@ -12,8 +12,8 @@ mod renewal;
 mod status;
 mod storage_path;
 mod superseded;
+pub mod symptoms;
 pub mod timeline;
-pub mod troubles;
 
 pub use level::Level;
-pub use storage_path::{Stage, Stand, storage_path};
+pub use storage_path::{Stage, StageStatus, storage_path};

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::superseded;
 use crate::{
-    domain::{Custom, Time, Truth},
+    domain::{ConditionStatus, Custom, Time},
     inventory::Inventory,
 };
 
@@ -61,7 +61,7 @@ const INTENDED: [&str; 12] = [
     "NoTraffic",
 ];
 /// Keywords in the reason of a condition that is false while work is in progress.
-const UNDER_WAY: [&str; 10] = [
+const IN_PROGRESS: [&str; 10] = [
     "Progress",
     "Pending",
     "Reconciling",
@@ -122,11 +122,11 @@ const GOOD_STATES: [&str; 16] = [
     "successful",
 ];
 /// Seconds that a new object may take to report its first state.
-const YOUNG: i64 = 60;
+const STARTUP_GRACE_SECS: i64 = 60;
 /// Seconds after which work that is still in progress counts as stuck.
-const STUCK: i64 = 900;
+const STUCK_SECS: i64 = 900;
 /// Seconds after which a failed run that was not repeated is ignored.
-const FORGOTTEN: i64 = 7 * 86_400;
+const OBSOLETE_SECS: i64 = 7 * 86_400;
 
 /// One problem reported in a status.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -155,7 +155,7 @@ pub(crate) enum Status {
     /// A condition or a state reports the object as healthy.
     Healthy,
     /// The status follows no known convention.
-    Silent,
+    Unreported,
 }
 
 /// Evaluates an object's conditions and state.
@@ -168,9 +168,9 @@ pub(crate) fn of(inventory: &Inventory, object: &Custom, now: Time) -> Status {
         .meta
         .created
         .time()
-        .is_some_and(|at| now.duration_since(at).as_secs() > FORGOTTEN);
+        .is_some_and(|at| now.duration_since(at).as_secs() > OBSOLETE_SECS);
     let mut later = superseded::later_runs(inventory, object);
-    if old && has_ended(object) || later.any(|run| own_status(run, now) == Status::Healthy) {
+    if old && has_failed(object) || later.any(|run| own_status(run, now) == Status::Healthy) {
         Status::Superseded
     } else {
         own
@@ -178,11 +178,10 @@ pub(crate) fn of(inventory: &Inventory, object: &Custom, now: Time) -> Status {
 }
 
 /// Whether the state of an object reports that it failed.
-pub(crate) fn has_ended(object: &Custom) -> bool {
-    let failed_run = object
-        .conditions
-        .iter()
-        .any(|one| one.kind == "Succeeded" && one.status == Truth::False);
+pub(crate) fn has_failed(object: &Custom) -> bool {
+    let failed_run = object.conditions.iter().any(|condition| {
+        condition.kind == "Succeeded" && condition.status == ConditionStatus::False
+    });
     failed_run || states(object).any(|(_, word)| is_among(&FAILED_STATES, word))
 }
 
@@ -191,15 +190,18 @@ pub(crate) fn summary(object: &Custom) -> String {
     let main = object
         .conditions
         .iter()
-        .find(|one| POSITIVE.contains(&&*one.kind));
-    let by_condition = main.map(|one| format!("{} {}", one.kind, one.status.as_str()));
+        .find(|condition| POSITIVE.contains(&&*condition.kind));
+    let by_condition =
+        main.map(|condition| format!("{} {}", condition.kind, condition.status.as_str()));
     by_condition
         .or_else(|| states(object).next().map(|(_, word)| word.to_owned()))
         .unwrap_or_default()
 }
 
 fn is_among(words: &[&str], word: &str) -> bool {
-    words.iter().any(|known| known.eq_ignore_ascii_case(word))
+    words
+        .iter()
+        .any(|candidate| candidate.eq_ignore_ascii_case(word))
 }
 
 fn states(object: &Custom) -> impl Iterator<Item = (&'static str, &str)> {
@@ -214,40 +216,45 @@ fn own_status(object: &Custom, now: Time) -> Status {
         since.is_none_or(|at| now.duration_since(at).as_secs() >= seconds)
     };
     if object.body["spec"]["suspend"] == true {
-        return Status::Silent;
+        return Status::Unreported;
     }
-    let (mut problems, mut progressing, mut well) = (Vec::new(), false, false);
-    for one in conditions(object) {
-        let says = |words: &[&str]| words.iter().any(|word| one.reason.contains(word));
-        let positive = POSITIVE.contains(&one.kind);
-        let negative = NEGATIVE.iter().any(|end| one.kind.ends_with(end)) && !is_negated(one.kind);
-        let (bad, waiting) = match one.status {
-            _ if says(&INTENDED) => (false, false),
-            Truth::False if positive => (true, says(&UNDER_WAY)),
-            Truth::Unknown if matches!(one.kind, "Ready" | "Accepted" | "Programmed") => {
+    let (mut problems, mut progressing, mut healthy) = (Vec::new(), false, false);
+    for condition in conditions(object) {
+        let reason_contains =
+            |words: &[&str]| words.iter().any(|word| condition.reason.contains(word));
+        let positive = POSITIVE.contains(&condition.kind);
+        let negative =
+            NEGATIVE.iter().any(|end| condition.kind.ends_with(end)) && !is_negated(condition.kind);
+        let (bad, waiting) = match condition.status {
+            _ if reason_contains(&INTENDED) => (false, false),
+            ConditionStatus::False if positive => (true, reason_contains(&IN_PROGRESS)),
+            ConditionStatus::Unknown
+                if matches!(condition.kind, "Ready" | "Accepted" | "Programmed") =>
+            {
                 (true, true)
             }
-            Truth::False => (
+            ConditionStatus::False => (
                 matches!(
-                    (one.kind, one.reason),
+                    (condition.kind, condition.reason),
                     ("Issuing", "Failed") | ("Progressing", "ProgressDeadlineExceeded")
                 ),
                 false,
             ),
-            Truth::True => (negative, false),
-            Truth::Unknown => (false, false),
+            ConditionStatus::True => (negative, false),
+            ConditionStatus::Unknown => (false, false),
         };
-        well |= one.status == Truth::True && positive || one.status == Truth::False && negative;
-        if bad && waiting && !older_than(STUCK, one.since) {
+        healthy |= condition.status == ConditionStatus::True && positive
+            || condition.status == ConditionStatus::False && negative;
+        if bad && waiting && !older_than(STUCK_SECS, condition.since) {
             progressing = true;
         } else if bad {
-            problems.push(one.into_problem());
+            problems.push(condition.into_problem());
         }
     }
     let created = object.meta.created.time();
     for (path, word) in states(object) {
         let pending = is_among(&["pending", "installing"], word);
-        if is_among(&FAILED_STATES, word) || pending && !well && older_than(STUCK, None) {
+        if is_among(&FAILED_STATES, word) || pending && !healthy && older_than(STUCK_SECS, None) {
             let name = path.rsplit('.').next().unwrap_or(path).to_owned();
             let since = created.filter(|_| superseded::is_run(object));
             problems.push(Problem {
@@ -259,7 +266,7 @@ fn own_status(object: &Custom, now: Time) -> Status {
             });
         }
         progressing |= pending;
-        well |= is_among(&GOOD_STATES, word);
+        healthy |= is_among(&GOOD_STATES, word);
     }
     if let Some(message) = object.text("status.error.message") {
         let path = "status.error.message".to_owned();
@@ -274,29 +281,29 @@ fn own_status(object: &Custom, now: Time) -> Status {
     let observed = object.body["status"]["observedGeneration"].as_i64();
     match (
         problems.is_empty(),
-        older_than(YOUNG, None) || has_ended(object),
+        older_than(STARTUP_GRACE_SECS, None) || has_failed(object),
     ) {
         (false, true) => Status::Failing(problems),
         (false, false) => Status::Progressing,
         _ if progressing || observed.is_some_and(|seen| seen < object.meta.generation) => {
             Status::Progressing
         }
-        _ if well || object.body["status"]["readyToUse"] == true => Status::Healthy,
-        _ => Status::Silent,
+        _ if healthy || object.body["status"]["readyToUse"] == true => Status::Healthy,
+        _ => Status::Unreported,
     }
 }
 
 /// A condition of an object or of one of its parts.
-struct Entry<'a> {
+struct ConditionEntry<'a> {
     list: &'static str,
     kind: &'a str,
-    status: Truth,
+    status: ConditionStatus,
     reason: &'a str,
     message: &'a str,
     since: Option<Time>,
 }
 
-impl Entry<'_> {
+impl ConditionEntry<'_> {
     fn into_problem(self) -> Problem {
         let text = match (self.reason, self.message) {
             ("", "") => format!("{} is {}", self.kind, self.status.as_str()),
@@ -315,19 +322,19 @@ impl Entry<'_> {
 
 /// Returns the object's own conditions, and those that routers, Gateways and listeners nest in its
 /// status.
-fn conditions(object: &Custom) -> impl Iterator<Item = Entry<'_>> {
+fn conditions(object: &Custom) -> impl Iterator<Item = ConditionEntry<'_>> {
     // OLM lists every phase that a ClusterServiceVersion went through as a condition without a type
     let own = object
         .conditions
         .iter()
-        .filter(|one| !one.kind.is_empty())
-        .map(|one| Entry {
+        .filter(|condition| !condition.kind.is_empty())
+        .map(|condition| ConditionEntry {
             list: "status",
-            kind: &one.kind,
-            status: one.status,
-            reason: &one.reason,
-            message: &one.message,
-            since: one.since.time(),
+            kind: &condition.kind,
+            status: condition.status,
+            reason: &condition.reason,
+            message: &condition.message,
+            since: condition.since.time(),
         });
     let lists = [
         "status.ingress",
@@ -341,17 +348,17 @@ fn conditions(object: &Custom) -> impl Iterator<Item = Entry<'_>> {
             .iter()
             .filter_map(|part| part["conditions"].as_array())
             .flatten();
-        all.map(move |one| nested(list, one))
+        all.map(move |condition| nested(list, condition))
     });
     own.chain(parts)
 }
 
-fn nested<'a>(list: &'static str, one: &'a Value) -> Entry<'a> {
-    let text = |field: &str| one[field].as_str().unwrap_or_default();
-    Entry {
+fn nested<'a>(list: &'static str, condition: &'a Value) -> ConditionEntry<'a> {
+    let text = |field: &str| condition[field].as_str().unwrap_or_default();
+    ConditionEntry {
         list,
         kind: text("type"),
-        status: Truth::parse(text("status")),
+        status: ConditionStatus::parse(text("status")),
         reason: text("reason"),
         message: text("message"),
         since: text("lastTransitionTime").parse().ok(),

@@ -9,7 +9,7 @@ use crate::{
 
 /// The status of a PVC at one stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stand {
+pub enum StageStatus {
     /// The stage succeeded or does not apply.
     Passed,
     /// The PVC is blocked at this stage.
@@ -26,7 +26,7 @@ pub struct Stage {
     /// The stage as a short question.
     pub question: &'static str,
     /// The status of the PVC at this stage.
-    pub stand: Stand,
+    pub stand: StageStatus,
     /// Details about the stage; empty if it has not been reached.
     pub answer: String,
 }
@@ -50,7 +50,7 @@ const ATTACHED: usize = 5;
 const MOUNTED: usize = 6;
 
 /// Returns the stage at which a cause blocks a PVC.
-fn place(cause: &str) -> Option<usize> {
+fn stage_of(cause: &str) -> Option<usize> {
     let at = match cause {
         "storageclass-missing" | "no-default-storageclass" => CLASS,
         "wait-for-first-consumer"
@@ -91,33 +91,33 @@ fn place(cause: &str) -> Option<usize> {
 /// Returns the stages of a PVC, marking the one at which its diagnosis finds it blocked.
 #[must_use]
 pub fn storage_path(inventory: &Inventory, claim: &Claim, diagnosis: &Diagnosis) -> Vec<Stage> {
-    let way = Way::new(inventory, claim);
-    let here = way.here(diagnosis);
+    let path = ClaimPath::new(inventory, claim);
+    let current = path.current_stage(diagnosis);
     QUESTIONS
         .into_iter()
         .enumerate()
         .map(|(at, question)| Stage {
             question,
-            stand: match here {
-                Some(here) if at == here && diagnosis.fault => Stand::Stuck,
-                Some(here) if at == here => Stand::Waits,
-                Some(here) if at > here => Stand::Ahead,
-                _ => Stand::Passed,
+            stand: match current {
+                Some(here) if at == here && diagnosis.fault => StageStatus::Stuck,
+                Some(here) if at == here => StageStatus::Waits,
+                Some(here) if at > here => StageStatus::Ahead,
+                _ => StageStatus::Passed,
             },
-            answer: match here {
+            answer: match current {
                 Some(here) if at > here => String::new(),
                 Some(here) if at == here => diagnosis
                     .causes
                     .first()
-                    .map_or_else(|| way.answer(at), |cause| cause.title.clone()),
-                _ => way.answer(at),
+                    .map_or_else(|| path.answer(at), |cause| cause.title.clone()),
+                _ => path.answer(at),
             },
         })
         .collect()
 }
 
 /// A PVC with its pods and the relevant properties of its StorageClass.
-struct Way<'a> {
+struct ClaimPath<'a> {
     inventory: &'a Inventory,
     claim: &'a Claim,
     users: Vec<&'a Pod>,
@@ -125,7 +125,7 @@ struct Way<'a> {
     is_static: bool,
 }
 
-impl<'a> Way<'a> {
+impl<'a> ClaimPath<'a> {
     fn new(inventory: &'a Inventory, claim: &'a Claim) -> Self {
         let class = match claim.class_name() {
             Some(name) => inventory.classes.find("", name),
@@ -146,25 +146,30 @@ impl<'a> Way<'a> {
     }
 
     /// Returns the stage that the PVC is at; `None` if its pods are running with it.
-    fn here(&self, diagnosis: &Diagnosis) -> Option<usize> {
-        let told = diagnosis.causes.first().and_then(|cause| place(&cause.id));
+    fn current_stage(&self, diagnosis: &Diagnosis) -> Option<usize> {
+        let diagnosed = diagnosis
+            .causes
+            .first()
+            .and_then(|cause| stage_of(&cause.id));
         if &*self.claim.phase == "Bound" {
             // the stages before binding cannot block a bound PVC
-            let told = told.filter(|at| *at > BOUND || (*at == BOUND && diagnosis.fault));
-            return told.or_else(|| self.after_binding());
+            let diagnosed = diagnosed.filter(|at| *at > BOUND || (*at == BOUND && diagnosis.fault));
+            return diagnosed.or_else(|| self.after_binding());
         }
         if &*self.claim.phase == "Lost" {
             return Some(BOUND);
         }
-        if let Some(at) = told {
+        if let Some(at) = diagnosed {
             return Some(at.min(BOUND));
         }
-        let asked = self.claim.selected_node().is_none();
-        Some(match (self.waits_for_consumer && asked, self.is_static) {
-            (true, _) => CONSUMER,
-            (false, true) => BOUND,
-            (false, false) => PROVISIONER,
-        })
+        let no_node_selected = self.claim.selected_node().is_none();
+        Some(
+            match (self.waits_for_consumer && no_node_selected, self.is_static) {
+                (true, _) => CONSUMER,
+                (false, true) => BOUND,
+                (false, false) => PROVISIONER,
+            },
+        )
     }
 
     fn after_binding(&self) -> Option<usize> {
@@ -190,8 +195,8 @@ impl<'a> Way<'a> {
         self.inventory
             .attachments
             .iter()
-            .filter(|one| one.attached && one.volume == self.claim.volume)
-            .map(|one| &*one.node)
+            .filter(|attachment| attachment.attached && attachment.volume == self.claim.volume)
+            .map(|attachment| &*attachment.node)
             .collect()
     }
 
@@ -224,7 +229,9 @@ impl<'a> Way<'a> {
                 ref nodes => format!("to {}", nodes.join(", ")),
             },
             _ => match self.users.first() {
-                Some(pod) if &*pod.phase == "Pending" => format!("{} is waiting", pod.meta.key.name),
+                Some(pod) if &*pod.phase == "Pending" => {
+                    format!("{} is waiting", pod.meta.key.name)
+                }
                 Some(pod) => format!("yes, by {}", pod.meta.key.name),
                 None => String::new(),
             },

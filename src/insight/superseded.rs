@@ -15,7 +15,7 @@ pub(crate) fn pod(inventory: &Inventory, pod: &Pod) -> bool {
     match pod.meta.controller() {
         Some(owner) if owner.kind == "Job" => {
             let found = inventory.jobs.find(namespace, &owner.name);
-            found.is_some_and(|one| is_complete(one) || job(inventory, one))
+            found.is_some_and(|owner_job| is_complete(owner_job) || job(inventory, owner_job))
         }
         Some(owner) if matches!(&*owner.kind, "ReplicaSet" | "DaemonSet") => {
             // an eviction stays relevant for as long as its event exists
@@ -23,7 +23,7 @@ pub(crate) fn pod(inventory: &Inventory, pod: &Pod) -> bool {
             let workload = inventory.object(&inventory.workload_of(&pod.reference()));
             !is_recent
                 && pod.reason != "Evicted"
-                && matches!(workload, Some(Object::Workload(one)) if one.ready >= one.desired)
+                && matches!(workload, Some(Object::Workload(controller)) if controller.ready >= controller.desired)
         }
         // OpenShift's installer and pruner pods are retried under another name
         _ => inventory.pods.in_namespace(namespace).any(|other| {
@@ -52,7 +52,7 @@ pub(crate) fn job(inventory: &Inventory, job: &Job) -> bool {
     let succeeded = inventory
         .cron_jobs
         .find(namespace, &owner.name)
-        .and_then(|one| one.last_success);
+        .and_then(|cron_job| cron_job.last_success);
     job.active == 0
         && (succeeded
             .zip(created)
@@ -61,7 +61,7 @@ pub(crate) fn job(inventory: &Inventory, job: &Job) -> bool {
                 other
                     .meta
                     .controller()
-                    .is_some_and(|its| its.name == owner.name)
+                    .is_some_and(|controller| controller.name == owner.name)
                     && other.meta.created.time() > created
                     && is_complete(other)
             }))

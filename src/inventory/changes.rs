@@ -6,9 +6,9 @@ use super::Inventory;
 use crate::domain::{Node, Object, Text};
 
 /// No rule distinguishes event counts above this.
-const RECURRING: i32 = 6;
+const RECURRING_COUNT: i32 = 6;
 /// An event that recurs after this many seconds had stopped in between, so it counts as a change.
-const STILL_RECURRING: i64 = 600;
+const RECURRENCE_GAP_SECS: i64 = 600;
 
 /// Change counters.
 #[derive(Clone, Debug, Default)]
@@ -20,24 +20,24 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    pub(super) fn everywhere(&mut self) {
+    pub(super) fn record_global(&mut self) {
         self.shared += 1;
     }
 
-    pub(super) fn within(&mut self, namespace: &Text) {
+    pub(super) fn record_in(&mut self, namespace: &Text) {
         *Arc::make_mut(&mut self.namespaces)
             .entry(namespace.clone())
             .or_default() += 1;
     }
 
-    pub(super) fn of(&mut self, object: &Object) {
+    pub(super) fn record_object(&mut self, object: &Object) {
         let namespace = match object {
             Object::Event(event) => &event.about.namespace,
             other => other.meta().namespace(),
         };
-        self.within(namespace);
+        self.record_in(namespace);
         if namespace.is_empty() && !matches!(object, Object::Event(_) | Object::Custom(_)) {
-            self.everywhere();
+            self.record_global();
         }
     }
 }
@@ -69,14 +69,14 @@ impl Inventory {
     pub(super) fn is_repeat(&self, object: &Object) -> bool {
         match object {
             Object::Node(node) => self.is_heartbeat(node),
-            Object::Event(event) => self.events.get(&event.meta.key).is_some_and(|known| {
-                let gap = known
+            Object::Event(event) => self.events.get(&event.meta.key).is_some_and(|existing| {
+                let gap = existing
                     .last
                     .zip(event.last)
                     .map(|(before, now)| now.duration_since(before).as_secs());
-                known.count >= RECURRING
-                    && known.message == event.message
-                    && gap.is_some_and(|gap| gap < STILL_RECURRING)
+                existing.count >= RECURRING_COUNT
+                    && existing.message == event.message
+                    && gap.is_some_and(|gap| gap < RECURRENCE_GAP_SECS)
             }),
             _ => false,
         }
@@ -84,10 +84,10 @@ impl Inventory {
 
     /// Whether a node differs from the stored one only by its heartbeat.
     fn is_heartbeat(&self, node: &Node) -> bool {
-        self.nodes.get(&node.meta.key).is_some_and(|known| {
+        self.nodes.get(&node.meta.key).is_some_and(|existing| {
             let mut before = Node {
                 heartbeat: node.heartbeat,
-                ..(**known).clone()
+                ..(**existing).clone()
             };
             before
                 .meta

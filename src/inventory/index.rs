@@ -44,7 +44,7 @@ impl<K: Hash + Eq + Clone> Index<K> {
     fn drop_key(&mut self, value: &K, key: &Key) {
         let entries = Arc::make_mut(&mut self.entries);
         if let Some(keys) = entries.get_mut(value) {
-            keys.retain(|held| held != key);
+            keys.retain(|existing| existing != key);
             if keys.is_empty() {
                 entries.remove(value);
             }
@@ -72,7 +72,7 @@ pub struct Indexes {
     /// VMIs by PVC.
     pub vmis_by_claim: Index<Key>,
     /// Total requests and limits of non-terminated pods, by node.
-    pub asked_by_node: Arc<HashMap<Text, Asked>>,
+    pub asked_by_node: Arc<HashMap<Text, RequestTotals>>,
     /// Pods that are neither running and ready nor completed.
     pub unwell_pods: Arc<BTreeSet<Key>>,
 }
@@ -80,7 +80,7 @@ pub struct Indexes {
 /// Total requests and limits of a set of pods. The sums are exact, so a pod can be subtracted
 /// again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Asked {
+pub struct RequestTotals {
     /// Number of pods.
     pub pods: usize,
     /// Pods without a memory limit.
@@ -95,7 +95,7 @@ pub struct Asked {
     pub memory_limit: Quantity,
 }
 
-impl Asked {
+impl RequestTotals {
     /// Returns the totals for a single pod.
     #[must_use]
     pub fn of(pod: &Pod) -> Self {
@@ -120,7 +120,7 @@ impl Asked {
         self.memory_limit += other.memory_limit;
     }
 
-    fn take(&mut self, other: &Self) {
+    fn subtract(&mut self, other: &Self) {
         self.pods = self.pods.saturating_sub(other.pods);
         self.unbounded = self.unbounded.saturating_sub(other.unbounded);
         self.cpu = self.cpu.minus(other.cpu);
@@ -134,50 +134,50 @@ impl Indexes {
     /// Updates the indexes for a new version of a pod. Most updates change only the status. Those
     /// do not touch the indexes, which avoids copying them while a diagnosis holds a clone.
     pub(super) fn replace_pod(&mut self, old: Option<&Pod>, new: &Pod) {
-        let stays = |old: &Pod| {
+        let is_unchanged = |old: &Pod| {
             old.node == new.node && old.meta.owners == new.meta.owners && old.spec == new.spec
         };
-        if !old.is_some_and(stays) {
+        if !old.is_some_and(is_unchanged) {
             if let Some(old) = old {
-                self.place(old, false);
+                self.index_pod(old, false);
             }
-            self.place(new, true);
+            self.index_pod(new, true);
         }
-        if !old.is_some_and(|old| stays(old) && old.is_finished() == new.is_finished()) {
+        if !old.is_some_and(|old| is_unchanged(old) && old.is_finished() == new.is_finished()) {
             if let Some(old) = old {
-                self.sum_up(old, false);
+                self.update_totals(old, false);
             }
-            self.sum_up(new, true);
+            self.update_totals(new, true);
         }
-        self.note_unwell(new, true);
+        self.update_unhealthy(new, true);
     }
 
     /// Removes a deleted pod.
     pub(super) fn remove_pod(&mut self, pod: &Pod) {
-        self.place(pod, false);
-        self.sum_up(pod, false);
-        self.note_unwell(pod, false);
+        self.index_pod(pod, false);
+        self.update_totals(pod, false);
+        self.update_unhealthy(pod, false);
     }
 
-    fn place(&mut self, pod: &Pod, there: bool) {
+    fn index_pod(&mut self, pod: &Pod, present: bool) {
         let key = &pod.meta.key;
         if let Some(node) = &pod.node {
-            set(&mut self.pods_by_node, node.clone(), key, there);
+            set(&mut self.pods_by_node, node.clone(), key, present);
         }
         for owner in &pod.meta.owners {
-            set(&mut self.pods_by_owner, owner.uid.clone(), key, there);
+            set(&mut self.pods_by_owner, owner.uid.clone(), key, present);
         }
         for claim in pod.claims() {
-            set(&mut self.pods_by_claim, claim, key, there);
+            set(&mut self.pods_by_claim, claim, key, present);
         }
     }
 
-    fn note_unwell(&mut self, pod: &Pod, there: bool) {
+    fn update_unhealthy(&mut self, pod: &Pod, present: bool) {
         let key = &pod.meta.key;
-        let unwell = there && !is_well(pod);
-        if unwell != self.unwell_pods.contains(key) {
+        let unhealthy = present && !is_healthy(pod);
+        if unhealthy != self.unwell_pods.contains(key) {
             let pods = Arc::make_mut(&mut self.unwell_pods);
-            if unwell {
+            if unhealthy {
                 pods.insert(key.clone());
             } else {
                 pods.remove(key);
@@ -185,42 +185,47 @@ impl Indexes {
         }
     }
 
-    fn sum_up(&mut self, pod: &Pod, there: bool) {
+    fn update_totals(&mut self, pod: &Pod, present: bool) {
         let Some(node) = pod.node.as_ref().filter(|_| !pod.is_finished()) else {
             return;
         };
         let sums = Arc::make_mut(&mut self.asked_by_node);
         let sum = sums.entry(node.clone()).or_default();
-        if there {
-            sum.add(&Asked::of(pod));
+        if present {
+            sum.add(&RequestTotals::of(pod));
         } else {
-            sum.take(&Asked::of(pod));
+            sum.subtract(&RequestTotals::of(pod));
             if sum.pods == 0 {
                 sums.remove(node);
             }
         }
     }
 
-    pub(super) fn event(&mut self, event: &Event, there: bool) {
+    pub(super) fn event(&mut self, event: &Event, present: bool) {
         set(
             &mut self.events_by_object,
             (event.about_kind.clone(), event.about.clone()),
             &event.meta.key,
-            there,
+            present,
         );
     }
 
-    pub(super) fn claim(&mut self, claim: &Claim, there: bool) {
+    pub(super) fn claim(&mut self, claim: &Claim, present: bool) {
         let key = &claim.meta.key;
         if !claim.volume.is_empty() {
-            set(&mut self.claims_by_volume, claim.volume.clone(), key, there);
+            set(
+                &mut self.claims_by_volume,
+                claim.volume.clone(),
+                key,
+                present,
+            );
         }
         if let Some(class) = claim.class_name() {
-            set(&mut self.claims_by_class, class.clone(), key, there);
+            set(&mut self.claims_by_class, class.clone(), key, present);
         }
     }
 
-    pub(super) fn app(&mut self, app: &App, there: bool) {
+    pub(super) fn app(&mut self, app: &App, present: bool) {
         for resource in &app.resources {
             let object = Key {
                 namespace: resource.namespace.clone(),
@@ -230,33 +235,33 @@ impl Indexes {
                 &mut self.apps_by_object,
                 (resource.kind.clone(), object),
                 &app.meta().key,
-                there,
+                present,
             );
         }
     }
 
-    pub(super) fn vmi(&mut self, vmi: &Vmi, there: bool) {
+    pub(super) fn vmi(&mut self, vmi: &Vmi, present: bool) {
         for disk in &vmi.spec.disks {
             if let Some(claim) = disk.source.claim() {
                 let claim = Key {
                     namespace: vmi.meta.key.namespace.clone(),
                     name: claim.clone(),
                 };
-                set(&mut self.vmis_by_claim, claim, &vmi.meta.key, there);
+                set(&mut self.vmis_by_claim, claim, &vmi.meta.key, present);
             }
         }
     }
 }
 
-fn set<K: Hash + Eq + Clone>(index: &mut Index<K>, value: K, key: &Key, there: bool) {
-    if there {
+fn set<K: Hash + Eq + Clone>(index: &mut Index<K>, value: K, key: &Key, present: bool) {
+    if present {
         index.add(value, key);
     } else {
         index.drop_key(&value, key);
     }
 }
 
-fn is_well(pod: &Pod) -> bool {
+fn is_healthy(pod: &Pod) -> bool {
     match pod.status_word().as_str() {
         "Completed" | "Succeeded" => true,
         "Running" => pod.conditions.as_slice().holds("Ready"),
@@ -278,8 +283,8 @@ mod tests {
 
     fn pod(name: u8, node: u8, phase: &str, cpu: &str) -> Pod {
         let mut container = Container::default();
-        let asked = vec![("cpu".into(), cpu.parse().unwrap())];
-        container.requests = ResourceList::new(asked);
+        let requests = vec![("cpu".into(), cpu.parse().unwrap())];
+        container.requests = ResourceList::new(requests);
         let spec = PodSpec {
             containers: thin_vec::thin_vec![container.into()],
             ..PodSpec::default()
@@ -296,7 +301,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn sums_and_the_unwell_are_what_a_look_at_all_pods_finds(
+        fn totals_and_unhealthy_pods_match_a_full_scan(
             changes in prop::collection::vec((0_u8..6, 0_u8..3, 0_usize..4, 0_usize..3), 1..60),
         ) {
             let mut inventory = Inventory::new();
@@ -311,20 +316,20 @@ mod tests {
                 };
                 inventory.apply(Update::Changes(vec![change]));
             }
-            let mut sums: HashMap<Text, Asked> = HashMap::new();
+            let mut sums: HashMap<Text, RequestTotals> = HashMap::new();
             for pod in inventory.pods.iter().filter(|pod| !pod.is_finished()) {
                 if let Some(node) = &pod.node {
-                    sums.entry(node.clone()).or_default().add(&Asked::of(pod));
+                    sums.entry(node.clone()).or_default().add(&RequestTotals::of(pod));
                 }
             }
             prop_assert_eq!(&*inventory.indexes.asked_by_node, &sums);
-            let unwell: BTreeSet<Key> = inventory
+            let unhealthy: BTreeSet<Key> = inventory
                 .pods
                 .iter()
-                .filter(|pod| !is_well(pod))
+                .filter(|pod| !is_healthy(pod))
                 .map(|pod| pod.meta.key.clone())
                 .collect();
-            prop_assert_eq!(&*inventory.indexes.unwell_pods, &unwell);
+            prop_assert_eq!(&*inventory.indexes.unwell_pods, &unhealthy);
         }
     }
 }

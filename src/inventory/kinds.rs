@@ -26,7 +26,7 @@ impl Inventory {
         let object = self.custom(kind).and_then(|table| table.iter().next());
         let group = record
             .and_then(|record| ApiKind::from_record(record))
-            .map(|known| known.group);
+            .map(|api_kind| api_kind.group);
         let group = group.or_else(|| Some(group_of(&object?.api_version).to_owned()));
         Kind::parse(kind).is_none()
             && group.is_none_or(|group| group.contains('.') && !group.ends_with(".k8s.io"))
@@ -34,10 +34,10 @@ impl Inventory {
 
     /// The kinds that the server has and that were not read, or only in part, each with the reason.
     pub(crate) fn unread_kinds(&self) -> Vec<(Text, String)> {
-        let unread = |kind: &Kind| Some((kind.as_str().into(), self.why_unread(*kind)?));
+        let unread = |kind: &Kind| Some((kind.as_str().into(), self.incomplete_reason(*kind)?));
         let others = self.records().filter_map(|record| {
-            let why = ReadState::from_record(record)?.why_unread()?;
-            Some((record.meta.name().clone(), why))
+            let reason = ReadState::from_record(record)?.incomplete_reason()?;
+            Some((record.meta.name().clone(), reason))
         });
         Kind::ALL.iter().filter_map(unread).chain(others).collect()
     }
@@ -76,14 +76,14 @@ impl Inventory {
     }
 
     /// Returns the names of the kinds that `query` may refer to, most likely first.
-    pub(crate) fn kinds_called(&self, word: &str) -> Vec<Text> {
+    pub(crate) fn kinds_matching(&self, query: &str) -> Vec<Text> {
         let core = Kind::ALL.iter().map(|kind| ApiKind::of(*kind));
         let discovered = self.discovered_kinds().map(|(kind, _)| kind);
-        let held = self
+        let stored = self
             .customs
             .iter()
             .filter(|(name, _)| **name != KIND_RECORD);
-        let held = held.filter_map(|(name, table)| {
+        let stored = stored.filter_map(|(name, table)| {
             Some(ApiKind::guessed(
                 name,
                 group_of(&table.iter().next()?.api_version),
@@ -91,13 +91,13 @@ impl Inventory {
         });
         let mut others: Vec<Text> = core
             .chain(discovered)
-            .chain(held)
-            .filter(|kind| kind.is_called(word))
+            .chain(stored)
+            .filter(|kind| kind.matches_name(query))
             .map(|kind| kind.name)
             .collect();
         others.sort_by_key(|name| name.contains('.'));
         let mut names = Vec::new();
-        for name in known_kind(word).into_iter().chain(others) {
+        for name in known_kind(query).into_iter().chain(others) {
             if !names.contains(&name) {
                 names.push(name);
             }
@@ -121,7 +121,7 @@ impl Inventory {
         self.sources.contains_key(&SourceId::Dump)
     }
 
-    fn why_unread(&self, kind: Kind) -> Option<String> {
+    fn incomplete_reason(&self, kind: Kind) -> Option<String> {
         Some(match self.freshness(kind) {
             Freshness::Live(_) | Freshness::NotInstalled => return None,
             // A dump does not record which kinds its server had.
@@ -132,8 +132,8 @@ impl Inventory {
             Freshness::Partial(namespaces, _) => {
                 format!("forbidden outside {}", namespaces.join(", "))
             }
-            Freshness::Stale { why, .. } | Freshness::Unreachable { why, .. } => {
-                format!("failed: {why}")
+            Freshness::Stale { why: reason, .. } | Freshness::Unreachable { why: reason, .. } => {
+                format!("failed: {reason}")
             }
         })
     }

@@ -26,8 +26,8 @@ impl Inventory {
         };
         let name = &object.key.name;
         match &*object.kind {
-            "storage" => state.storages.iter().any(|one| one.name == *name),
-            "pve-node" => state.nodes.iter().any(|one| one.name == *name),
+            "storage" => state.storages.iter().any(|storage| storage.name == *name),
+            "pve-node" => state.nodes.iter().any(|node| node.name == *name),
             _ => self.guest(object).is_some(),
         }
     }
@@ -64,7 +64,7 @@ impl Inventory {
             .filter(|pod| {
                 let owner = pod.meta.controller();
                 vmi.pods.contains(&pod.meta.uid)
-                    || (vmi.pods.is_empty() && owner.is_some_and(|one| one.uid == vmi.meta.uid))
+                    || (vmi.pods.is_empty() && owner.is_some_and(|owner| owner.uid == vmi.meta.uid))
             })
     }
 
@@ -75,8 +75,8 @@ impl Inventory {
         match pod.meta.labels.get("vm.kubevirt.io/name") {
             Some(name) => self.vmis.find(namespace, name),
             None => {
-                let mut machines = self.vmis.in_namespace(namespace);
-                machines.find(|vmi| vmi.pods.contains(&pod.meta.uid))
+                let mut vmis = self.vmis.in_namespace(namespace);
+                vmis.find(|vmi| vmi.pods.contains(&pod.meta.uid))
             }
         }
     }
@@ -126,8 +126,8 @@ impl Inventory {
         let mut owner = meta.controller().cloned();
         // No real chain needs four steps; the limit keeps a cycle from hanging the console.
         for _ in 0..4 {
-            let Some(up) = owner else { break };
-            let reference = ObjectRef::new(&up.kind, &meta.key.namespace, &up.name);
+            let Some(parent) = owner else { break };
+            let reference = ObjectRef::new(&parent.kind, &meta.key.namespace, &parent.name);
             owner = self
                 .object(&reference)
                 .and_then(|object| object.meta().controller().cloned());
@@ -141,7 +141,7 @@ impl Inventory {
     /// workloads of many kinds.
     #[must_use]
     pub fn workload_of(&self, object: &ObjectRef) -> ObjectRef {
-        let above = |object: &ObjectRef, kinds: &[&str]| {
+        let controller_of = |object: &ObjectRef, kinds: &[&str]| {
             let found = self.object(object)?;
             let owner = found
                 .meta()
@@ -153,15 +153,17 @@ impl Inventory {
                 &owner.name,
             ))
         };
-        let makers = [
+        let pod_controllers = [
             "ReplicaSet",
             "ReplicationController",
             "StatefulSet",
             "DaemonSet",
             "Job",
         ];
-        match above(object, &makers).filter(|_| &*object.kind == "Pod") {
-            Some(maker) => above(&maker, &["Deployment", "CronJob"]).unwrap_or(maker),
+        match controller_of(object, &pod_controllers).filter(|_| &*object.kind == "Pod") {
+            Some(controller) => {
+                controller_of(&controller, &["Deployment", "CronJob"]).unwrap_or(controller)
+            }
             None => object.clone(),
         }
     }
@@ -171,8 +173,11 @@ impl Inventory {
     #[must_use]
     pub fn apps_managing(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {
         // An application's own key may include the name of its Argo CD instance.
-        let place = Key::new(namespace_there(&meta.key), &meta.key.name);
-        let listed = self.indexes.apps_by_object.get(&(Text::from(kind), place));
+        let object_key = Key::new(namespace_there(&meta.key), &meta.key.name);
+        let listed = self
+            .indexes
+            .apps_by_object
+            .get(&(Text::from(kind), object_key));
         let mut apps: Vec<&Arc<App>> = listed.iter().filter_map(|key| self.apps.get(key)).collect();
         // Sort the first instance first, because the others may belong to another cluster.
         apps.sort_by_key(|app| app.namespace_there() != &**app.meta.namespace());
@@ -194,13 +199,16 @@ impl Inventory {
     /// replaced.
     #[must_use]
     pub fn self_heals(&self, app: &App) -> i64 {
-        let counted = app.operation.as_ref().map_or(0, |one| one.self_heals);
-        let told: i64 = self
+        let counted = app
+            .operation
+            .as_ref()
+            .map_or(0, |operation| operation.self_heals);
+        let from_events: i64 = self
             .self_heal_events(app)
             .iter()
             .map(|event| i64::from(event.count.max(1)))
             .sum();
-        counted.max(told)
+        counted.max(from_events)
     }
 
     /// Returns the completion events of self-heal syncs of the current revision, oldest first. Such
@@ -208,16 +216,16 @@ impl Inventory {
     /// started.
     #[must_use]
     pub fn self_heal_events(&self, app: &App) -> Vec<&Arc<Event>> {
-        let mut key = app.meta.clone();
-        key.key.namespace = app.namespace_there().into();
-        let events = self.events_about("Application", &key);
+        let mut meta = app.meta.clone();
+        meta.key.namespace = app.namespace_there().into();
+        let events = self.events_about("Application", &meta);
         let of_revision = |event: &&Arc<Event>, reason: &str, start: &str| {
             *event.reason == *reason
                 && event.message.starts_with(start)
                 && !app.revision.is_empty()
                 && event.message.contains(&*app.revision)
         };
-        let begun = events
+        let started = events
             .iter()
             .filter(|event| of_revision(event, "OperationStarted", "Initiated automated sync"))
             .count();
@@ -226,7 +234,7 @@ impl Inventory {
             .filter(|event| of_revision(event, "OperationCompleted", "Partial sync operation"))
             .copied()
             .collect();
-        let first = ended.len().saturating_sub(begun);
+        let first = ended.len().saturating_sub(started);
         ended.into_iter().skip(first).collect()
     }
 
@@ -273,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fight_that_an_operation_does_not_count_any_more_is_told_by_its_events() {
+    fn self_heals_are_counted_from_events_without_an_operation() {
         let mut inventory = Inventory::new();
         let mut app = App {
             revision: "abc".into(),
@@ -283,8 +291,8 @@ mod tests {
         assert_eq!(inventory.self_heals(&app), 0);
         let mut events = Vec::new();
         for round in 0..4 {
-            let begun = "Initiated automated sync to 'abc'";
-            events.push(event(10 * round, "OperationStarted", begun));
+            let started = "Initiated automated sync to 'abc'";
+            events.push(event(10 * round, "OperationStarted", started));
             let ended = "Partial sync operation to abc succeeded";
             events.push(event(10 * round + 1, "OperationCompleted", ended));
         }

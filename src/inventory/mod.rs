@@ -5,11 +5,11 @@
 //! copied only if it changes while a clone exists.
 
 mod apps;
+mod change_detection;
 mod changes;
 mod index;
 mod kinds;
 mod lookup;
-mod news;
 mod sources;
 mod store;
 mod table;
@@ -17,7 +17,7 @@ mod tables;
 mod update;
 mod vm_size;
 
-pub use index::{Asked, Index, Indexes};
+pub use index::{Index, Indexes, RequestTotals};
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
 pub use table::Table;

@@ -7,8 +7,8 @@ use std::{
 
 use super::{
     Change, Identity, Indexes, SourceId, SourceStatus, Table, Update,
+    change_detection::{UpdateEffect, effect_of},
     changes::Changes,
-    news::{News, news},
 };
 use crate::domain::*;
 
@@ -109,7 +109,7 @@ impl Inventory {
 
     /// Returns a counter that grows with changes to objects and usage, but not when an event merely
     /// recurs.
-    pub(crate) const fn substance(&self) -> u64 {
+    pub(crate) const fn version_without_repeats(&self) -> u64 {
         self.version - self.repeats
     }
 
@@ -127,14 +127,14 @@ impl Inventory {
 
     /// Applies an update from a source.
     pub fn apply(&mut self, update: Update) {
-        match news(self, &update) {
-            News::None => {}
-            News::Repeats => {
+        match effect_of(self, &update) {
+            UpdateEffect::None => {}
+            UpdateEffect::Repeats => {
                 self.version += 1;
                 self.repeats += 1;
             }
-            News::Amounts => self.version += 1,
-            News::Facts => {
+            UpdateEffect::Usage => self.version += 1,
+            UpdateEffect::Facts => {
                 self.version += 1;
                 self.facts += 1;
             }
@@ -166,8 +166,8 @@ impl Inventory {
             Update::PodUsage(usage) => self.pod_usage = Arc::new(self.usage_by_pod(usage)),
             Update::NodeFill { disk, volumes } => {
                 Arc::make_mut(&mut self.node_disks).insert(disk.node.clone(), disk);
-                let fill = Arc::make_mut(&mut self.volume_usage);
-                fill.extend(volumes.into_iter().map(|row| (row.claim.clone(), row)));
+                let volume_usage = Arc::make_mut(&mut self.volume_usage);
+                volume_usage.extend(volumes.into_iter().map(|row| (row.claim.clone(), row)));
             }
             Update::Proxmox(name, state) => {
                 Arc::make_mut(&mut self.proxmox).insert(name, state);
@@ -195,7 +195,7 @@ impl Inventory {
             self.pod_rows = Arc::default();
         }
         if std::mem::discriminant(self.freshness(kind)) != std::mem::discriminant(&freshness) {
-            self.changes.everywhere();
+            self.changes.record_global();
         }
         Arc::make_mut(&mut self.freshness).insert(kind, freshness);
     }
@@ -203,12 +203,12 @@ impl Inventory {
     fn change(&mut self, change: Change) {
         match change {
             Change::Put(object) => self.put(object),
-            Change::Gone(Kind::App, key) => self.app_object_is_gone(&key),
+            Change::Gone(Kind::App, key) => self.remove_app_object(&key),
             Change::Gone(kind, key) => self.remove(kind, &key),
             Change::GoneCustom(kind, key) => {
                 if let Some(table) = self.customs.get_mut(&kind) {
                     table.remove(&key);
-                    self.changes.within(&key.namespace);
+                    self.changes.record_in(&key.namespace);
                 }
             }
         }
@@ -217,7 +217,7 @@ impl Inventory {
     /// Inserts or replaces an object.
     pub fn put(&mut self, object: Object) {
         if !self.is_repeat(&object) {
-            self.changes.of(&object);
+            self.changes.record_object(&object);
         }
         match object {
             Object::Pod(pod) => {
@@ -250,7 +250,7 @@ impl Inventory {
     pub(super) fn remove(&mut self, kind: Kind, key: &Key) {
         let old = self.take(kind, key);
         if let Some(old) = &old {
-            self.changes.of(old);
+            self.changes.record_object(old);
         }
         match old {
             Some(Object::Pod(old)) => self.indexes.remove_pod(&old),
@@ -264,7 +264,7 @@ impl Inventory {
 
     fn keep_listed(&mut self, kind: Kind, namespace: Option<&str>, keys: Vec<Key>) {
         let listed: BTreeSet<Key> = keys.into_iter().collect();
-        let gone: Vec<Key> = self
+        let deleted: Vec<Key> = self
             .keys_of(kind)
             .into_iter()
             .filter(|key| {
@@ -273,7 +273,7 @@ impl Inventory {
                     && (kind != Kind::App || self.is_unlisted_object(key, &listed))
             })
             .collect();
-        for key in gone {
+        for key in deleted {
             self.remove(kind, &key);
         }
     }

@@ -5,7 +5,7 @@ use std::{cmp::Ordering, sync::Arc};
 use crate::domain::{HasMeta, Key};
 
 /// Maximum number of objects in a part. A part that grows beyond this is split in half.
-const PART: usize = 128;
+const MAX_PART_LEN: usize = 128;
 
 type Part<T> = Arc<Vec<Arc<T>>>;
 
@@ -35,10 +35,10 @@ impl<T> Table<T> {
 }
 
 /// The position of an object, or the position at which it would be inserted.
-struct Place {
+struct TablePosition {
     part: usize,
-    at: usize,
-    there: bool,
+    index: usize,
+    found: bool,
 }
 
 fn compare<T: HasMeta>(object: &T, namespace: &str, name: &str) -> Ordering {
@@ -56,40 +56,42 @@ impl<T: HasMeta> Table<T> {
     /// Inserts an object and returns the one it replaces.
     pub fn put(&mut self, object: Arc<T>) -> Option<Arc<T>> {
         let key = &object.meta().key;
-        let place = self.place(&key.namespace, &key.name);
+        let position = self.locate(&key.namespace, &key.name);
         let parts = Arc::make_mut(&mut self.parts);
-        if place.there {
-            let part = Arc::make_mut(&mut parts[place.part]);
-            return Some(std::mem::replace(&mut part[place.at], object));
+        if position.found {
+            let part = Arc::make_mut(&mut parts[position.part]);
+            return Some(std::mem::replace(&mut part[position.index], object));
         }
         self.len += 1;
-        if place.part == parts.len() || (place.at == PART && place.part + 1 == parts.len()) {
+        if position.part == parts.len()
+            || (position.index == MAX_PART_LEN && position.part + 1 == parts.len())
+        {
             // Lists arrive sorted, so start a new part and leave the last one full.
             parts.push(Arc::new(vec![object]));
             return None;
         }
-        let part = Arc::make_mut(&mut parts[place.part]);
-        part.insert(place.at, object);
-        if part.len() > PART {
-            let second = part.split_off(PART / 2);
+        let part = Arc::make_mut(&mut parts[position.part]);
+        part.insert(position.index, object);
+        if part.len() > MAX_PART_LEN {
+            let second = part.split_off(MAX_PART_LEN / 2);
             part.shrink_to_fit();
-            parts.insert(place.part + 1, Arc::new(second));
+            parts.insert(position.part + 1, Arc::new(second));
         }
         None
     }
 
     /// Removes and returns an object.
     pub fn remove(&mut self, key: &Key) -> Option<Arc<T>> {
-        let place = self.place(&key.namespace, &key.name);
-        if !place.there {
+        let position = self.locate(&key.namespace, &key.name);
+        if !position.found {
             return None;
         }
         self.len -= 1;
         let parts = Arc::make_mut(&mut self.parts);
-        let part = Arc::make_mut(&mut parts[place.part]);
-        let object = part.remove(place.at);
+        let part = Arc::make_mut(&mut parts[position.part]);
+        let object = part.remove(position.index);
         if part.is_empty() {
-            parts.remove(place.part);
+            parts.remove(position.part);
         }
         Some(object)
     }
@@ -103,11 +105,13 @@ impl<T: HasMeta> Table<T> {
     /// Returns the object with the given namespace and name.
     #[must_use]
     pub fn find(&self, namespace: &str, name: &str) -> Option<&Arc<T>> {
-        let place = self.place(namespace, name);
-        place.there.then(|| &self.parts[place.part][place.at])
+        let position = self.locate(namespace, name);
+        position
+            .found
+            .then(|| &self.parts[position.part][position.index])
     }
 
-    fn place(&self, namespace: &str, name: &str) -> Place {
+    fn locate(&self, namespace: &str, name: &str) -> TablePosition {
         // Find the first part whose last object is not less than the key, or else the last part.
         let part = self.parts.partition_point(|part| {
             part.last()
@@ -117,10 +121,10 @@ impl<T: HasMeta> Table<T> {
         let found = self.parts.get(part).map_or(Err(0), |objects| {
             objects.binary_search_by(|object| compare(&**object, namespace, name))
         });
-        Place {
+        TablePosition {
             part,
-            at: found.unwrap_or_else(|at| at),
-            there: found.is_ok(),
+            index: found.unwrap_or_else(|at| at),
+            found: found.is_ok(),
         }
     }
 
@@ -131,11 +135,11 @@ impl<T: HasMeta> Table<T> {
 
     /// Iterates over the objects of one namespace, sorted by name.
     pub fn in_namespace<'a>(&'a self, namespace: &'a str) -> impl Iterator<Item = &'a Arc<T>> {
-        let from = self.place(namespace, "");
+        let from = self.locate(namespace, "");
         self.parts[from.part.min(self.parts.len())..]
             .iter()
             .enumerate()
-            .flat_map(move |(nth, part)| &part[if nth == 0 { from.at } else { 0 }..])
+            .flat_map(move |(nth, part)| &part[if nth == 0 { from.index } else { 0 }..])
             .take_while(move |object| *object.meta().key.namespace == *namespace)
     }
 
@@ -198,8 +202,8 @@ mod tests {
             prop_assert!(table.iter().rev().eq(map.values().rev()));
             for nth in 0..8 {
                 let namespace = format!("n{nth}");
-                let wanted = map.values().filter(|one| *one.meta.key.namespace == *namespace);
-                prop_assert!(table.in_namespace(&namespace).eq(wanted));
+                let expected = map.values().filter(|object| *object.meta.key.namespace == *namespace);
+                prop_assert!(table.in_namespace(&namespace).eq(expected));
             }
             prop_assert!(map.keys().all(|key| table.get(key).is_some()));
             prop_assert!(before.is_empty());
@@ -207,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_keeps_what_it_held() {
+    fn clone_is_unaffected_by_later_changes() {
         let mut table = Table::default();
         for number in 0..1000 {
             table.put(object(number, 1));
@@ -216,7 +220,14 @@ mod tests {
         for number in 0..1000 {
             table.put(object(number, 2));
         }
-        assert!(copy.iter().all(|one| &*one.meta.resource_version == "1"));
-        assert!(table.iter().all(|one| &*one.meta.resource_version == "2"));
+        assert!(
+            copy.iter()
+                .all(|object| &*object.meta.resource_version == "1")
+        );
+        assert!(
+            table
+                .iter()
+                .all(|object| &*object.meta.resource_version == "2")
+        );
     }
 }

@@ -14,7 +14,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::under_way::UnderWay;
+use super::in_flight::InFlight;
 use crate::domain::{Time, masked};
 
 /// The type of a journal entry.
@@ -187,16 +187,16 @@ impl Journal {
     ///
     /// # Errors
     /// As for [`Journal::append`]. The action must not run in that case.
-    pub fn begin(&self, intent: &Record) -> io::Result<UnderWay> {
-        let held = UnderWay::hold(self.clone(), &intent.id)?;
+    pub fn begin(&self, intent: &Record) -> io::Result<InFlight> {
+        let in_flight = InFlight::acquire(self.clone(), &intent.id)?;
         self.append(intent)?;
-        Ok(held)
+        Ok(in_flight)
     }
 
     /// Whether a process is currently running the intent with this ID.
     #[must_use]
     pub fn is_under_way(&self, id: &str) -> bool {
-        UnderWay::is_held(self, id)
+        InFlight::is_locked(self, id)
     }
 
     /// Returns the intents that a process is currently running.
@@ -205,14 +205,16 @@ impl Journal {
     /// As for [`Journal::entries`].
     pub fn under_way(&self) -> io::Result<Vec<Record>> {
         let mut open = self.entries()?;
-        let is_outcome = |one: &Record| one.kind == EntryKind::Outcome;
+        let is_outcome = |record: &Record| record.kind == EntryKind::Outcome;
         let ended: BTreeSet<String> = open
             .iter()
-            .filter(|one| is_outcome(one))
-            .map(|one| one.id.clone())
+            .filter(|record| is_outcome(record))
+            .map(|record| record.id.clone())
             .collect();
-        open.retain(|one| {
-            one.kind == EntryKind::Intent && !ended.contains(&one.id) && self.is_under_way(&one.id)
+        open.retain(|record| {
+            record.kind == EntryKind::Intent
+                && !ended.contains(&record.id)
+                && self.is_under_way(&record.id)
         });
         Ok(open)
     }
@@ -233,8 +235,8 @@ impl Journal {
     fn text(&self) -> io::Result<String> {
         match std::fs::read(&self.path) {
             Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
-            Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(String::new()),
-            Err(why) => Err(why),
+            Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+            Err(err) => Err(err),
         }
     }
 
@@ -251,8 +253,10 @@ impl Journal {
                 continue;
             }
             let Ok(chained) = serde_json::from_str::<Chained>(line) else {
-                out.faults
-                    .push((at + 1, "the line is truncated or is not a journal entry".into()));
+                out.faults.push((
+                    at + 1,
+                    "the line is truncated or is not a journal entry".into(),
+                ));
                 continue;
             };
             if chained.prev != prev {
@@ -324,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn the_chain_holds_and_shows_every_change() {
+    fn verify_detects_changed_and_removed_entries() {
         let folder = tempfile::tempdir().unwrap();
         let journal = Journal::in_folder(folder.path());
         for text in ["one", "two", "three"] {
@@ -341,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_line_is_named_and_the_next_entry_stands() {
+    fn torn_line_is_reported_and_the_next_entry_is_intact() {
         let folder = tempfile::tempdir().unwrap();
         let journal = Journal::in_folder(folder.path());
         journal.append(&note("one")).unwrap();
@@ -372,7 +376,7 @@ mod tests {
             .unwrap()
             .open
             .into_iter()
-            .map(|one| one.id)
+            .map(|record| record.id)
             .collect();
         assert_eq!(open, ["b"]);
     }

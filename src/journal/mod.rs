@@ -1,13 +1,13 @@
 //! The audit log, approved commands, the PROGRESS.md writer, and search in past incidents.
 
 mod audit;
-mod past;
+mod history;
+mod in_flight;
+mod progress_log;
 mod registry;
-mod scribe;
-mod under_way;
 
 pub use audit::{EntryKind, Journal, Record, Verified};
-pub use past::Past;
+pub use history::History;
+pub use in_flight::InFlight;
+pub use progress_log::{ProgressLog, ScribeError, search};
 pub use registry::{Approval, Registry};
-pub use scribe::{Scribe, ScribeError, search};
-pub use under_way::UnderWay;

@@ -68,9 +68,12 @@ impl Registry {
                     pending_section = false;
                 }
             } else if !line.is_empty() && !line.starts_with("```") {
-                match entry(line, pending_section) {
+                match parse_entry(line, pending_section) {
                     Ok(entry) => list.entries.push(entry),
-                    Err(why) => list.malformed.push(Malformed { line: at + 1, why }),
+                    Err(reason) => list.malformed.push(Malformed {
+                        line: at + 1,
+                        why: reason,
+                    }),
                 }
             }
         }
@@ -108,8 +111,8 @@ impl Registry {
     pub fn read(path: &Path) -> io::Result<Self> {
         match std::fs::read_to_string(path) {
             Ok(text) => Ok(Self::parse(&text)),
-            Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
-            Err(why) => Err(why),
+            Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
+            Err(err) => Err(err),
         }
     }
 
@@ -118,9 +121,10 @@ impl Registry {
     ///
     /// # Errors
     /// When the pattern is invalid, or the file cannot be written.
-    pub fn append(path: &Path, pattern: &str, date: &str, why: &str) -> io::Result<()> {
+    pub fn append(path: &Path, pattern: &str, date: &str, reason: &str) -> io::Result<()> {
         use io::Write;
-        entry(pattern, false).map_err(|why| io::Error::new(io::ErrorKind::InvalidInput, why))?;
+        parse_entry(pattern, false)
+            .map_err(|message| io::Error::new(io::ErrorKind::InvalidInput, message))?;
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder)?;
         }
@@ -131,10 +135,10 @@ impl Registry {
             .append(true)
             .open(path)?;
         file.lock()?;
-        let mut held = String::new();
-        io::Read::read_to_string(&mut file, &mut held)?;
+        let mut existing = String::new();
+        io::Read::read_to_string(&mut file, &mut existing)?;
         // An editor may have left the last line without a newline.
-        let start = if held.is_empty() || held.ends_with('\n') {
+        let start = if existing.is_empty() || existing.ends_with('\n') {
             ""
         } else {
             "\n"
@@ -142,7 +146,7 @@ impl Registry {
         let line = format!(
             "{start}{}  # Added {date} - {}\n",
             one_line(pattern),
-            one_line(why)
+            one_line(reason)
         );
         file.write_all(line.as_bytes())?;
         file.sync_all()
@@ -158,10 +162,10 @@ impl Registry {
         words: &[&str],
         values: &[String],
     ) -> Option<(Approval, String)> {
-        let plain = verb_first(name, words, values);
+        let normalized = verb_first(name, words, values);
         let mut found: Option<(Approval, String)> = None;
-        let is_meant = |entry: &&Entry| entry.pending || !entry.is_of_another_tool(name);
-        for entry in self.entries.iter().filter(is_meant) {
+        let applies = |entry: &&Entry| entry.pending || !entry.is_of_another_tool(name);
+        for entry in self.entries.iter().filter(applies) {
             if entry.pending {
                 // Compare up to the first flag or `*`, so that `oc apply -f *` covers every `oc
                 // apply`.
@@ -171,15 +175,15 @@ impl Registry {
                     .take_while(|word| !word.starts_with('-') && *word != "*")
                     .collect();
                 if !head.is_empty()
-                    && head.len() <= plain.len()
-                    && head.iter().zip(&plain).all(|(a, b)| a.as_str() == *b)
+                    && head.len() <= normalized.len()
+                    && head.iter().zip(&normalized).all(|(a, b)| a.as_str() == *b)
                 {
                     return Some((Approval::Pending, entry.pattern.clone()));
                 }
             } else if found.is_none() {
-                found = approves(entry, &plain);
+                found = approves(entry, &normalized);
             } else if let Some((Approval::Exact, _)) = found
-                && let Some(better @ (Approval::Approved, _)) = approves(entry, &plain)
+                && let Some(better @ (Approval::Approved, _)) = approves(entry, &normalized)
             {
                 found = Some(better);
             }
@@ -189,15 +193,19 @@ impl Registry {
 }
 
 /// Tools that take the same commands. An entry for one applies to all of them.
-const ALIKE: [&str; 4] = ["kubectl", "k", "kubecolor", "oc"];
+const EQUIVALENT_TOOLS: [&str; 4] = ["kubectl", "k", "kubecolor", "oc"];
 
 /// Returns the canonical name under which a tool is compared.
 fn common_name(name: &str) -> &str {
-    if ALIKE.contains(&name) { "oc" } else { name }
+    if EQUIVALENT_TOOLS.contains(&name) {
+        "oc"
+    } else {
+        name
+    }
 }
 
 /// Parses one line. A comment starts at a `#` that follows a space.
-fn entry(line: &str, pending: bool) -> Result<Entry, &'static str> {
+fn parse_entry(line: &str, pending: bool) -> Result<Entry, &'static str> {
     let mut before_comment = line.split(" #");
     let pattern = before_comment.next().unwrap_or(line).trim();
     let (pending, pattern) = match pattern.strip_prefix('?') {
@@ -215,7 +223,9 @@ fn entry(line: &str, pending: bool) -> Result<Entry, &'static str> {
         return Err("the pattern contains control characters");
     }
     if pattern.contains([';', '|', '&', '<', '>', '`']) || pattern.contains("$(") {
-        return Err("a pattern must be a single command: each command of a line is checked separately");
+        return Err(
+            "a pattern must be a single command: each command of a line is checked separately",
+        );
     }
     let mut words: Vec<String> = pattern.split_whitespace().map(str::to_owned).collect();
     if let Some(first) = words.first_mut() {
@@ -294,43 +304,57 @@ mod tests {
     fn pending_wins_over_a_star() {
         let list = Registry::bundled("seed-lab");
         let none: &[String] = &[];
-        let of = |line: &str| {
+        let approval = |line: &str| {
             let words: Vec<&str> = line.split(' ').collect();
             list.look_up(words[0], &words, none).map(|(kind, _)| kind)
         };
-        assert_eq!(of("oc apply -f x.yaml"), Some(Approval::Pending));
-        assert_eq!(of("oc apply --filename x.yaml"), Some(Approval::Pending));
-        assert_eq!(of("oc scale deploy/x"), Some(Approval::Approved));
-        assert_eq!(of("git push origin main"), Some(Approval::Exact));
-        assert_eq!(of("helm upgrade x y"), None);
+        assert_eq!(approval("oc apply -f x.yaml"), Some(Approval::Pending));
+        assert_eq!(
+            approval("oc apply --filename x.yaml"),
+            Some(Approval::Pending)
+        );
+        assert_eq!(approval("oc scale deploy/x"), Some(Approval::Approved));
+        assert_eq!(approval("git push origin main"), Some(Approval::Exact));
+        assert_eq!(approval("helm upgrade x y"), None);
     }
 
     #[test]
     fn tools_that_take_the_same_commands_have_one_rule() {
         let list = Registry::parse("kubectl rollout *\noc *\n? oc patch *\n? kubectl edit *");
-        let of = |line: &str| {
+        let approval = |line: &str| {
             let words: Vec<&str> = line.split(' ').collect();
             list.look_up(words[0], &words, &[]).map(|(kind, _)| kind)
         };
         for tool in ["oc", "kubectl", "k"] {
-            let of = |rest: &str| of(&format!("{tool} {rest}"));
+            let tool_approval = |rest: &str| approval(&format!("{tool} {rest}"));
             assert_eq!(
-                of("patch deploy/x -p {}"),
+                tool_approval("patch deploy/x -p {}"),
                 Some(Approval::Pending),
                 "{tool}"
             );
-            assert_eq!(of("edit deploy/x"), Some(Approval::Pending), "{tool}");
-            assert_eq!(of("rollout restart deploy/x"), Some(Approval::Approved));
+            assert_eq!(
+                tool_approval("edit deploy/x"),
+                Some(Approval::Pending),
+                "{tool}"
+            );
+            assert_eq!(
+                tool_approval("rollout restart deploy/x"),
+                Some(Approval::Approved)
+            );
         }
         // A blanket approval applies to that tool only.
-        assert_eq!(of("oc scale deploy/x"), Some(Approval::Approved));
-        assert_eq!(of("kubectl scale deploy/x"), None);
+        assert_eq!(approval("oc scale deploy/x"), Some(Approval::Approved));
+        assert_eq!(approval("kubectl scale deploy/x"), None);
     }
 
     #[test]
-    fn lines_that_are_no_entries_are_named_and_approve_nothing() {
+    fn malformed_lines_are_reported_and_approve_nothing() {
         let list = Registry::parse("oc get *\n\n*\n? \n?oc edit *\noc get x | sh\n# a note\ngh *");
-        let lines: Vec<usize> = list.malformed().iter().map(|one| one.line).collect();
+        let lines: Vec<usize> = list
+            .malformed()
+            .iter()
+            .map(|malformed| malformed.line)
+            .collect();
         assert_eq!(lines, [3, 4, 5, 6]);
         assert_eq!(list.entries.len(), 2);
         for bundled in ["seed-lab", "neutral"] {
@@ -343,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn a_learned_entry_keeps_date_and_context_and_what_was_there() {
+    fn append_records_date_and_reason_and_keeps_existing_lines() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("approved.txt");
         std::fs::write(&file, "oc get *").unwrap();

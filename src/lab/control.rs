@@ -41,7 +41,7 @@ pub fn admin(
     };
     let server = query.get("server").map(String::as_str);
     match (method.as_str(), path) {
-        ("GET", ["faults"]) => response::json_answer(StatusCode::OK, &all(lab)),
+        ("GET", ["faults"]) => response::json_response(StatusCode::OK, &list_faults(lab)),
         ("POST" | "DELETE", ["fault", name])
             if set(&lab.world, name, method == Method::POST, Timestamp::now()) =>
         {
@@ -66,7 +66,7 @@ pub fn admin(
                 &lab.world,
                 method,
                 path,
-                query.get("manual").is_some_and(|word| word == "true"),
+                query.get("manual").is_some_and(|value| value == "true"),
             ) =>
         {
             done()
@@ -83,7 +83,7 @@ pub fn admin(
 }
 
 /// Lists all faults and whether each is active.
-fn all(lab: &Lab) -> Value {
+fn list_faults(lab: &Lab) -> Value {
     let list: Vec<Value> = FAULTS
         .iter()
         .map(|fault| {

@@ -78,8 +78,8 @@ impl Lab {
     }
 
     /// Returns whether an outage requires open watches to close.
-    fn is_cut(&self) -> bool {
-        outage::cuts(self)
+    fn should_close_watches(&self) -> bool {
+        outage::closes_watches(self)
     }
 }
 
@@ -123,7 +123,7 @@ pub async fn start(options: &Options) -> io::Result<Running> {
     build(&lab.world, options)?;
     let identity = tls::identity(&["h2", "http/1.1"])?;
     let authority = identity.authority.clone();
-    let service = Router::new().fallback(answer_any).with_state(lab.clone());
+    let service = Router::new().fallback(handle_kube).with_state(lab.clone());
     let server = tls::Server {
         listener,
         identity,
@@ -131,20 +131,22 @@ pub async fn start(options: &Options) -> io::Result<Running> {
         outage: |lab| &lab.outage,
     };
     tokio::spawn(tls::serve(lab.clone(), server, service));
-    let service = Router::new().fallback(answer_pve).with_state(lab.clone());
-    let pve = beside(&lab, service, Some(pve::IDLE), |lab| &lab.pve_outage).await?;
-    let service = Router::new().fallback(answer_argo).with_state(lab.clone());
-    let argo = beside(&lab, service, None, |lab| &lab.argo_outage).await?;
+    let service = Router::new().fallback(handle_pve).with_state(lab.clone());
+    let pve = start_extra_server(&lab, service, Some(pve::IDLE), |lab| &lab.pve_outage).await?;
+    let service = Router::new()
+        .fallback(handle_argocd)
+        .with_state(lab.clone());
+    let argo = start_extra_server(&lab, service, None, |lab| &lab.argo_outage).await?;
     let simulated = lab.clone();
     let scale = options.scale;
     tokio::spawn(async move {
         if let Some(scale) = scale {
             return scale::keep_busy(&simulated, &scale).await;
         }
-        let mut pulse = tokio::time::interval(Duration::from_millis(500));
+        let mut ticker = tokio::time::interval(Duration::from_millis(500));
         loop {
             tokio::select! {
-                _ = pulse.tick() => controllers::tick(&simulated.world, jiff::Timestamp::now()),
+                _ = ticker.tick() => controllers::tick(&simulated.world, jiff::Timestamp::now()),
                 () = simulated.stopped() => return,
             }
         }
@@ -159,7 +161,7 @@ pub async fn start(options: &Options) -> io::Result<Running> {
 }
 
 /// Starts an additional server. It speaks HTTP/1.1 regardless of what the client offers.
-async fn beside(
+async fn start_extra_server(
     lab: &Arc<Lab>,
     service: Router,
     idle: Option<Duration>,
@@ -203,7 +205,7 @@ fn build(world: &World, options: &Options) -> io::Result<()> {
     Ok(())
 }
 
-async fn answer_pve(
+async fn handle_pve(
     State(lab): State<Arc<Lab>>,
     method: axum::http::Method,
     uri: axum::http::Uri,
@@ -211,10 +213,10 @@ async fn answer_pve(
     body: axum::body::Bytes,
 ) -> axum::response::Response {
     let response = pve::handle(&lab, (method, uri), headers, body).await;
-    until_renewed(&lab.pve_outage, response)
+    close_if_cert_replaced(&lab.pve_outage, response)
 }
 
-async fn answer_argo(
+async fn handle_argocd(
     State(lab): State<Arc<Lab>>,
     method: axum::http::Method,
     uri: axum::http::Uri,
@@ -222,16 +224,16 @@ async fn answer_argo(
     body: axum::body::Bytes,
 ) -> axum::response::Response {
     let response = argocd::handle(lab.clone(), method, uri, headers, body).await;
-    until_renewed(&lab.argo_outage, response)
+    close_if_cert_replaced(&lab.argo_outage, response)
 }
 
 /// Closes the connection while the certificate is replaced, because that simulates a server
 /// restart.
-fn until_renewed(
+fn close_if_cert_replaced(
     outage: &Mutex<outage::Outage>,
     mut response: axum::response::Response,
 ) -> axum::response::Response {
-    if outage::is_renewed(outage) {
+    if outage::is_cert_replaced(outage) {
         let close = axum::http::HeaderValue::from_static("close");
         response
             .headers_mut()
@@ -240,7 +242,7 @@ fn until_renewed(
     response
 }
 
-async fn answer_any(
+async fn handle_kube(
     State(lab): State<Arc<Lab>>,
     method: axum::http::Method,
     uri: axum::http::Uri,
@@ -298,11 +300,11 @@ impl Running {
         // The configuration contains file paths and may be read from any working directory.
         let folder = &std::path::absolute(folder)?;
         std::fs::create_dir_all(folder)?;
-        private(&folder.join("kubeconfig"), &self.kubeconfig())?;
-        private(&folder.join("pve-token"), &self.lab.secret)?;
+        write_private(&folder.join("kubeconfig"), &self.kubeconfig())?;
+        write_private(&folder.join("pve-token"), &self.lab.secret)?;
         let token = folder.join("pve-token");
         let argo_token = folder.join("argocd-token");
-        private(
+        write_private(
             &argo_token,
             &argocd::token(&self.lab.secret, argocd::Account::Console, ArgoWear::Good),
         )?;
@@ -333,7 +335,7 @@ impl Running {
              fingerprint = \"{fingerprint}\"\n",
             pve::Account::Console.token_id()
         );
-        private(&folder.join("config.toml"), &config)
+        write_private(&folder.join("config.toml"), &config)
     }
 
     /// Returns the URL of the Proxmox VE host, its certificate fingerprint, and the ID and secret
@@ -411,12 +413,12 @@ impl Running {
         let world = &self.lab.world;
         for object in objects {
             objects::put(world, object.clone(), jiff::Timestamp::now());
-            let word = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
+            let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
             let kind = object["kind"].as_str().unwrap_or_default();
-            world.edit(kind, word("namespace"), word("name"), |held| {
-                let version = held["metadata"]["resourceVersion"].take();
-                *held = object.clone();
-                held["metadata"]["resourceVersion"] = version;
+            world.edit(kind, text("namespace"), text("name"), |stored| {
+                let version = stored["metadata"]["resourceVersion"].take();
+                *stored = object.clone();
+                stored["metadata"]["resourceVersion"] = version;
             });
         }
     }
@@ -428,7 +430,7 @@ impl Running {
 
     /// Makes the application's next sync wait for a hook that never finishes.
     pub fn hold_sync(&self, app: &str) {
-        self.lab.world.git.hold(app, true);
+        self.lab.world.git.set_hook_stuck(app, true);
     }
 
     /// Returns the user name and password for Argo CD.
@@ -455,7 +457,7 @@ impl Running {
     }
 }
 
-fn private(path: &Path, text: &str) -> io::Result<()> {
+fn write_private(path: &Path, text: &str) -> io::Result<()> {
     use io::Write;
     let mut options = std::fs::OpenOptions::new();
     options.create(true).write(true).truncate(true);

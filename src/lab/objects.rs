@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{
-    scenario::workloads::{Load, Store},
+    scenario::workloads::{PvcRow, WorkloadRow},
     world::World,
 };
 
@@ -55,12 +55,12 @@ pub fn class(name: &str, provisioner: &str, binding: &str, default: bool) -> Val
 }
 
 /// Builds a PVC.
-pub fn claim(store: &Store) -> Value {
+pub fn claim(store: &PvcRow) -> Value {
     json!({"kind": "PersistentVolumeClaim", "metadata": {"namespace": store.namespace, "name": store.name, "labels": {"velero.io/backup": "true"}, "annotations": {"argocd.argoproj.io/sync-options": "Delete=confirm"}, "finalizers": ["kubernetes.io/pvc-protection"]}, "spec": {"accessModes": [store.mode], "resources": {"requests": {"storage": store.size}}, "storageClassName": store.class, "volumeMode": "Filesystem"}, "status": {"phase": "Pending"}})
 }
 
 /// Builds a workload.
-pub fn workload(load: &Load) -> Value {
+pub fn workload(load: &WorkloadRow) -> Value {
     let labels = json!({"app": load.name});
     let mut spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod_spec(load)}});
     if load.kind != "DaemonSet" {
@@ -81,7 +81,7 @@ pub fn workload(load: &Load) -> Value {
     object
 }
 
-fn pod_spec(load: &Load) -> Value {
+fn pod_spec(load: &WorkloadRow) -> Value {
     let probe = |path: &str| json!({"httpGet": {"path": path, "port": 8080, "scheme": "HTTP"}, "periodSeconds": 10, "timeoutSeconds": 1, "failureThreshold": 3, "successThreshold": 1});
     let mut container = json!({"name": load.name, "image": load.image, "imagePullPolicy": "IfNotPresent", "resources": {"requests": {"cpu": format!("{}m", load.cpu), "memory": format!("{}Mi", load.memory)}, "limits": {"memory": format!("{}Mi", load.limit)}}, "ports": [{"containerPort": 8080, "protocol": "TCP"}], "livenessProbe": probe("/healthz"), "readinessProbe": probe("/ready")});
     let (mut mounts, mut volumes) = (Vec::new(), Vec::new());
@@ -127,7 +127,7 @@ pub fn service(namespace: &str, name: &str, port: u16) -> Value {
 }
 
 /// Minimum number of seconds between increments of a repeated event's count.
-const TOLD_AGAIN: i64 = 15;
+const EVENT_REPEAT_SECONDS: i64 = 15;
 
 /// Returns the component that reports events with this reason.
 fn reporter(reason: &str) -> &'static str {
@@ -146,51 +146,52 @@ fn reporter(reason: &str) -> &'static str {
 /// incremented.
 pub fn event(
     world: &World,
-    about: &Value,
+    involved: &Value,
     warning: bool,
     reason: &str,
     message: &str,
     at: jiff::Timestamp,
 ) {
-    let namespace = about["metadata"]["namespace"]
+    let namespace = involved["metadata"]["namespace"]
         .as_str()
         .unwrap_or("default")
         .to_owned();
-    let name = about["metadata"]["name"].as_str().unwrap_or_default();
+    let name = involved["metadata"]["name"].as_str().unwrap_or_default();
     let digest = message
         .bytes()
         .fold(1_469_598_103_934_665_603_u64, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(1_099_511_628_211)
         });
-    let own = format!("{name}.{:x}", digest ^ (reason.len() as u64) << 8);
+    let event_name = format!("{name}.{:x}", digest ^ (reason.len() as u64) << 8);
     let time = stamp(at);
-    if let Some(held) = world.find("Event", &namespace, &own) {
-        let last = held["lastTimestamp"]
+    if let Some(existing) = world.find("Event", &namespace, &event_name) {
+        let last = existing["lastTimestamp"]
             .as_str()
             .and_then(|last| last.parse().ok());
-        if last.is_some_and(|last: jiff::Timestamp| at.as_second() - last.as_second() < TOLD_AGAIN)
-        {
+        if last.is_some_and(|last: jiff::Timestamp| {
+            at.as_second() - last.as_second() < EVENT_REPEAT_SECONDS
+        }) {
             return;
         }
-        world.edit("Event", &namespace, &own, |held| {
-            held["count"] = json!(held["count"].as_i64().unwrap_or(1) + 1);
-            held["lastTimestamp"] = json!(time);
+        world.edit("Event", &namespace, &event_name, |stored| {
+            stored["count"] = json!(stored["count"].as_i64().unwrap_or(1) + 1);
+            stored["lastTimestamp"] = json!(time);
         });
         return;
     }
-    let kind = about["kind"].as_str().unwrap_or_default();
+    let kind = involved["kind"].as_str().unwrap_or_default();
     let component = reporter(reason);
     // A kubelet does not know the UID of its own node.
     let by_its_kubelet = kind == "Node" && component == "kubelet";
     let uid = if by_its_kubelet {
         &json!(name)
     } else {
-        &about["metadata"]["uid"]
+        &involved["metadata"]["uid"]
     };
-    let object = json!({"kind": kind, "namespace": about["metadata"]["namespace"], "name": name, "uid": uid, "apiVersion": about["apiVersion"], "resourceVersion": about["metadata"]["resourceVersion"]});
+    let object = json!({"kind": kind, "namespace": involved["metadata"]["namespace"], "name": name, "uid": uid, "apiVersion": involved["apiVersion"], "resourceVersion": involved["metadata"]["resourceVersion"]});
     put(
         world,
-        json!({"kind": "Event", "metadata": {"namespace": namespace, "name": own}, "involvedObject": object, "reason": reason, "message": message, "type": if warning { "Warning" } else { "Normal" }, "source": {"component": component}, "firstTimestamp": time, "lastTimestamp": time, "count": 1, "reportingComponent": component, "reportingInstance": ""}),
+        json!({"kind": "Event", "metadata": {"namespace": namespace, "name": event_name}, "involvedObject": object, "reason": reason, "message": message, "type": if warning { "Warning" } else { "Normal" }, "source": {"component": component}, "firstTimestamp": time, "lastTimestamp": time, "count": 1, "reportingComponent": component, "reportingInstance": ""}),
         at,
     );
 }

@@ -15,7 +15,7 @@ use super::{Lab, kube::response};
 
 /// Outages that affect only writes: admission denies the write, or it is applied and the response
 /// is lost.
-const WRITES: [&str; 2] = ["deny", "lost"];
+const WRITE_OUTAGES: [&str; 2] = ["deny", "lost"];
 
 /// An outage of the server.
 #[derive(Clone, Debug, Default)]
@@ -26,13 +26,15 @@ pub struct Outage {
 
 impl Outage {
     /// Replaces the current outage. The default value ends it.
-    fn set(of: &Mutex<Self>, outage: Self) {
-        *of.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = outage;
+    fn set(slot: &Mutex<Self>, outage: Self) {
+        *slot
+            .lock()
+            .unwrap_or_else(std::sync::PoisonError::into_inner) = outage;
     }
 
     /// Returns the outage while it lasts.
-    fn now(of: &Mutex<Self>) -> Option<Self> {
-        let outage = of
+    fn active(slot: &Mutex<Self>) -> Option<Self> {
+        let outage = slot
             .lock()
             .unwrap_or_else(std::sync::PoisonError::into_inner)
             .clone();
@@ -43,7 +45,7 @@ impl Outage {
     }
 
     /// Returns the remaining time.
-    fn left(&self) -> Duration {
+    fn remaining(&self) -> Duration {
         let seconds = self.until.map_or(0, |until| {
             until.duration_since(Timestamp::now()).as_secs().max(0)
         });
@@ -54,30 +56,30 @@ impl Outage {
 /// Starts an outage of the API server or of another server (`argocd`, `proxmox`). An API server
 /// outage closes open watches unless it affects only writes.
 pub fn begin(lab: &Lab, server: Option<&str>, kind: &str, lasts: Duration) {
-    begin_at(of(lab, server), kind, lasts);
-    if server.is_none() && !WRITES.contains(&kind) {
+    begin_at(slot_of(lab, server), kind, lasts);
+    if server.is_none() && !WRITE_OUTAGES.contains(&kind) {
         // Wake open watches so that they notice the outage and close.
         lab.world.wake();
     }
 }
 
 /// Starts an outage of one server.
-pub fn begin_at(place: &Mutex<Outage>, kind: &str, lasts: Duration) {
+pub fn begin_at(slot: &Mutex<Outage>, kind: &str, lasts: Duration) {
     let until = Timestamp::now().checked_add(lasts).ok();
     let outage = Outage {
         kind: kind.into(),
         until,
     };
-    Outage::set(place, outage);
+    Outage::set(slot, outage);
 }
 
 /// Ends an outage early.
 pub fn end(lab: &Lab, server: Option<&str>) {
-    Outage::set(of(lab, server), Outage::default());
+    Outage::set(slot_of(lab, server), Outage::default());
 }
 
 /// Returns the outage slot of a server.
-fn of<'l>(lab: &'l Lab, server: Option<&str>) -> &'l Mutex<Outage> {
+fn slot_of<'l>(lab: &'l Lab, server: Option<&str>) -> &'l Mutex<Outage> {
     match server {
         Some("argocd") => &lab.argo_outage,
         Some("proxmox") => &lab.pve_outage,
@@ -86,48 +88,48 @@ fn of<'l>(lab: &'l Lab, server: Option<&str>) -> &'l Mutex<Outage> {
 }
 
 /// Returns whether a server currently presents a different certificate.
-pub fn is_renewed(place: &Mutex<Outage>) -> bool {
-    Outage::now(place).is_some_and(|outage| outage.kind == "certificate")
+pub fn is_cert_replaced(slot: &Mutex<Outage>) -> bool {
+    Outage::active(slot).is_some_and(|outage| outage.kind == "certificate")
 }
 
 /// Returns whether open watches must close.
-pub fn cuts(lab: &Lab) -> bool {
-    present(lab).is_some_and(|outage| !WRITES.contains(&outage.kind.as_str()))
+pub fn closes_watches(lab: &Lab) -> bool {
+    api_outage(lab).is_some_and(|outage| !WRITE_OUTAGES.contains(&outage.kind.as_str()))
 }
 
 /// Returns the active outage of the API server.
-fn present(lab: &Lab) -> Option<Outage> {
-    Outage::now(&lab.outage)
+fn api_outage(lab: &Lab) -> Option<Outage> {
+    Outage::active(&lab.outage)
 }
 
 /// Returns the kind and remaining time of the active Argo CD outage.
 pub fn of_argocd(lab: &Lab) -> Option<(String, Duration)> {
-    let outage = Outage::now(&lab.argo_outage)?;
-    let left = outage.left();
+    let outage = Outage::active(&lab.argo_outage)?;
+    let left = outage.remaining();
     Some((outage.kind, left))
 }
 
 /// Returns the kind and remaining time of the active Proxmox VE outage.
 pub fn of_pve(lab: &Lab) -> Option<(String, Duration)> {
-    let outage = Outage::now(&lab.pve_outage)?;
-    let left = outage.left();
+    let outage = Outage::active(&lab.pve_outage)?;
+    let left = outage.remaining();
     Some((outage.kind, left))
 }
 
 /// Returns the admission webhook's response to any write during a `deny` outage.
 pub fn denied(lab: &Lab) -> Option<Response> {
-    let outage = present(lab).filter(|outage| outage.kind == "deny")?;
-    let why = format!(
+    let outage = api_outage(lab).filter(|outage| outage.kind == "deny")?;
+    let message = format!(
         "admission webhook \"policy.lab\" denied the request: no changes while `{}` is on",
         outage.kind
     );
-    Some(response::failure(403, "Forbidden", &why, json!({})))
+    Some(response::failure(403, "Forbidden", &message, json!({})))
 }
 
 /// Passes the response to a write through. During a `lost` outage, the connection breaks instead,
 /// after the write was applied.
-pub fn way_back(lab: &Lab, response: Response) -> Response {
-    if present(lab).is_none_or(|outage| outage.kind != "lost") {
+pub fn drop_if_lost(lab: &Lab, response: Response) -> Response {
+    if api_outage(lab).is_none_or(|outage| outage.kind != "lost") {
         return response;
     }
     let broken = futures::stream::once(async {
@@ -139,7 +141,7 @@ pub fn way_back(lab: &Lab, response: Response) -> Response {
 /// Returns the response to send during an outage.
 pub async fn outage(lab: &Lab) -> Option<Response> {
     // Skip the outages that affect only writes.
-    let outage = present(lab).filter(|outage| !WRITES.contains(&outage.kind.as_str()))?;
+    let outage = api_outage(lab).filter(|outage| !WRITE_OUTAGES.contains(&outage.kind.as_str()))?;
     Some(match outage.kind.as_str() {
         "429" => {
             let mut response = response::failure(
@@ -165,7 +167,7 @@ pub async fn outage(lab: &Lab) -> Option<Response> {
             response
         }
         "hang" => {
-            tokio::time::sleep(outage.left()).await;
+            tokio::time::sleep(outage.remaining()).await;
             response::failure(
                 504,
                 "Timeout",

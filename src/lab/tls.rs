@@ -43,10 +43,13 @@ pub struct Identity {
 /// # Errors
 /// Fails if the certificate cannot be generated.
 pub fn identity(protocols: &[&str]) -> io::Result<Identity> {
-    let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned(), "localhost".to_owned()])
-        .map_err(io::Error::other)?;
-    let chain = vec![CertificateDer::from(own.cert.der().to_vec())];
-    let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(own.signing_key.serialize_der()));
+    let certified =
+        rcgen::generate_simple_self_signed(["127.0.0.1".to_owned(), "localhost".to_owned()])
+            .map_err(io::Error::other)?;
+    let chain = vec![CertificateDer::from(certified.cert.der().to_vec())];
+    let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(
+        certified.signing_key.serialize_der(),
+    ));
     let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .map_err(io::Error::other)?
@@ -57,12 +60,12 @@ pub fn identity(protocols: &[&str]) -> io::Result<Identity> {
         .iter()
         .map(|name| name.as_bytes().to_vec())
         .collect();
-    let digest = Sha256::digest(own.cert.der());
+    let digest = Sha256::digest(certified.cert.der());
     let pairs: Vec<String> = digest.iter().map(|byte| format!("{byte:02X}")).collect();
     Ok(Identity {
         fingerprint: pairs.join(":"),
         acceptor: TlsAcceptor::from(Arc::new(config)),
-        authority: own.cert.pem(),
+        authority: certified.cert.pem(),
     })
 }
 
@@ -90,7 +93,7 @@ pub async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
             () = lab.stopped() => return,
         };
         let Ok((stream, _)) = accepted else { continue };
-        let acceptor = if outage::is_renewed((server.outage)(&lab)) {
+        let acceptor = if outage::is_cert_replaced((server.outage)(&lab)) {
             match identity(&["http/1.1"]) {
                 Ok(other) => other.acceptor,
                 Err(_) => continue,
@@ -100,8 +103,9 @@ pub async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
         };
         let (service, lab, idle) = (service.clone(), lab.clone(), server.idle);
         tokio::spawn(async move {
-            let patience = idle.unwrap_or(HANDSHAKE);
-            let Ok(Ok(stream)) = tokio::time::timeout(patience, acceptor.accept(stream)).await
+            let handshake_timeout = idle.unwrap_or(HANDSHAKE);
+            let Ok(Ok(stream)) =
+                tokio::time::timeout(handshake_timeout, acceptor.accept(stream)).await
             else {
                 return;
             };
@@ -114,8 +118,8 @@ pub async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
             }
             let connection = builder.serve_connection(TokioIo::new(stream), service);
             tokio::select! {
-                ended = connection => if let Err(why) = ended {
-                    tracing::debug!("a connection to the lab ended: {why}");
+                ended = connection => if let Err(err) = ended {
+                    tracing::debug!("a connection to the lab ended: {err}");
                 },
                 () = lab.stopped() => {}
             }

@@ -1,9 +1,9 @@
 //! The lab's object store, called the world: all objects with their versions, and the recent
 //! changes.
 
-mod held;
 mod identity;
-mod reading;
+mod query;
+mod stored_object;
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -16,21 +16,21 @@ use tokio::sync::watch;
 
 use super::{
     argocd::git::Git,
-    kube::kinds::{Served, of_kind},
+    kube::kinds::{ServedKind, of_kind},
 };
 
-pub use held::Held;
-pub use identity::{digest, letters, template_hash, uid};
+pub use identity::{digest, name_suffix, template_hash, uid};
+pub use stored_object::StoredObject;
 
 /// Number of changes kept for watches. Older versions get 410 Gone.
-const KEPT: usize = 4000;
+const MAX_CHANGES: usize = 4000;
 
 /// The namespace and name of an object. The namespace is empty for cluster-scoped objects.
-pub type Place = (String, String);
+pub type ObjectKey = (String, String);
 
 /// The type of a change, as in a watch event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Happened {
+pub enum WatchEventType {
     /// The object was created.
     Added,
     /// The object was changed.
@@ -39,7 +39,7 @@ pub enum Happened {
     Deleted,
 }
 
-impl Happened {
+impl WatchEventType {
     /// Returns the name that the API uses.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
@@ -57,7 +57,7 @@ pub struct Change {
     /// The resource version that the change produced.
     pub version: u64,
     /// The type of the change.
-    pub happened: Happened,
+    pub event_type: WatchEventType,
     /// Plural of the kind.
     pub plural: &'static str,
     /// Group of the kind.
@@ -68,19 +68,19 @@ pub struct Change {
 
 #[derive(Debug, Default)]
 struct State {
-    objects: BTreeMap<(&'static str, &'static str), BTreeMap<Place, Held>>,
+    objects: BTreeMap<(&'static str, &'static str), BTreeMap<ObjectKey, StoredObject>>,
     /// Whether objects written from now on are stored as text.
     packs: bool,
     /// The keys of the pods on each node.
-    by_node: BTreeMap<String, BTreeSet<Place>>,
+    by_node: BTreeMap<String, BTreeSet<ObjectKey>>,
     version: u64,
     changes: VecDeque<Change>,
     /// Changes up to this version have been dropped from the history.
     compacted: u64,
-    made: u64,
+    created_count: u64,
     logs: BTreeMap<(String, String, String, bool), String>,
     /// Faults by kind and key. They are not visible in the objects.
-    faults: BTreeMap<(String, Place), String>,
+    faults: BTreeMap<(String, ObjectKey), String>,
 }
 
 /// The object store. All access goes through short closures, and nothing awaits while the lock is
@@ -88,7 +88,7 @@ struct State {
 #[derive(Debug)]
 pub struct World {
     state: Mutex<State>,
-    news: watch::Sender<u64>,
+    version_tx: watch::Sender<u64>,
     /// The Git history of the Argo CD applications.
     pub git: Git,
     /// The lab's start time. Anything older is part of the scenario.
@@ -104,7 +104,7 @@ impl Default for World {
         };
         Self {
             state: Mutex::new(state),
-            news: watch::Sender::new(1000),
+            version_tx: watch::Sender::new(1000),
             git: Git::default(),
             began: Timestamp::now(),
         }
@@ -113,7 +113,7 @@ impl Default for World {
 
 /// The reason why a write was rejected.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Refused {
+pub enum WriteError {
     /// The object does not exist.
     NotFound,
     /// The object already exists.
@@ -121,7 +121,7 @@ pub enum Refused {
     /// A precondition failed. Holds the server's message.
     Conflict(String),
     /// The patch cannot be applied.
-    Unfit,
+    BadPatch,
     /// A value is invalid. Holds the server's message.
     Invalid(String),
     /// An admission plugin denied the write. Holds the server's message.
@@ -141,15 +141,15 @@ impl World {
         let after = state.version;
         drop(state);
         if after != before {
-            self.news.send_replace(after);
+            self.version_tx.send_replace(after);
         }
         out
     }
 
     /// Returns a receiver that is notified of each new version.
     #[must_use]
-    pub fn news(&self) -> watch::Receiver<u64> {
-        self.news.subscribe()
+    pub fn subscribe(&self) -> watch::Receiver<u64> {
+        self.version_tx.subscribe()
     }
 
     /// Returns the current version.
@@ -175,33 +175,33 @@ impl World {
     ///
     /// # Errors
     /// [`WriteError::Exists`] if the object already exists.
-    pub fn create(&self, mut object: Value, now: &str) -> Result<Value, Refused> {
+    pub fn create(&self, mut object: Value, now: &str) -> Result<Value, WriteError> {
         let Some(kind) = object["kind"].as_str().and_then(of_kind) else {
-            return Err(Refused::NotFound);
+            return Err(WriteError::NotFound);
         };
         self.with(|state| {
-            state.made += 1;
-            let made = state.made;
+            state.created_count += 1;
+            let serial = state.created_count;
             let meta = &mut object["metadata"];
             if meta["name"].as_str().is_none_or(str::is_empty) {
                 let prefix = meta["generateName"].as_str().unwrap_or("lab-").to_owned();
-                meta["name"] = json!(format!("{prefix}{}", letters(made)));
+                meta["name"] = json!(format!("{prefix}{}", name_suffix(serial)));
             }
             if meta["uid"].is_null() {
-                meta["uid"] = json!(uid(made));
+                meta["uid"] = json!(uid(serial));
             }
             if meta["creationTimestamp"].is_null() {
                 meta["creationTimestamp"] = json!(now);
             }
-            let place = place(kind, &object);
+            let key = object_key(kind, &object);
             if state
                 .objects
                 .get(&(kind.group, kind.plural))
-                .is_some_and(|table| table.contains_key(&place))
+                .is_some_and(|table| table.contains_key(&key))
             {
-                return Err(Refused::Exists);
+                return Err(WriteError::Exists);
             }
-            Ok(state.put(kind, object, Happened::Added))
+            Ok(state.put(kind, object, WatchEventType::Added))
         })
     }
 
@@ -211,21 +211,21 @@ impl World {
     /// [`WriteError::NotFound`], or the error that `change` returns.
     pub fn change(
         &self,
-        kind: &Served,
+        kind: &ServedKind,
         namespace: &str,
         name: &str,
-        change: impl FnOnce(&mut Value) -> Result<(), Refused>,
-    ) -> Result<Value, Refused> {
+        change: impl FnOnce(&mut Value) -> Result<(), WriteError>,
+    ) -> Result<Value, WriteError> {
         let Some(kind) = super::kube::kinds::served(kind.group, kind.plural) else {
-            return Err(Refused::NotFound);
+            return Err(WriteError::NotFound);
         };
         self.with(|state| {
-            let place = (namespace.to_owned(), name.to_owned());
+            let key = (namespace.to_owned(), name.to_owned());
             let before = state
                 .objects
                 .get(&(kind.group, kind.plural))
-                .and_then(|table| Some(table.get(&place)?.value().into_owned()))
-                .ok_or(Refused::NotFound)?;
+                .and_then(|table| Some(table.get(&key)?.value().into_owned()))
+                .ok_or(WriteError::NotFound)?;
             let mut after = before.clone();
             change(&mut after)?;
             if after == before {
@@ -241,9 +241,9 @@ impl World {
                     .is_none_or(Vec::is_empty)
                 && kind.plural != "pods";
             if done {
-                return Ok(state.drop_object(kind, &place).unwrap_or(after));
+                return Ok(state.drop_object(kind, &key).unwrap_or(after));
             }
-            Ok(state.put(kind, after, Happened::Modified))
+            Ok(state.put(kind, after, WatchEventType::Modified))
         })
     }
 
@@ -263,27 +263,27 @@ impl World {
     #[must_use]
     pub fn fault(&self, object: &Value) -> Option<String> {
         let kind = of_kind(object["kind"].as_str()?)?;
-        let key = (kind.kind.to_owned(), place(kind, object));
+        let key = (kind.kind.to_owned(), object_key(kind, object));
         self.with(|state| state.faults.get(&key).cloned())
     }
 
     /// Sets or clears the fault of an object.
-    pub fn set_fault(&self, kind: &str, place: Place, fault: Option<&str>) {
+    pub fn set_fault(&self, kind: &str, key: ObjectKey, fault: Option<&str>) {
         self.with(|state| match fault {
             Some(fault) => state
                 .faults
-                .insert((kind.to_owned(), place), fault.to_owned()),
-            None => state.faults.remove(&(kind.to_owned(), place)),
+                .insert((kind.to_owned(), key), fault.to_owned()),
+            None => state.faults.remove(&(kind.to_owned(), key)),
         });
     }
 
     /// Wakes all subscribers.
     pub fn wake(&self) {
-        self.news.send_modify(|_| {});
+        self.version_tx.send_modify(|_| {});
     }
 
     /// Removes an object.
-    pub fn remove(&self, kind: &Served, namespace: &str, name: &str) -> Option<Value> {
+    pub fn remove(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
         let kind = super::kube::kinds::served(kind.group, kind.plural)?;
         self.with(|state| state.drop_object(kind, &(namespace.to_owned(), name.to_owned())))
     }
@@ -317,64 +317,74 @@ impl World {
 }
 
 impl State {
-    fn put(&mut self, kind: &'static Served, mut object: Value, happened: Happened) -> Value {
+    fn put(
+        &mut self,
+        kind: &'static ServedKind,
+        mut object: Value,
+        event_type: WatchEventType,
+    ) -> Value {
         self.version += 1;
         object["metadata"]["resourceVersion"] = json!(self.version.to_string());
         object["kind"] = json!(kind.kind);
         object["apiVersion"] = json!(kind.api_version());
-        let place = place(kind, &object);
+        let key = object_key(kind, &object);
         if let Some(node) = node_of(kind, &object) {
             let pods = self.by_node.entry(node.to_owned()).or_default();
-            pods.insert(place.clone());
+            pods.insert(key.clone());
         }
         self.objects
             .entry((kind.group, kind.plural))
             .or_default()
-            .insert(place, Held::new(&object, self.packs));
-        self.tell(kind, object.clone(), happened);
+            .insert(key, StoredObject::new(&object, self.packs));
+        self.record_change(kind, object.clone(), event_type);
         object
     }
 
-    fn drop_object(&mut self, kind: &'static Served, place: &Place) -> Option<Value> {
+    fn drop_object(&mut self, kind: &'static ServedKind, key: &ObjectKey) -> Option<Value> {
         let mut object = self
             .objects
             .get_mut(&(kind.group, kind.plural))?
-            .remove(place)?
+            .remove(key)?
             .value()
             .into_owned();
         if let Some(pods) = node_of(kind, &object).and_then(|node| self.by_node.get_mut(node)) {
-            pods.remove(place);
+            pods.remove(key);
         }
         self.version += 1;
         object["metadata"]["resourceVersion"] = json!(self.version.to_string());
-        self.tell(kind, object.clone(), Happened::Deleted);
+        self.record_change(kind, object.clone(), WatchEventType::Deleted);
         Some(object)
     }
 
-    fn tell(&mut self, kind: &'static Served, object: Value, happened: Happened) {
+    fn record_change(
+        &mut self,
+        kind: &'static ServedKind,
+        object: Value,
+        event_type: WatchEventType,
+    ) {
         self.changes.push_back(Change {
             version: self.version,
-            happened,
+            event_type,
             plural: kind.plural,
             group: kind.group,
             object,
         });
-        while self.changes.len() > KEPT {
-            if let Some(gone) = self.changes.pop_front() {
-                self.compacted = gone.version;
+        while self.changes.len() > MAX_CHANGES {
+            if let Some(oldest) = self.changes.pop_front() {
+                self.compacted = oldest.version;
             }
         }
     }
 }
 
 /// Returns the node that a pod is scheduled on.
-fn node_of<'v>(kind: &Served, object: &'v Value) -> Option<&'v str> {
+fn node_of<'v>(kind: &ServedKind, object: &'v Value) -> Option<&'v str> {
     (kind.plural == "pods").then(|| object["spec"]["nodeName"].as_str())?
 }
 
 /// Returns the namespace and name of an object.
 #[must_use]
-pub fn place(kind: &Served, object: &Value) -> Place {
+pub fn object_key(kind: &ServedKind, object: &Value) -> ObjectKey {
     let namespace = if kind.namespaced {
         object["metadata"]["namespace"]
             .as_str()

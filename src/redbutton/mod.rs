@@ -50,20 +50,20 @@ mod planner;
 pub use exec::argocd::ArgoWriter;
 pub use exec::kube::KubeWriter;
 pub use exec::proxmox::PveWriter;
-pub use exec::recover::{Eyes, Settled, settle};
-pub use gate::confirm::{Confirmed, Preflighted, Shut};
+pub use exec::recover::{Readers, Settled, recover};
+pub use gate::confirm::{Confirmed, GateError, Preflighted};
 pub use gate::glass::{Glass, GlassError, ReadOnly};
 pub use gate::tier_overrides::Rules;
+pub use model::action::Action;
 pub use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;
-pub use model::impact_line::{Fact, Fate, GIT_WAY, UNKNOWN, Weight};
+pub use model::impact_line::{AffectedObject, GIT_WAY, ImpactLevel, ImpactLine, UNKNOWN};
 pub use model::outcome::Outcome;
 pub use model::target::Target;
 pub use model::tier::Tier;
-pub use model::verb::Verb;
 pub use model::{
     dry_run::DryRun,
-    plan::{Plan, Unsaved},
+    plan::{DataAtRisk, Plan},
     refusal::Refusal,
     sync_options::SyncOptions,
 };

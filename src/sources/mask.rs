@@ -9,7 +9,7 @@ use crate::domain::{masked, takes_secret, without_passwords};
 const MASK: &str = "(not shown)";
 
 /// Removes managed fields and the last applied configuration, and masks secrets.
-pub(super) fn tidy(object: &mut Value) {
+pub(super) fn sanitize(object: &mut Value) {
     if let Some(meta) = object.get_mut("metadata").and_then(Value::as_object_mut) {
         meta.remove("managedFields");
         if let Some(annotations) = meta.get_mut("annotations").and_then(Value::as_object_mut) {
@@ -19,12 +19,12 @@ pub(super) fn tidy(object: &mut Value) {
     if object["kind"] == "Secret" {
         mask_values(object, &["data", "stringData"]);
     }
-    anywhere(object);
+    mask_recursively(object);
 }
 
 /// Like [`sanitize`], but keeps the `managedFields` entries that own `spec.replicas` and
 /// `spec.template`.
-pub(super) fn tidy_but_writers(object: &mut Value) {
+pub(super) fn sanitize_keeping_writers(object: &mut Value) {
     let entries = object["metadata"]["managedFields"].as_array();
     let writers = entries.into_iter().flatten().filter_map(|entry| {
         let owned = ["f:replicas", "f:template"].into_iter();
@@ -35,7 +35,7 @@ pub(super) fn tidy_but_writers(object: &mut Value) {
         Some(Value::Object(entry))
     });
     let writers: Vec<Value> = writers.collect();
-    tidy(object);
+    sanitize(object);
     if !writers.is_empty() {
         object["metadata"]["managedFields"] = writers.into();
     }
@@ -46,15 +46,15 @@ pub(super) fn tidy_but_writers(object: &mut Value) {
 pub(super) fn mask_by_field_name(object: &mut Value) {
     for (name, value) in object.as_object_mut().into_iter().flatten() {
         if name != "metadata" {
-            by_field_name(name, value, false);
+            mask_field(name, value, false);
         }
     }
 }
 
-fn by_field_name(name: &str, value: &mut Value, is_below_secret: bool) {
+fn mask_field(name: &str, value: &mut Value, is_below_secret: bool) {
     const REFERENCE: [&str; 4] = ["name", "namespace", "key", "kind"];
     const HOLDS_SECRETS: [&str; 2] = ["data", "stringData"];
-    let is_secret = is_below_secret || says_secret(name);
+    let is_secret = is_below_secret || is_secret_name(name);
     match value {
         Value::Object(fields) => {
             let is_secret = is_secret || HOLDS_SECRETS.contains(&name);
@@ -62,17 +62,17 @@ fn by_field_name(name: &str, value: &mut Value, is_below_secret: bool) {
             for (name, value) in fields {
                 let is_pointer = (is_reference && REFERENCE.contains(&name.as_str()))
                     || ["Name", "Namespace"].iter().any(|end| name.ends_with(end));
-                by_field_name(name, value, is_secret && !is_pointer);
+                mask_field(name, value, is_secret && !is_pointer);
             }
         }
         Value::Array(items) => items
             .iter_mut()
-            .for_each(|item| by_field_name(name, item, is_below_secret)),
+            .for_each(|item| mask_field(name, item, is_below_secret)),
         Value::String(text) => {
             let lower = name.to_lowercase();
             let is_message = ["message", "error", "reason"]
                 .iter()
-                .any(|word| lower.contains(word));
+                .any(|keyword| lower.contains(keyword));
             if !is_message && (is_secret || text.trim_end().contains('\n')) {
                 *text = MASK.into();
             }
@@ -93,78 +93,80 @@ pub(super) fn mask_values(object: &mut Value, fields: &[&str]) {
 
 /// Masks secrets at every depth, because templates, histories and revisions repeat the contents of
 /// a spec.
-fn anywhere(value: &mut Value) {
+fn mask_recursively(value: &mut Value) {
     match value {
         Value::Object(fields) => {
-            by_place(fields);
-            fields.values_mut().for_each(anywhere);
+            mask_known_fields(fields);
+            fields.values_mut().for_each(mask_recursively);
         }
-        Value::Array(items) => items.iter_mut().for_each(anywhere),
+        Value::Array(items) => items.iter_mut().for_each(mask_recursively),
         Value::String(text) if text.contains("PRIVATE KEY-----") => *text = MASK.into(),
         Value::String(text) if text.contains("://") => *text = without_passwords(text),
         _ => {}
     }
 }
 
-fn by_place(fields: &mut Map<String, Value>) {
+fn mask_known_fields(fields: &mut Map<String, Value>) {
     let name = fields.get("name").and_then(Value::as_str);
-    let is_secret = name.is_some_and(says_secret);
+    let is_secret = name.is_some_and(is_secret_name);
     for (field, value) in fields {
         match (field.as_str(), value) {
             ("value", Value::String(text)) if is_secret => *text = MASK.into(),
             // cloud-init data, which sets the initial password of a VM.
             ("userData" | "userDataBase64", Value::String(text)) => *text = MASK.into(),
-            ("command" | "args", Value::Array(words)) => arguments(words),
-            ("helm", helm) => chart_values(helm),
+            ("command" | "args", Value::Array(args)) => mask_arguments(args),
+            ("helm", helm) => mask_helm_values(helm),
             _ => {}
         }
     }
 }
 
-fn arguments(words: &mut [Value]) {
+fn mask_arguments(args: &mut [Value]) {
     let mut is_secret = false;
-    for word in words {
-        let Value::String(word) = word else { continue };
-        *word = match is_secret && !word.starts_with("--") {
+    for arg in args {
+        let Value::String(arg) = arg else { continue };
+        *arg = match is_secret && !arg.starts_with("--") {
             true => MASK.into(),
-            false => masked(word),
+            false => masked(arg),
         };
-        is_secret = takes_secret(word);
+        is_secret = takes_secret(arg);
     }
 }
 
 /// Masks the Helm values of an application, given as an object or as a YAML string.
-fn chart_values(helm: &mut Value) {
+fn mask_helm_values(helm: &mut Value) {
     if let Some(values) = helm.get_mut("valuesObject") {
-        by_key(values, false);
+        mask_by_key(values, false);
     }
     let Some(Value::String(text)) = helm.get_mut("values") else {
         return;
     };
     let written = serde_yaml::from_str(text).and_then(|mut values: Value| {
-        by_key(&mut values, false);
-        anywhere(&mut values);
+        mask_by_key(&mut values, false);
+        mask_recursively(&mut values);
         serde_yaml::to_string(&values)
     });
     *text = written.unwrap_or_else(|_| MASK.into());
 }
 
 /// Masks everything below a key with a secret-like name.
-fn by_key(value: &mut Value, is_secret: bool) {
+fn mask_by_key(value: &mut Value, is_secret: bool) {
     match value {
         Value::Object(fields) => {
             for (key, value) in fields {
-                by_key(value, is_secret || says_secret(key));
+                mask_by_key(value, is_secret || is_secret_name(key));
             }
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| by_key(item, is_secret)),
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| mask_by_key(item, is_secret)),
         Value::String(_) | Value::Number(_) if is_secret => *value = MASK.into(),
         _ => {}
     }
 }
 
 /// Whether the name of a variable, header or key suggests that its value is a secret.
-fn says_secret(name: &str) -> bool {
+fn is_secret_name(name: &str) -> bool {
     const PARTS: [&str; 9] = [
         "PASSWORD",
         "PASSWD",
@@ -176,13 +178,13 @@ fn says_secret(name: &str) -> bool {
         "ACCESSKEY",
         "CREDENTIAL",
     ];
-    const ENDS: [&str; 4] = ["_PASS", "_PWD", "_KEY", "AUTHORIZATION"];
+    const SUFFIXES: [&str; 4] = ["_PASS", "_PWD", "_KEY", "AUTHORIZATION"];
     /// Suffixes of names whose value is the location of a secret.
-    const POINTERS: [&str; 5] = ["FILE", "NAME", "PATH", "URL", "DIR"];
+    const LOCATION_SUFFIXES: [&str; 5] = ["FILE", "NAME", "PATH", "URL", "DIR"];
     let upper = name.to_uppercase();
     let joined = upper.replace(['_', '-'], "");
-    let ends = |all: &[&str]| all.iter().any(|end| upper.ends_with(end));
-    ends(&ENDS) || (PARTS.iter().any(|part| joined.contains(part)) && !ends(&POINTERS))
+    let ends = |suffixes: &[&str]| suffixes.iter().any(|end| upper.ends_with(end));
+    ends(&SUFFIXES) || (PARTS.iter().any(|part| joined.contains(part)) && !ends(&LOCATION_SUFFIXES))
 }
 
 #[cfg(test)]
@@ -192,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_secret_stays_wherever_it_stands() {
+    fn secrets_are_masked_in_every_location() {
         let variable = |name: &str, value: &str| json!({"env": [{"name": name, "value": value}]});
         let pem = format!("-----BEGIN {}-----\nhunter2", "PRIVATE KEY");
         for mut object in [
@@ -209,13 +211,13 @@ mod tests {
             json!({"history": [{"helm": {"values": "secrets:\n  db: |\n    hunter2\n"}}]}),
             json!({"helm": {"values": "password: [hunter2"}}),
         ] {
-            tidy(&mut object);
+            sanitize(&mut object);
             assert!(!object.to_string().contains("hunter2"), "{object}");
         }
     }
 
     #[test]
-    fn what_a_diagnosis_reads_stays() {
+    fn fields_needed_for_diagnosis_are_kept() {
         let object = json!({
             "env": [{"name": "HOME", "value": "/tmp"}, {"name": "TOKEN_FILE", "value": "/run/token"}],
             "args": ["--csi-name=org.democratic-csi.nfs", "--show-token", "--port", "80"],
@@ -224,7 +226,7 @@ mod tests {
             "helm": {"values": "image:\n  tag: next\n"},
         });
         let mut shown = object.clone();
-        tidy(&mut shown);
+        sanitize(&mut shown);
         assert_eq!(shown, object);
     }
 }

@@ -4,7 +4,7 @@ pub mod argocd;
 pub mod dump;
 pub mod kube;
 mod mask;
+mod par_map;
 pub mod probe;
 pub mod proxmox;
-mod spread;
 pub(crate) mod tls;

@@ -37,19 +37,19 @@ pub enum TlsError {
 
 /// Records why the last certificate was rejected, so that it can be shown to the user.
 #[derive(Clone, Debug, Default)]
-pub struct Untrusted(Arc<Mutex<Option<String>>>);
+pub struct CertificateRejection(Arc<Mutex<Option<String>>>);
 
-impl Untrusted {
+impl CertificateRejection {
     /// Returns the reason why the last certificate was rejected, with its fingerprint as `A1:0B:…`.
     #[must_use]
-    pub fn words(&self) -> Option<String> {
+    pub fn describe(&self) -> Option<String> {
         self.0.lock().ok()?.clone()
     }
 }
 
 /// Describes why a certificate was rejected.
-fn reason(why: &Error, is_pinned: bool) -> &'static str {
-    match why {
+fn rejection_reason(err: &Error, is_pinned: bool) -> &'static str {
+    match err {
         _ if is_pinned => "does not match the pinned fingerprint",
         Error::InvalidCertificate(
             CertificateError::Expired | CertificateError::ExpiredContext { .. },
@@ -74,9 +74,9 @@ pub fn fingerprint_of(certificate: &[u8]) -> String {
 #[derive(Debug)]
 struct Verifier {
     provider: Arc<CryptoProvider>,
-    usual: Option<Arc<WebPkiServerVerifier>>,
+    webpki: Option<Arc<WebPkiServerVerifier>>,
     pinned: Option<String>,
-    untrusted: Untrusted,
+    untrusted: CertificateRejection,
 }
 
 impl ServerCertVerifier for Verifier {
@@ -88,22 +88,22 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let found = fingerprint_of(end_entity);
-        let result = match (&self.pinned, &self.usual) {
-            (Some(pinned), _) if *pinned == found => Ok(ServerCertVerified::assertion()),
+        let fingerprint = fingerprint_of(end_entity);
+        let result = match (&self.pinned, &self.webpki) {
+            (Some(pinned), _) if *pinned == fingerprint => Ok(ServerCertVerified::assertion()),
             (Some(_), _) | (None, None) => Err(Error::General(
                 "the certificate does not match the pinned fingerprint".into(),
             )),
-            (None, Some(usual)) => {
-                usual.verify_server_cert(end_entity, intermediates, name, ocsp, now)
+            (None, Some(webpki)) => {
+                webpki.verify_server_cert(end_entity, intermediates, name, ocsp, now)
             }
         };
-        if let Ok(mut held) = self.untrusted.0.lock() {
+        if let Ok(mut rejection) = self.untrusted.0.lock() {
             // Clear the record on success, so that an old rejection is not blamed for a later
             // failure.
-            *held = result.as_ref().err().map(|why| {
-                let what = reason(why, self.pinned.is_some());
-                format!("the certificate {what}; its SHA-256 fingerprint is {found}")
+            *rejection = result.as_ref().err().map(|err| {
+                let problem = rejection_reason(err, self.pinned.is_some());
+                format!("the certificate {problem}; its SHA-256 fingerprint is {fingerprint}")
             });
         }
         result
@@ -152,10 +152,10 @@ impl ServerCertVerifier for Verifier {
 pub fn client_config(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
-) -> Result<(ClientConfig, Untrusted), TlsError> {
+) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     let provider = Arc::new(ring::default_provider());
-    let pinned = fingerprint.map(normal).transpose()?;
-    let usual = if pinned.is_some() {
+    let pinned = fingerprint.map(normalize_fingerprint).transpose()?;
+    let webpki = if pinned.is_some() {
         None
     } else {
         let verifier = WebPkiServerVerifier::builder_with_provider(
@@ -165,26 +165,26 @@ pub fn client_config(
         Some(
             verifier
                 .build()
-                .map_err(|why| TlsError::Library(why.to_string()))?,
+                .map_err(|err| TlsError::Library(err.to_string()))?,
         )
     };
-    let untrusted = Untrusted::default();
+    let untrusted = CertificateRejection::default();
     let verifier = Verifier {
         provider: provider.clone(),
-        usual,
+        webpki,
         pinned,
         untrusted: untrusted.clone(),
     };
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
-        .map_err(|why| TlsError::Library(why.to_string()))?
+        .map_err(|err| TlsError::Library(err.to_string()))?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();
     Ok((config, untrusted))
 }
 
-fn normal(fingerprint: &str) -> Result<String, TlsError> {
+fn normalize_fingerprint(fingerprint: &str) -> Result<String, TlsError> {
     let digits: String = fingerprint
         .chars()
         .filter(char::is_ascii_hexdigit)
@@ -202,20 +202,20 @@ fn normal(fingerprint: &str) -> Result<String, TlsError> {
 fn roots(ca_file: Option<&Path>) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     if let Some(path) = ca_file {
-        let fail = |why: String| TlsError::CaFile(path.display().to_string(), why);
-        let bytes = std::fs::read(path).map_err(|why| fail(why.to_string()))?;
+        let fail = |reason: String| TlsError::CaFile(path.display().to_string(), reason);
+        let bytes = std::fs::read(path).map_err(|err| fail(err.to_string()))?;
         let added = rustls_pemfile::certs(&mut bytes.as_slice())
             .filter_map(Result::ok)
-            .filter(|one| roots.add(one.clone()).is_ok())
+            .filter(|certificate| roots.add(certificate.clone()).is_ok())
             .count();
         if added == 0 {
             return Err(fail("contains no PEM certificate".into()));
         }
         return Ok(roots);
     }
-    for one in rustls_native_certs::load_native_certs().certs {
+    for certificate in rustls_native_certs::load_native_certs().certs {
         // Skip an invalid certificate in the system store and still trust the others.
-        drop(roots.add(one));
+        drop(roots.add(certificate));
     }
     if roots.is_empty() {
         Err(TlsError::NoRoots)
@@ -232,8 +232,8 @@ mod tests {
     fn fingerprints_are_read_in_any_form() {
         let plain = "a1".repeat(32);
         let shown = vec!["A1"; 32].join(":");
-        assert_eq!(normal(&plain).unwrap(), shown);
-        assert_eq!(normal(&shown).unwrap(), shown);
-        assert!(normal("a1:b2").is_err());
+        assert_eq!(normalize_fingerprint(&plain).unwrap(), shown);
+        assert_eq!(normalize_fingerprint(&shown).unwrap(), shown);
+        assert!(normalize_fingerprint("a1:b2").is_err());
     }
 }

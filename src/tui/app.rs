@@ -5,14 +5,14 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{
     chrome::{command_bar::Input, picker::Picker, progress_tray::Tray},
     detail::Detail,
-    diagnosis::{guide::Guide, scan::Surveys},
+    diagnosis::{guide::Guide, scan::ScanState},
     keymap::Keymap,
     modal::{Modal, note_queue::NoteQueue},
-    overview::Place,
+    overview::PaneArea,
     pager::log_view::TextView,
-    policy::{Judged, Of},
+    policy::{PolicyInput, PolicyResult},
     table::{
-        kinds::{Source, View},
+        kinds::{TableData, TableId},
         ordering::is_in,
         screen::TableScreen,
     },
@@ -23,9 +23,9 @@ use crate::{
     insight::{
         backup::CachedGaps,
         capacity,
-        incidents::Survey,
+        incidents::Scan,
+        symptoms::{Symptom, symptoms},
         timeline::{TimedChange, timeline},
-        troubles::{Trouble, troubles},
     },
     inventory::Inventory,
     journal::{Record, Registry},
@@ -34,7 +34,7 @@ use crate::{
 
 /// The data source that the console was started with.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Opening {
+pub enum StartMode {
     /// A live cluster.
     Live,
     /// A dump, whose data never changes.
@@ -44,13 +44,13 @@ pub enum Opening {
 }
 
 /// The panes of the overview, in the order of their numbers.
-pub(super) const PANES: [View; 6] = [
-    View::Blades,
-    View::Incidents,
-    View::Claims,
-    View::Apps,
-    View::Machines,
-    View::Guests,
+pub(super) const PANES: [TableId; 6] = [
+    TableId::Nodes,
+    TableId::Incidents,
+    TableId::Claims,
+    TableId::Apps,
+    TableId::Vms,
+    TableId::Guests,
 ];
 /// Seconds after which derived data is recomputed even without a change, because some symptoms
 /// depend only on elapsed time.
@@ -63,12 +63,12 @@ pub struct App {
     pub(super) theme: Theme,
     pub(super) keys: Keymap,
     pub(super) now: Time,
-    pub(super) opening: Opening,
+    pub(super) opening: StartMode,
     pub(super) stack: Vec<Screen>,
     pub(super) pane: usize,
     pub(super) cursors: [usize; PANES.len()],
     /// The areas of the panes in the last frame, for mouse input.
-    pub(super) panes: Vec<Place>,
+    pub(super) panes: Vec<PaneArea>,
     pub(super) namespace: Option<String>,
     pub(super) input: Option<Input>,
     /// Command-bar history, oldest first.
@@ -83,7 +83,7 @@ pub struct App {
     last_id: u64,
     pub(super) derived: Derived,
     /// Changes recorded in the journal, for the timeline.
-    pub(super) deeds: Vec<TimedChange>,
+    pub(super) actions: Vec<TimedChange>,
     /// The open dialog.
     pub(super) modal: Option<Modal>,
     /// Confirmed changes that are in progress or have just finished.
@@ -96,18 +96,18 @@ pub struct App {
     /// The confirmation rules for changes.
     pub(super) rules: Rules,
     /// Whether a PROGRESS.md is configured.
-    pub(super) scribes: bool,
+    pub(super) has_progress_log: bool,
     /// Minutes that a broken glass stays open.
     pub(super) glass_minutes: u16,
-    pub(super) surveys: Surveys,
+    pub(super) scans: ScanState,
     /// The policy findings, while they are shown.
-    pub(super) judged: Option<Judged>,
+    pub(super) policy_results: Option<PolicyResult>,
     /// The scope of the policy check that is running.
-    pub(super) judging: Option<Of>,
+    pub(super) running_policy_check: Option<PolicyInput>,
     /// The sort order of closed tables: the column, and whether it is reversed.
-    pub(super) orders: BTreeMap<View, (Option<&'static str>, bool)>,
+    pub(super) sort_orders: BTreeMap<TableId, (Option<&'static str>, bool)>,
     /// Whether tables show the details of the selected row in a side panel, if there is room.
-    pub(super) side: bool,
+    pub(super) side_panel: bool,
     /// Rows that fit on the screen, for paging; set by the view's layout of the last frame.
     pub(super) page: usize,
 }
@@ -123,15 +123,15 @@ pub(super) enum Screen {
 /// Data that is periodically computed from the inventory.
 #[derive(Default)]
 pub(super) struct Derived {
-    pub blades: Vec<capacity::Blade>,
+    pub nodes: Vec<capacity::NodeCapacity>,
     pub cluster: capacity::Cluster,
-    pub troubles: Vec<Trouble>,
+    pub symptoms: Vec<Symptom>,
     /// The entries of the open timeline. `changes_of` holds the inputs that they were computed
     /// from.
     pub changes: Vec<Arc<TimedChange>>,
     changes_of: Option<(u64, Vec<ObjectRef>)>,
     /// Incremented on each update.
-    made: u64,
+    generation: u64,
     /// StorageClasses and their usage.
     pub classes: Vec<capacity::ClassUse>,
     /// The PVCs without a proven backup.
@@ -143,14 +143,20 @@ pub(super) struct Derived {
 impl App {
     /// Creates the state with an empty inventory.
     #[must_use]
-    pub fn new(profile: Profile, theme: Theme, keys: Keymap, opening: Opening, now: Time) -> Self {
+    pub fn new(
+        profile: Profile,
+        theme: Theme,
+        keys: Keymap,
+        start_mode: StartMode,
+        now: Time,
+    ) -> Self {
         Self {
             inventory: Inventory::new(),
             profile,
             theme,
             keys,
             now,
-            opening,
+            opening: start_mode,
             stack: Vec::new(),
             pane: 1,
             cursors: [0; PANES.len()],
@@ -164,20 +170,20 @@ impl App {
             help: None,
             last_id: 0,
             derived: Derived::default(),
-            deeds: Vec::new(),
+            actions: Vec::new(),
             modal: None,
             tray: Tray::default(),
             notes: NoteQueue::default(),
-            glass: Glass::welded(ReadOnly::Dump),
+            glass: Glass::locked(ReadOnly::Dump),
             registry: Registry::default(),
             rules: Rules::default(),
-            scribes: false,
+            has_progress_log: false,
             glass_minutes: 15,
-            surveys: Surveys::default(),
-            judged: None,
-            judging: None,
-            orders: BTreeMap::new(),
-            side: true,
+            scans: ScanState::default(),
+            policy_results: None,
+            running_policy_check: None,
+            sort_orders: BTreeMap::new(),
+            side_panel: true,
             page: 20,
         }
     }
@@ -233,31 +239,31 @@ impl App {
 
     /// Sets the confirmation rules, and whether a PROGRESS.md is available for notes.
     #[must_use]
-    pub fn with_rules(mut self, rules: Rules, scribes: bool) -> Self {
+    pub fn with_rules(mut self, rules: Rules, has_progress_log: bool) -> Self {
         self.rules = rules;
-        self.scribes = scribes;
+        self.has_progress_log = has_progress_log;
         self
     }
 
     /// Whether an overlay is open that takes all keys and clicks.
-    pub(super) const fn is_covered(&self) -> bool {
+    pub(super) const fn has_overlay(&self) -> bool {
         self.modal.is_some() || self.picker.is_some() || self.help.is_some()
     }
 
     /// Closes everything that would be drawn over a dialog: the picker, the help and the input
     /// line.
-    pub(super) fn uncover(&mut self) {
+    pub(super) fn close_overlays(&mut self) {
         self.picker = None;
         self.help = None;
         self.input = None;
     }
 
     /// Whether a namespace passes the namespace filter.
-    pub(super) fn looks_at(&self, namespace: &str) -> bool {
+    pub(super) fn shows_namespace(&self, namespace: &str) -> bool {
         is_in(self.namespace.as_deref(), namespace)
     }
 
-    pub(super) fn say(&mut self, text: impl Into<String>) {
+    pub(super) fn notify(&mut self, text: impl Into<String>) {
         self.notice = Some((text.into(), self.now));
     }
 
@@ -268,7 +274,7 @@ impl App {
 
     /// Recomputes the data that depends on the inventory, if it changed.
     pub fn derive(&mut self) {
-        self.sum_up();
+        self.update_derived();
         self.refill();
     }
 
@@ -277,22 +283,22 @@ impl App {
         self.derived.version.is_none()
     }
 
-    fn sum_up(&mut self) {
-        let version = self.inventory.substance();
+    fn update_derived(&mut self) {
+        let version = self.inventory.version_without_repeats();
         let since = self.derived.at.map(|at| self.now.duration_since(at));
-        let old = since.is_none_or(|since| since.as_secs() >= DERIVE_AFTER);
-        if old || self.derived.version != Some(version) {
-            self.derived.blades = capacity::blades(&self.inventory, &self.profile);
+        let is_expired = since.is_none_or(|since| since.as_secs() >= DERIVE_AFTER);
+        if is_expired || self.derived.version != Some(version) {
+            self.derived.nodes = capacity::nodes(&self.inventory, &self.profile);
             self.derived.cluster =
-                capacity::cluster(&self.inventory, &self.profile, &self.derived.blades);
-            self.derived.troubles = troubles(&self.inventory, &self.profile, self.now);
+                capacity::cluster(&self.inventory, &self.profile, &self.derived.nodes);
+            self.derived.symptoms = symptoms(&self.inventory, &self.profile, self.now);
             self.derived.classes = capacity::classes(&self.inventory, &self.profile);
             self.derived
                 .backups
                 .update(&self.inventory, &self.profile, self.now);
             self.derived.version = Some(version);
             self.derived.at = Some(self.now);
-            self.derived.made += 1;
+            self.derived.generation += 1;
         }
     }
 
@@ -304,65 +310,71 @@ impl App {
             return;
         };
         if let Screen::Table(table) = &mut screen {
-            if table.view == View::Timeline {
-                self.retell(&table.scope);
+            if table.view == TableId::Timeline {
+                self.update_timeline(&table.scope);
             }
             let namespace = self.namespace.as_deref();
-            table.fill(&self.source(), namespace, self.derived.made);
+            table.fill(&self.source(), namespace, self.derived.generation);
         }
         self.stack.push(screen);
     }
 
     /// Recomputes the timeline if the inventory or the scope changed.
-    fn retell(&mut self, scope: &[ObjectRef]) {
-        let of = (self.inventory.version(), scope.to_vec());
-        if self.derived.changes_of.as_ref() == Some(&of) {
+    fn update_timeline(&mut self, scope: &[ObjectRef]) {
+        let inputs = (self.inventory.version(), scope.to_vec());
+        if self.derived.changes_of.as_ref() == Some(&inputs) {
             return;
         }
-        let tell = |subject| timeline(&self.inventory, subject, &self.deeds);
-        let mut told = match scope {
-            [] => tell(None),
-            some => some.iter().flat_map(|one| tell(Some(one))).collect(),
+        let changes_for = |subject| timeline(&self.inventory, subject, &self.actions);
+        let mut changes = match scope {
+            [] => changes_for(None),
+            objects => objects
+                .iter()
+                .flat_map(|object| changes_for(Some(object)))
+                .collect(),
         };
         // a change that concerns several objects is listed once
-        told.sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
-        told.dedup();
-        self.derived.changes = told.into_iter().map(Arc::new).collect();
-        self.derived.changes_of = Some(of);
+        changes.sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
+        changes.dedup();
+        self.derived.changes = changes.into_iter().map(Arc::new).collect();
+        self.derived.changes_of = Some(inputs);
     }
 
     /// Stores the changes read from the journal.
-    pub(super) fn take_deeds(&mut self, deeds: Vec<TimedChange>) {
-        self.deeds = deeds;
+    pub(super) fn set_actions(&mut self, actions: Vec<TimedChange>) {
+        self.actions = actions;
         self.derived.changes_of = None;
-        self.derived.made += 1;
+        self.derived.generation += 1;
     }
 
     /// Stores the result of a scan.
-    pub(super) fn take_survey(&mut self, found: Survey) {
-        self.surveys.found = Some(found);
-        self.derived.made += 1;
+    pub(super) fn set_scan(&mut self, scan: Scan) {
+        self.scans.found = Some(scan);
+        self.derived.generation += 1;
     }
 
     /// Stores the policy findings.
-    pub(super) fn take_findings(&mut self, judged: Judged) {
-        self.judged = Some(judged);
-        self.derived.made += 1;
+    pub(super) fn set_findings(&mut self, results: PolicyResult) {
+        self.policy_results = Some(results);
+        self.derived.generation += 1;
     }
 
     /// Returns the data that tables are built from.
-    pub(super) fn source(&self) -> Source<'_> {
-        let survey = self.surveys.found.as_ref();
-        Source {
+    pub(super) fn source(&self) -> TableData<'_> {
+        let scan = self.scans.found.as_ref();
+        TableData {
             inventory: &self.inventory,
             profile: &self.profile,
-            blades: &self.derived.blades,
-            losses: survey.map_or(&[], |survey| &survey.losses),
-            incidents: survey.map_or(&[], |survey| &survey.incidents),
-            troubles: &self.derived.troubles,
+            nodes: &self.derived.nodes,
+            losses: scan.map_or(&[], |survey| &survey.losses),
+            incidents: scan.map_or(&[], |survey| &survey.incidents),
+            symptoms: &self.derived.symptoms,
             changes: &self.derived.changes,
             namespace: self.namespace.as_deref(),
-            findings: self.judged.as_ref().map_or(&[], |judged| &judged.findings),
+            findings: self
+                .policy_results
+                .as_ref()
+                .map_or(&[], |judged| &judged.findings),
             now: self.now,
         }
     }

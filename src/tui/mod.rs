@@ -19,12 +19,12 @@ mod update;
 mod view;
 mod widgets;
 
-pub use app::{App, Opening};
+pub use app::{App, StartMode};
 pub use keymap::{KeyError, Keymap};
 pub(crate) use modal::note_queue::NOTED;
-pub use msg::{Effect, Fresh, Msg};
-pub use terminal::event_loop::{Grounds, RunOptions, TerminalError, run};
+pub use msg::{ContextSwitch, Effect, Msg};
+pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair, run};
 pub use text::{bytes, clean, seconds, wrap};
-pub use theme::{Ground, Theme, ThemeError};
+pub use theme::{Background, Theme, ThemeError};
 pub use update::update;
 pub use view::view;

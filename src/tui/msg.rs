@@ -6,7 +6,7 @@ use crossterm::event::KeyEvent;
 
 use crate::{
     domain::{AppDetails, ObjectRef, Profile, Text, Time},
-    insight::{incidents::Survey, policy::Judgement, timeline::TimedChange},
+    insight::{incidents::Scan, policy::Judgement, timeline::TimedChange},
     inventory::{Inventory, Update},
     journal::{Record, Registry},
     redbutton::{Confirmed, DryRun, Glass, Outcome, Plan, Settled, command::Cleared},
@@ -40,7 +40,7 @@ pub enum Msg {
     /// The end of the log with this request id, with a reason if it did not end normally.
     LogEnd(u64, Option<String>),
     /// The result of a full scan, including the requested diagnoses, and its duration.
-    Surveyed(Box<Survey>, Duration),
+    Surveyed(Box<Scan>, Duration),
     /// The result of the policy checks, and the namespace if they were limited to one.
     Judged(Box<Judgement>, Option<String>),
     /// The server's response to the dry run of a plan.
@@ -60,12 +60,12 @@ pub enum Msg {
     Notice(String),
     /// The sources have restarted on another context. Of the earlier requests, only the outcomes of
     /// changes are still delivered.
-    Fresh(Box<Fresh>),
+    Fresh(Box<ContextSwitch>),
 }
 
 /// The context that was switched to, and its settings.
 #[derive(Debug)]
-pub struct Fresh {
+pub struct ContextSwitch {
     /// Name of the context.
     pub context: String,
     /// Profile of the context.

@@ -12,7 +12,7 @@ use super::{
         journal,
         logs::{is_task, task_log},
     },
-    table::{kinds::View, ordering::set_namespace, screen::TableScreen},
+    table::{kinds::TableId, ordering::set_namespace, screen::TableScreen},
 };
 use crate::domain::ObjectRef;
 
@@ -26,20 +26,21 @@ pub(super) fn back(app: &mut App) {
         return;
     }
     if let Some(screen) = app.stack.pop() {
-        remember(app, &screen);
+        save_sort_order(app, &screen);
     } else {
         app.tray.dismiss();
     }
 }
 
 /// Saves the sort order of a table that is being closed, for the next table of its kind.
-fn remember(app: &mut App, screen: &Screen) {
+fn save_sort_order(app: &mut App, screen: &Screen) {
     if let Screen::Table(table) = screen {
-        app.orders.insert(table.view, (table.sort, table.reverse));
+        app.sort_orders
+            .insert(table.view, (table.sort, table.reverse));
     }
 }
 
-pub(super) fn go(app: &mut App, by: isize) {
+pub(super) fn move_cursor(app: &mut App, by: isize) {
     let page = app.page;
     let lines = match app.stack.last() {
         Some(Screen::Detail(detail)) => detail.lines(&app.inventory, &app.profile, app.now).len(),
@@ -50,25 +51,25 @@ pub(super) fn go(app: &mut App, by: isize) {
             let last = overview::objects(app, app.pane).len().saturating_sub(1);
             app.cursors[app.pane] = app.cursors[app.pane].saturating_add_signed(by).min(last);
         }
-        Some(Screen::Table(table)) => table.go(by),
+        Some(Screen::Table(table)) => table.move_by(by),
         Some(Screen::Detail(detail)) => {
             detail.cursor = detail
                 .cursor
                 .saturating_add_signed(by)
                 .min(lines.saturating_sub(1))
         }
-        Some(Screen::Text(view)) => view.go(by, page),
+        Some(Screen::Text(view)) => view.scroll(by, page),
         Some(Screen::Guide(guide)) if by.unsigned_abs() > 1 => {
             guide.offset = guide.offset.saturating_add_signed(by / 2);
         }
-        Some(Screen::Guide(guide)) => guide.go(by),
+        Some(Screen::Guide(guide)) => guide.move_selection(by),
     }
 }
 
-pub(super) fn turn(app: &mut App, by: usize) {
+pub(super) fn cycle_pane(app: &mut App, by: usize) {
     match app.stack.last_mut() {
         None => app.pane = (app.pane + by) % PANES.len(),
-        Some(Screen::Guide(guide)) => guide.turn(),
+        Some(Screen::Guide(guide)) => guide.toggle_pane(),
         _ => {}
     }
 }
@@ -79,23 +80,23 @@ pub(super) fn zoom(app: &mut App, pane: usize) {
     let is_open =
         |view| matches!(app.stack.last(), Some(Screen::Table(table)) if table.view == view);
     let view = match PANES[pane] {
-        View::Incidents if is_open(View::Incidents) => View::Symptoms,
+        TableId::Incidents if is_open(TableId::Incidents) => TableId::Symptoms,
         view => view,
     };
     app.pane = pane;
     // keep the screens of running commands: closing one would stop its command
     let screens = std::mem::take(&mut app.stack).into_iter();
-    let (running, left): (Vec<_>, Vec<_>) = screens.partition(command::is_running);
+    let (running, closed): (Vec<_>, Vec<_>) = screens.partition(command::is_running);
     app.stack = running;
-    for screen in &left {
-        remember(app, screen);
+    for screen in &closed {
+        save_sort_order(app, screen);
     }
     open_view(app, view);
 }
 
-pub(super) fn open_view(app: &mut App, view: View) {
+pub(super) fn open_view(app: &mut App, view: TableId) {
     let mut table = TableScreen::new(view);
-    if let Some((sort, reverse)) = app.orders.get(&view) {
+    if let Some((sort, reverse)) = app.sort_orders.get(&view) {
         (table.sort, table.reverse) = (*sort, *reverse);
     }
     app.stack.push(Screen::Table(Box::new(table)));
@@ -112,7 +113,7 @@ pub(super) fn sideways(app: &mut App, right: bool) {
                 view.sideways.saturating_sub(8)
             }
         }
-        None => turn(app, if right { 1 } else { PANES.len() - 1 }),
+        None => cycle_pane(app, if right { 1 } else { PANES.len() - 1 }),
         Some(Screen::Guide(guide)) => {
             guide.offset = if right {
                 guide.offset.saturating_add(3)
@@ -152,28 +153,28 @@ pub(super) fn current(app: &App) -> Option<ObjectRef> {
 /// record of an action.
 pub(super) fn open(app: &mut App) -> Vec<Effect> {
     let is_incident = match app.stack.last() {
-        None => PANES[app.pane] == View::Incidents && app.surveys.found.is_some(),
-        Some(Screen::Table(table)) => table.view == View::Incidents,
+        None => PANES[app.pane] == TableId::Incidents && app.scans.found.is_some(),
+        Some(Screen::Table(table)) => table.view == TableId::Incidents,
         _ => false,
     };
     if is_incident {
         return diagnose(app);
     }
-    if let Some(deed) = journal::deed(app) {
-        return journal::open(app, Some(deed));
+    if let Some(action) = journal::selected_action(app) {
+        return journal::open(app, Some(action));
     }
     match current(app).filter(is_task) {
         Some(_) if matches!(app.stack.last(), Some(Screen::Text(_))) => Vec::new(),
         Some(task) => task_log(app, task),
         None => {
-            go_into(app);
+            open_object(app);
             Vec::new()
         }
     }
 }
 
 /// Opens the selected object or namespace, or the table of a pane that has no objects.
-fn go_into(app: &mut App) {
+fn open_object(app: &mut App) {
     let Some(object) = current(app) else {
         if app.stack.is_empty() {
             zoom(app, app.pane);
@@ -183,10 +184,10 @@ fn go_into(app: &mut App) {
     match app.stack.last() {
         Some(Screen::Detail(detail)) if detail.object == object && detail.finding.is_none() => {}
         Some(Screen::Text(_)) => {}
-        Some(Screen::Table(table)) if table.view == View::Namespaces => {
+        Some(Screen::Table(table)) if table.view == TableId::Namespaces => {
             app.stack.pop();
             set_namespace(app, Some(object.key.name.to_string()));
-            open_view(app, View::Pods);
+            open_view(app, TableId::Pods);
         }
         Some(Screen::Table(table)) => {
             if let Some(detail) = table.detail() {

@@ -7,7 +7,7 @@ use ratatui::text::Line;
 use super::{
     app::{App, Screen},
     msg::Effect,
-    table::kinds::View,
+    table::kinds::TableId,
     text::fit,
 };
 use crate::{
@@ -16,19 +16,19 @@ use crate::{
 };
 
 /// Seconds after which the checks run again if the inventory has changed.
-const ANEW_AFTER: i64 = 60;
+const RECHECK_AFTER_SECS: i64 = 60;
 
 /// The result of the policy checks. It is kept while the findings table is open.
-pub(super) struct Judged {
+pub(super) struct PolicyResult {
     pub findings: Vec<Arc<Finding>>,
     /// One line for each thing that could not be checked.
     gaps: Vec<String>,
-    of: Of,
+    input: PolicyInput,
 }
 
 /// Identifies the input of a policy run.
 #[derive(Clone, PartialEq)]
-pub(super) struct Of {
+pub(super) struct PolicyInput {
     facts: u64,
     namespace: Option<String>,
     at: Time,
@@ -36,62 +36,62 @@ pub(super) struct Of {
 
 /// Requests a policy run if the findings table is open and its findings are missing or stale.
 /// Discards them once the table is closed.
-pub(super) fn ask(app: &mut App, tick: bool) -> Option<Effect> {
+pub(super) fn check_if_due(app: &mut App, tick: bool) -> Option<Effect> {
     let is_table =
-        |screen: &Screen| matches!(screen, Screen::Table(table) if table.view == View::Findings);
+        |screen: &Screen| matches!(screen, Screen::Table(table) if table.view == TableId::Findings);
     if !app.stack.iter().any(is_table) {
-        app.judged = None;
-        app.judging = None;
+        app.policy_results = None;
+        app.running_policy_check = None;
         return None;
     }
-    let now = Of {
+    let current = PolicyInput {
         facts: app.inventory.facts(),
         namespace: app.namespace.clone(),
         at: app.now,
     };
-    let holds = |of: &Of| {
-        let is_old = now.at.duration_since(of.at).as_secs() >= ANEW_AFTER;
-        of.namespace == now.namespace && (of.facts == now.facts || !is_old || !tick)
+    let is_current = |input: &PolicyInput| {
+        let is_old = current.at.duration_since(input.at).as_secs() >= RECHECK_AFTER_SECS;
+        input.namespace == current.namespace && (input.facts == current.facts || !is_old || !tick)
     };
-    let held = app
-        .judging
+    let existing = app
+        .running_policy_check
         .as_ref()
-        .or(app.judged.as_ref().map(|judged| &judged.of));
-    if held.is_some_and(holds) {
+        .or(app.policy_results.as_ref().map(|result| &result.input));
+    if existing.is_some_and(is_current) {
         return None;
     }
-    app.judging = Some(now.clone());
+    app.running_policy_check = Some(current.clone());
     Some(Effect::Judge {
         inventory: Box::new(app.inventory.clone()),
-        namespace: now.namespace,
-        now: now.at,
+        namespace: current.namespace,
+        now: current.at,
     })
 }
 
 /// Stores the findings if they match the pending request.
-pub(super) fn judged(app: &mut App, judgement: Judgement, namespace: Option<&str>) {
-    let asked = app
-        .judging
-        .take_if(|of| of.namespace.as_deref() == namespace);
-    let Some(of) = asked else { return };
+pub(super) fn on_checked(app: &mut App, judgement: Judgement, namespace: Option<&str>) {
+    let pending = app
+        .running_policy_check
+        .take_if(|input| input.namespace.as_deref() == namespace);
+    let Some(input) = pending else { return };
     let gaps = judgement.gaps();
-    app.take_findings(Judged {
+    app.set_findings(PolicyResult {
         findings: judgement.findings.into_iter().map(Arc::new).collect(),
         gaps,
-        of,
+        input,
     });
 }
 
 /// Formats the number of critical and high findings for the title.
 pub(super) fn counts(app: &App) -> String {
     let findings = app
-        .judged
+        .policy_results
         .as_ref()
-        .map_or(&[] as &[_], |judged| &judged.findings);
+        .map_or(&[] as &[_], |result| &result.findings);
     let count = |severity: Severity| {
         findings
             .iter()
-            .filter(|one| one.severity == severity && one.suppressed.is_none())
+            .filter(|finding| finding.severity == severity && finding.suppressed.is_none())
             .count()
     };
     [Severity::Critical, Severity::High]
@@ -105,15 +105,15 @@ pub(super) fn counts(app: &App) -> String {
 /// Renders one line for each thing that could not be checked. `redbutton policy` shows the full
 /// text.
 pub(super) fn gaps(app: &App, width: u16) -> Vec<Line<'static>> {
-    let gaps = app.judged.iter().flat_map(|judged| &judged.gaps);
+    let gaps = app.policy_results.iter().flat_map(|result| &result.gaps);
     let room = usize::from(width).saturating_sub(4);
     gaps.map(|gap| Line::styled(format!(" ? {}", fit(gap, room)), app.theme.warning()))
         .collect()
 }
 
 /// Returns the text to show when there are no findings.
-pub(super) fn nothing(app: &App) -> String {
-    match &app.judged {
+pub(super) fn empty_message(app: &App) -> String {
+    match &app.policy_results {
         None => "◌ Running the policy checks.".into(),
         Some(_) => "● No policy violations.".into(),
     }

@@ -9,7 +9,7 @@ use crate::domain::Time;
 pub use crate::domain::bytes;
 
 /// Maximum number of bytes of a server's text to draw. Longer values can be read in the YAML view.
-const LONGEST: usize = 4096;
+const MAX_TEXT_BYTES: usize = 4096;
 
 /// Whether a character could move the cursor, change the writing direction, or be invisible.
 fn is_harmful(c: char) -> bool {
@@ -22,10 +22,10 @@ fn is_harmful(c: char) -> bool {
 /// Returns the text on one line, without any characters that a terminal would interpret.
 #[must_use]
 pub fn clean(text: &str) -> Cow<'_, str> {
-    if text.len() <= LONGEST && !text.chars().any(is_harmful) {
+    if text.len() <= MAX_TEXT_BYTES && !text.chars().any(is_harmful) {
         return Cow::Borrowed(text);
     }
-    let mut end = text.len().min(LONGEST);
+    let mut end = text.len().min(MAX_TEXT_BYTES);
     while !text.is_char_boundary(end) {
         end -= 1;
     }
@@ -132,25 +132,27 @@ pub(super) fn pad(text: &str, cells: usize, right: bool) -> String {
 pub fn wrap(text: &str, cells: usize) -> Vec<String> {
     breaks(text, cells)
         .into_iter()
-        .map(|place| text[place].to_owned())
+        .map(|range| text[range].to_owned())
         .collect()
 }
 
 /// Like [`wrap`], but returns at most `max_lines` lines. If text is left over, the last line shows
 /// as much as fits and ends with `…`.
-pub(super) fn wrap_within(text: &str, cells: usize, most: usize) -> Vec<String> {
-    let places = breaks(text, cells);
-    let last = most.checked_sub(1).filter(|_| places.len() > most);
-    let line = |(nth, place): (usize, Range<usize>)| {
+pub(super) fn wrap_within(text: &str, cells: usize, max_lines: usize) -> Vec<String> {
+    let ranges = breaks(text, cells);
+    let last = max_lines
+        .checked_sub(1)
+        .filter(|_| ranges.len() > max_lines);
+    let line = |(nth, range): (usize, Range<usize>)| {
         if Some(nth) == last {
-            fit(&text[place.start..], cells.max(8))
+            fit(&text[range.start..], cells.max(8))
         } else {
-            text[place].to_owned()
+            text[range].to_owned()
         }
     };
-    places
+    ranges
         .into_iter()
-        .take(most)
+        .take(max_lines)
         .enumerate()
         .map(line)
         .collect()
@@ -196,13 +198,13 @@ pub(super) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
 /// Returns the prefix of a text that fits on a row of `cells` cells, ending at a space if one is
 /// near the end. It has at least one character, so that wrapping terminates.
 pub(super) fn row(text: &str, cells: usize) -> &str {
-    let whole = cut(text, cells);
-    if whole.len() == text.len() || text[whole.len()..].starts_with(' ') {
-        return whole;
+    let fitting = cut(text, cells);
+    if fitting.len() == text.len() || text[fitting.len()..].starts_with(' ') {
+        return fitting;
     }
-    let blank = whole.rfind(' ').map(|at| at + 1);
-    let near = blank.filter(|at| width(&whole[*at..]) * 3 < cells);
-    near.map_or(whole, |at| &whole[..at])
+    let blank = fitting.rfind(' ').map(|at| at + 1);
+    let near = blank.filter(|at| width(&fitting[*at..]) * 3 < cells);
+    near.map_or(fitting, |at| &fitting[..at])
 }
 
 /// Returns the number of rows that a wrapped text takes.
@@ -258,14 +260,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn escapes_and_direction_marks_are_taken_out() {
+    fn escapes_and_direction_marks_are_removed() {
         let hostile = "a\u{1b}[2Jb\u{202e}c\0d\u{9b}31me\nf";
         assert!(!clean(hostile).chars().any(is_harmful));
         assert_eq!(clean("plex-config"), "plex-config");
     }
 
     #[test]
-    fn a_name_keeps_the_end_that_tells_it_from_its_siblings() {
+    fn fit_middle_keeps_the_distinguishing_suffix() {
         let name = "truenas-iscsi-democratic-csi-controller-6c9f7d-x2x9q";
         assert_eq!(fit_middle(name, 24), "truenas-iscsi-…f7d-x2x9q");
         assert_eq!(fit_middle("plex-0", 24), "plex-0");

@@ -84,29 +84,29 @@ impl Theme {
     ///
     /// # Errors
     /// Fails if no theme has this name or its file is invalid.
-    pub fn named(name: &str, folder: &Path, ground: Ground) -> Result<Self, ThemeError> {
-        let name = match (name, ground) {
-            ("auto", Ground::Light) => "light",
-            ("auto", Ground::Dark) => "dark",
-            ("auto", Ground::Unknown) => "either",
+    pub fn named(name: &str, folder: &Path, background: Background) -> Result<Self, ThemeError> {
+        let name = match (name, background) {
+            ("auto", Background::Light) => "light",
+            ("auto", Background::Dark) => "dark",
+            ("auto", Background::Unknown) => "either",
             (other, _) => other,
         };
-        let fail = |why: &dyn std::fmt::Display| {
+        let fail = |err: &dyn std::fmt::Display| {
             ThemeError::File(
                 format!("{name}.toml"),
-                why.to_string().trim_end().to_owned(),
+                err.to_string().trim_end().to_owned(),
             )
         };
-        let own = folder.join(format!("{name}.toml"));
-        if !name.contains(['/', '.']) && own.exists() {
-            let text = std::fs::read_to_string(&own).map_err(|why| fail(&why))?;
-            return toml::from_str(&text).map_err(|why| fail(&why));
+        let path = folder.join(format!("{name}.toml"));
+        if !name.contains(['/', '.']) && path.exists() {
+            let text = std::fs::read_to_string(&path).map_err(|err| fail(&err))?;
+            return toml::from_str(&text).map_err(|err| fail(&err));
         }
         let (_, text) = BUNDLED
             .iter()
             .find(|(bundled, _)| *bundled == name)
             .ok_or_else(|| ThemeError::Unknown(name.into(), folder.display().to_string()))?;
-        toml::from_str(text).map_err(|why| fail(&why))
+        toml::from_str(text).map_err(|err| fail(&err))
     }
 
     /// Returns the theme without colours, for `NO_COLOR`.
@@ -269,7 +269,7 @@ impl Theme {
 
 /// The background of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ground {
+pub enum Background {
     /// A light background.
     Light,
     /// A dark background.
@@ -278,7 +278,7 @@ pub enum Ground {
     Unknown,
 }
 
-impl Ground {
+impl Background {
     /// Parses the background from a `COLORFGBG` value such as `15;0`.
     #[must_use]
     pub fn told(colorfgbg: Option<&str>) -> Self {
@@ -299,25 +299,25 @@ mod tests {
     fn the_bundled_themes_are_valid() {
         for (name, _) in BUNDLED {
             assert_eq!(
-                Theme::named(name, Path::new("/nowhere"), Ground::Dark)
+                Theme::named(name, Path::new("/nowhere"), Background::Dark)
                     .unwrap()
                     .name,
                 name
             );
         }
-        for (ground, name) in [
-            (Ground::Light, "light"),
-            (Ground::Dark, "dark"),
-            (Ground::Unknown, "either"),
+        for (background, name) in [
+            (Background::Light, "light"),
+            (Background::Dark, "dark"),
+            (Background::Unknown, "either"),
         ] {
-            let theme = Theme::named("auto", Path::new("/nowhere"), ground);
+            let theme = Theme::named("auto", Path::new("/nowhere"), background);
             assert_eq!(theme.unwrap().name, name);
         }
-        assert!(Theme::named("neon", Path::new("/nowhere"), Ground::Dark).is_err());
+        assert!(Theme::named("neon", Path::new("/nowhere"), Background::Dark).is_err());
     }
 
     /// Returns the WCAG contrast ratio of two colours, from 1 to 21.
-    fn contrast(one: Color, other: Color) -> f64 {
+    fn contrast(first: Color, second: Color) -> f64 {
         let luminance = |colour| {
             let Color::Rgb(red, green, blue) = colour else {
                 panic!("{colour} is not an RGB colour");
@@ -332,8 +332,8 @@ mod tests {
             };
             0.2126 * linear(red) + 0.7152 * linear(green) + 0.0722 * linear(blue)
         };
-        let (one, other) = (luminance(one) + 0.05, luminance(other) + 0.05);
-        one.max(other) / one.min(other)
+        let (first, second) = (luminance(first) + 0.05, luminance(second) + 0.05);
+        first.max(second) / first.min(second)
     }
 
     #[test]
@@ -341,9 +341,9 @@ mod tests {
         let black = [Color::Rgb(0, 0, 0), Color::Rgb(0x1e, 0x1e, 0x2e)];
         let white = [Color::Rgb(255, 255, 255), Color::Rgb(0xfa, 0xfa, 0xfa)];
         // the colours of `high-contrast` are the terminal's own
-        for (name, grounds) in [("dark", black), ("colour-blind", black), ("light", white)] {
-            let theme = Theme::named(name, Path::new("/nowhere"), Ground::Dark).unwrap();
-            let words = [
+        for (name, backgrounds) in [("dark", black), ("colour-blind", black), ("light", white)] {
+            let theme = Theme::named(name, Path::new("/nowhere"), Background::Dark).unwrap();
+            let text_colours = [
                 theme.text,
                 theme.dim,
                 theme.accent,
@@ -353,19 +353,19 @@ mod tests {
                 theme.added,
                 theme.removed,
             ];
-            for ground in grounds {
-                for word in words {
-                    let found = contrast(word, ground);
-                    assert!(found >= 4.5, "{name}: {word} on {ground}: {found:.1}");
+            for background in backgrounds {
+                for colour in text_colours {
+                    let found = contrast(colour, background);
+                    assert!(found >= 4.5, "{name}: {colour} on {background}: {found:.1}");
                 }
                 for drawn in [theme.bar, theme.bar_used] {
-                    let found = contrast(drawn, ground);
-                    assert!(found >= 3.0, "{name}: {drawn} on {ground}: {found:.1}");
+                    let found = contrast(drawn, background);
+                    assert!(found >= 3.0, "{name}: {drawn} on {background}: {found:.1}");
                 }
             }
-            for word in words {
-                let found = contrast(word, theme.selection);
-                assert!(found >= 4.0, "{name}: {word} selected: {found:.1}");
+            for colour in text_colours {
+                let found = contrast(colour, theme.selection);
+                assert!(found >= 4.0, "{name}: {colour} selected: {found:.1}");
             }
             let found = contrast(Color::Rgb(255, 255, 255), theme.armed);
             assert!(found >= 4.5, "{name}: armed: {found:.1}");
@@ -373,11 +373,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_for_either_background_can_be_read_on_both() {
-        let theme = Theme::named("either", Path::new("/nowhere"), Ground::Unknown).unwrap();
+    fn either_theme_is_readable_on_both_backgrounds() {
+        let theme = Theme::named("either", Path::new("/nowhere"), Background::Unknown).unwrap();
         assert_eq!(theme.text, Color::Reset);
-        for ground in [Color::Rgb(0x18, 0x18, 0x1c), Color::Rgb(0xfa, 0xfa, 0xfa)] {
-            for word in [
+        for background in [Color::Rgb(0x18, 0x18, 0x1c), Color::Rgb(0xfa, 0xfa, 0xfa)] {
+            for colour in [
                 theme.dim,
                 theme.accent,
                 theme.broken,
@@ -386,24 +386,24 @@ mod tests {
                 theme.added,
                 theme.removed,
             ] {
-                let found = contrast(word, ground);
-                assert!(found >= 3.8, "{word} on {ground}: {found:.1}");
+                let found = contrast(colour, background);
+                assert!(found >= 3.8, "{colour} on {background}: {found:.1}");
             }
             for drawn in [theme.bar, theme.bar_used, theme.border] {
-                let found = contrast(drawn, ground);
-                assert!(found >= 2.8, "{drawn} on {ground}: {found:.1}");
+                let found = contrast(drawn, background);
+                assert!(found >= 2.8, "{drawn} on {background}: {found:.1}");
             }
         }
-        for ground in [theme.selection, theme.armed] {
-            assert!(contrast(Color::Rgb(255, 255, 255), ground) >= 4.5);
+        for background in [theme.selection, theme.armed] {
+            assert!(contrast(Color::Rgb(255, 255, 255), background) >= 4.5);
         }
     }
 
     #[test]
     fn the_background_is_read_from_the_environment() {
-        assert_eq!(Ground::told(Some("0;15")), Ground::Light);
-        assert_eq!(Ground::told(Some("15;0")), Ground::Dark);
-        assert_eq!(Ground::told(Some("12;8")), Ground::Dark);
-        assert_eq!(Ground::told(None), Ground::Unknown);
+        assert_eq!(Background::told(Some("0;15")), Background::Light);
+        assert_eq!(Background::told(Some("15;0")), Background::Dark);
+        assert_eq!(Background::told(Some("12;8")), Background::Dark);
+        assert_eq!(Background::told(None), Background::Unknown);
     }
 }

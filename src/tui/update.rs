@@ -8,17 +8,17 @@ use super::{
         command_bar::{self, InputKind},
         help, picker,
     },
-    detail::{DetailLine, argocd::standing},
-    diagnosis::scan::{self, Surveys, diagnose, survey, surveyed},
-    keymap::{Act, Place},
+    detail::{DetailLine, argocd::status_key},
+    diagnosis::scan::{self, ScanState, apply_scan, diagnose, scan_if_due},
+    keymap::{Act, KeyScope},
     modal::{
         self, action_menu, break_glass, confirm::command, interrupted, progress_note, what_if,
     },
-    msg::{Effect, Fresh, Msg},
+    msg::{ContextSwitch, Effect, Msg},
     navigation::{self, current},
     pager::{documents, logs::logs},
     policy,
-    table::{kinds::View, ordering},
+    table::{kinds::TableId, ordering},
 };
 use crate::{
     domain::{AppDetails, ObjectRef},
@@ -29,25 +29,25 @@ use crate::{
 pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let tick = matches!(msg, Msg::Tick(_));
     let shown = documents::logs_shown(app);
-    let was_asked = app.modal.is_some();
+    let had_modal = app.modal.is_some();
     let mut effects = step(app, msg);
-    if app.modal.is_some() && !was_asked {
+    if app.modal.is_some() && !had_modal {
         // a dialog that opens by itself takes the keyboard, so nothing may cover it
-        app.uncover();
+        app.close_overlays();
     }
     if !shown.is_empty() {
-        let still = documents::logs_shown(app);
-        let gone = shown.into_iter().filter(|id| !still.contains(id));
-        effects.extend(gone.map(Effect::StopLog));
+        let still_shown = documents::logs_shown(app);
+        let closed = shown.into_iter().filter(|id| !still_shown.contains(id));
+        effects.extend(closed.map(Effect::StopLog));
     }
-    effects.extend(ask_for_details(app, tick));
-    effects.extend(policy::ask(app, tick));
+    effects.extend(request_app_details(app, tick));
+    effects.extend(policy::check_if_due(app, tick));
     effects
 }
 
 /// Requests the details that only the Argo CD API has, when an application is opened or has
 /// changed. In a table, requests them only for the row that the cursor is on at a tick.
-fn ask_for_details(app: &mut App, tick: bool) -> Option<Effect> {
+fn request_app_details(app: &mut App, tick: bool) -> Option<Effect> {
     let detail = match app.stack.last_mut()? {
         Screen::Detail(detail) => detail,
         Screen::Table(table) if tick => table.side.as_mut()?,
@@ -56,21 +56,21 @@ fn ask_for_details(app: &mut App, tick: bool) -> Option<Effect> {
     if &*detail.object.kind != "Application" {
         return None;
     }
-    let known = app.inventory.apps.get(&detail.object.key)?;
-    let now = standing(known);
-    if !app.inventory.can_ask_about(known) || !detail.details.are_wanted(&now) {
+    let application = app.inventory.apps.get(&detail.object.key)?;
+    let current = status_key(application);
+    if !app.inventory.can_ask_about(application) || !detail.details.needs_fetch(&current) {
         return None;
     }
-    detail.details.wait(now);
+    detail.details.mark_requested(current);
     Some(Effect::FetchAppDetails {
         object: detail.object.clone(),
-        instance: known.instance.clone(),
-        project: known.project.clone(),
+        instance: application.instance.clone(),
+        project: application.project.clone(),
     })
 }
 
 /// Handles Argo CD's response with the details of an application.
-fn details_came(app: &mut App, object: &ObjectRef, answer: &Result<Box<AppDetails>, String>) {
+fn on_app_details(app: &mut App, object: &ObjectRef, response: &Result<Box<AppDetails>, String>) {
     for screen in &mut app.stack {
         let detail = match screen {
             Screen::Detail(detail) => Some(detail),
@@ -78,7 +78,7 @@ fn details_came(app: &mut App, object: &ObjectRef, answer: &Result<Box<AppDetail
             _ => None,
         };
         if let Some(detail) = detail.filter(|detail| detail.object == *object) {
-            detail.details.answer(answer.clone());
+            detail.details.set_response(response.clone());
         }
     }
 }
@@ -87,52 +87,58 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
     match msg {
         Msg::Key(key) => return on_key(app, key),
         Msg::Paste(text) => paste(app, &text),
-        Msg::Scroll(_) | Msg::Click(..) if app.is_covered() => {}
-        Msg::Scroll(lines) => navigation::go(app, isize::from(lines)),
+        Msg::Scroll(_) | Msg::Click(..) if app.has_overlay() => {}
+        Msg::Scroll(lines) => navigation::move_cursor(app, isize::from(lines)),
         Msg::Click(x, y) => return navigation::click(app, x, y),
         Msg::Resize => {}
         Msg::Quiet => modal::quiet(app),
         Msg::Tick(now) => {
             app.now = now;
             app.tray.sweep(now);
-            what_if::look_again(app);
-            return survey(app);
+            what_if::refresh(app);
+            return scan_if_due(app);
         }
-        Msg::Surveyed(found, took) => surveyed(app, *found, took),
-        Msg::Judged(judgement, of) => policy::judged(app, *judgement, of.as_deref()),
+        Msg::Surveyed(scan, took) => apply_scan(app, *scan, took),
+        Msg::Judged(judgement, namespace) => {
+            policy::on_checked(app, *judgement, namespace.as_deref())
+        }
         Msg::Preflighted(plan, dry_run) => return modal::preflighted(app, *plan, dry_run),
-        Msg::Progress(id, words) => app.tray.progress(id, words),
+        Msg::Progress(id, message) => app.tray.progress(id, message),
         Msg::Outcome(id, outcome) => {
             app.notes.finish(id, &outcome);
             app.tray.ended(id, outcome, app.now);
             return vec![Effect::ReadDeeds];
         }
         Msg::Update(update) => app.inventory.apply(*update),
-        Msg::Yaml(object, result) => documents::yaml_came(app, &object, result),
-        Msg::AppDetails(object, answer) => details_came(app, &object, &answer),
-        Msg::LogPart(id, part) => documents::of_log(app, id, |view, page| view.add(&part, page)),
-        Msg::LogEnd(id, why) => documents::of_log(app, id, |view, page| view.finish(why, page)),
-        Msg::Deeds(deeds) => app.take_deeds(deeds),
-        Msg::Settled(found) => interrupted::settled(app, found),
+        Msg::Yaml(object, result) => documents::on_document(app, &object, result),
+        Msg::AppDetails(object, response) => on_app_details(app, &object, &response),
+        Msg::LogPart(id, part) => {
+            documents::update_log(app, id, |view, page| view.add(&part, page))
+        }
+        Msg::LogEnd(id, reason) => {
+            documents::update_log(app, id, |view, page| view.finish(reason, page))
+        }
+        Msg::Deeds(actions) => app.set_actions(actions),
+        Msg::Settled(results) => interrupted::on_rechecked(app, results),
         Msg::ToolFound(line) => return command::ask(app, &line),
         Msg::Notice(text) => {
             app.notes.on_notice(&text);
-            app.say(text);
+            app.notify(text);
         }
-        Msg::Fresh(next) => return fresh(app, *next),
+        Msg::Fresh(next) => return switch_context(app, *next),
     }
     Vec::new()
 }
 
 /// Opens the action menu for the marked rows, or for the object under the cursor.
-fn change(app: &mut App) {
+fn open_action_menu(app: &mut App) {
     if let Some(Screen::Detail(detail)) = app.stack.last()
         && let Some(DetailLine::Past(id, ..)) = detail
             .lines(&app.inventory, &app.profile, app.now)
             .get(detail.cursor)
     {
         let (id, object) = (*id, detail.object.clone());
-        return action_menu::open_past(app, object, id);
+        return action_menu::open_with_rollback(app, object, id);
     }
     let marked: Vec<ObjectRef> = match app.stack.last() {
         Some(Screen::Table(table)) => table.marked.iter().cloned().collect(),
@@ -148,7 +154,7 @@ fn change(app: &mut App) {
 
 /// Resets the state for another context. Pending responses for the previous context are no longer
 /// delivered.
-fn fresh(app: &mut App, next: Fresh) -> Vec<Effect> {
+fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.inventory = Inventory::new();
     app.profile = next.profile;
     app.glass = next.glass;
@@ -157,11 +163,11 @@ fn fresh(app: &mut App, next: Fresh) -> Vec<Effect> {
     app.stack.retain(command::is_running);
     app.namespace = None;
     app.derived = Derived::default();
-    app.surveys = Surveys::default();
-    app.deeds.clear();
+    app.scans = ScanState::default();
+    app.actions.clear();
     app.modal = None;
-    app.uncover();
-    app.say(format!("context {}", next.context));
+    app.close_overlays();
+    app.notify(format!("context {}", next.context));
     interrupted::open(app, next.unsettled);
     vec![Effect::Arrived]
 }
@@ -187,11 +193,11 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     if app.input.is_some() {
         return command_bar::key(app, key);
     }
-    let Some(act) = app.keys.act(key, place(app)) else {
+    let Some(act) = app.keys.act(key, key_scope(app)) else {
         return Vec::new();
     };
     if let Some(from) = app.help {
-        app.help = help::turned(from, act, app.page);
+        app.help = help::scroll(from, act, app.page);
         return if act == Act::Quit {
             quit(app)
         } else {
@@ -204,11 +210,11 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 
 /// Returns the key scope of the current screen. Some keys act differently in a text view than in a
 /// list.
-pub(super) fn place(app: &App) -> Place {
+pub(super) fn key_scope(app: &App) -> KeyScope {
     match app.stack.last() {
-        Some(Screen::Text(_)) => Place::Texts,
-        Some(Screen::Guide(_)) => Place::Guide,
-        _ => Place::Lists,
+        Some(Screen::Text(_)) => KeyScope::Texts,
+        Some(Screen::Guide(_)) => KeyScope::Guide,
+        _ => KeyScope::Lists,
     }
 }
 
@@ -218,33 +224,33 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Quit => return quit(app),
         Act::Help => app.help = Some(0),
         Act::Back => navigation::back(app),
-        Act::Up => navigation::go(app, -1),
-        Act::Down => navigation::go(app, 1),
-        Act::PageUp => navigation::go(app, -page),
-        Act::PageDown => navigation::go(app, page),
-        Act::Top => navigation::go(app, isize::MIN),
-        Act::Bottom => navigation::go(app, isize::MAX),
-        Act::NextPane => navigation::turn(app, 1),
-        Act::PreviousPane => navigation::turn(app, PANES.len() - 1),
+        Act::Up => navigation::move_cursor(app, -1),
+        Act::Down => navigation::move_cursor(app, 1),
+        Act::PageUp => navigation::move_cursor(app, -page),
+        Act::PageDown => navigation::move_cursor(app, page),
+        Act::Top => navigation::move_cursor(app, isize::MIN),
+        Act::Bottom => navigation::move_cursor(app, isize::MAX),
+        Act::NextPane => navigation::cycle_pane(app, 1),
+        Act::PreviousPane => navigation::cycle_pane(app, PANES.len() - 1),
         Act::Pane(number) => navigation::zoom(app, usize::from(number) - 1),
         Act::Left | Act::Right => navigation::sideways(app, act == Act::Right),
         Act::Open => return navigation::open(app),
         Act::Diagnose => return diagnose(app),
-        Act::Timeline => return scan::timeline_of(app),
+        Act::Timeline => return scan::open_timeline(app),
         Act::WhatIf => what_if::open(app),
-        Act::Policy => navigation::open_view(app, View::Findings),
-        Act::Change => change(app),
-        Act::Glass => break_glass::glass(app),
+        Act::Policy => navigation::open_view(app, TableId::Findings),
+        Act::Change => open_action_menu(app),
+        Act::Glass => break_glass::open_dialog(app),
         Act::Note => progress_note::open(app),
         Act::Halt => return app.tray.halt().into_iter().collect(),
         Act::Filter => command_bar::begin_filter(app),
         Act::Command => command_bar::begin(app, InputKind::Command),
         Act::Namespace => picker::namespaces(app),
-        Act::Order if matches!(app.stack.last(), Some(Screen::Guide(_))) => picker::held_up(app),
+        Act::Order if matches!(app.stack.last(), Some(Screen::Guide(_))) => picker::blocked(app),
         Act::Order => picker::columns(app),
         Act::Sort | Act::Reverse => ordering::sort(app, act == Act::Reverse),
         Act::Mark => ordering::mark(app),
-        Act::Side => app.side = !app.side,
+        Act::Side => app.side_panel = !app.side_panel,
         Act::Yaml => return documents::yaml(app),
         Act::Logs => return logs(app),
         Act::Copy => return documents::copy(app),
@@ -259,14 +265,14 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
 
 /// Quits, unless work is in progress whose outcome would be missed. Only ctrl-c quits then.
 pub(super) fn quit(app: &mut App) -> Vec<Effect> {
-    match app.tray.going() {
+    match app.tray.running_count() {
         0 if app.stack.iter().any(command::is_running) => {
-            app.say("a command is still running: press esc on its screen to stop it");
+            app.notify("a command is still running: press esc on its screen to stop it");
         }
         0 => return vec![Effect::Quit],
-        1 => app.say("a change is in progress: wait for it to finish, or quit with ctrl-c"),
-        more => app.say(format!(
-            "{more} changes are in progress: wait for them to finish, or quit with ctrl-c"
+        1 => app.notify("a change is in progress: wait for it to finish, or quit with ctrl-c"),
+        count => app.notify(format!(
+            "{count} changes are in progress: wait for them to finish, or quit with ctrl-c"
         )),
     }
     Vec::new()

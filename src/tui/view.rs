@@ -8,7 +8,7 @@ use ratatui::{
 };
 
 use super::{
-    app::{App, Opening, Screen},
+    app::{App, Screen, StartMode},
     chrome::{command_bar, empty_state, footer, help, picker, progress_tray},
     detail::view,
     diagnosis::guide_view,
@@ -19,12 +19,12 @@ use super::{
 };
 
 /// Minimum screen size. A smaller screen shows only a notice.
-const LEAST: (u16, u16) = (40, 10);
+const MIN_SIZE: (u16, u16) = (40, 10);
 
 /// Draws the screen. Only positions that depend on the screen size are written back to `app`.
 pub fn view(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
-    if area.width < LEAST.0 || area.height < LEAST.1 {
+    if area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1 {
         frame.render_widget(
             Line::raw(fit("redbutton needs 40×10", usize::from(area.width))),
             Rect {
@@ -34,21 +34,21 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
         );
         return;
     }
-    if let Opening::Nothing(why) = &app.opening {
-        return empty_state::draw(frame, area, app, why);
+    if let StartMode::Nothing(reason) = &app.opening {
+        return empty_state::draw(frame, area, app, reason);
     }
     let changes = progress_tray::height(area, app);
-    let troubles = overview::source_status::cluster(app, area.width);
+    let banner = overview::source_status::cluster(app, area.width);
     let [head, above, body, below, foot] = Layout::vertical([
         Constraint::Length(2),
-        Constraint::Length(u16::try_from(troubles.len()).unwrap_or_default()),
+        Constraint::Length(u16::try_from(banner.len()).unwrap_or_default()),
         Constraint::Min(1),
         Constraint::Length(changes),
         Constraint::Length(1),
     ])
     .areas(area);
     super::chrome::header::header(frame, head, app);
-    frame.render_widget(Paragraph::new(troubles), above);
+    frame.render_widget(Paragraph::new(banner), above);
     app.page = usize::from(body.height.saturating_sub(3));
     match app.stack.pop() {
         None => app.panes = overview::overview(frame, body, app),
@@ -57,7 +57,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
                 Screen::Table(table) => table_view::draw(frame, body, app, table),
                 Screen::Detail(detail) => view::draw(frame, body, app, detail),
                 Screen::Text(text) => text_view::draw(frame, body, app, text),
-                Screen::Guide(shown) => guide_view::draw(frame, body, app, shown),
+                Screen::Guide(guide) => guide_view::draw(frame, body, app, guide),
             }
             app.stack.push(screen);
         }
@@ -65,7 +65,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
     progress_tray::draw(frame, below, app);
     if let Some(mut modal) = app.modal.take() {
         // keep the glass status above and the key hints below visible
-        let kept = footer::kept(app, area.width);
+        let kept = footer::notice_height(app, area.width);
         let between = Rect {
             y: head.bottom(),
             height: (foot.y - head.bottom()).saturating_sub(kept),

@@ -1,34 +1,34 @@
 //! Every Kubernetes and KubeVirt action, paired with an object that it applies to.
 
-use redbutton::{domain::ObjectRef, redbutton::Verb};
+use redbutton::{domain::ObjectRef, redbutton::Action};
 use serde_json::{Value, json};
 
 use super::{World, act, healthy_deployment, path};
 
 /// An action and its target.
-pub struct Case {
-    pub verb: Verb,
+pub struct ActionCase {
+    pub verb: Action,
     pub kind: &'static str,
-    pub at: String,
+    pub api_path: String,
 }
 
 const VIRT: &str = "/apis/kubevirt.io/v1";
 const BATCH: &str = "/apis/batch/v1";
 
 /// Returns all cases. Actions that would interfere with each other get separate objects.
-pub async fn all(world: &World) -> Vec<Case> {
+pub async fn all(world: &World) -> Vec<ActionCase> {
     let mut cases = Vec::new();
-    let mut add = |verb, kind, at: &str| {
-        cases.push(Case {
-            verb,
+    let mut add = |action, kind, api_path: &str| {
+        cases.push(ActionCase {
+            verb: action,
             kind,
-            at: at.to_owned(),
+            api_path: api_path.to_owned(),
         })
     };
     let deployment = healthy_deployment(world).await;
-    let at = path(&deployment, "/apis/apps/v1", "deployments");
-    add(Verb::Restart, "Deployment", &at);
-    add(Verb::Scale(2), "Deployment", &at);
+    let deployment_path = path(&deployment, "/apis/apps/v1", "deployments");
+    add(Action::Restart, "Deployment", &deployment_path);
+    add(Action::Scale(2), "Deployment", &deployment_path);
     let pods = world.list("/api/v1/namespaces/media/pods").await;
     // Skip the Deployment's pods: the actions on the Deployment replace them.
     let restarted = format!("{}-", deployment["metadata"]["name"].as_str().unwrap());
@@ -37,41 +37,41 @@ pub async fn all(world: &World) -> Vec<Case> {
         pod["status"]["phase"] == "Running" && !name.starts_with(&restarted)
     });
     add(
-        Verb::DeletePod,
+        Action::DeletePod,
         "Pod",
         &path(running.next().unwrap(), "/api/v1", "pods"),
     );
     add(
-        Verb::Evict,
+        Action::Evict,
         "Pod",
         &path(running.next().unwrap(), "/api/v1", "pods"),
     );
-    storage(world, &mut add).await;
+    add_storage_cases(world, &mut add).await;
     // VMs come first: a drained node stays cordoned, so no VM can migrate to it.
-    machines(world, &mut add).await;
-    nodes(world, &mut add).await;
-    jobs(world, &mut add).await;
+    add_vm_cases(world, &mut add).await;
+    add_node_cases(world, &mut add).await;
+    add_job_cases(world, &mut add).await;
     let apps = world.list("/apis/argoproj.io/v1alpha1/applications").await;
     let app = path(&apps[0], "/apis/argoproj.io/v1alpha1", "applications");
-    add(Verb::ApproveDeletion, "Application", &app);
+    add(Action::ApproveDeletion, "Application", &app);
     cases
 }
 
 /// Creates a PVC that no pod uses, waits until it is bound, and returns its path.
-pub async fn spare_claim(world: &World) -> String {
+pub async fn create_unused_pvc(world: &World) -> String {
     let claims = "/api/v1/namespaces/media/persistentvolumeclaims";
     let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "spare", "namespace": "media"}, "spec": {"accessModes": ["ReadWriteOnce"], "storageClassName": "lvms-vg1", "resources": {"requests": {"storage": "1Gi"}}}});
-    world.make(claims, claim).await;
-    let at = format!("{claims}/spare");
+    world.create(claims, claim).await;
+    let pvc_path = format!("{claims}/spare");
     world
-        .until(&at, |now| {
-            now.is_some_and(|now| now["status"]["phase"] == "Bound")
+        .wait_until(&pvc_path, |current| {
+            current.is_some_and(|now| now["status"]["phase"] == "Bound")
         })
         .await;
-    at
+    pvc_path
 }
 
-async fn storage(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) {
+async fn add_storage_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
     let claims = world.list("/api/v1/persistentvolumeclaims").await;
     let mut bound = claims.iter().filter(|claim| {
         claim["status"]["phase"] == "Bound"
@@ -82,112 +82,118 @@ async fn storage(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) 
                 .as_str()
                 .is_some_and(|size| size.ends_with("Gi"))
     });
-    let grows = bound.next().unwrap();
+    let to_expand = bound.next().unwrap();
     let kind = "PersistentVolumeClaim";
     let plural = "persistentvolumeclaims";
-    add(Verb::DeleteClaim, kind, &spare_claim(world).await);
-    add(Verb::Expand(9000), kind, &path(grows, "/api/v1", plural));
-    let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left-over"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}, "status": {"phase": "Released"}});
-    world.make("/api/v1/persistentvolumes", volume).await;
+    add(Action::DeleteClaim, kind, &create_unused_pvc(world).await);
     add(
-        Verb::DeleteVolume,
+        Action::Expand(9000),
+        kind,
+        &path(to_expand, "/api/v1", plural),
+    );
+    let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left-over"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}, "status": {"phase": "Released"}});
+    world.create("/api/v1/persistentvolumes", volume).await;
+    add(
+        Action::DeleteVolume,
         "PersistentVolume",
         "/api/v1/persistentvolumes/left-over",
     );
 }
 
-async fn nodes(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) {
+async fn add_node_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
     let nodes = world.list("/api/v1/nodes").await;
-    let at = |nth: usize| {
+    let node_path = |nth: usize| {
         format!(
             "/api/v1/nodes/{}",
             nodes[nth]["metadata"]["name"].as_str().unwrap()
         )
     };
-    add(Verb::Cordon, "Node", &at(0));
-    add(Verb::Uncordon, "Node", &at(0));
-    add(Verb::Drain, "Node", &at(1));
+    add(Action::Cordon, "Node", &node_path(0));
+    add(Action::Uncordon, "Node", &node_path(0));
+    add(Action::Drain, "Node", &node_path(1));
 }
 
-async fn jobs(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) {
+async fn add_job_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
     let template = json!({"spec": {"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "one", "image": "busybox"}]}}}});
     for name in ["report", "held"] {
         world
-            .make(
+            .create(
                 &format!("{BATCH}/namespaces/media/jobs"),
                 json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name, "namespace": "media", "finalizers": if name == "held" { json!(["lab/keeps", "lab/watches"]) } else { json!([]) }}, "spec": template["spec"]}),
             )
             .await;
     }
     let job = |name: &str| format!("{BATCH}/namespaces/media/jobs/{name}");
-    add(Verb::DeleteJob, "Job", &job("report"));
-    let gone = http::Request::delete(job("held")).body(Vec::new()).unwrap();
-    world.client.request_text(gone).await.unwrap();
-    add(Verb::RemoveFinalizers(Some(1)), "Job", &job("held"));
-    add(Verb::RemoveFinalizers(None), "Job", &job("held"));
+    add(Action::DeleteJob, "Job", &job("report"));
+    let delete = http::Request::delete(job("held")).body(Vec::new()).unwrap();
+    world.client.request_text(delete).await.unwrap();
+    add(Action::RemoveFinalizers(Some(1)), "Job", &job("held"));
+    add(Action::RemoveFinalizers(None), "Job", &job("held"));
     world
-        .make(
+        .create(
             &format!("{BATCH}/namespaces/media/cronjobs"),
             json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "nightly", "namespace": "media"}, "spec": {"schedule": "0 3 * * *", "suspend": false, "jobTemplate": template}}),
         )
         .await;
-    let at = format!("{BATCH}/namespaces/media/cronjobs/nightly");
-    add(Verb::Suspend, "CronJob", &at);
-    add(Verb::Resume, "CronJob", &at);
-    add(Verb::Trigger, "CronJob", &at);
+    let cronjob_path = format!("{BATCH}/namespaces/media/cronjobs/nightly");
+    add(Action::Suspend, "CronJob", &cronjob_path);
+    add(Action::Resume, "CronJob", &cronjob_path);
+    add(Action::Trigger, "CronJob", &cronjob_path);
 }
 
-async fn machines(world: &World, add: &mut impl FnMut(Verb, &'static str, &str)) {
-    let machines = world.list(&format!("{VIRT}/virtualmachines")).await;
-    for machine in &machines {
-        let at = path(machine, VIRT, "virtualmachines");
+async fn add_vm_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
+    let vms = world.list(&format!("{VIRT}/virtualmachines")).await;
+    for vm in &vms {
+        let vm_path = path(vm, VIRT, "virtualmachines");
         world
-            .until(&at, |now| {
-                now.is_some_and(|now| now["status"]["printableStatus"] == "Running")
+            .wait_until(&vm_path, |current| {
+                current.is_some_and(|now| now["status"]["printableStatus"] == "Running")
             })
             .await;
     }
     let instances = world.list(&format!("{VIRT}/virtualmachineinstances")).await;
-    let moves = instances
+    let migratable = instances
         .iter()
-        .find(|one| {
-            !one["status"]["conditions"]
+        .find(|instance| {
+            !instance["status"]["conditions"]
                 .as_array()
                 .unwrap()
                 .iter()
-                .any(|one| one["type"] == "LiveMigratable" && one["status"] == "False")
+                .any(|condition| {
+                    condition["type"] == "LiveMigratable" && condition["status"] == "False"
+                })
         })
         .unwrap();
     let (vm, vmi) = (
-        path(moves, VIRT, "virtualmachines"),
-        path(moves, VIRT, "virtualmachineinstances"),
+        path(migratable, VIRT, "virtualmachines"),
+        path(migratable, VIRT, "virtualmachineinstances"),
     );
-    add(Verb::Migrate, "VirtualMachine", &vm);
-    add(Verb::Pause, "VirtualMachineInstance", &vmi);
-    add(Verb::Unpause, "VirtualMachineInstance", &vmi);
-    add(Verb::RestartMachine, "VirtualMachine", &vm);
-    add(Verb::Stop, "VirtualMachine", &vm);
-    add(Verb::Start, "VirtualMachine", &vm);
+    add(Action::Migrate, "VirtualMachine", &vm);
+    add(Action::Pause, "VirtualMachineInstance", &vmi);
+    add(Action::Unpause, "VirtualMachineInstance", &vmi);
+    add(Action::RestartMachine, "VirtualMachine", &vm);
+    add(Action::Stop, "VirtualMachine", &vm);
+    add(Action::Start, "VirtualMachine", &vm);
 }
 
-impl Case {
+impl ActionCase {
     /// Reads the object from the API and returns it as an action target.
     pub async fn target(&self, world: &World) -> redbutton::redbutton::Target {
-        let found = world.get(&self.at).await;
+        let found = world.get(&self.api_path).await;
         act::target(
-            &found.unwrap_or_else(|| panic!("no {}", self.at)),
+            &found.unwrap_or_else(|| panic!("no {}", self.api_path)),
             self.kind,
         )
     }
 
     /// Returns the state that an action may change and that no controller changes by itself.
-    pub async fn seen(&self, world: &World) -> Value {
-        let object = world.get(&self.at).await.unwrap_or_default();
+    pub async fn snapshot(&self, world: &World) -> Value {
+        let object = world.get(&self.api_path).await.unwrap_or_default();
         let meta = &object["metadata"];
         let instance = world
             .get(
                 &self
-                    .at
+                    .api_path
                     .replace("virtualmachines", "virtualmachineinstances"),
             )
             .await
@@ -195,9 +201,13 @@ impl Case {
             .unwrap_or_default();
         let paused = instance["status"]["conditions"]
             .as_array()
-            .is_some_and(|all| all.iter().any(|one| one["type"] == "Paused"));
+            .is_some_and(|conditions| {
+                conditions
+                    .iter()
+                    .any(|condition| condition["type"] == "Paused")
+            });
         let jobs = world.list(&format!("{BATCH}/jobs")).await.len();
-        let moves = world
+        let migrations = world
             .list(&format!("{VIRT}/virtualmachineinstancemigrations"))
             .await
             .len();
@@ -210,12 +220,15 @@ impl Case {
             instance["metadata"]["uid"],
             paused,
             jobs,
-            moves
+            migrations
         ])
     }
 
     /// Returns a copy of `target` that names an object that does not exist.
-    pub fn nobody(&self, target: &redbutton::redbutton::Target) -> redbutton::redbutton::Target {
+    pub fn missing_target(
+        &self,
+        target: &redbutton::redbutton::Target,
+    ) -> redbutton::redbutton::Target {
         redbutton::redbutton::Target {
             object: ObjectRef::new(self.kind, &target.object.key.namespace, "nobody"),
             ..target.clone()
@@ -223,19 +236,19 @@ impl Case {
     }
 
     /// Waits until the VM is in the state that the action requires.
-    pub async fn ready(&self, world: &World) {
-        let wanted = match self.verb {
-            Verb::Start => "Stopped",
-            Verb::Unpause => "Paused",
-            Verb::Stop | Verb::RestartMachine | Verb::Pause | Verb::Migrate => "Running",
+    pub async fn wait_until_ready(&self, world: &World) {
+        let required = match self.verb {
+            Action::Start => "Stopped",
+            Action::Unpause => "Paused",
+            Action::Stop | Action::RestartMachine | Action::Pause | Action::Migrate => "Running",
             _ => return,
         };
-        let at = self
-            .at
+        let vm_path = self
+            .api_path
             .replace("virtualmachineinstances", "virtualmachines");
         world
-            .until(&at, |now| {
-                now.is_some_and(|now| now["status"]["printableStatus"] == wanted)
+            .wait_until(&vm_path, |current| {
+                current.is_some_and(|now| now["status"]["printableStatus"] == required)
             })
             .await;
     }

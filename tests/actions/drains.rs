@@ -1,6 +1,6 @@
 //! Draining several nodes together.
 
-use redbutton::redbutton::{Outcome, Plan, Verb};
+use redbutton::redbutton::{Action, Outcome, Plan};
 use serde_json::Value;
 
 use super::{World, act};
@@ -17,34 +17,37 @@ async fn pod_on(world: &World, node: &Value) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_blade_is_emptied_before_all_are_closed() {
+async fn no_pod_is_evicted_before_all_nodes_are_cordoned() {
     let world = World::open().await;
     let writer = world.writer("admin").await;
     let nodes = world.list("/api/v1/nodes").await;
-    let blades = &nodes[..2];
+    let drained = &nodes[..2];
     let mut plan = Plan {
-        targets: blades.iter().map(|one| act::target(one, "Node")).collect(),
+        targets: drained
+            .iter()
+            .map(|node| act::target(node, "Node"))
+            .collect(),
         cool_down_seconds: 0,
-        ..Plan::new(Verb::Drain, "admin".into())
+        ..Plan::new(Action::Drain, "admin".into())
     };
     let mut paths = Vec::new();
-    for blade in blades {
-        let pod = pod_on(&world, blade).await;
+    for node in drained {
+        let pod = pod_on(&world, node).await;
         paths.push(super::path(&pod, "/api/v1", "pods"));
         plan.evicted.push(vec![act::target(&pod, "Pod")]);
     }
     let mut replaced = plan.clone();
     replaced.targets[1].uid = "00000000-0000-4000-8000-000000000000".into();
-    let outcome = world.carry_out(&writer, replaced).await;
+    let outcome = world.execute(&writer, replaced).await;
     assert!(matches!(outcome, Outcome::Failed(_)), "{outcome:?}");
     assert!(world.get(&paths[0]).await.is_some());
 
-    let outcome = world.carry_out(&writer, plan).await;
+    let outcome = world.execute(&writer, plan).await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     for path in &paths {
         assert!(world.get(path).await.is_none(), "{path}");
     }
-    for blade in world.list("/api/v1/nodes").await.iter().take(2) {
-        assert_eq!(blade["spec"]["unschedulable"], true);
+    for node in world.list("/api/v1/nodes").await.iter().take(2) {
+        assert_eq!(node["spec"]["unschedulable"], true);
     }
 }

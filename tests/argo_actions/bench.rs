@@ -12,8 +12,8 @@ use redbutton::{
     journal::Journal,
     lab::{Options, Running, start},
     redbutton::{
-        ArgoWriter, Confirmed, DryRun, Glass, Outcome, Plan, Preflighted, Refusal, Verb, Weight,
-        plan, plan_part,
+        Action, ArgoWriter, Confirmed, DryRun, Glass, ImpactLevel, Outcome, Plan, Preflighted,
+        Refusal, plan, plan_part,
     },
     sources::argocd,
 };
@@ -22,12 +22,12 @@ use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::reach::settings;
 
-pub const PATIENCE: Duration = Duration::from_secs(180);
+pub const TIMEOUT: Duration = Duration::from_secs(180);
 /// The second Deployment of the manually synced application.
 pub const WORKER: &str = "nautobot-worker";
 const APPS: &str = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications";
 
-pub struct Bench {
+pub struct ArgoFixture {
     pub folder: tempfile::TempDir,
     pub client: kube::Client,
     pub writer: ArgoWriter,
@@ -42,20 +42,20 @@ pub fn application(name: &str) -> ObjectRef {
 
 /// Asserts that the plan's impact has a line of this level that contains `text`.
 #[track_caller]
-pub fn says(plan: &Plan, weight: Weight, words: &str) {
-    let mut facts = plan.impact.iter();
-    let found = facts.any(|fact| fact.weight == weight && fact.text.contains(words));
-    assert!(found, "{words:?} in {:#?}", plan.impact);
+pub fn assert_impact(plan: &Plan, weight: ImpactLevel, text: &str) {
+    let mut lines = plan.impact.iter();
+    let found = lines.any(|line| line.weight == weight && line.text.contains(text));
+    assert!(found, "{text:?} in {:#?}", plan.impact);
 }
 
-impl Bench {
+impl ArgoFixture {
     /// Starts a lab in which the self-heal delay is longer than a test.
     pub async fn open() -> Self {
         Self::with(Options::default()).await
     }
 
     /// Starts a lab in which self-heal acts immediately.
-    pub async fn healing() -> Self {
+    pub async fn with_self_heal() -> Self {
         Self::with(Options {
             heal_after: Some(0),
             ..Options::default()
@@ -81,17 +81,19 @@ impl Bench {
             inventory: Inventory::new(),
             rx,
         };
-        bench.until("nautobot", |app| !app.history.is_empty()).await;
+        bench
+            .wait_until("nautobot", |app| !app.history.is_empty())
+            .await;
         bench
     }
 
     /// Applies updates from the stream until the application satisfies `condition`, and returns it.
-    pub async fn until(&mut self, name: &str, wanted: impl Fn(&App) -> bool) -> Arc<App> {
+    pub async fn wait_until(&mut self, name: &str, condition: impl Fn(&App) -> bool) -> Arc<App> {
         let key = Key::new("openshift-gitops", name);
-        let deadline = tokio::time::Instant::now() + PATIENCE;
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
             if let Some(app) = self.inventory.apps.get(&key)
-                && wanted(app)
+                && condition(app)
             {
                 return app.clone();
             }
@@ -105,12 +107,12 @@ impl Bench {
         }
     }
 
-    pub fn plan(&self, verb: Verb, name: &str) -> Result<Plan, Refusal> {
+    pub fn plan(&self, action: Action, name: &str) -> Result<Plan, Refusal> {
         let profile = Profile::default();
         plan(
             &self.inventory,
             &profile,
-            verb,
+            action,
             &[application(name)],
             Time::now(),
         )
@@ -118,7 +120,7 @@ impl Bench {
 
     pub fn plan_part(
         &self,
-        verb: Verb,
+        action: Action,
         name: &str,
         resources: &[AppResource],
     ) -> Result<Plan, Refusal> {
@@ -126,7 +128,7 @@ impl Bench {
         plan_part(
             &self.inventory,
             &profile,
-            verb,
+            action,
             &[application(name)],
             resources,
             Time::now(),
@@ -134,7 +136,7 @@ impl Bench {
     }
 
     /// Breaks the glass and confirms the plan, as a user would.
-    pub fn confirmed(plan: Plan, said: DryRun) -> Confirmed {
+    pub fn confirmed(plan: Plan, dry_run: DryRun) -> Confirmed {
         let now = Time::now();
         let later = now + Duration::from_secs(10);
         let mut glass = Glass::default();
@@ -142,22 +144,22 @@ impl Bench {
             .smash(&plan.context, "a test", now + Duration::from_secs(60))
             .unwrap();
         let typed = plan.typed();
-        Preflighted::new(plan, said, now)
+        Preflighted::new(plan, dry_run, now)
             .confirm(&glass, &typed, later)
             .unwrap()
     }
 
-    pub async fn carry_out(&self, plan: Plan, said: DryRun) -> (Outcome, Vec<String>) {
-        Self::carry_out_by(&self.writer, self.folder.path(), plan, said).await
+    pub async fn confirm_and_execute(&self, plan: Plan, dry_run: DryRun) -> (Outcome, Vec<String>) {
+        Self::confirm_and_execute_with(&self.writer, self.folder.path(), plan, dry_run).await
     }
 
-    pub async fn carry_out_by(
+    pub async fn confirm_and_execute_with(
         writer: &ArgoWriter,
         folder: &std::path::Path,
         plan: Plan,
-        said: DryRun,
+        dry_run: DryRun,
     ) -> (Outcome, Vec<String>) {
-        Self::execute(writer, folder, Self::confirmed(plan, said)).await
+        Self::execute(writer, folder, Self::confirmed(plan, dry_run)).await
     }
 
     /// Executes a confirmed plan. Returns the outcome and the progress messages.
@@ -166,37 +168,37 @@ impl Bench {
         folder: &std::path::Path,
         confirmed: Confirmed,
     ) -> (Outcome, Vec<String>) {
-        let told = Mutex::new(Vec::new());
+        let progress = Mutex::new(Vec::new());
         let journal = Journal::in_folder(folder);
         let outcome = writer
-            .execute(confirmed, &journal, "tester", &|word| {
-                told.lock().unwrap().push(word);
+            .execute(confirmed, &journal, "tester", &|message| {
+                progress.lock().unwrap().push(message);
             })
             .await
             .unwrap();
-        (outcome, told.into_inner().unwrap())
+        (outcome, progress.into_inner().unwrap())
     }
 
     /// Executes a plan in the background. Returns the task and a channel of its progress messages.
-    pub async fn begin(
+    pub async fn spawn_execute(
         &self,
         plan: Plan,
-        said: DryRun,
+        dry_run: DryRun,
     ) -> (JoinHandle<Outcome>, mpsc::UnboundedReceiver<String>) {
         let writer = ArgoWriter::connect(&settings(&self.lab, false))
             .await
             .unwrap();
         let journal = Journal::in_folder(self.folder.path());
-        let (tell, told) = mpsc::unbounded_channel();
-        let under_way = tokio::spawn(async move {
-            let plan = Self::confirmed(plan, said);
-            let tell = |word| tell.send(word).unwrap();
+        let (progress_tx, progress_rx) = mpsc::unbounded_channel();
+        let task = tokio::spawn(async move {
+            let plan = Self::confirmed(plan, dry_run);
+            let report = |message| progress_tx.send(message).unwrap();
             writer
-                .execute(plan, &journal, "tester", &tell)
+                .execute(plan, &journal, "tester", &report)
                 .await
                 .unwrap()
         });
-        (under_way, told)
+        (task, progress_rx)
     }
 
     /// Calls a control endpoint of the lab, for changes that no real API offers.
@@ -242,7 +244,7 @@ impl Bench {
             .await;
     }
 
-    pub async fn at(&self, namespace: &str, name: &str) -> Option<Value> {
+    pub async fn deployment_in(&self, namespace: &str, name: &str) -> Option<Value> {
         self.get(&format!(
             "/apis/apps/v1/namespaces/{namespace}/deployments/{name}"
         ))
@@ -250,7 +252,7 @@ impl Bench {
     }
 
     pub async fn deployment(&self, name: &str) -> Option<Value> {
-        self.at("nautobot", name).await
+        self.deployment_in("nautobot", name).await
     }
 
     pub async fn replicas(&self, name: &str) -> i64 {

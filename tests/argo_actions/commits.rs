@@ -3,28 +3,28 @@
 
 use redbutton::{
     domain::{Profile, Time},
-    redbutton::{DryRun, Outcome, Plan, Verb, Weight},
+    redbutton::{Action, DryRun, ImpactLevel, Outcome, Plan},
 };
 use serde_json::json;
 
 use super::{
     PRUNE, SYNC,
-    bench::{Bench, WORKER, says},
-    done,
+    bench::{ArgoFixture, WORKER, assert_impact},
+    expect_done,
 };
 
 const DROP_PVC: &str = "argocd/drop/nautobot/PersistentVolumeClaim/nautobot-media";
 const PVC: &str = "/api/v1/namespaces/nautobot/persistentvolumeclaims/nautobot-media";
 
-async fn without_webhook() -> Bench {
-    let bench = Bench::open().await;
+async fn without_webhook() -> ArgoFixture {
+    let bench = ArgoFixture::open().await;
     bench.control("DELETE", "argocd/webhook/nautobot").await;
     bench
 }
 
 /// Returns the revised plan that replaces one that the preflight refused as outdated.
-async fn revised(bench: &Bench, verb: Verb) -> Plan {
-    let outdated = bench.plan(verb, "nautobot").unwrap();
+async fn revised(bench: &ArgoFixture, action: Action) -> Plan {
+    let outdated = bench.plan(action, "nautobot").unwrap();
     let (outdated, result) = bench.writer.preflight(outdated).await;
     assert!(matches!(result, DryRun::Refused(_)), "{result:?}");
     let plan = outdated.revised(&bench.inventory, &Profile::default(), Time::now());
@@ -33,7 +33,7 @@ async fn revised(bench: &Bench, verb: Verb) -> Plan {
     plan
 }
 
-async fn has_pvc(bench: &Bench) -> bool {
+async fn has_pvc(bench: &ArgoFixture) -> bool {
     let pvc = bench.get(PVC).await;
     pvc.is_some_and(|pvc| pvc["metadata"]["deletionTimestamp"].is_null())
 }
@@ -44,14 +44,14 @@ async fn a_sync_prunes_what_was_shown_and_nothing_that_left_git_later() {
     let drop_worker = "argocd/drop/nautobot/Deployment/nautobot-worker";
     bench.control("POST", drop_worker).await;
     let plan = revised(&bench, PRUNE).await;
-    says(&plan, Weight::Loss, "Deployment nautobot-worker");
+    assert_impact(&plan, ImpactLevel::Loss, "Deployment nautobot-worker");
     assert!(plan.commands[0].contains(" --prune --revision "));
     // The preflight runs again, as it does if the break-glass window has closed in the meantime.
     let (again, _) = bench.writer.preflight(plan.clone()).await;
     assert_eq!(again, plan);
     bench.control("POST", DROP_PVC).await;
-    let (outcome, _) = bench.carry_out(plan, DryRun::Passed).await;
-    assert!(done(&outcome).contains("1 pruned"), "{outcome:?}");
+    let (outcome, _) = bench.confirm_and_execute(plan, DryRun::Passed).await;
+    assert!(expect_done(&outcome).contains("1 pruned"), "{outcome:?}");
     assert!(bench.deployment(WORKER).await.is_none() && has_pvc(&bench).await);
 }
 
@@ -61,7 +61,7 @@ async fn a_manifest_that_recreates_a_pvc_needs_the_override() {
     let options = "argocd/options/nautobot/nautobot-media/Force=true,Replace=true";
     bench.control("POST", options).await;
     let plan = revised(&bench, SYNC).await;
-    says(&plan, Weight::Loss, "Force with Replace");
+    assert_impact(&plan, ImpactLevel::Loss, "Force with Replace");
     assert_eq!(plan.typed(), "lose the data of nautobot");
 }
 
@@ -70,12 +70,14 @@ async fn with_auto_sync_a_new_commit_is_found_without_a_refresh() {
     let mut bench = without_webhook().await;
     let automated = json!({"spec": {"syncPolicy": {"automated": {"prune": true}}}});
     bench.patch_app("nautobot", automated).await;
-    bench.until("nautobot", |app| app.auto_sync.is_some()).await;
+    bench
+        .wait_until("nautobot", |app| app.auto_sync.is_some())
+        .await;
     let plan = bench.plan(PRUNE, "nautobot").unwrap();
     let (plan, result) = bench.writer.preflight(plan).await;
-    says(&plan, Weight::Caution, "cannot be pinned");
+    assert_impact(&plan, ImpactLevel::Caution, "cannot be pinned");
     bench.control("POST", DROP_PVC).await;
-    let (outcome, _) = bench.carry_out(plan, result).await;
+    let (outcome, _) = bench.confirm_and_execute(plan, result).await;
     let names_pvc = |err: &str| err.contains("no longer has PersistentVolumeClaim nautobot-media");
     assert!(
         matches!(&outcome, Outcome::Failed(err) if names_pvc(err)),
@@ -86,12 +88,12 @@ async fn with_auto_sync_a_new_commit_is_found_without_a_refresh() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_any_part_of_the_spec_refuses_the_sync() {
-    let bench = Bench::open().await;
+    let bench = ArgoFixture::open().await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
     let (plan, result) = bench.writer.preflight(plan).await;
     let values = json!({"spec": {"source": {"helm": {"values": "persistence: false"}}}});
     bench.patch_app("nautobot", values).await;
-    let (outcome, _) = bench.carry_out(plan, result).await;
+    let (outcome, _) = bench.confirm_and_execute(plan, result).await;
     assert!(
         matches!(&outcome, Outcome::Failed(err) if err.contains("its settings")),
         "{outcome:?}"

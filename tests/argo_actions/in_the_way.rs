@@ -5,26 +5,26 @@ use std::time::{Duration, Instant};
 
 use redbutton::{
     domain::{SyncStatus, Time},
-    redbutton::{ArgoWriter, DryRun, Glass, Outcome, Plan, Preflighted, Shut, Verb},
+    redbutton::{Action, ArgoWriter, DryRun, GateError, Glass, Outcome, Plan, Preflighted},
 };
 use serde_json::json;
 
-use super::{PRUNE, SYNC, bench::Bench, reach::settings};
+use super::{PRUNE, SYNC, bench::ArgoFixture, reach::settings};
 
 /// Every action that can run in the lab's initial state.
-const ALL: [Verb; 4] = [SYNC, PRUNE, Verb::Rollback(6), Verb::AutoSync(true)];
+const ALL: [Action; 4] = [SYNC, PRUNE, Action::Rollback(6), Action::AutoSync(true)];
 
-async fn drifted() -> Bench {
-    let mut bench = Bench::open().await;
+async fn drifted() -> ArgoFixture {
+    let mut bench = ArgoFixture::open().await;
     bench.scale("nautobot", 3).await;
     bench
-        .until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
+        .wait_until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
         .await;
     bench
 }
 
 /// Returns the state that an action would change.
-pub async fn seen(bench: &Bench) -> serde_json::Value {
+pub async fn snapshot(bench: &ArgoFixture) -> serde_json::Value {
     let app = bench.object("nautobot").await.unwrap_or_default();
     let live = bench.deployment("nautobot").await.unwrap_or_default();
     json!([
@@ -37,61 +37,69 @@ pub async fn seen(bench: &Bench) -> serde_json::Value {
 
 /// Asserts that both the preflight and the execution are refused with `expected`, and that nothing
 /// changes.
-async fn refused(bench: &Bench, writer: &ArgoWriter, plan: &Plan, words: &str) {
+async fn assert_refused(bench: &ArgoFixture, writer: &ArgoWriter, plan: &Plan, expected: &str) {
     let name = format!("{:?}", plan.verb);
-    let before = seen(bench).await;
-    let (_, said) = writer.preflight(plan.clone()).await;
+    let before = snapshot(bench).await;
+    let (_, dry_run) = writer.preflight(plan.clone()).await;
     assert!(
-        matches!(&said, DryRun::Refused(why) if why.contains(words)),
-        "{name}: {said:?}"
+        matches!(&dry_run, DryRun::Refused(err) if err.contains(expected)),
+        "{name}: {dry_run:?}"
     );
     let now = Time::now();
     let mut glass = Glass::default();
     glass
         .smash(&plan.context, "a test", now + Duration::from_secs(60))
         .unwrap();
-    let shut = Preflighted::new(plan.clone(), said, now).confirm(
+    let confirmation = Preflighted::new(plan.clone(), dry_run, now).confirm(
         &glass,
         &plan.typed(),
         now + Duration::from_secs(20),
     );
     assert!(
-        matches!(shut.map_err(|both| both.1), Err(Shut::DryRun(_))),
+        matches!(
+            confirmation.map_err(|rejected| rejected.1),
+            Err(GateError::DryRun(_))
+        ),
         "{name}"
     );
     // Execution must also refuse if the problem arose after the preflight.
-    let (outcome, _) =
-        Bench::carry_out_by(writer, bench.folder.path(), plan.clone(), DryRun::None).await;
+    let (outcome, _) = ArgoFixture::confirm_and_execute_with(
+        writer,
+        bench.folder.path(),
+        plan.clone(),
+        DryRun::None,
+    )
+    .await;
     assert!(
-        matches!(&outcome, Outcome::Failed(why) if why.contains(words)),
+        matches!(&outcome, Outcome::Failed(err) if err.contains(expected)),
         "{name}: {outcome:?}"
     );
-    assert_eq!(seen(bench).await, before, "{name}");
+    assert_eq!(snapshot(bench).await, before, "{name}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_the_right_nothing_is_done() {
+async fn actions_are_refused_without_permission() {
     let bench = drifted().await;
     let viewer = ArgoWriter::connect(&settings(&bench.lab, true))
         .await
         .unwrap();
-    for verb in ALL {
-        let plan = bench.plan(verb, "nautobot").unwrap();
-        refused(&bench, &viewer, &plan, "permission denied").await;
+    for action in ALL {
+        let plan = bench.plan(action, "nautobot").unwrap();
+        assert_refused(&bench, &viewer, &plan, "permission denied").await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_changed_since_it_was_shown_is_left_alone() {
+async fn actions_are_refused_if_the_application_changed_since_it_was_shown() {
     let bench = drifted().await;
     let plans: Vec<Plan> = ALL
         .iter()
-        .map(|verb| bench.plan(*verb, "nautobot").unwrap())
+        .map(|action| bench.plan(*action, "nautobot").unwrap())
         .collect();
     let other = json!({"spec": {"source": {"path": "apps/other"}}});
     bench.patch_app("nautobot", other).await;
     for plan in &plans {
-        refused(
+        assert_refused(
             &bench,
             &bench.writer,
             plan,
@@ -102,87 +110,91 @@ async fn what_changed_since_it_was_shown_is_left_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_one_of_its_name_is_left_alone_and_one_that_is_gone_is_told() {
+async fn actions_are_refused_if_the_application_was_recreated_or_deleted() {
     let bench = drifted().await;
-    for verb in ALL {
-        let mut plan = bench.plan(verb, "nautobot").unwrap();
+    for action in ALL {
+        let mut plan = bench.plan(action, "nautobot").unwrap();
         plan.targets[0].uid = "00000000-0000-4000-8000-000000000000".into();
-        refused(&bench, &bench.writer, &plan, "a new object has its name").await;
+        assert_refused(&bench, &bench.writer, &plan, "a new object has its name").await;
     }
     let plans: Vec<Plan> = ALL
         .iter()
-        .map(|verb| bench.plan(*verb, "nautobot").unwrap())
+        .map(|action| bench.plan(*action, "nautobot").unwrap())
         .collect();
     bench.delete_app("nautobot").await;
     for plan in &plans {
-        refused(&bench, &bench.writer, plan, "\"nautobot\" not found").await;
+        assert_refused(&bench, &bench.writer, plan, "\"nautobot\" not found").await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_closed_window_holds_a_sync_back() {
+async fn a_deny_sync_window_blocks_a_sync() {
     let bench = drifted().await;
     bench.control("POST", "argocd/window/default").await;
-    for verb in [SYNC, PRUNE] {
-        let plan = bench.plan(verb, "nautobot").unwrap();
-        refused(&bench, &bench.writer, &plan, "blocked by").await;
+    for action in [SYNC, PRUNE] {
+        let plan = bench.plan(action, "nautobot").unwrap();
+        assert_refused(&bench, &bench.writer, &plan, "blocked by").await;
     }
-    let (_, said) = bench
+    let (_, dry_run) = bench
         .writer
         .preflight(bench.plan(SYNC, "nautobot").unwrap())
         .await;
     assert!(
-        matches!(&said, DryRun::Refused(why) if why.contains("deny at 0 0 * * * for 24h")),
-        "{said:?}"
+        matches!(&dry_run, DryRun::Refused(err) if err.contains("deny at 0 0 * * * for 24h")),
+        "{dry_run:?}"
     );
     // A window that allows manual syncs.
     bench
         .control("POST", "argocd/window/default?manual=true")
         .await;
-    let (plan, said) = bench
+    let (plan, dry_run) = bench
         .writer
         .preflight(bench.plan(SYNC, "nautobot").unwrap())
         .await;
-    assert_eq!(said, DryRun::Passed);
-    let (outcome, _) = bench.carry_out(plan, said).await;
+    assert_eq!(dry_run, DryRun::Passed);
+    let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     assert_eq!(bench.replicas("nautobot").await, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_hangs_is_waited_for_no_longer_than_agreed() {
+async fn requests_to_a_hanging_server_time_out() {
     let bench = drifted().await;
-    let before = seen(&bench).await;
+    let before = snapshot(&bench).await;
     bench
         .control("POST", "outage/hang?seconds=600&server=argocd")
         .await;
-    let patience = Duration::from_millis(300);
+    let timeout = Duration::from_millis(300);
     let writer = ArgoWriter::connect(&settings(&bench.lab, false))
         .await
         .unwrap()
-        .with_patience(patience);
-    for verb in ALL {
-        let plan = bench.plan(verb, "nautobot").unwrap();
-        let begun = Instant::now();
-        let (_, said) = writer.preflight(plan.clone()).await;
-        assert!(matches!(said, DryRun::Unknown(_)), "{verb:?}: {said:?}");
-        let (outcome, _) =
-            Bench::carry_out_by(&writer, bench.folder.path(), plan, DryRun::None).await;
+        .with_patience(timeout);
+    for action in ALL {
+        let plan = bench.plan(action, "nautobot").unwrap();
+        let started = Instant::now();
+        let (_, dry_run) = writer.preflight(plan.clone()).await;
         assert!(
-            matches!(&outcome, Outcome::Failed(why) if why.contains("nothing was done")),
-            "{verb:?}: {outcome:?}"
+            matches!(dry_run, DryRun::Unknown(_)),
+            "{action:?}: {dry_run:?}"
         );
-        assert!(begun.elapsed() < patience * 10, "{verb:?}");
+        let (outcome, _) =
+            ArgoFixture::confirm_and_execute_with(&writer, bench.folder.path(), plan, DryRun::None)
+                .await;
+        assert!(
+            matches!(&outcome, Outcome::Failed(err) if err.contains("nothing was done")),
+            "{action:?}: {outcome:?}"
+        );
+        assert!(started.elapsed() < timeout * 10, "{action:?}");
     }
     bench.control("DELETE", "outage?server=argocd").await;
-    assert_eq!(seen(&bench).await, before);
+    assert_eq!(snapshot(&bench).await, before);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_way_of_failing_is_told_in_the_servers_words() {
+async fn each_failure_is_reported_with_the_server_message() {
     let bench = drifted().await;
-    let before = seen(&bench).await;
-    for (kind, words) in [
+    let before = snapshot(&bench).await;
+    for (kind, expected) in [
         ("500", "etcdserver: request timed out"),
         ("429", "too many requests"),
         ("401", "token is expired"),
@@ -192,77 +204,79 @@ async fn each_way_of_failing_is_told_in_the_servers_words() {
             .control("POST", &format!("outage/{kind}?seconds=600&server=argocd"))
             .await;
         let plan = bench.plan(SYNC, "nautobot").unwrap();
-        let (_, said) = bench.writer.preflight(plan.clone()).await;
-        assert!(said.words().contains(words), "{kind}: {said:?}");
-        let (outcome, _) = bench.carry_out(plan, DryRun::None).await;
+        let (_, dry_run) = bench.writer.preflight(plan.clone()).await;
+        assert!(dry_run.describe().contains(expected), "{kind}: {dry_run:?}");
+        let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;
         assert!(
-            matches!(&outcome, Outcome::Failed(why) if why.contains(words) && why.contains("nothing was done")),
+            matches!(&outcome, Outcome::Failed(err) if err.contains(expected) && err.contains("nothing was done")),
             "{kind}: {outcome:?}"
         );
         bench.control("DELETE", "outage?server=argocd").await;
     }
-    assert_eq!(seen(&bench).await, before);
+    assert_eq!(snapshot(&bench).await, before);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_answer_is_unknown_and_the_application_is_looked_at() {
+async fn a_lost_response_gives_an_unknown_outcome_with_the_current_state() {
     let mut bench = drifted().await;
     bench
         .control("POST", "outage/lost?seconds=600&server=argocd")
         .await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    let (outcome, _) = bench.carry_out(plan, DryRun::None).await;
+    let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;
     assert!(
-        matches!(&outcome, Outcome::Unknown(why) if why.contains("the answer was lost") && why.contains("now app/openshift-gitops/nautobot is")),
+        matches!(&outcome, Outcome::Unknown(message) if message.contains("the answer was lost") && message.contains("now app/openshift-gitops/nautobot is")),
         "{outcome:?}"
     );
     // The sync ran anyway.
     bench
-        .until("nautobot", |app| app.sync == SyncStatus::Synced)
+        .wait_until("nautobot", |app| app.sync == SyncStatus::Synced)
         .await;
     assert_eq!(bench.replicas("nautobot").await, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_closed_glass_shuts_the_gate() {
+async fn unbroken_glass_or_an_expired_window_blocks_confirmation() {
     let bench = drifted().await;
-    for verb in ALL {
-        let plan = bench.plan(verb, "nautobot").unwrap();
+    for action in ALL {
+        let plan = bench.plan(action, "nautobot").unwrap();
         let typed = plan.typed();
         let now = Time::now();
-        let shut = |glass: &Glass, at: Time| {
+        let confirm = |glass: &Glass, at: Time| {
             Preflighted::new(plan.clone(), DryRun::Passed, now)
                 .confirm(glass, &typed, at)
-                .map_err(|both| both.1)
+                .map_err(|rejected| rejected.1)
         };
         assert!(
-            matches!(shut(&Glass::default(), now), Err(Shut::Glass)),
-            "{verb:?}"
+            matches!(confirm(&Glass::default(), now), Err(GateError::Glass)),
+            "{action:?}"
         );
         let mut glass = Glass::default();
         glass
             .smash(&plan.context, "a test", now + Duration::from_secs(60))
             .unwrap();
-        let late = shut(&glass, now + Duration::from_secs(61));
-        assert!(matches!(late, Err(Shut::Glass)), "{verb:?}");
+        let late = confirm(&glass, now + Duration::from_secs(61));
+        assert!(matches!(late, Err(GateError::Glass)), "{action:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operation_of_somebody_else_is_not_written_over() {
+async fn another_users_operation_is_not_overwritten() {
     let mut bench = drifted().await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
     bench.control("POST", "argocd/hook/nautobot").await;
     let other = json!({"operation": {"initiatedBy": {"username": "somebody"}, "sync": {}}});
     bench.patch_app("nautobot", other).await;
-    bench.until("nautobot", |app| app.operation_filed).await;
-    refused(
+    bench
+        .wait_until("nautobot", |app| app.operation_filed)
+        .await;
+    assert_refused(
         &bench,
         &bench.writer,
         &plan,
         "another operation is in progress",
     )
     .await;
-    let held = bench.object("nautobot").await.unwrap();
-    assert_eq!(held["operation"]["initiatedBy"]["username"], "somebody");
+    let app = bench.object("nautobot").await.unwrap();
+    assert_eq!(app["operation"]["initiatedBy"]["username"], "somebody");
 }

@@ -1,9 +1,9 @@
 //! Tests `advise` on a dump of the lab and without a cluster.
 
-use crate::commands::{json, said};
+use crate::commands::{json, output_of};
 
 #[test]
-fn advice_comes_from_answers_or_from_what_the_cluster_knows() {
+fn advice_is_based_on_answers_or_on_cluster_state() {
     let answers = ["existing=no", "shared=no", "migrates=no", "writes=yes"];
     let answers = answers.iter().flat_map(|answer| ["--answer", answer]);
     let by_answers: Vec<&str> = ["advise", "storage"].into_iter().chain(answers).collect();
@@ -14,10 +14,14 @@ fn advice_comes_from_answers_or_from_what_the_cluster_knows() {
         manifest.contains("storageClassName: lvms-vg1"),
         "{manifest}"
     );
-    let open = said(&["advise", "storage"], 64);
-    assert!(open.contains("--answer existing=no|yes"), "{open}");
+    let unanswered = output_of(&["advise", "storage"], 64);
     assert!(
-        said(&["advise", "storage", "--answer", "rwx=yes"], 64).contains("there are: existing")
+        unanswered.contains("--answer existing=no|yes"),
+        "{unanswered}"
+    );
+    assert!(
+        output_of(&["advise", "storage", "--answer", "rwx=yes"], 64)
+            .contains("there are: existing")
     );
 
     // The disk of a VM that cannot migrate because the disk is on a node's local storage.
@@ -26,7 +30,7 @@ fn advice_comes_from_answers_or_from_what_the_cluster_knows() {
         (&found["result"], &found["follows"]),
         (&"network".into(), &false.into())
     );
-    let text = said(&["advise", "storage", "pvc/vms/win2022-root"], 1);
+    let text = output_of(&["advise", "storage", "pvc/vms/win2022-root"], 1);
     assert!(
         text.contains("machine vms/win2022 has it as a disk"),
         "{text}"
@@ -39,7 +43,7 @@ fn advice_comes_from_answers_or_from_what_the_cluster_knows() {
             .unwrap()
             .contains("port: 5432, protocol: TCP")
     );
-    let plex = said(
+    let plex = output_of(
         &["advise", "scheduling", "deploy/media/plex", "-o", "yaml"],
         1,
     );

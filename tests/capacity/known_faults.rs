@@ -4,14 +4,14 @@
 use std::path::{Path, PathBuf};
 
 use redbutton::{
-    redbutton::{Verb, Weight},
+    redbutton::{Action, ImpactLevel},
     sources::dump,
 };
 use serde_json::json;
 
 use crate::{
     drawn::drawn,
-    placement::{capacity, capacity_json, impact, says},
+    placement::{assert_impact, capacity, capacity_json, impact},
     screen::{app_on, theme},
 };
 
@@ -53,9 +53,9 @@ fn the_important_pod_preempts_and_its_victim_is_left_pending() {
     let sentence = "media/important preempts media/victim on b, which gets no other node";
     assert!(capacity(&folder, &["--lose", "a"]).1.contains(sentence));
     let inventory = dump::read(&folder).unwrap().inventory;
-    says(
-        &impact(&inventory, Verb::Drain, "Node", &["a"]),
-        Weight::Loss,
+    assert_impact(
+        &impact(&inventory, Action::Drain, "Node", &["a"]),
+        ImpactLevel::Loss,
         sentence,
     );
 }
@@ -64,25 +64,25 @@ fn the_important_pod_preempts_and_its_victim_is_left_pending() {
 fn a_host_model_vm_cannot_migrate_to_an_older_cpu() {
     let inventory = dump::read(&input("kubevirt-host-model")).unwrap().inventory;
     let label = "cpu-model-migration.node.kubevirt.io/Cascadelake-Server";
-    let drain = impact(&inventory, Verb::Drain, "Node", &["a"]);
-    says(
+    let drain = impact(&inventory, Action::Drain, "Node", &["a"]);
+    assert_impact(
         &drain,
-        Weight::Loss,
+        ImpactLevel::Loss,
         &format!("the drain hangs: host-model CPU needs the node label {label}"),
     );
-    let migrate = impact(&inventory, Verb::Migrate, "VirtualMachine", &["media/db"]);
-    says(&migrate, Weight::Caution, label);
+    let migrate = impact(&inventory, Action::Migrate, "VirtualMachine", &["media/db"]);
+    assert_impact(&migrate, ImpactLevel::Caution, label);
     let evict = impact(
         &inventory,
-        Verb::Evict,
+        Action::Evict,
         "Pod",
         &["media/virt-launcher-db-x"],
     );
-    says(&evict, Weight::Caution, label);
-    for facts in [drain, migrate, evict] {
+    assert_impact(&evict, ImpactLevel::Caution, label);
+    for lines in [drain, migrate, evict] {
         assert!(
-            !facts.iter().any(|fact| fact.text.contains("fits")),
-            "{facts:?}"
+            !lines.iter().any(|line| line.text.contains("fits")),
+            "{lines:?}"
         );
     }
 }

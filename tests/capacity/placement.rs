@@ -5,16 +5,17 @@ use std::{path::Path, process::Command};
 use redbutton::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Fact, Verb, Weight, plan},
+    redbutton::{Action, ImpactLevel, ImpactLine, plan},
     sources::dump,
 };
 use serde_json::{Value, json};
 
 use crate::{
-    ask, cluster,
+    assert_reason, cluster,
     drawn::drawn,
-    dump_of, gives_reason, landed, node, pod,
+    dump_of, node, placement_counts, pod,
     screen::{app_on, theme},
+    simulate,
 };
 
 const HOST: &str = "kubernetes.io/hostname";
@@ -42,23 +43,34 @@ pub fn capacity_json(folder: &Path, arguments: &[&str]) -> (i32, Value) {
 }
 
 /// The impact lines of an action on objects named `NAME` or `NAMESPACE/NAME`.
-pub fn impact(inventory: &Inventory, verb: Verb, kind: &str, names: &[&str]) -> Vec<Fact> {
+pub fn impact(
+    inventory: &Inventory,
+    action: Action,
+    kind: &str,
+    names: &[&str],
+) -> Vec<ImpactLine> {
     let objects = names.iter().map(|name| {
         let (namespace, name) = name.split_once('/').unwrap_or(("", name));
         ObjectRef::new(kind, namespace, name)
     });
     let objects: Vec<_> = objects.collect();
-    plan(inventory, &Profile::default(), verb, &objects, Time::now())
-        .unwrap()
-        .impact
+    plan(
+        inventory,
+        &Profile::default(),
+        action,
+        &objects,
+        Time::now(),
+    )
+    .unwrap()
+    .impact
 }
 
 #[track_caller]
-pub fn says(facts: &[Fact], weight: Weight, text: &str) {
-    let found = facts
+pub fn assert_impact(lines: &[ImpactLine], weight: ImpactLevel, text: &str) {
+    let found = lines
         .iter()
-        .any(|fact| fact.weight == weight && fact.text.contains(text));
-    assert!(found, "no {weight:?} `{text}` in {facts:#?}");
+        .any(|line| line.weight == weight && line.text.contains(text));
+    assert!(found, "no {weight:?} `{text}` in {lines:#?}");
 }
 
 /// Nodes `n1` to `nN`, and other objects.
@@ -75,7 +87,7 @@ fn lose_n1(items: &[Value]) -> (i32, Value) {
 
 /// Checks the verdict on the loss of `n1`: `fits`, `tight`, `unknown`, or why the first pod stays Pending.
 #[track_caller]
-fn expect(items: &[Value], expected: &str) {
+fn assert_verdict(items: &[Value], expected: &str) {
     let (code, loss) = lose_n1(items);
     let found = loss["stranded"][0]["why"]
         .as_str()
@@ -94,7 +106,9 @@ fn overview(items: &[Value]) -> String {
 }
 
 fn with(mut object: Value, field: &str, value: Value) -> Value {
-    *field.split('.').fold(&mut object, |at, step| &mut at[step]) = value;
+    *field
+        .split('.')
+        .fold(&mut object, |parent, step| &mut parent[step]) = value;
     object
 }
 
@@ -134,12 +148,12 @@ fn one_on_each(spec: &Value) -> Vec<Value> {
 #[test]
 fn spread_follows_its_policies() {
     let broken = "topology spread over kubernetes.io/hostname";
-    expect(&one_on_each(&spread(json!({}))), broken);
-    expect(
+    assert_verdict(&one_on_each(&spread(json!({}))), broken);
+    assert_verdict(
         &one_on_each(&spread(json!({"nodeTaintsPolicy": "Honor"}))),
         "fits",
     );
-    expect(
+    assert_verdict(
         &one_on_each(&spread(
             json!({"nodeTaintsPolicy": "Honor", "minDomains": 3}),
         )),
@@ -147,7 +161,7 @@ fn spread_follows_its_policies() {
     );
     let mut soft = spread(json!({}));
     soft["topologySpreadConstraints"][0]["whenUnsatisfiable"] = json!("ScheduleAnyway");
-    expect(&one_on_each(&soft), "fits");
+    assert_verdict(&one_on_each(&soft), "fits");
     // the empty node n4 counts only where the node selector is ignored
     for (policy, expected) in [("Honor", "fits"), ("Ignore", broken)] {
         let rule = spread(json!({"nodeTaintsPolicy": "Honor", "nodeAffinityPolicy": policy}));
@@ -156,13 +170,13 @@ fn spread_follows_its_policies() {
             node["metadata"]["labels"]["pool"] = json!("a");
         }
         items.push(node("n4"));
-        expect(&items, expected);
+        assert_verdict(&items, expected);
     }
     let mut revisions = one_on_each(&spread(json!({"matchLabelKeys": ["revision"]})));
     for (pod, revision) in revisions[3..].iter_mut().zip(["new", "new", "old"]) {
         pod["metadata"]["labels"]["revision"] = json!(revision);
     }
-    expect(&revisions, "fits");
+    assert_verdict(&revisions, "fits");
 }
 
 #[test]
@@ -178,7 +192,7 @@ fn the_anti_affinity_of_a_running_pod_counts_in_the_namespaces_that_it_names() {
     ] {
         let guard = pod("guard", "n2", "1Gi", affinity("podAntiAffinity", term));
         let guard = with(guard, "metadata.namespace", json!("b"));
-        expect(
+        assert_verdict(
             &nodes_and(2, [namespace.clone(), guard, plain("p", "n1", "1Gi")]),
             expected,
         );
@@ -190,11 +204,11 @@ fn a_pod_follows_the_pod_that_it_has_affinity_to() {
     let follower = pod("follower", "n1", "4Gi", affinity("podAffinity", json!({})));
     let follower = with(follower, "metadata.labels.app", json!("other"));
     let both = [follower.clone(), plain("leader", "n1", "1Gi")];
-    expect(&nodes_and(3, both.clone()), "fits");
+    assert_verdict(&nodes_and(3, both.clone()), "fits");
     // the leader may go to n3, where the follower has no room
     let filler = with(plain("filler", "n3", "8Gi"), "metadata.labels", json!({}));
-    expect(&nodes_and(3, both.into_iter().chain([filler])), "tight");
-    expect(&nodes_and(3, [follower]), "pod affinity");
+    assert_verdict(&nodes_and(3, both.into_iter().chain([filler])), "tight");
+    assert_verdict(&nodes_and(3, [follower]), "pod affinity");
 }
 
 #[test]
@@ -224,13 +238,13 @@ fn requests_are_counted_as_the_scheduler_counts_them() {
             lacking,
         ),
     ] {
-        expect(
+        assert_verdict(
             &nodes_and(2, [pod("p", "n1", "4Gi", spec), plain("q", "n2", "5Gi")]),
             expected,
         );
     }
     let sidecar = json!({"initContainers": [{"name": "i", "restartPolicy": "Always", "ports": [{"containerPort": 80, "hostPort": 80}]}]});
-    expect(&one_on_each(&sidecar), "host port 80 is taken");
+    assert_verdict(&one_on_each(&sidecar), "host port 80 is taken");
 }
 
 /// 4 Gi and 3 Gi are free; 3 + 2 + 2 Gi move.
@@ -249,17 +263,17 @@ fn order_dependent() -> Vec<Value> {
 }
 
 #[test]
-fn what_depends_on_the_order_is_tight() {
+fn a_placement_that_depends_on_the_order_is_tight() {
     let items = order_dependent();
-    expect(&items, "tight");
+    assert_verdict(&items, "tight");
     let (_, text) = capacity(dump_of(&items).path(), &["--lose", "n1"]);
     assert!(
         text.starts_with("▲ lose n1: tight") && !text.contains("fit"),
         "{text}"
     );
-    says(
-        &impact(&cluster(items), Verb::Drain, "Node", &["n1"]),
-        Weight::Caution,
+    assert_impact(
+        &impact(&cluster(items), Action::Drain, "Node", &["n1"]),
+        ImpactLevel::Caution,
         "tight",
     );
     // the small pod may take the only node that has room for the large one
@@ -277,21 +291,21 @@ fn what_depends_on_the_order_is_tight() {
 }
 
 #[test]
-fn the_overview_says_tight() {
+fn the_overview_shows_a_tight_verdict() {
     let mut items = order_dependent();
-    for stays in &mut items[6..] {
-        stays["metadata"]["ownerReferences"][0]["kind"] = json!("DaemonSet");
+    for daemon_pod in &mut items[6..] {
+        daemon_pod["metadata"]["ownerReferences"][0]["kind"] = json!("DaemonSet");
     }
     let screen = overview(&items);
     assert!(screen.contains("lose n1 → tight"), "{screen}");
 }
 
 #[test]
-fn pods_that_no_single_node_takes_together_still_fit() {
+fn pods_fit_if_they_can_be_split_across_nodes() {
     let movers = |count, memory| (0..count).map(move |nth| plain(&format!("p{nth}"), "n1", memory));
     let others = || [plain("s", "n2", "6Gi"), plain("t", "n3", "6Gi")];
-    expect(&nodes_and(3, movers(8, "1Gi").chain(others())), "fits");
-    expect(
+    assert_verdict(&nodes_and(3, movers(8, "1Gi").chain(others())), "fits");
+    assert_verdict(
         &nodes_and(
             3,
             movers(2, "3Gi")
@@ -300,7 +314,7 @@ fn pods_that_no_single_node_takes_together_still_fit() {
         ),
         "fits",
     );
-    expect(
+    assert_verdict(
         &nodes_and(3, movers(9, "1Gi").chain(others())),
         "not enough memory",
     );
@@ -331,7 +345,7 @@ fn a_victim_of_preemption_is_named_and_placed_again() {
     let victim =
         json!({"namespace": "a", "pod": "victim", "by": "a/important", "on": "n2", "to": "n3"});
     assert_eq!(loss["preempted"], json!([victim]));
-    expect(&items("Never"), "not enough memory");
+    assert_verdict(&items("Never"), "not enough memory");
 }
 
 #[test]
@@ -340,35 +354,38 @@ fn a_new_workload_preempts_placeholders() {
         1,
         [pod("placeholder", "n1", "9Gi", json!({"priority": -10}))],
     ));
-    let answer = ask(
+    let answer = simulate(
         &inventory,
         &redbutton::config::profile("neutral").unwrap(),
         "1/2Gi",
     );
-    gives_reason(
+    assert_reason(
         &answer,
         crate::Level::Warning,
         "it preempts a/placeholder; no other node for 1 pod",
     );
     assert_eq!(
-        (landed(&answer), answer.after.memory.requested.value()),
+        (
+            placement_counts(&answer),
+            answer.after.memory.requested.value()
+        ),
         (vec![1], 2 << 30)
     );
 }
 
 #[test]
-fn what_cannot_be_checked_is_not_said_to_fit() {
+fn a_placement_that_cannot_be_checked_is_unknown() {
     for spec in [
         json!({"schedulerName": "volcano"}),
         json!({"resourceClaims": [{"name": "gpu"}]}),
         json!({"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "unread"}}]}),
     ] {
         let items = nodes_and(2, [pod("p", "n1", "1Gi", spec)]);
-        expect(&items, "unknown");
+        assert_verdict(&items, "unknown");
         assert!(overview(&items).contains("not checked: the loss of 1 node"));
-        says(
-            &impact(&cluster(items), Verb::Drain, "Node", &["n1"]),
-            Weight::Unknown,
+        assert_impact(
+            &impact(&cluster(items), Action::Drain, "Node", &["n1"]),
+            ImpactLevel::Unknown,
             "(a/p)",
         );
     }
@@ -383,7 +400,7 @@ fn workload(kind: &str, spec: Value) -> Value {
 #[test]
 fn a_template_with_a_node_name_keeps_its_pods_there() {
     let set = workload("ReplicaSet", json!({"nodeName": "n1"}));
-    expect(
+    assert_verdict(
         &nodes_and(2, [set, plain("p", "n1", "1Gi")]),
         "its pod template sets nodeName",
     );
@@ -395,25 +412,33 @@ fn the_scale_dialog_places_each_new_replica() {
     let scale = |memory, spec: Value, replicas| {
         let spec = with(pod("", "", memory, spec), "spec.nodeName", Value::Null)["spec"].take();
         let inventory = cluster(nodes_and(3, [workload("Deployment", spec), other_pod()]));
-        impact(&inventory, Verb::Scale(replicas), "Deployment", &["a/a"])
+        impact(&inventory, Action::Scale(replicas), "Deployment", &["a/a"])
     };
-    says(&scale("6Gi", json!({}), 3), Weight::Plain, "3 new pods fit");
-    // 24 of 30 Gi in total, but no node has room for two replicas.
-    says(
-        &scale("6Gi", json!({}), 4),
-        Weight::Loss,
-        "1 of 4 new pods cannot be scheduled: not enough memory",
-    );
-    let apart = affinity("podAntiAffinity", json!({}));
-    says(
-        &scale("1Gi", apart.clone(), 3),
-        Weight::Plain,
+    assert_impact(
+        &scale("6Gi", json!({}), 3),
+        ImpactLevel::Plain,
         "3 new pods fit",
     );
-    says(&scale("1Gi", apart, 4), Weight::Loss, "pod anti-affinity");
-    says(
+    // 24 of 30 Gi in total, but no node has room for two replicas.
+    assert_impact(
+        &scale("6Gi", json!({}), 4),
+        ImpactLevel::Loss,
+        "1 of 4 new pods cannot be scheduled: not enough memory",
+    );
+    let anti_affinity = affinity("podAntiAffinity", json!({}));
+    assert_impact(
+        &scale("1Gi", anti_affinity.clone(), 3),
+        ImpactLevel::Plain,
+        "3 new pods fit",
+    );
+    assert_impact(
+        &scale("1Gi", anti_affinity, 4),
+        ImpactLevel::Loss,
+        "pod anti-affinity",
+    );
+    assert_impact(
         &scale("1Gi", spread(json!({})), 9),
-        Weight::Plain,
+        ImpactLevel::Plain,
         "9 new pods fit",
     );
 }
@@ -421,32 +446,32 @@ fn the_scale_dialog_places_each_new_replica() {
 #[test]
 fn the_evict_dialog_warns_if_the_replacement_gets_no_node() {
     let cordoned = with(node("n1"), "spec.unschedulable", json!(true));
-    let evict = |items| impact(&cluster(items), Verb::Evict, "Pod", &["a/p"]);
-    let facts = evict(vec![
+    let evict = |items| impact(&cluster(items), Action::Evict, "Pod", &["a/p"]);
+    let lines = evict(vec![
         cordoned,
         node("n2"),
         plain("p", "n1", "6Gi"),
         plain("q", "n2", "6Gi"),
     ]);
-    says(
-        &facts,
-        Weight::Loss,
+    assert_impact(
+        &lines,
+        ImpactLevel::Loss,
         "its replacement cannot be scheduled: not enough memory",
     );
     let alone = nodes_and(1, [plain("p", "n1", "6Gi")]);
     assert!(
         !evict(alone.clone())
             .iter()
-            .any(|fact| fact.text.contains("replacement"))
+            .any(|line| line.text.contains("replacement"))
     );
     let waiting = with(
         plain("waiting", "", "6Gi"),
         "status.phase",
         json!("Pending"),
     );
-    says(
+    assert_impact(
         &evict([alone, vec![waiting]].concat()),
-        Weight::Caution,
+        ImpactLevel::Caution,
         "tight: its replacement may stay Pending",
     );
 }
@@ -535,14 +560,14 @@ fn a_host_model_vm_needs_the_model_and_features_of_its_first_node() {
             "metadata": {"name": "db", "namespace": "a"}, "spec": vm, "status": {"nodeName": "n1"}}));
         items
     };
-    expect(&items(&[MODEL, FEATURE], json!({}), json!({})), "fits");
+    assert_verdict(&items(&[MODEL, FEATURE], json!({}), json!({})), "fits");
     let lacking = format!("host-model CPU needs the node label {FEATURE}");
-    expect(&items(&[MODEL], json!({}), json!({})), &lacking);
+    assert_verdict(&items(&[MODEL], json!({}), json!({})), &lacking);
     // The VM fits if it came from an older node, has a named CPU model, or is restarted instead of
     // migrated.
     let older = "cpu-model-migration.node.kubevirt.io/Haswell";
-    expect(&items(&[older], json!({older: "true"}), json!({})), "fits");
-    expect(
+    assert_verdict(&items(&[older], json!({older: "true"}), json!({})), "fits");
+    assert_verdict(
         &items(
             &[],
             json!({}),
@@ -550,7 +575,7 @@ fn a_host_model_vm_needs_the_model_and_features_of_its_first_node() {
         ),
         "fits",
     );
-    expect(
+    assert_verdict(
         &items(&[], json!({}), json!({"evictionStrategy": "None"})),
         "fits",
     );
@@ -569,15 +594,15 @@ fn a_new_vm_needs_the_kvm_device() {
     with_kvm["status"]["allocatable"]["devices.kubevirt.io/kvm"] = json!("1k");
     let neutral = redbutton::config::profile("neutral").unwrap();
     assert_eq!(
-        landed(&ask(
+        placement_counts(&simulate(
             &cluster(vec![schedulable("n1"), with_kvm]),
             &neutral,
             "2 x light"
         )),
         [0, 2]
     );
-    let answer = ask(&cluster(vec![schedulable("n1")]), &neutral, "light");
-    gives_reason(
+    let answer = simulate(&cluster(vec![schedulable("n1")]), &neutral, "light");
+    assert_reason(
         &answer,
         crate::Level::Critical,
         "not enough devices.kubevirt.io/kvm",

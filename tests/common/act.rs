@@ -5,7 +5,7 @@ use std::{path::Path, time::Duration};
 use redbutton::{
     domain::{ObjectRef, Time},
     journal::Journal,
-    redbutton::{DryRun, Glass, KubeWriter, Outcome, Plan, Preflighted, Target, Tier, Verb},
+    redbutton::{Action, DryRun, Glass, KubeWriter, Outcome, Plan, Preflighted, Target, Tier},
 };
 use serde_json::Value;
 
@@ -22,16 +22,16 @@ pub fn target(object: &Value, kind: &str) -> Target {
 }
 
 /// Returns a plan for one object in the context `admin`.
-pub fn plan(verb: Verb, target: Target) -> Plan {
+pub fn plan(action: Action, target: Target) -> Plan {
     Plan {
         targets: vec![target],
         tier: Tier::Destroy,
-        ..Plan::new(verb, "admin".into())
+        ..Plan::new(action, "admin".into())
     }
 }
 
 /// Breaks the glass, confirms the plan as a user would, and executes it.
-pub async fn carry_out(folder: &Path, writer: &KubeWriter, plan: Plan) -> Outcome {
+pub async fn confirm_and_execute(folder: &Path, writer: &KubeWriter, plan: Plan) -> Outcome {
     let now = Time::now();
     let mut glass = Glass::default();
     glass

@@ -6,8 +6,8 @@ use redbutton::{
 };
 
 /// Returns settings with a token that has either all permissions or read-only access.
-pub fn settings(lab: &Running, reads_only: bool) -> ArgoSettings {
-    let (url, fingerprint, token) = lab.argocd(reads_only);
+pub fn settings(lab: &Running, read_only: bool) -> ArgoSettings {
+    let (url, fingerprint, token) = lab.argocd(read_only);
     ArgoSettings {
         name: "gitops".into(),
         url,

@@ -6,7 +6,7 @@ use redbutton::inventory::{Inventory, SourceId, SourceState, SourceStatus, Updat
 use tokio::sync::mpsc;
 
 /// Longer than the console's longest retry delay plus the lab's slowest response.
-pub const PATIENCE: Duration = Duration::from_secs(180);
+pub const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The console's inventory and the channel that updates it.
 pub struct Console {
@@ -17,7 +17,7 @@ pub struct Console {
 
 impl Console {
     /// Spawns `follow` to watch the source `id`.
-    pub fn on<F>(id: SourceId, follow: impl FnOnce(mpsc::Sender<Update>) -> F) -> Self
+    pub fn spawn<F>(id: SourceId, follow: impl FnOnce(mpsc::Sender<Update>) -> F) -> Self
     where
         F: Future<Output = ()> + Send + 'static,
     {
@@ -31,12 +31,12 @@ impl Console {
     }
 
     /// Applies updates until `condition` holds.
-    pub async fn until(&mut self, what: &str, is: impl Fn(&Self) -> bool) {
-        let deadline = tokio::time::Instant::now() + PATIENCE;
-        while !is(self) {
+    pub async fn wait_until(&mut self, description: &str, condition: impl Fn(&Self) -> bool) {
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
+        while !condition(self) {
             match tokio::time::timeout_at(deadline, self.rx.recv()).await {
                 Ok(Some(update)) => self.inventory.apply(update),
-                other => panic!("{what}: {other:?}; {:?}", self.inventory.sources),
+                other => panic!("{description}: {other:?}; {:?}", self.inventory.sources),
             }
         }
     }
@@ -46,13 +46,16 @@ impl Console {
     }
 
     /// Returns the state of the source as one line of text.
-    pub fn said(&self) -> String {
+    pub fn status_text(&self) -> String {
         match self.status().map(|status| &status.state) {
             Some(SourceState::Live(_)) => "live".into(),
-            Some(SourceState::Limited { why, .. }) => format!("limited: {why}"),
-            Some(SourceState::Stale { why, .. }) => format!("stale: {why}"),
-            Some(SourceState::Unreachable { why, .. }) => format!("unreachable: {why}"),
-            Some(SourceState::Refused { why, advice }) => format!("refused: {why}: {advice}"),
+            Some(SourceState::Limited { why: reason, .. }) => format!("limited: {reason}"),
+            Some(SourceState::Stale { why: reason, .. }) => format!("stale: {reason}"),
+            Some(SourceState::Unreachable { why: reason, .. }) => format!("unreachable: {reason}"),
+            Some(SourceState::Refused {
+                why: reason,
+                advice,
+            }) => format!("refused: {reason}: {advice}"),
             other => format!("{other:?}"),
         }
     }

@@ -9,7 +9,7 @@ use std::{
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtyPair, PtySize, native_pty_system};
 
-pub const PATIENCE: Duration = Duration::from_secs(180);
+pub const TIMEOUT: Duration = Duration::from_secs(180);
 pub const DOWN: &str = "\u{1b}[B";
 pub const ESC: &str = "\u{1b}";
 /// Ctrl+S, which breaks the glass once the reason has been typed.
@@ -68,9 +68,9 @@ pub fn is_answerable(text: &str) -> bool {
 
 /// Returns whether the menu has an entry that begins with `entry`. The last word must match in
 /// full, so that "start" does not match "starts" on the page behind the menu.
-fn offers(text: &str, entry: &str) -> bool {
-    let wanted = format!("│   {entry}");
-    let mut rest = text.split(&wanted).skip(1);
+fn has_menu_entry(text: &str, entry: &str) -> bool {
+    let prefix = format!("│   {entry}");
+    let mut rest = text.split(&prefix).skip(1);
     rest.any(|rest| !rest.starts_with(|c: char| c.is_alphabetic()))
 }
 
@@ -85,11 +85,11 @@ impl Drop for Screen {
 impl Screen {
     /// Starts the program with all its files in `state`.
     pub fn open(arguments: &[&str], state: &Path) -> Self {
-        Self::on(arguments, state, None)
+        Self::with_kubeconfig(arguments, state, None)
     }
 
     /// Starts the program with an optional kubeconfig.
-    pub fn on(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> Self {
+    pub fn with_kubeconfig(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> Self {
         let pair = pair();
         let command = program(arguments, state, kubeconfig);
         let child = pair.slave.spawn_command(command).unwrap();
@@ -120,50 +120,60 @@ impl Screen {
     }
 
     /// Reads until the screen contains `expected`.
-    pub fn wait(&mut self, wanted: &str) {
-        self.until(wanted, |text| text.contains(wanted));
+    pub fn wait(&mut self, expected: &str) {
+        self.wait_until(expected, |text| text.contains(expected));
     }
 
     /// Reads until the screen no longer contains `unwanted`.
-    pub fn gone(&mut self, unwanted: &str) {
-        self.until(&format!("end of {unwanted}"), |text| {
+    pub fn wait_absent(&mut self, unwanted: &str) {
+        self.wait_until(&format!("end of {unwanted}"), |text| {
             !text.contains(unwanted)
         });
     }
 
     /// Processes the program's next output, if it arrives before `deadline`.
-    fn read(&mut self, end: Instant) -> Result<(), mpsc::RecvTimeoutError> {
-        let left = end.saturating_duration_since(Instant::now());
-        let bytes = self.output.recv_timeout(left)?;
+    fn read(&mut self, deadline: Instant) -> Result<(), mpsc::RecvTimeoutError> {
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        let bytes = self.output.recv_timeout(remaining)?;
         self.parser.process(&bytes);
         self.raw.extend(bytes);
         Ok(())
     }
 
     /// Reads until the screen satisfies `condition`.
-    pub fn until(&mut self, what: &str, wanted: impl Fn(&str) -> bool) {
-        let end = Instant::now() + PATIENCE;
-        while !wanted(&self.text()) {
-            if let Err(why) = self.read(end) {
-                panic!("gave up waiting for `{what}` ({why}):\n{}", self.text());
+    pub fn wait_until(&mut self, description: &str, condition: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !condition(&self.text()) {
+            if let Err(err) = self.read(deadline) {
+                panic!(
+                    "gave up waiting for `{description}` ({err}):\n{}",
+                    self.text()
+                );
             }
         }
     }
 
     /// Reads until the program has written these bytes.
-    pub fn wait_for_bytes(&mut self, wanted: &[u8]) {
-        let end = Instant::now() + PATIENCE;
-        while !self.raw.windows(wanted.len()).any(|part| part == wanted) {
-            if let Err(why) = self.read(end) {
-                panic!("the expected bytes were not written ({why}):\n{}", self.text());
+    pub fn wait_for_bytes(&mut self, expected: &[u8]) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !self
+            .raw
+            .windows(expected.len())
+            .any(|part| part == expected)
+        {
+            if let Err(err) = self.read(deadline) {
+                panic!(
+                    "the expected bytes were not written ({err}):\n{}",
+                    self.text()
+                );
             }
         }
     }
 
     /// Reads until the tray contains `expected`. Lines are joined first, because the tray wraps its
     /// text.
-    pub fn wait_tray(&mut self, wanted: &str) {
-        self.until(wanted, |text| flat(text).contains(wanted));
+    pub fn wait_tray(&mut self, expected: &str) {
+        self.wait_until(expected, |text| flat(text).contains(expected));
     }
 
     pub fn send(&mut self, keys: &str) {
@@ -173,10 +183,14 @@ impl Screen {
 
     /// Presses a key repeatedly until the screen satisfies `condition`. Pauses between presses,
     /// because a held-down key does not count as an answer.
-    pub fn press(&mut self, key: &str, what: &str, wanted: impl Fn(&str) -> bool) {
-        let end = Instant::now() + PATIENCE;
-        while !wanted(&self.text()) {
-            assert!(Instant::now() < end, "timed out waiting for {what}:\n{}", self.text());
+    pub fn press(&mut self, key: &str, description: &str, condition: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !condition(&self.text()) {
+            assert!(
+                Instant::now() < deadline,
+                "timed out waiting for {description}:\n{}",
+                self.text()
+            );
             self.send(key);
             let next = Instant::now() + Duration::from_secs(1);
             while self.read(next).is_ok() {}
@@ -201,13 +215,13 @@ impl Screen {
     pub fn row(&mut self, view: &str, filter: &str) {
         self.send(&format!(":{view}\r"));
         // The previous table may still be on screen, with its filter.
-        self.until("a table without a filter", |text| {
+        self.wait_until("a table without a filter", |text| {
             text.contains("/ filter") && !text.contains(" · /")
         });
         self.send(&format!("/{filter}\r"));
         // Check the title once the filter is complete: the details of another row also contain
         // counts.
-        self.until("one row", |text| {
+        self.wait_until("one row", |text| {
             let is_title = |line: &str| line.contains(" · 1 ") && line.contains(" · /");
             !text.contains('▏') && text.lines().any(is_title)
         });
@@ -215,19 +229,22 @@ impl Screen {
 
     /// Opens the action menu and selects the entry that begins with `entry`.
     pub fn choose(&mut self, entry: &str) {
-        let wanted = format!("▶ {entry}");
-        let end = Instant::now() + PATIENCE;
+        let selected_entry = format!("▶ {entry}");
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             self.send("x");
             self.wait("esc nothing");
             let text = self.text();
-            if text.contains(&wanted) || offers(&text, entry) {
+            if text.contains(&selected_entry) || has_menu_entry(&text, entry) {
                 break;
             }
             // The row has just changed, so the menu still reflects its previous state.
-            assert!(Instant::now() < end, "no menu entry `{entry}`:\n{text}");
+            assert!(
+                Instant::now() < deadline,
+                "no menu entry `{entry}`:\n{text}"
+            );
             self.send(ESC);
-            self.gone("esc nothing");
+            self.wait_absent("esc nothing");
         }
         let chosen = |text: &str| {
             let mut lines = text.lines();
@@ -235,14 +252,17 @@ impl Screen {
         };
         for _ in 0..12 {
             let before = chosen(&self.text());
-            if before.as_ref().is_some_and(|line| line.contains(&wanted)) {
+            if before
+                .as_ref()
+                .is_some_and(|line| line.contains(&selected_entry))
+            {
                 break;
             }
             self.send(DOWN);
             // Compare only the selected line, because the rest of the screen changes by itself.
-            self.until("another entry", |text| chosen(text) != before);
+            self.wait_until("another entry", |text| chosen(text) != before);
         }
-        self.wait(&wanted);
+        self.wait(&selected_entry);
         self.send("\r");
     }
 
@@ -250,13 +270,13 @@ impl Screen {
     pub fn proceed(&mut self) {
         self.make_ready();
         self.send("y");
-        self.gone("Proceed?");
+        self.wait_absent("Proceed?");
     }
 
     /// Completes the confirmation dialog except for the last key press.
     pub fn make_ready(&mut self) {
         // Harmless actions need only the last key.
-        self.until("tab to Proceed", is_answerable);
+        self.wait_until("tab to Proceed", is_answerable);
         if self.text().contains("press y to do it") {
             return;
         }
@@ -280,15 +300,19 @@ impl Screen {
 
     /// Reads until the program exits. Returns its exit code and all its output.
     pub fn end(&mut self) -> (u32, String) {
-        let end = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let code = loop {
             // The terminal closes shortly before the exit code is available.
-            if self.read(end) == Err(mpsc::RecvTimeoutError::Disconnected)
+            if self.read(deadline) == Err(mpsc::RecvTimeoutError::Disconnected)
                 && let Some(status) = self.child.try_wait().unwrap()
             {
                 break status.exit_code();
             }
-            assert!(Instant::now() < end, "the program did not exit:\n{}", self.text());
+            assert!(
+                Instant::now() < deadline,
+                "the program did not exit:\n{}",
+                self.text()
+            );
         };
         (code, String::from_utf8_lossy(&self.raw).into_owned())
     }

@@ -10,11 +10,11 @@ use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 use redbutton::{
     config::profile,
     insight::{
-        diagnosis::Case,
-        incidents::{Survey, survey},
+        diagnosis::DiagnosisInput,
+        incidents::{Scan, survey},
     },
     sources::dump::Dump,
-    tui::{App, Effect, Keymap, Msg, Opening, Theme, update, view},
+    tui::{App, Effect, Keymap, Msg, StartMode, Theme, update, view},
 };
 
 use crate::common::runbooks;
@@ -22,7 +22,7 @@ use dumped::{dump, now};
 
 /// Returns a built-in theme.
 pub fn theme(name: &str) -> Theme {
-    Theme::named(name, Path::new("none"), redbutton::tui::Ground::Dark).unwrap()
+    Theme::named(name, Path::new("none"), redbutton::tui::Background::Dark).unwrap()
 }
 
 /// Returns an app on the dump, with a completed scan.
@@ -43,17 +43,17 @@ pub fn app_in(theme: Theme) -> App {
 /// Returns an app on the given dump, with a completed scan.
 pub fn app_on(read: Dump, theme: Theme) -> App {
     let profile = profile("seed-lab").unwrap();
-    let found = survey_of(&read);
+    let scan = scan_of(&read);
     let keys = Keymap::new(&Default::default()).unwrap();
     let mut app =
-        App::new(profile, theme, keys, Opening::Dump, now()).with_inventory(read.inventory);
-    update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
+        App::new(profile, theme, keys, StartMode::Dump, now()).with_inventory(read.inventory);
+    update(&mut app, Msg::Surveyed(Box::new(scan), Duration::ZERO));
     app
 }
 
 /// Scans a dump.
-pub fn survey_of(read: &Dump) -> Survey {
-    survey(&Case {
+pub fn scan_of(read: &Dump) -> Scan {
+    survey(&DiagnosisInput {
         inventory: &read.inventory,
         logs: &read.logs,
         runbooks: &runbooks(),

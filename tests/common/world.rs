@@ -40,7 +40,7 @@ impl World {
     }
 
     /// Creates an object and returns it.
-    pub async fn make(&self, path: &str, object: Value) -> Value {
+    pub async fn create(&self, path: &str, object: Value) -> Value {
         let request = http::Request::post(path)
             .header("content-type", "application/json")
             .body(object.to_string().into_bytes())

@@ -1,9 +1,9 @@
 //! Tests that the backup rule applies to every way in which Argo CD can delete a PVC.
 
-use redbutton::redbutton::Unsaved;
+use redbutton::redbutton::DataAtRisk;
 use serde_json::{Value, json};
 
-use super::{claim, cluster, object, says, typed::planned};
+use super::{claim, cluster, has_impact, object, typed::planned};
 
 const PVC: &str = "PersistentVolumeClaim";
 
@@ -18,7 +18,7 @@ fn resource(kind: &str, name: &str, status: &str) -> Value {
     json!({"group": group, "kind": kind, "namespace": namespace, "name": name, "status": status})
 }
 
-fn extra(kind: &str, name: &str) -> Value {
+fn prunable(kind: &str, name: &str) -> Value {
     let mut resource = resource(kind, name, "OutOfSync");
     resource["requiresPruning"] = json!(true);
     resource
@@ -28,12 +28,12 @@ fn app(name: &str, resources: &[Value]) -> Value {
     let spec = json!({"project": "default", "source": {"path": "new"}, "destination": {"server": "https://kubernetes.default.svc"}});
     let history = json!([{"id": 1, "revision": "old", "source": {"path": "new"}}, {"id": 2, "revision": "new"}]);
     let status = json!({"sync": {"status": "OutOfSync", "revision": "new"}, "resources": resources, "history": history});
-    let more = json!({"spec": spec, "status": status});
+    let fields = json!({"spec": spec, "status": status});
     let mut app = object(
         "argoproj.io/v1alpha1",
         "Application",
         ("argocd", name),
-        more,
+        fields,
     );
     app["metadata"]["labels"] = json!({"team": "x"});
     app
@@ -44,7 +44,7 @@ fn needs_override(items: &[Value], change: impl Fn(&mut Value), line: &str) -> b
     let [mut pvc, volume] = claim("data");
     change(&mut pvc);
     let inventory = cluster([items, &[pvc, volume]].concat());
-    planned(&inventory, line).unwrap().unsaved == Unsaved::Lost
+    planned(&inventory, line).unwrap().unsaved == DataAtRisk::Lost
 }
 
 fn annotated(key: &'static str, value: &'static str) -> impl Fn(&mut Value) {
@@ -83,7 +83,10 @@ fn a_pvc_that_matches_git_is_at_risk_only_from_these_commands() {
 
 #[test]
 fn a_pvc_that_left_git_is_at_risk_from_every_prune() {
-    let items = [app("a", &[extra(PVC, "data"), extra("ConfigMap", "old")])];
+    let items = [app(
+        "a",
+        &[prunable(PVC, "data"), prunable("ConfigMap", "old")],
+    )];
     for (arguments, expected) in [
         ("sync a", false),
         ("sync a --prune=false", false),
@@ -99,9 +102,9 @@ fn a_pvc_that_left_git_is_at_risk_from_every_prune() {
 }
 
 #[test]
-fn the_annotations_of_a_pvc_count() {
+fn the_sync_annotations_of_a_pvc_are_honored() {
     let (prune, delete) = ("argocd app sync a --prune", "argocd app delete a");
-    let left = [app("a", &[extra(PVC, "data")])];
+    let left = [app("a", &[prunable(PVC, "data")])];
     assert!(!needs_override(&left, with_options("Prune=false"), prune));
     assert!(needs_override(&left, with_options("Prune=false"), delete));
     assert!(!needs_override(&left, with_options("Delete=false"), delete));
@@ -119,16 +122,16 @@ fn the_annotations_of_a_pvc_count() {
 }
 
 #[test]
-fn a_pruned_owner_takes_its_pvc_along() {
+fn pruning_an_owner_deletes_its_pvc() {
     let prune = "argocd app sync a --prune";
     let namespace = object("v1", "Namespace", ("", "db"), json!({}));
-    let items = [app("a", &[extra("Namespace", "db")]), namespace];
+    let items = [app("a", &[prunable("Namespace", "db")]), namespace];
     assert!(needs_override(&items, |_| {}, prune));
     let owned = |pvc: &mut Value| {
         pvc["metadata"]["ownerReferences"] = json!([{"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "name": "pg", "uid": "uid-pg"}]);
     };
     let operator = object("postgresql.cnpg.io/v1", "Cluster", ("db", "pg"), json!({}));
-    let items = [app("a", &[extra("Cluster", "pg")]), operator];
+    let items = [app("a", &[prunable("Cluster", "pg")]), operator];
     assert!(needs_override(&items, owned, prune));
     assert!(!needs_override(&items, |_| {}, prune));
 }
@@ -140,10 +143,10 @@ fn a_stateful_set_risks_its_pvcs_only_by_its_retention_policy() {
     for (policy, resource, expected) in [
         (
             json!({"whenDeleted": "Delete"}),
-            extra("StatefulSet", "pg"),
+            prunable("StatefulSet", "pg"),
             true,
         ),
-        (json!({}), extra("StatefulSet", "pg"), false),
+        (json!({}), prunable("StatefulSet", "pg"), false),
         (json!({"whenScaled": "Delete"}), changed.clone(), true),
         (json!({}), changed, false),
     ] {
@@ -180,11 +183,14 @@ fn a_child_application_deletes_its_resources_only_with_the_finalizer() {
     let mut cascading = child.clone();
     cascading["metadata"]["finalizers"] = json!(["resources-finalizer.argocd.argoproj.io"]);
     for (kind, name) in [("Application", "child"), ("ApplicationSet", "set")] {
-        let parent = app("a", &[extra(kind, name)]);
+        let parent = app("a", &[prunable(kind, name)]);
         for line in ["argocd app sync a --prune", "argocd app delete a"] {
-            let with =
+            let needs_override_with =
                 |child: &Value| needs_override(&[parent.clone(), child.clone()], |_| {}, line);
-            assert!(with(&cascading) && !with(&child), "{kind}: {line}");
+            assert!(
+                needs_override_with(&cascading) && !needs_override_with(&child),
+                "{kind}: {line}"
+            );
         }
     }
 }
@@ -196,7 +202,7 @@ fn data_in_another_cluster_cannot_be_checked() {
         ("StatefulSet", true),
         ("ConfigMap", false),
     ] {
-        let mut remote = app("a", &[extra(kind, "pg")]);
+        let mut remote = app("a", &[prunable(kind, "pg")]);
         remote["spec"]["destination"]["server"] = json!("https://other.example");
         let found = needs_override(&[remote], |_| {}, "argocd app sync a --prune");
         assert_eq!(found, expected, "{kind}");
@@ -205,21 +211,20 @@ fn data_in_another_cluster_cannot_be_checked() {
 
 #[test]
 fn a_rollback_of_several_sources_names_their_paths() {
-    let came_from = |then: Value| {
+    let came_from = |old_sources: Value| {
         let mut app = app("a", &[]);
         app["spec"]["source"].take();
         app["spec"]["sources"] = json!([{"path": "web"}, {"ref": "values"}, {"path": "db"}]);
-        app["status"]["history"][0] =
-            json!({"id": 1, "revisions": ["a", "b"], "source": {"repoURL": ""}, "sources": then});
+        app["status"]["history"][0] = json!({"id": 1, "revisions": ["a", "b"], "source": {"repoURL": ""}, "sources": old_sources});
         planned(&cluster(vec![app]), "argocd app rollback a 1").unwrap()
     };
     let same = came_from(json!([{"path": "web"}, {"path": "db"}]));
-    assert!(!says(&same, "came from"), "{same:?}");
+    assert!(!has_impact(&same, "came from"), "{same:?}");
     let chart = came_from(json!([{"chart": "web"}]));
-    assert!(!says(&chart, "came from"), "{chart:?}");
+    assert!(!has_impact(&chart, "came from"), "{chart:?}");
     let moved = came_from(json!([{"path": "old"}, {"path": "db"}]));
     assert!(
-        says(&moved, "it came from old, db then, and from web, db now"),
+        has_impact(&moved, "it came from old, db then, and from web, db now"),
         "{moved:?}"
     );
 }

@@ -74,7 +74,7 @@ fn assert_backup(objects: Objects, status: &str, reason: &str) {
 }
 
 #[test]
-fn the_known_faults_give_their_right_results() {
+fn regression_inputs_give_the_expected_backup_status() {
     for (input, status, reason) in [
         (
             "velero-bsl-unavailable",
@@ -107,7 +107,7 @@ fn the_known_faults_give_their_right_results() {
 }
 
 #[test]
-fn a_completed_record_of_this_very_pvc_is_proof() {
+fn a_completed_record_of_the_same_pvc_proves_the_backup() {
     let record = |patch| recorded().patch("PodVolumeBackup", patch);
     assert_backup(recorded(), "proven", "PodVolumeBackup nightly-x");
     assert_backup(recorded().without("Pod"), "proven", "");
@@ -201,7 +201,7 @@ fn a_long_backup_name_is_found_by_its_shortened_label() {
 }
 
 #[test]
-fn a_ready_snapshot_is_proof_unless_it_is_deleted_too() {
+fn a_ready_snapshot_proves_the_backup_unless_it_is_deleted_too() {
     let alone = || with_snapshot(files().without("Backup"), "data");
     let status = |status: Value| {
         alone()
@@ -253,7 +253,7 @@ fn a_ready_snapshot_is_proof_unless_it_is_deleted_too() {
 }
 
 #[test]
-fn the_filters_of_a_backup_are_those_of_velero() {
+fn backup_filters_are_evaluated_as_velero_evaluates_them() {
     let pod_labels = json!({"metadata": {"labels": {"tier": "db"}}});
     let by_pod = json!({"orLabelSelectors": [{"matchLabels": {"a": "b"}}, {"matchExpressions": [{"key": "tier", "operator": "Exists"}]}]});
     assert_backup(

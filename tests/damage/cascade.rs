@@ -33,7 +33,7 @@ const DATABASE: (&str, &str, &str) = ("db.example/v1", "Database", "main");
 const SET: (&str, &str, &str) = ("apps/v1", "StatefulSet", "db");
 
 #[test]
-fn the_known_faults_give_their_right_results() {
+fn regression_inputs_report_the_cascaded_pvc() {
     for (input, command, pvc) in [
         (
             "gc-datavolume",
@@ -142,7 +142,7 @@ fn a_pvc_stays_while_one_owner_is_left() {
 }
 
 #[test]
-fn a_vm_takes_the_disks_of_its_templates_and_no_others() {
+fn deleting_a_vm_deletes_only_the_disks_of_its_templates() {
     let vm = |spec: Value| {
         Objects::input("gc-datavolume").add(
             "kubevirt.io/v1",
@@ -233,7 +233,7 @@ fn a_pvc_that_a_pod_owns_is_deleted_whenever_the_pod_is() {
 }
 
 #[test]
-fn an_application_that_is_deleted_with_its_owner_takes_its_resources() {
+fn an_application_deleted_with_its_owner_deletes_its_resources() {
     let generator = ("argoproj.io/v1alpha1", "ApplicationSet", "apps");
     let objects = |finalizers: Value| {
         let mut app = owned_by(&[generator]);
@@ -262,7 +262,7 @@ fn an_application_that_is_deleted_with_its_owner_takes_its_resources() {
 }
 
 #[test]
-fn pvcs_that_were_not_read_are_not_taken_for_none() {
+fn pvcs_that_were_not_read_are_not_assumed_absent() {
     let objects = Objects::input("gc-statefulset-whendeleted").without(PVC);
     for command in [
         "delete sts db",
@@ -280,8 +280,8 @@ fn pvcs_that_were_not_read_are_not_taken_for_none() {
 }
 
 #[test]
-fn an_approved_scale_is_confirmed_where_it_deletes_a_pvc() {
-    for (policy, is_asked) in [("Delete", true), ("Retain", false)] {
+fn an_approved_scale_needs_confirmation_if_it_deletes_a_pvc() {
+    for (policy, needs_confirmation) in [("Delete", true), ("Retain", false)] {
         let spec =
             json!({"replicas": 2, "persistentVolumeClaimRetentionPolicy": {"whenScaled": policy}});
         let objects = Objects::input("gc-statefulset-whendeleted")
@@ -307,7 +307,7 @@ fn an_approved_scale_is_confirmed_where_it_deletes_a_pvc() {
         let is_planned = matches!(effects.as_slice(), [Effect::Preflight(_)]);
         assert_eq!(
             (is_planned, effects.len()),
-            (is_asked, 1),
+            (needs_confirmation, 1),
             "{}",
             drawn(&mut app, 120, 40)
         );

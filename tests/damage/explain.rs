@@ -117,10 +117,10 @@ fn the_impact_is_added_to_the_verdict_only_on_request() {
         "{lines}"
     );
     assert_eq!(fields.remove("override_required"), Some(json!(true)));
-    let why = "no Velero backup includes namespace media";
+    let reason = "no Velero backup includes namespace media";
     assert_eq!(
         fields.remove("volumes"),
-        Some(json!([{"pvc": "media/root", "backup": "none", "why": why}]))
+        Some(json!([{"pvc": "media/root", "backup": "none", "why": reason}]))
     );
     assert_eq!(
         explained,

@@ -8,13 +8,13 @@ use redbutton::{
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Plan, Refusal, Tier, Verb,
+        Action, Plan, Refusal, Tier,
         command::{as_plan, judge_line},
     },
 };
 use serde_json::{Value, json};
 
-use super::{claim, cluster, losses, object, says};
+use super::{claim, cluster, has_impact, losses, object};
 
 pub fn planned(inventory: &Inventory, line: &str) -> Result<Plan, Refusal> {
     let judgement = judge_line(line, &Registry::default());
@@ -23,7 +23,7 @@ pub fn planned(inventory: &Inventory, line: &str) -> Result<Plan, Refusal> {
 }
 
 /// Returns a pod on `node` that has a controller and uses a PVC.
-fn user(name: &str, node: &str, claim: &str) -> Value {
+fn pod_using_pvc(name: &str, node: &str, claim: &str) -> Value {
     let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]);
     let spec =
         json!({"nodeName": node, "containers": [{"name": "a", "image": "a"}], "volumes": volumes});
@@ -38,7 +38,7 @@ fn user(name: &str, node: &str, claim: &str) -> Value {
     pod
 }
 
-fn set(replicas: u8, claim: &str) -> Value {
+fn stateful_set(replicas: u8, claim: &str) -> Value {
     let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]);
     let template =
         json!({"spec": {"containers": [{"name": "a", "image": "a"}], "volumes": volumes}});
@@ -52,10 +52,10 @@ fn set(replicas: u8, claim: &str) -> Value {
 }
 
 #[test]
-fn what_is_deleted_by_namespace_label_or_all_at_once_is_told_by_name() {
+fn objects_deleted_by_namespace_label_or_all_are_listed_by_name() {
     let [mut web, volume] = claim("web");
     web["metadata"]["labels"] = json!({"app": "web"});
-    let mut items = vec![web, volume, set(1, "data")];
+    let mut items = vec![web, volume, stateful_set(1, "data")];
     items.extend(claim("data"));
     items.push(object("v1", "Namespace", ("", "db"), json!({})));
     let inventory = cluster(items);
@@ -64,8 +64,8 @@ fn what_is_deleted_by_namespace_label_or_all_at_once_is_told_by_name() {
         (plan.tier, &*plan.typed()),
         (Tier::Catastrophe, "lose the data of db")
     );
-    for wanted in ["1 workload: pg", "PVC db/web: 10 Gi", "PVC db/data: 10 Gi"] {
-        assert!(says(&plan, wanted), "{wanted}: {plan:?}");
+    for expected in ["1 workload: pg", "PVC db/web: 10 Gi", "PVC db/data: 10 Gi"] {
+        assert!(has_impact(&plan, expected), "{expected}: {plan:?}");
     }
     let all = planned(&inventory, "oc delete pvc --all -n db").unwrap();
     assert_eq!(all.typed(), "lose the data of data and 1 more");
@@ -76,7 +76,7 @@ fn what_is_deleted_by_namespace_label_or_all_at_once_is_told_by_name() {
 }
 
 #[test]
-fn an_application_takes_with_it_what_it_manages_only_where_argo_cd_is_to_see_to_it() {
+fn deleting_an_application_deletes_its_resources_only_if_it_cascades() {
     let status = json!({"resources": [{"kind": "PersistentVolumeClaim", "namespace": "db", "name": "data", "status": "Synced"}]});
     let spec = json!({"destination": {"server": "https://kubernetes.default.svc"}});
     let mut app = object(
@@ -85,7 +85,7 @@ fn an_application_takes_with_it_what_it_manages_only_where_argo_cd_is_to_see_to_
         ("argocd", "all"),
         json!({"spec": spec, "status": status}),
     );
-    let mut of = |finalizers: Value, line: &str| {
+    let mut confirmation_for = |finalizers: Value, line: &str| {
         app["metadata"]["finalizers"] = finalizers;
         let mut items = vec![app.clone()];
         items.extend(claim("data"));
@@ -94,62 +94,74 @@ fn an_application_takes_with_it_what_it_manages_only_where_argo_cd_is_to_see_to_
     let lost = "lose the data of all";
     let cascades = json!(["resources-finalizer.argocd.argoproj.io"]);
     let typed = "kubectl delete app all -n argocd";
-    assert_eq!(of(cascades, typed), lost);
-    assert_eq!(of(json!([]), typed), "all");
-    assert_eq!(of(json!([]), "argocd app delete all"), lost);
+    assert_eq!(confirmation_for(cascades, typed), lost);
+    assert_eq!(confirmation_for(json!([]), typed), "all");
+    assert_eq!(confirmation_for(json!([]), "argocd app delete all"), lost);
     assert_eq!(
-        of(json!([]), "argocd app delete all --cascade=false"),
+        confirmation_for(json!([]), "argocd app delete all --cascade=false"),
         "all"
     );
 }
 
 #[test]
-fn the_last_pod_of_a_claim_that_is_marked_for_deletion_takes_its_data_along() {
+fn removing_the_last_pod_of_a_terminating_pvc_loses_its_data() {
     let [mut marked, volume] = claim("data");
     marked["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
-    let mut items = vec![marked, volume, set(2, "data"), user("pg-0", "n1", "data")];
+    let mut items = vec![
+        marked,
+        volume,
+        stateful_set(2, "data"),
+        pod_using_pvc("pg-0", "n1", "data"),
+    ];
     items.push(object("v1", "Node", ("", "n1"), json!({})));
-    let one = cluster(items.clone());
-    items.push(user("pg-1", "n2", "data"));
-    let two = cluster(items);
-    let told = "PVC db/data is Terminating, and is deleted with its last pod";
+    let one_pod = cluster(items.clone());
+    items.push(pod_using_pvc("pg-1", "n2", "data"));
+    let two_pods = cluster(items);
+    let expected = "PVC db/data is Terminating, and is deleted with its last pod";
     let (pod, node) = (("Pod", "db", "pg-0"), ("Node", "", "n1"));
     let set = ("StatefulSet", "db", "pg");
-    for (verb, (kind, namespace, name), is_last_of_two) in [
-        (Verb::DeletePod, pod, false),
-        (Verb::Evict, pod, false),
-        (Verb::Drain, node, false),
-        (Verb::Restart, set, true),
-        (Verb::Scale(0), set, true),
+    for (action, (kind, namespace, name), is_last_of_two) in [
+        (Action::DeletePod, pod, false),
+        (Action::Evict, pod, false),
+        (Action::Drain, node, false),
+        (Action::Restart, set, true),
+        (Action::Scale(0), set, true),
     ] {
         let objects = [ObjectRef::new(kind, namespace, name)];
-        let plan = super::planned(&one, verb, &objects);
-        assert!(says(&plan, told), "{verb:?}: {plan:?}");
-        assert!(plan.typed().starts_with("lose the data of"), "{verb:?}");
-        let plan = super::planned(&two, verb, &objects);
-        assert_eq!(says(&plan, told), is_last_of_two, "{verb:?}: {plan:?}");
+        let plan = super::planned(&one_pod, action, &objects);
+        assert!(has_impact(&plan, expected), "{action:?}: {plan:?}");
+        assert!(plan.typed().starts_with("lose the data of"), "{action:?}");
+        let plan = super::planned(&two_pods, action, &objects);
+        assert_eq!(
+            has_impact(&plan, expected),
+            is_last_of_two,
+            "{action:?}: {plan:?}"
+        );
     }
 }
 
 #[test]
-fn a_drain_that_is_refused_as_typed_is_told_to_close_the_blade_only() {
-    let mut pod = user("agent", "n1", "data");
+fn a_drain_that_kubectl_would_refuse_is_planned_as_a_cordon() {
+    let mut pod = pod_using_pvc("agent", "n1", "data");
     pod["metadata"]["ownerReferences"][0]["kind"] = json!("DaemonSet");
     let inventory = cluster(vec![pod, object("v1", "Node", ("", "n1"), json!({}))]);
     let plan = planned(&inventory, "kubectl drain n1").unwrap();
-    assert_eq!((plan.verb, &*plan.typed()), (Verb::Cordon, "n1"));
-    assert!(says(
+    assert_eq!((plan.verb, &*plan.typed()), (Action::Cordon, "n1"));
+    assert!(has_impact(
         &plan,
         "--ignore-daemonsets is missing for 1 pod of DaemonSets"
     ));
     let plan = planned(&inventory, "kubectl drain n1 --ignore-daemonsets").unwrap();
-    assert_eq!(plan.verb, Verb::Drain);
-    assert!(says(&plan, "until it is uncordoned"), "{plan:?}");
+    assert_eq!(plan.verb, Action::Drain);
+    assert!(has_impact(&plan, "until it is uncordoned"), "{plan:?}");
 }
 
 #[test]
-fn pods_that_come_back_ask_for_their_number_and_others_for_more() {
-    let mut items = vec![user("pg-0", "n1", "data"), user("pg-1", "n1", "data")];
+fn deleting_managed_pods_needs_their_count_and_unmanaged_pods_also_a_name() {
+    let mut items = vec![
+        pod_using_pvc("pg-0", "n1", "data"),
+        pod_using_pvc("pg-1", "n1", "data"),
+    ];
     let both = "oc delete pod pg-0 pg-1 -n db";
     let plan = planned(&cluster(items.clone()), both).unwrap();
     assert_eq!((plan.tier, &*plan.typed()), (Tier::Destroy, "2 pods"));
@@ -160,17 +172,17 @@ fn pods_that_come_back_ask_for_their_number_and_others_for_more() {
 }
 
 #[test]
-fn a_claim_that_rests_with_its_workload_is_told_to_be_needed() {
-    let mut items = vec![set(0, "data")];
+fn the_pvc_of_a_workload_scaled_to_zero_is_reported_as_needed() {
+    let mut items = vec![stateful_set(0, "data")];
     items.extend(claim("data"));
     let plan = planned(&cluster(items), "oc delete pvc data -n db").unwrap();
     let needed = "StatefulSet pg needs it when it runs again";
-    assert!(says(&plan, needed), "{plan:?}");
+    assert!(has_impact(&plan, needed), "{plan:?}");
 }
 
 #[test]
-fn a_guest_is_known_by_its_number_and_not_destroyed_from_here() {
-    let kept = Snapshot {
+fn a_guest_is_found_by_its_id_and_destroying_it_is_refused() {
+    let snapshot = Snapshot {
         name: "old".into(),
         at: Some(Time::UNIX_EPOCH),
         ..Snapshot::default()
@@ -179,7 +191,7 @@ fn a_guest_is_known_by_its_number_and_not_destroyed_from_here() {
         id: 211,
         name: "dns".into(),
         status: "running".into(),
-        snapshots: Some(vec![kept]),
+        snapshots: Some(vec![snapshot]),
         ..Guest::default()
     };
     let state = PveState {
@@ -188,35 +200,38 @@ fn a_guest_is_known_by_its_number_and_not_destroyed_from_here() {
     };
     let mut inventory = Inventory::new();
     inventory.proxmox = Arc::new(BTreeMap::from([("pve".into(), Arc::new(state))]));
-    for (line, verb, tier) in [
-        ("pct stop 211", Verb::Stop, Tier::Destroy),
+    for (line, action, tier) in [
+        ("pct stop 211", Action::Stop, Tier::Destroy),
         (
             "ssh root@pve pct reboot 211",
-            Verb::RestartMachine,
+            Action::RestartMachine,
             Tier::Disrupt,
         ),
         (
             "pct rollback 211 old",
-            Verb::RestoreSnapshot(0),
+            Action::RestoreSnapshot(0),
             Tier::Catastrophe,
         ),
         (
             "pvesh create /nodes/pve/lxc/211/status/stop",
-            Verb::Stop,
+            Action::Stop,
             Tier::Destroy,
         ),
     ] {
         let plan = planned(&inventory, line).unwrap();
-        assert_eq!((plan.verb, plan.tier), (verb, tier), "{line}");
-        assert!(losses(&plan).len() < 2 && says(&plan, "211 dns"), "{line}");
+        assert_eq!((plan.verb, plan.tier), (action, tier), "{line}");
+        assert!(
+            losses(&plan).len() < 2 && has_impact(&plan, "211 dns"),
+            "{line}"
+        );
     }
-    for (option, end) in [
+    for (option, final_state) in [
         ("", "left stopped"),
         ("--start 0", "left stopped"),
         ("--start=1", "started again"),
     ] {
         let plan = planned(&inventory, &format!("pct rollback 211 old {option}")).unwrap();
-        assert!(says(&plan, end), "{option}");
+        assert!(has_impact(&plan, final_state), "{option}");
     }
     for line in ["pct destroy 211", "pvesh delete /nodes/pve/lxc/211"] {
         let refused = planned(&inventory, line);

@@ -6,8 +6,8 @@ use redbutton::{
     config::profile,
     domain::{ObjectRef, Time},
     insight::{
-        diagnosis::{Case, Cause, Diagnosis, Runbooks, diagnose},
-        incidents::{Survey, survey},
+        diagnosis::{Cause, Diagnosis, DiagnosisInput, Runbooks, diagnose},
+        incidents::{Scan, survey},
     },
     sources::dump,
 };
@@ -112,7 +112,7 @@ impl Cluster {
         let mut objects = self.objects.iter_mut();
         merge(
             objects
-                .find(|one| one["kind"] == kind && one["metadata"]["name"] == name)
+                .find(|object| object["kind"] == kind && object["metadata"]["name"] == name)
                 .unwrap(),
             &patch,
         );
@@ -121,11 +121,13 @@ impl Cluster {
 
     /// Changes the container of an application, in its template and its pod.
     pub fn container(mut self, name: &str, patch: Value) -> Self {
-        let own = self
-            .objects
-            .iter_mut()
-            .filter(|one| one["metadata"]["name"].as_str().unwrap().starts_with(name));
-        for object in own {
+        let matching = self.objects.iter_mut().filter(|object| {
+            object["metadata"]["name"]
+                .as_str()
+                .unwrap()
+                .starts_with(name)
+        });
+        for object in matching {
             let paths = ["/spec/template/spec/containers/0", "/spec/containers/0"];
             if let Some(path) = paths
                 .into_iter()
@@ -139,7 +141,7 @@ impl Cluster {
 
     pub fn without(mut self, kind: &str, name: &str) -> Self {
         self.objects
-            .retain(|one| one["kind"] != kind || one["metadata"]["name"] != name);
+            .retain(|object| object["kind"] != kind || object["metadata"]["name"] != name);
         self
     }
 
@@ -189,7 +191,7 @@ impl Cluster {
         self
     }
 
-    fn with_case<T>(&self, work: impl FnOnce(&Case<'_>) -> T) -> T {
+    fn with_case<T>(&self, work: impl FnOnce(&DiagnosisInput<'_>) -> T) -> T {
         let folder = tempfile::tempdir().unwrap();
         let list = json!({"apiVersion": "v1", "kind": "List", "items": self.objects});
         std::fs::write(folder.path().join("objects.json"), list.to_string()).unwrap();
@@ -200,7 +202,7 @@ impl Cluster {
         }
         let read = dump::read(folder.path()).unwrap();
         assert_eq!(read.skipped.len(), 0, "{:?}", read.skipped);
-        work(&Case {
+        work(&DiagnosisInput {
             inventory: &read.inventory,
             logs: &read.logs,
             runbooks: &RUNBOOKS,
@@ -209,7 +211,7 @@ impl Cluster {
         })
     }
 
-    pub fn survey(&self) -> Survey {
+    pub fn scan(&self) -> Scan {
         self.with_case(survey)
     }
 
@@ -220,46 +222,49 @@ impl Cluster {
     /// Asserts that there is exactly one incident, with this cause and this root (`Kind/name`).
     /// Returns its cause.
     #[track_caller]
-    pub fn has_one(&self, cause: &str, root: &str) -> Cause {
-        let survey = self.survey();
-        let found = survey.incidents.iter().map(|one| {
+    pub fn assert_one_incident(&self, cause: &str, root: &str) -> Cause {
+        let scan = self.scan();
+        let found = scan.incidents.iter().map(|incident| {
             (
-                &*one.cause,
-                format!("{}/{}", one.root.kind, one.root.key.name),
+                &*incident.cause,
+                format!("{}/{}", incident.root.kind, incident.root.key.name),
             )
         });
         assert_eq!(
             found.collect::<Vec<_>>(),
             [(cause, root.to_owned())],
             "{:#?}",
-            survey.incidents
+            scan.incidents
         );
-        let first = survey.diagnoses[&survey.incidents[0].subject].causes[0].clone();
+        let first = scan.diagnoses[&scan.incidents[0].subject].causes[0].clone();
         for text in [&first.title, &first.why]
             .into_iter()
             .chain(&first.fix.steps)
         {
-            assert!(!text.contains(['<', '{']), "unfilled placeholder in: {text}");
+            assert!(
+                !text.contains(['<', '{']),
+                "unfilled placeholder in: {text}"
+            );
         }
         first
     }
 
     #[track_caller]
-    pub fn is_silent(&self) {
-        let incidents = self.survey().incidents;
+    pub fn assert_no_incidents(&self) {
+        let incidents = self.scan().incidents;
         assert!(incidents.is_empty(), "{incidents:#?}");
     }
 }
 
 fn merge(target: &mut Value, patch: &Value) {
-    let (Some(own), Some(fields)) = (target.as_object_mut(), patch.as_object()) else {
+    let (Some(existing), Some(fields)) = (target.as_object_mut(), patch.as_object()) else {
         return target.clone_from(patch);
     };
     for (name, value) in fields {
         if value.is_null() {
-            own.remove(name);
+            existing.remove(name);
         } else {
-            merge(own.entry(name).or_insert(Value::Null), value);
+            merge(existing.entry(name).or_insert(Value::Null), value);
         }
     }
 }

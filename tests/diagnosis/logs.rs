@@ -17,9 +17,9 @@ fn with_volume(cluster: Cluster, source: Value) -> Cluster {
 }
 
 #[test]
-fn without_a_rule_the_root_cause_is_quoted_and_no_info_line_or_frame() {
+fn without_a_rule_the_root_cause_is_quoted_but_no_info_line_or_stack_frame() {
     let log = "INFO permission denied errors are retried\nERROR run failed\na.StartException: wrapped\n\tat a.NoSpaceLeftOnDevice.check(A.java:1)\nCaused by: a.LicenceException: expired\n\tat a.B.c(B.java:2)\n";
-    let cause = crash(log).has_one("app-error-unknown", "Deployment/web");
+    let cause = crash(log).assert_one_incident("app-error-unknown", "Deployment/web");
     assert_eq!(
         cause.evidence[0].quote,
         "Caused by: a.LicenceException: expired"
@@ -33,14 +33,14 @@ fn without_a_rule_the_root_cause_is_quoted_and_no_info_line_or_frame() {
         cause
             .evidence
             .iter()
-            .all(|one| !one.quote.contains("INFO") && !one.quote.contains("\tat "))
+            .all(|evidence| !evidence.quote.contains("INFO") && !evidence.quote.contains("\tat "))
     );
 }
 
 #[test]
 fn an_empty_previous_log_does_not_hide_the_current_one() {
     let cluster = crash("FATAL the licence has lapsed\n").log_file("web-1-a/app.previous.log", "");
-    let cause = cluster.has_one("app-error-unknown", "Deployment/web");
+    let cause = cluster.assert_one_incident("app-error-unknown", "Deployment/web");
     assert_eq!(cause.evidence[0].quote, "FATAL the licence has lapsed");
     assert!(
         cause
@@ -52,21 +52,21 @@ fn an_empty_previous_log_does_not_hide_the_current_one() {
 }
 
 #[test]
-fn a_log_that_is_not_at_hand_is_requested_and_not_called_empty() {
+fn a_missing_log_is_requested_and_not_reported_as_empty() {
     let cluster = Cluster::healthy().crashing("web");
     assert!(
         cluster
-            .has_one("app-error-unknown", "Deployment/web")
+            .assert_one_incident("app-error-unknown", "Deployment/web")
             .title
             .ends_with("its log is not in the dump")
     );
-    assert_eq!(cluster.survey().wanted().len(), 1);
+    assert_eq!(cluster.scan().wanted().len(), 1);
 }
 
 #[test]
 fn a_match_that_the_objects_do_not_confirm_stays_likely() {
     let cause = crash("FATAL password authentication failed for user \"web\"\n")
-        .has_one("db-auth-failed", "Deployment/web");
+        .assert_one_incident("db-auth-failed", "Deployment/web");
     assert!(
         (0.6..0.9).contains(&cause.confidence),
         "{}",
@@ -75,7 +75,7 @@ fn a_match_that_the_objects_do_not_confirm_stays_likely() {
 }
 
 #[test]
-fn a_cause_that_needs_a_share_is_dropped_on_a_block_volume() {
+fn a_cause_specific_to_network_shares_is_dropped_on_a_block_volume() {
     let locked = || crash("sqlite3.OperationalError: database is locked\n");
     let first = |cluster: Cluster| cluster.diagnose("Pod", "web-1-a").causes.remove(0);
     let on_share = first(with_volume(
@@ -94,19 +94,19 @@ fn a_cause_that_needs_a_share_is_dropped_on_a_block_volume() {
 }
 
 #[test]
-fn what_a_database_tells_its_client_is_fixed_at_the_database() {
+fn a_database_error_in_a_client_log_is_attributed_to_the_database() {
     let cluster = crash("FATAL: sorry, too many clients already\n")
         .container("api", json!({"image": "postgres:17"}));
-    cluster.has_one("db-connections-exhausted", "Deployment/api");
+    cluster.assert_one_incident("db-connections-exhausted", "Deployment/api");
 }
 
 #[test]
-fn a_ready_pod_is_an_incident_only_while_its_errors_go_on() {
+fn a_ready_pod_is_an_incident_only_while_its_errors_continue() {
     let errors = "ERROR checkout is broken\n".repeat(12);
     Cluster::healthy()
         .log("web", &errors)
-        .has_one("recurring-error", "Deployment/web");
+        .assert_one_incident("recurring-error", "Deployment/web");
     Cluster::healthy()
         .log("web", &(errors + &"INFO served\n".repeat(30)))
-        .is_silent();
+        .assert_no_incidents();
 }

@@ -23,10 +23,10 @@ fn a_stalled_rollout_a_failed_job_and_a_rejected_route_are_three_incidents() {
         .add("batch/v1", "Job", "export", job)
         .add("route.openshift.io/v1", "Route", "site", route);
     let mut roots: Vec<_> = cluster
-        .survey()
+        .scan()
         .incidents
         .into_iter()
-        .map(|one| one.root.kind)
+        .map(|incident| incident.root.kind)
         .collect();
     roots.sort();
     assert_eq!(roots, ["Deployment", "Job", "Route"]);
@@ -40,21 +40,21 @@ fn an_unknown_kind_is_judged_by_the_usual_conventions() {
         condition("NodeDegraded", "True", "Jammed", 300),
         condition("Ready", "Unknown", "Reconciling", 3000),
     ] {
-        let cause =
-            widget(json!({"conditions": [bad]})).has_one("resource-health-degraded", "Widget/w");
+        let cause = widget(json!({"conditions": [bad]}))
+            .assert_one_incident("resource-health-degraded", "Widget/w");
         assert!(
             cause.title.contains("the widget is jammed") && cause.confidence < 0.9,
             "{cause:?}"
         );
     }
-    widget(json!({"phase": "Failed"})).has_one("resource-health-degraded", "Widget/w");
+    widget(json!({"phase": "Failed"})).assert_one_incident("resource-health-degraded", "Widget/w");
     for fine in [
         condition("Ready", "False", "Progressing", 120),
         condition("Ready", "False", "Suspended", 3000),
         condition("Degraded", "False", "Fine", 3000),
         condition("Upgradeable", "False", "AdminAckRequired", 3000),
     ] {
-        widget(json!({"conditions": [fine]})).is_silent();
+        widget(json!({"conditions": [fine]})).assert_no_incidents();
     }
 }
 
@@ -75,20 +75,20 @@ fn an_object_that_no_rule_covers_is_not_checked() {
 fn a_recurring_warning_is_an_incident_unless_the_status_says_healthy() {
     widget(json!({}))
         .warning("Widget", "w", "Stuck", "cannot turn")
-        .has_one("recurring-warning", "Widget/w");
+        .assert_one_incident("recurring-warning", "Widget/w");
     widget(json!({"phase": "Ready"}))
         .warning("Widget", "w", "Stuck", "cannot turn")
-        .is_silent();
+        .assert_no_incidents();
 }
 
 #[test]
-fn resources_that_fail_because_of_one_they_refer_to_are_one_incident() {
+fn resources_that_fail_because_of_a_referenced_resource_are_one_incident() {
     let failing = json!({"conditions": [condition("Ready", "False", "Jammed", 300)]});
     let part = json!({"spec": {"engineRef": {"kind": "Widget", "name": "w"}}, "status": failing});
     widget(failing)
         .add("example.org/v1", "Gear", "a", part.clone())
         .add("example.org/v1", "Gear", "b", part)
-        .has_one("resource-health-degraded", "Widget/w");
+        .assert_one_incident("resource-health-degraded", "Widget/w");
 }
 
 #[test]
@@ -103,8 +103,9 @@ fn an_application_that_stays_progressing_or_out_of_sync_is_an_incident() {
         });
         Cluster::healthy().add("argoproj.io/v1alpha1", "Application", "site", body)
     };
-    app("Synced", "Progressing", 60).is_silent();
-    app("OutOfSync", "Healthy", 60).is_silent();
-    app("Synced", "Progressing", 3000).has_one("app-stuck-progressing", "Application/site");
-    app("OutOfSync", "Healthy", 3000).has_one("app-out-of-sync", "Application/site");
+    app("Synced", "Progressing", 60).assert_no_incidents();
+    app("OutOfSync", "Healthy", 60).assert_no_incidents();
+    app("Synced", "Progressing", 3000)
+        .assert_one_incident("app-stuck-progressing", "Application/site");
+    app("OutOfSync", "Healthy", 3000).assert_one_incident("app-out-of-sync", "Application/site");
 }

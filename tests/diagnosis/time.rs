@@ -24,23 +24,23 @@ fn restarted(restarts: i32, lived: i64, uptime: i64) -> Cluster {
 
 #[test]
 fn only_a_pod_that_is_merely_starting_has_a_grace_period() {
-    waiting("ContainerCreating").is_silent();
-    waiting("ImagePullBackOff").has_one("image-pull-failed", "Deployment/api");
+    waiting("ContainerCreating").assert_no_incidents();
+    waiting("ImagePullBackOff").assert_one_incident("image-pull-failed", "Deployment/api");
     let killed =
         "Failed to create pod sandbox: container init was OOM-killed (memory limit too low?)";
     waiting("ContainerCreating")
         .container("api", json!({"resources": {"limits": {"memory": "4Mi"}}}))
         .warning("Pod", "api-1-a", "FailedCreatePodSandBox", killed)
-        .has_one("oom-killed", "Deployment/api");
+        .assert_one_incident("oom-killed", "Deployment/api");
     let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/1 nodes are available: 1 Insufficient cpu."});
-    waiting("").patch("Pod", "api-1-a", json!({"spec": {"nodeName": null}, "status": {"conditions": [refused], "containerStatuses": null}})).has_one("insufficient-cpu", "Deployment/api");
+    waiting("").patch("Pod", "api-1-a", json!({"spec": {"nodeName": null}, "status": {"conditions": [refused], "containerStatuses": null}})).assert_one_incident("insufficient-cpu", "Deployment/api");
 }
 
 #[test]
 fn a_ready_pod_is_an_incident_while_it_keeps_being_restarted() {
-    restarted(30, 1800, 1000).has_one("app-error-unknown", "Deployment/api");
-    restarted(4, 10, 2000).is_silent();
-    restarted(1, 2000, 30).is_silent();
+    restarted(30, 1800, 1000).assert_one_incident("app-error-unknown", "Deployment/api");
+    restarted(4, 10, 2000).assert_no_incidents();
+    restarted(1, 2000, 30).assert_no_incidents();
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn a_probe_that_does_not_fit_its_container_is_named_with_the_mistake() {
                 "Unhealthy",
                 &format!("Liveness probe failed: {message}"),
             )
-            .has_one("liveness-probe-kill", "Deployment/api")
+            .assert_one_incident("liveness-probe-kill", "Deployment/api")
             .runbook
     };
     let get = |port: i32| json!({"httpGet": {"path": "/", "port": port}, "periodSeconds": 10, "failureThreshold": 3});
@@ -83,13 +83,13 @@ fn a_service_account_that_exists_is_not_reported_missing() {
     refused
         .clone()
         .crashing("api")
-        .has_one("app-error-unknown", "Deployment/api");
+        .assert_one_incident("app-error-unknown", "Deployment/api");
     let none = json!({"status": {"replicas": 0, "readyReplicas": 0}});
     let podless = refused
         .without("Pod", "api-1-a")
         .patch("ReplicaSet", "api-1", none.clone())
         .patch("Deployment", "api", none);
-    podless.has_one("serviceaccount-missing", "ServiceAccount/api");
+    podless.assert_one_incident("serviceaccount-missing", "ServiceAccount/api");
     let found = podless
         .add("v1", "ServiceAccount", "api", json!({}))
         .diagnose("Deployment", "api");
@@ -97,7 +97,7 @@ fn a_service_account_that_exists_is_not_reported_missing() {
 }
 
 #[test]
-fn a_failure_that_a_later_run_made_good_is_no_incident() {
+fn a_failure_followed_by_a_successful_run_is_not_an_incident() {
     let run = |phase: &str, code: i32, seconds: i64| {
         json!({
             "metadata": {"labels": {"app": "installer"}, "creationTimestamp": ago(seconds)},
@@ -106,7 +106,7 @@ fn a_failure_that_a_later_run_made_good_is_no_incident() {
         })
     };
     let failed = Cluster::healthy().add("v1", "Pod", "installer-3", run("Failed", 1, 9000));
-    failed.has_one("app-error-unknown", "Pod/installer-3");
+    failed.assert_one_incident("app-error-unknown", "Pod/installer-3");
     failed
         .add(
             "v1",
@@ -114,11 +114,11 @@ fn a_failure_that_a_later_run_made_good_is_no_incident() {
             "installer-3-retry-1",
             run("Succeeded", 0, 8000),
         )
-        .is_silent();
+        .assert_no_incidents();
     let backup = |phase: &str, seconds: i64| json!({"metadata": {"labels": {"velero.io/schedule-name": "daily"}, "creationTimestamp": ago(seconds)}, "status": {"phase": phase}});
     let failed =
         Cluster::healthy().add("velero.io/v1", "Backup", "daily-1", backup("Failed", 9000));
-    assert_eq!(failed.survey().incidents.len(), 1);
+    assert_eq!(failed.scan().incidents.len(), 1);
     failed
         .add(
             "velero.io/v1",
@@ -126,5 +126,5 @@ fn a_failure_that_a_later_run_made_good_is_no_incident() {
             "daily-2",
             backup("Completed", 8000),
         )
-        .is_silent();
+        .assert_no_incidents();
 }

@@ -5,7 +5,7 @@ use redbutton::insight::policy::{Extras, Question, judge};
 use serde_json::{Value, json};
 
 use super::{
-    states::{says, symptoms, vm},
+    states::{has_impact, symptoms, vm},
     *,
 };
 
@@ -67,8 +67,8 @@ fn data(uri: &Uri) -> Value {
 async fn serve() -> ProxmoxSettings {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let answer = |uri: Uri| async move { json!({"data": data(&uri)}).to_string() };
-    tokio::spawn(axum::serve(listener, Router::new().fallback(answer)).into_future());
+    let handler = |uri: Uri| async move { json!({"data": data(&uri)}).to_string() };
+    tokio::spawn(axum::serve(listener, Router::new().fallback(handler)).into_future());
     ProxmoxSettings {
         name: "prox".into(),
         url,
@@ -85,21 +85,21 @@ async fn serve() -> ProxmoxSettings {
 #[tokio::test]
 async fn the_frozen_vm_is_the_only_symptom_and_both_idle_vms_can_be_acted_on() {
     let settings = serve().await;
-    let inventory = first(&settings).await;
+    let inventory = read_once(&settings).await;
     assert_eq!(
         symptoms(&inventory),
         ["100: frozen io-error: QEMU froze it after a disk error"]
     );
     let writer = PveWriter::connect(&settings).unwrap();
-    for (verb, id) in [(Verb::Stop, 100), (Verb::Start, 101)] {
-        let plan = planned(&inventory, verb, vm(id)).unwrap();
+    for (action, id) in [(Action::Stop, 100), (Action::Start, 101)] {
+        let plan = planned(&inventory, action, vm(id)).unwrap();
         assert_eq!(writer.preflight(plan).await.1, DryRun::None, "{id}");
     }
 }
 
 #[tokio::test]
 async fn the_gate_and_policy_agree_on_the_backups_that_do_not_count() {
-    let inventory = first(&serve().await).await;
+    let inventory = read_once(&serve().await).await;
     let policy = judge(&Question {
         inventory: &inventory,
         extras: &Extras::default(),
@@ -119,12 +119,12 @@ async fn the_gate_and_policy_agree_on_the_backups_that_do_not_count() {
     for ((id, defect), finding) in defects.into_iter().zip(&policy.findings) {
         let text = format!("no usable backup: the newest one {defect}");
         assert_eq!(finding.evidence[0].quote, text);
-        assert!(says(
-            &planned(&inventory, Verb::Stop, vm(id)).unwrap(),
+        assert!(has_impact(
+            &planned(&inventory, Action::Stop, vm(id)).unwrap(),
             &text
         ));
         assert_eq!(guest(&inventory, id).last_backup, Some(None));
     }
-    let stop = planned(&inventory, Verb::Stop, vm(100)).unwrap();
-    assert!(says(&stop, "its last backup is 2 h old"));
+    let stop = planned(&inventory, Action::Stop, vm(100)).unwrap();
+    assert!(has_impact(&stop, "its last backup is 2 h old"));
 }

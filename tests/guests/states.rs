@@ -1,6 +1,6 @@
 //! Abnormal VM states, backups that do not count, old backup failures and rollback privileges.
 
-use redbutton::{insight::troubles::troubles, redbutton::Unsaved};
+use redbutton::{insight::symptoms::symptoms, redbutton::DataAtRisk};
 
 use super::*;
 
@@ -9,8 +9,8 @@ pub fn vm(id: u32) -> ObjectRef {
 }
 
 /// The symptoms, each as `NAME: WHAT: WHY`.
-pub fn symptoms(inventory: &Inventory) -> Vec<String> {
-    let found = troubles(inventory, &Profile::default(), Time::now());
+pub fn symptom_lines(inventory: &Inventory) -> Vec<String> {
+    let found = symptoms(inventory, &Profile::default(), Time::now());
     let lines = found.iter();
     lines
         .map(|symptom| {
@@ -22,7 +22,7 @@ pub fn symptoms(inventory: &Inventory) -> Vec<String> {
         .collect()
 }
 
-pub fn says(plan: &Plan, text: &str) -> bool {
+pub fn has_impact(plan: &Plan, text: &str) -> bool {
     plan.impact.iter().any(|line| line.text.contains(text))
 }
 
@@ -40,7 +40,12 @@ fn rollback(inventory: &Inventory, id: u32) -> Plan {
     let guest = guest(inventory, id);
     let taken = guest.snapshots.as_ref().unwrap()[0].at.unwrap();
     let object = ObjectRef::new(guest.kind.as_str(), "prox", &id.to_string());
-    planned(inventory, Verb::RestoreSnapshot(taken.as_second()), object).unwrap()
+    planned(
+        inventory,
+        Action::RestoreSnapshot(taken.as_second()),
+        object,
+    )
+    .unwrap()
 }
 
 #[tokio::test]
@@ -57,23 +62,23 @@ async fn a_vm_in_any_abnormal_state_is_a_symptom_and_can_be_stopped() {
         "io-error",
     ] {
         assert!(lab.inject_pve_fault(&format!("guest/215/{state}")));
-        let inventory = first(&settings).await;
+        let inventory = read_once(&settings).await;
         let symptom = format!("215: nautobot {state}");
-        let found = symptoms(&inventory);
+        let found = symptom_lines(&inventory);
         assert!(
             found.iter().any(|line| line.starts_with(&symptom)),
             "{found:?}"
         );
         assert!(
-            planned(&inventory, Verb::Shutdown, vm(215)).is_err(),
+            planned(&inventory, Action::Shutdown, vm(215)).is_err(),
             "{state}"
         );
-        let stop = planned(&inventory, Verb::Stop, vm(215)).unwrap();
+        let stop = planned(&inventory, Action::Stop, vm(215)).unwrap();
         assert_eq!(writer.dry_run(&stop).await, DryRun::None, "{state}");
     }
-    let stop = planned(&first(&settings).await, Verb::Stop, vm(215)).unwrap();
+    let stop = planned(&read_once(&settings).await, Action::Stop, vm(215)).unwrap();
     assert_eq!(
-        done(carry_out(&writer, stop).await),
+        expect_done(confirm_and_execute(&writer, stop).await),
         "215 nautobot is stopped"
     );
 }
@@ -81,15 +86,15 @@ async fn a_vm_in_any_abnormal_state_is_a_symptom_and_can_be_stopped() {
 #[tokio::test]
 async fn a_frozen_vm_that_was_resumed_since_the_dialog_is_not_stopped() {
     let (_lab, settings, writer) = lab_with(&["guest/215/io-error"]).await;
-    let frozen = first(&settings).await;
-    let stop = planned(&frozen, Verb::Stop, vm(215)).unwrap();
-    let resume = planned(&frozen, Verb::Unpause, vm(215)).unwrap();
+    let frozen = read_once(&settings).await;
+    let stop = planned(&frozen, Action::Stop, vm(215)).unwrap();
+    let resume = planned(&frozen, Action::Unpause, vm(215)).unwrap();
     assert_eq!(resume.commands, ["qm resume 215   # on wow-prox1"]);
     assert_eq!(
-        done(carry_out(&writer, resume).await),
+        expect_done(confirm_and_execute(&writer, resume).await),
         "215 nautobot is running"
     );
-    let outcome = carry_out(&writer, stop).await.words();
+    let outcome = confirm_and_execute(&writer, stop).await.describe();
     let refusal = "it was io-error, now it is running; nothing was done";
     assert!(outcome.contains(refusal), "{outcome}");
 }
@@ -97,16 +102,16 @@ async fn a_frozen_vm_that_was_resumed_since_the_dialog_is_not_stopped() {
 #[tokio::test]
 async fn a_hibernated_vm_can_only_be_started() {
     let (_lab, settings, writer) = lab_with(&["guest/215/hibernated"]).await;
-    let inventory = first(&settings).await;
-    let refusal = planned(&inventory, Verb::Snapshot(0), vm(215)).unwrap_err();
+    let inventory = read_once(&settings).await;
+    let refusal = planned(&inventory, Action::Snapshot(0), vm(215)).unwrap_err();
     assert!(
         refusal.to_string().ends_with("while it is hibernated"),
         "{refusal}"
     );
-    let start = planned(&inventory, Verb::Start, vm(215)).unwrap();
+    let start = planned(&inventory, Action::Start, vm(215)).unwrap();
     assert_eq!(writer.dry_run(&start).await, DryRun::None);
     assert_eq!(
-        done(carry_out(&writer, start).await),
+        expect_done(confirm_and_execute(&writer, start).await),
         "215 nautobot is running"
     );
 }
@@ -115,7 +120,7 @@ async fn a_hibernated_vm_can_only_be_started() {
 async fn a_failed_backup_outlasts_newer_tasks_and_backups_of_other_guests() {
     for newer in ["tasks/vncproxy/30", "tasks/vzdump/80"] {
         let (_lab, settings, _) = lab_with(&[newer]).await;
-        let found = symptoms(&first(&settings).await);
+        let found = symptom_lines(&read_once(&settings).await);
         let failure = "wow-prox1: the last backup failed: Backup of VM 213 failed";
         assert!(
             found.iter().any(|line| line.starts_with(failure)),
@@ -128,7 +133,7 @@ async fn a_failed_backup_outlasts_newer_tasks_and_backups_of_other_guests() {
 async fn a_rollback_needs_power_management_only_if_it_starts_the_guest() {
     let (lab, settings, writer) = lab_with(&["revoke/VM.PowerMgmt"]).await;
     let refused = |id| DryRun::Refused(format!("the token lacks VM.PowerMgmt on /vms/{id}"));
-    let inventory = first(&settings).await;
+    let inventory = read_once(&settings).await;
     for running in [212, 215] {
         assert_eq!(
             writer.dry_run(&rollback(&inventory, running)).await,
@@ -137,11 +142,14 @@ async fn a_rollback_needs_power_management_only_if_it_starts_the_guest() {
     }
     let stopped = rollback(&inventory, 220);
     assert_eq!(writer.dry_run(&stopped).await, DryRun::None);
-    assert!(done(carry_out(&writer, stopped).await).ends_with("is stopped"));
+    assert!(expect_done(confirm_and_execute(&writer, stopped).await).ends_with("is stopped"));
 
     assert!(lab.inject_pve_fault("guest/220/snapshot-with-memory"));
-    let with_memory = rollback(&first(&settings).await, 220);
-    assert!(says(&with_memory, "started from the snapshot's memory"));
+    let with_memory = rollback(&read_once(&settings).await, 220);
+    assert!(has_impact(
+        &with_memory,
+        "started from the snapshot's memory"
+    ));
     assert_eq!(writer.dry_run(&with_memory).await, refused(220));
 }
 
@@ -153,7 +161,7 @@ async fn a_rollback_without_a_usable_backup_needs_the_typed_override() {
         "guest/212/backup-of-other-type",
     ])
     .await;
-    let inventory = first(&settings).await;
+    let inventory = read_once(&settings).await;
     for (id, reason) in [
         (210, "failed verification"),
         (211, "is unfinished"),
@@ -161,14 +169,14 @@ async fn a_rollback_without_a_usable_backup_needs_the_typed_override() {
         (214, "it has no backup"),
     ] {
         let plan = rollback(&inventory, id);
-        assert!(says(&plan, reason), "{:?}", plan.impact);
+        assert!(has_impact(&plan, reason), "{:?}", plan.impact);
         assert_eq!(
             plan.typed(),
             format!("lose the data of {}", guest(&inventory, id).name)
         );
     }
-    assert_eq!(rollback(&inventory, 215).unsaved, Unsaved::Nothing);
+    assert_eq!(rollback(&inventory, 215).unsaved, DataAtRisk::Nothing);
     // An auditor cannot see backups.
-    let unknown = first(&reach::settings(&lab, PveAccount::Auditor)).await;
-    assert_eq!(rollback(&unknown, 215).unsaved, Unsaved::Lost);
+    let unknown = read_once(&reach::settings(&lab, PveAccount::Auditor)).await;
+    assert_eq!(rollback(&unknown, 215).unsaved, DataAtRisk::Lost);
 }

@@ -77,9 +77,9 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
         }
         None => builder.with_no_client_auth(),
     };
-    let (own, key) = authority.sign("127.0.0.1");
+    let (certificate, key) = authority.sign("127.0.0.1");
     let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
-    let config = builder.with_single_cert(vec![own.der().clone()], key);
+    let config = builder.with_single_cert(vec![certificate.der().clone()], key);
     let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -103,7 +103,12 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
 
 /// Forwards requests to the lab as its administrator. If `required_token` is set, requests without
 /// that bearer token get a 401.
-pub fn door(lab: String, trusted: &str, admin: String, wanted: Option<String>) -> Router {
+pub fn auth_proxy(
+    lab: String,
+    trusted: &str,
+    admin: String,
+    required_token: Option<String>,
+) -> Router {
     drop(ring::default_provider().install_default());
     let trusted = reqwest::Certificate::from_pem(trusted.as_bytes()).unwrap();
     let client = reqwest::Client::builder()
@@ -112,46 +117,46 @@ pub fn door(lab: String, trusted: &str, admin: String, wanted: Option<String>) -
         .unwrap();
     Router::new().fallback_service(service_fn(move |request: Request| {
         let (client, lab, admin) = (client.clone(), lab.clone(), admin.clone());
-        let shown = request.headers().get(header::AUTHORIZATION);
-        let shown = shown.map(|shown| shown.to_str().unwrap().to_owned());
-        let admitted = wanted
+        let authorization = request.headers().get(header::AUTHORIZATION);
+        let shown = authorization.map(|shown| shown.to_str().unwrap().to_owned());
+        let authorized = required_token
             .as_ref()
             .is_none_or(|wanted| shown == Some(format!("Bearer {wanted}")));
         async move {
-            if !admitted {
+            if !authorized {
                 return Ok::<_, Infallible>(StatusCode::UNAUTHORIZED.into_response());
             }
-            Ok(pass_on(&client, &lab, &admin, request).await)
+            Ok(forward(&client, &lab, &admin, request).await)
         }
     }))
 }
 
-async fn pass_on(client: &reqwest::Client, lab: &str, admin: &str, request: Request) -> Response {
+async fn forward(client: &reqwest::Client, lab: &str, admin: &str, request: Request) -> Response {
     let (parts, body) = request.into_parts();
-    let mut onward = client
+    let mut forwarded = client
         .request(parts.method, format!("{lab}{}", parts.uri))
         .bearer_auth(admin)
         .body(axum::body::to_bytes(body, usize::MAX).await.unwrap());
     for name in [header::ACCEPT, header::CONTENT_TYPE] {
         if let Some(value) = parts.headers.get(&name) {
-            onward = onward.header(name, value);
+            forwarded = forwarded.header(name, value);
         }
     }
-    let answer = onward.send().await.unwrap();
-    let mut response = Response::builder().status(answer.status());
-    if let Some(kind) = answer.headers().get(header::CONTENT_TYPE) {
+    let upstream = forwarded.send().await.unwrap();
+    let mut response = Response::builder().status(upstream.status());
+    if let Some(kind) = upstream.headers().get(header::CONTENT_TYPE) {
         response = response.header(header::CONTENT_TYPE, kind);
     }
     response
-        .body(Body::from_stream(answer.bytes_stream()))
+        .body(Body::from_stream(upstream.bytes_stream()))
         .unwrap()
 }
 
 /// Returns a JWT whose `exp` claim is `seconds` from now.
 pub fn token(seconds: i64) -> String {
     let part = |text: String| base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(text);
-    let end = jiff::Timestamp::now().as_second() + seconds;
-    let claims = serde_json::json!({"sub": "me", "exp": end});
+    let expiry = jiff::Timestamp::now().as_second() + seconds;
+    let claims = serde_json::json!({"sub": "me", "exp": expiry});
     format!(
         "{}.{}.c2lnbmVk",
         part(r#"{"alg":"none"}"#.into()),

@@ -19,43 +19,43 @@ use redbutton::{
     sources::kube::{KubeSettings, follow},
 };
 
-use super::{Bench, console::Console, front};
+use super::{KubeconfigFixture, console::Console, front};
 
 /// Upper limit on pod requests over a few lists and retries. More would be a request storm.
-const FEW: usize = 20;
+const REQUEST_LIMIT: usize = 20;
 
 /// A console connected to the lab through a proxy that answers every watch request itself.
-struct Unwatched {
+struct NoWatchFixture {
     console: Console,
     /// Number of requests for pods in all namespaces.
-    asked: Arc<AtomicUsize>,
-    bench: Bench,
+    pod_requests: Arc<AtomicUsize>,
+    fixture: KubeconfigFixture,
 }
 
-impl Unwatched {
+impl NoWatchFixture {
     async fn open(watch: fn() -> Response) -> Self {
-        let bench = Bench::start().await;
+        let fixture = KubeconfigFixture::start().await;
         let authority = front::Authority::new("servers");
-        let asked = Arc::new(AtomicUsize::new(0));
-        let counted = asked.clone();
-        let (address, pem) = bench.lab();
-        let door = front::door(address, &pem, bench.token.clone(), None);
-        let door = door.layer(from_fn(move |request: Request, next: Next| {
+        let pod_requests = Arc::new(AtomicUsize::new(0));
+        let counter = pod_requests.clone();
+        let (address, pem) = fixture.server_and_ca();
+        let proxy = front::auth_proxy(address, &pem, fixture.token.clone(), None);
+        let proxy = proxy.layer(from_fn(move |request: Request, next: Next| {
             if request.uri().path() == "/api/v1/pods" {
-                counted.fetch_add(1, Ordering::Relaxed);
+                counter.fetch_add(1, Ordering::Relaxed);
             }
             let query = request.uri().query().unwrap_or_default();
-            let watches = query.contains("watch=1");
+            let is_watch = query.contains("watch=1");
             async move {
-                if watches {
+                if is_watch {
                     return watch();
                 }
                 next.run(request).await
             }
         }));
-        let port = front::serve(&authority, None, door).await;
+        let port = front::serve(&authority, None, proxy).await;
         let settings = KubeSettings {
-            kubeconfig: Some(bench.for_port(port, &authority, "token: any")),
+            kubeconfig: Some(fixture.for_port(port, &authority, "token: any")),
             ..KubeSettings::default()
         };
         let console = Console::on(SourceId::Kube, |tx| {
@@ -67,17 +67,17 @@ impl Unwatched {
         });
         Self {
             console,
-            asked,
-            bench,
+            pod_requests,
+            fixture,
         }
     }
 
-    async fn until(&mut self, what: &str, is: impl Fn(&Console) -> bool) {
-        self.console.until(what, is).await;
+    async fn until(&mut self, description: &str, condition: impl Fn(&Console) -> bool) {
+        self.console.until(description, condition).await;
     }
 
     /// Waits for three status updates that report the server as live.
-    async fn a_while(&mut self) {
+    async fn wait_for_heartbeats(&mut self) {
         for _ in 0..3 {
             let before = self.console.status().cloned();
             let again = |now: &Console| now.said() == "live" && now.status() != before.as_ref();
@@ -85,8 +85,8 @@ impl Unwatched {
         }
     }
 
-    fn asked(&self) -> usize {
-        self.asked.load(Ordering::Relaxed)
+    fn pod_requests(&self) -> usize {
+        self.pod_requests.load(Ordering::Relaxed)
     }
 }
 
@@ -101,50 +101,62 @@ fn is_stale(console: &Console) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_may_list_and_not_watch_sees_the_rows() {
+async fn user_with_list_but_not_watch_permission_sees_rows() {
     let denied = || {
-        let why = "pods is forbidden: User \"me\" cannot watch resource \"pods\" in API group \"\" at the cluster scope";
-        let status = serde_json::json!({"kind": "Status", "apiVersion": "v1", "status": "Failure", "message": why, "reason": "Forbidden", "code": 403});
+        let message = "pods is forbidden: User \"me\" cannot watch resource \"pods\" in API group \"\" at the cluster scope";
+        let status = serde_json::json!({"kind": "Status", "apiVersion": "v1", "status": "Failure", "message": message, "reason": "Forbidden", "code": 403});
         (StatusCode::FORBIDDEN, axum::Json(status)).into_response()
     };
-    let mut lab = Unwatched::open(denied).await;
+    let mut lab = NoWatchFixture::open(denied).await;
     lab.until("listed", is_listed).await;
-    lab.a_while().await;
+    lab.wait_for_heartbeats().await;
     assert!(is_listed(&lab.console));
-    assert!(lab.asked() < FEW, "{} requests", lab.asked());
+    assert!(
+        lab.pod_requests() < REQUEST_LIMIT,
+        "{} requests",
+        lab.pod_requests()
+    );
     // A server failure is also detected between two lists.
-    lab.bench.running.fail("500", 3);
+    lab.fixture.running.fail("500", 3);
     lab.until("stale", is_stale).await;
     lab.until("listed again", is_listed).await;
-    assert!(lab.asked() < FEW, "{} requests", lab.asked());
+    assert!(
+        lab.pod_requests() < REQUEST_LIMIT,
+        "{} requests",
+        lab.pod_requests()
+    );
 }
 
 /// Asserts that polling replaces short-lived watches, and that the number of requests stays
 /// bounded.
-async fn is_listed_for_good(lab: &mut Unwatched) {
+async fn assert_falls_back_to_polling(lab: &mut NoWatchFixture) {
     lab.until("listed", is_listed).await;
-    lab.a_while().await;
+    lab.wait_for_heartbeats().await;
     assert!(is_listed(&lab.console));
-    assert!(lab.asked() < FEW, "{} requests", lab.asked());
+    assert!(
+        lab.pod_requests() < REQUEST_LIMIT,
+        "{} requests",
+        lab.pod_requests()
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn watches_that_end_at_once_are_not_opened_without_end() {
+async fn watches_that_close_immediately_fall_back_to_polling() {
     let ended = || ([(header::CONTENT_TYPE, "application/json")], "").into_response();
-    let mut lab = Unwatched::open(ended).await;
+    let mut lab = NoWatchFixture::open(ended).await;
     lab.until("listed", is_listed).await;
     lab.until("stale", is_stale).await;
-    is_listed_for_good(&mut lab).await;
+    assert_falls_back_to_polling(&mut lab).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nor_are_those_that_break() {
+async fn watches_that_are_reset_fall_back_to_polling() {
     let broken = || {
-        let cut = std::io::Error::from(std::io::ErrorKind::ConnectionReset);
-        let stream = futures::stream::iter([Ok("\n"), Err(cut)]);
+        let reset = std::io::Error::from(std::io::ErrorKind::ConnectionReset);
+        let stream = futures::stream::iter([Ok("\n"), Err(reset)]);
         let body = Body::from_stream(stream);
         ([(header::CONTENT_TYPE, "application/json")], body).into_response()
     };
     // The retries finish before the first list, so the data is never stale.
-    is_listed_for_good(&mut Unwatched::open(broken).await).await;
+    assert_falls_back_to_polling(&mut NoWatchFixture::open(broken).await).await;
 }

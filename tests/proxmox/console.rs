@@ -16,8 +16,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::{
     lab, settings,
-    tell::{Console, PATIENCE},
-    wire::{authorization, http, said},
+    tell::{Console, TIMEOUT},
+    wire::{authorization, http, send_request},
 };
 
 /// Access to the Proxmox state and guests of a console.
@@ -32,34 +32,38 @@ impl Guests for Console {
     }
 
     fn guest(&self, id: u32) -> &Guest {
-        self.state().guests.iter().find(|one| one.id == id).unwrap()
+        self.state()
+            .guests
+            .iter()
+            .find(|guest| guest.id == id)
+            .unwrap()
     }
 }
 
 /// Starts a console that receives no change notifications.
-fn on(settings: ProxmoxSettings) -> Console {
-    told_by(settings, &watch::Sender::new(()))
+fn start_console(settings: ProxmoxSettings) -> Console {
+    start_console_with_changes(settings, &watch::Sender::new(()))
 }
 
 /// Starts a console that is notified through `changes` when a guest changes.
-fn told_by(settings: ProxmoxSettings, changes: &watch::Sender<()>) -> Console {
+fn start_console_with_changes(settings: ProxmoxSettings, changes: &watch::Sender<()>) -> Console {
     let changed = changes.subscribe();
-    Console::on(SourceId::Proxmox("prox".into()), |tx| {
+    Console::spawn(SourceId::Proxmox("prox".into()), |tx| {
         proxmox::follow(settings, changed, tx)
     })
 }
 
 /// Starts a console and waits until it has read the guests.
-async fn first(settings: ProxmoxSettings) -> Console {
-    let mut console = on(settings);
+async fn loaded_console(settings: ProxmoxSettings) -> Console {
+    let mut console = start_console(settings);
     console
-        .until("guests", |console| !console.inventory.proxmox.is_empty())
+        .wait_until("guests", |console| !console.inventory.proxmox.is_empty())
         .await;
     console
 }
 
 #[tokio::test]
-async fn an_older_version_says_less_and_the_console_says_what_is_missing() {
+async fn older_version_returns_less_and_the_console_reports_what_is_missing() {
     let setup = PveSetup {
         release: PveRelease::Eight,
         cluster: false,
@@ -73,36 +77,39 @@ async fn an_older_version_says_less_and_the_console_says_what_is_missing() {
             .get(format!("{base}{path}"))
             .header("Authorization", &token)
     };
-    let refused = said(get("/lxc/999/config")).await;
+    let refused = send_request(get("/lxc/999/config")).await;
     assert_eq!(
         refused.body, "{\"data\":null}",
         "the message should be in the status line only"
     );
-    let list = said(get("/lxc")).await.json();
+    let list = send_request(get("/lxc")).await.json();
     assert!(list["data"][0]["vmid"].is_string(), "{list}");
-    let addresses = said(get("/lxc/210/interfaces")).await.json();
+    let addresses = send_request(get("/lxc/210/interfaces")).await.json();
     assert!(addresses["data"][1]["ip-addresses"].is_null());
 
-    let console = first(settings(&lab, PveAccount::Console)).await;
-    assert_eq!(console.said(), "live");
+    let console = loaded_console(settings(&lab, PveAccount::Console)).await;
+    assert_eq!(console.status_text(), "live");
     assert_eq!(&*console.state().version, "8.1.4");
     let proxy = console.guest(210);
     assert_eq!(&*proxy.addresses.as_ref().unwrap()[0], "172.16.100.10");
-    assert!(console.guest(215).addresses.is_some(), "the guest agent should be queried");
+    assert!(
+        console.guest(215).addresses.is_some(),
+        "the guest agent should be queried"
+    );
     // In this version the auditor role has no permission to query guest agents.
-    let auditor = first(settings(&lab, PveAccount::Auditor)).await;
+    let auditor = loaded_console(settings(&lab, PveAccount::Auditor)).await;
     assert!(
         auditor
-            .said()
+            .status_text()
             .contains("no VM.Monitor on /vms: addresses of machines are hidden"),
         "{}",
-        auditor.said()
+        auditor.status_text()
     );
     assert!(auditor.guest(215).addresses.is_none());
 }
 
 #[tokio::test]
-async fn a_host_that_is_off_hides_its_guests_and_not_the_others() {
+async fn offline_host_affects_only_its_own_guests() {
     let setup = PveSetup {
         cluster: true,
         ..PveSetup::default()
@@ -111,13 +118,13 @@ async fn a_host_that_is_off_hides_its_guests_and_not_the_others() {
     let (url, ..) = lab.pve(PveAccount::Console);
     let token = authorization(&lab, PveAccount::Console);
     let path = format!("{url}/api2/json/nodes/wow-prox2/lxc/310/config");
-    let hop = said(http().get(path).header("Authorization", &token)).await;
+    let proxied = send_request(http().get(path).header("Authorization", &token)).await;
     assert_eq!(
-        (hop.status, &*hop.phrase, &*hop.body),
+        (proxied.status, &*proxied.phrase, &*proxied.body),
         (595, "No route to host", "")
     );
 
-    let console = first(settings(&lab, PveAccount::Console)).await;
+    let console = loaded_console(settings(&lab, PveAccount::Console)).await;
     let state = console.state();
     assert_eq!((&*state.cluster, state.quorate), ("lab", Some(true)));
     let second = &state.nodes[1];
@@ -131,38 +138,45 @@ async fn a_host_that_is_off_hides_its_guests_and_not_the_others() {
     // The offline host's local storage cannot be queried, which does not affect the other storages.
     assert!(console.guest(210).last_backup.is_some());
     // Shared storage is reported by the host that can reach it.
-    let shared = state.storages.iter().find(|one| one.shared).unwrap();
+    let shared = state
+        .storages
+        .iter()
+        .find(|storage| storage.shared)
+        .unwrap();
     assert_eq!((&*shared.node, shared.active), ("wow-prox1", Some(true)));
     assert_eq!(
-        console.said(),
+        console.status_text(),
         "limited: wow-prox2 is offline: how its 2 guests are is not known"
     );
 }
 
 #[tokio::test]
-async fn a_user_logs_in_with_a_password_and_is_told_when_it_is_wrong() {
+async fn password_login_works_and_a_wrong_password_is_reported() {
     let lab = lab(PveSetup::default()).await;
     let (user, password) = lab.pve_login();
-    let with = |password: &str| ProxmoxSettings {
+    let with_password = |password: &str| ProxmoxSettings {
         credentials: Credentials::Password {
             username: user.into(),
             password: password.to_owned().into(),
         },
         ..settings(&lab, PveAccount::Console)
     };
-    let console = first(with(password)).await;
-    assert_eq!(console.said(), "live");
+    let console = loaded_console(with_password(password)).await;
+    assert_eq!(console.status_text(), "live");
     assert_eq!(console.state().guests.len(), 12);
-    let mut refused = on(with("wrong"));
+    let mut refused = start_console(with_password("wrong"));
     refused
-        .until("refused", |console| console.status().is_some())
+        .wait_until("refused", |console| console.status().is_some())
         .await;
-    let said = refused.said();
+    let status = refused.status_text();
     assert!(
-        said.starts_with("refused: 401 authentication failure: check the token"),
-        "{said}"
+        status.starts_with("refused: 401 authentication failure: check the token"),
+        "{status}"
     );
-    assert!(!said.contains("wrong"), "the password must not be shown: {said}");
+    assert!(
+        !status.contains("wrong"),
+        "the password must not be shown: {status}"
+    );
 }
 
 #[tokio::test]
@@ -173,14 +187,14 @@ async fn an_unknown_certificate_is_refused_and_its_fingerprint_is_offered() {
         fingerprint: Some("AA".repeat(32)),
         ..settings(&lab, PveAccount::Console)
     };
-    let mut console = on(unpinned);
+    let mut console = start_console(unpinned);
     console
-        .until("refused", |console| console.status().is_some())
+        .wait_until("refused", |console| console.status().is_some())
         .await;
-    let said = console.said();
+    let status = console.status_text();
     assert!(
-        said.starts_with("refused: ") && said.contains(fingerprint),
-        "{said}"
+        status.starts_with("refused: ") && status.contains(fingerprint),
+        "{status}"
     );
     assert!(console.inventory.proxmox.is_empty());
 }
@@ -227,30 +241,31 @@ const OUTAGES: [(&str, &str, &str); 8] = [
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_outage_is_named_with_what_to_do_and_the_rows_are_kept() {
+async fn each_outage_is_reported_with_advice_and_rows_are_kept() {
     // The cases mostly wait, so they run concurrently, each with its own lab.
-    let all = OUTAGES.map(|(kind, begins, tells)| tokio::spawn(outage(kind, begins, tells)));
-    for one in all {
-        one.await.unwrap();
+    let tasks =
+        OUTAGES.map(|(kind, prefix, advice)| tokio::spawn(check_outage(kind, prefix, advice)));
+    for task in tasks {
+        task.await.unwrap();
     }
 }
 
-async fn outage(kind: &str, begins: &str, tells: &str) {
+async fn check_outage(kind: &str, prefix: &str, advice: &str) {
     let lab = lab(PveSetup::default()).await;
     // Proxied endpoints are polled only once a minute, so break them before the console starts.
-    let hop = kind.starts_with("59");
-    if hop {
+    let is_proxy_error = kind.starts_with("59");
+    if is_proxy_error {
         lab.break_pve(kind, Duration::from_secs(600));
     }
-    let mut console = first(settings(&lab, PveAccount::Console)).await;
-    if !hop {
-        assert_eq!(console.said(), "live", "{kind}");
+    let mut console = loaded_console(settings(&lab, PveAccount::Console)).await;
+    if !is_proxy_error {
+        assert_eq!(console.status_text(), "live", "{kind}");
         lab.break_pve(kind, Duration::from_secs(600));
     }
     console
-        .until(kind, |console| {
-            let said = console.said();
-            said.starts_with(begins) && said.contains(tells)
+        .wait_until(kind, |console| {
+            let status = console.status_text();
+            status.starts_with(prefix) && status.contains(advice)
         })
         .await;
     let status = console.status().unwrap();
@@ -260,32 +275,40 @@ async fn outage(kind: &str, begins: &str, tells: &str) {
     );
     if kind != "403" {
         assert_eq!(console.state().guests.len(), 12, "{kind}");
-        assert_eq!(console.guest(210).addresses.is_some(), !hop, "{kind}");
-        assert_eq!(console.guest(214).last_backup.is_some(), !hop, "{kind}");
+        assert_eq!(
+            console.guest(210).addresses.is_some(),
+            !is_proxy_error,
+            "{kind}"
+        );
+        assert_eq!(
+            console.guest(214).last_backup.is_some(),
+            !is_proxy_error,
+            "{kind}"
+        );
     }
     lab.break_pve(kind, Duration::ZERO);
     // The live status is sent just before the data, so wait for both.
     console
-        .until(kind, |console| {
+        .wait_until(kind, |console| {
             let mut guests = console.state().guests.iter();
-            let whole = guests.any(|guest| guest.id == 210 && guest.addresses.is_some());
-            whole && console.said() == "live"
+            let has_addresses = guests.any(|guest| guest.id == 210 && guest.addresses.is_some());
+            has_addresses && console.status_text() == "live"
         })
         .await;
 }
 
 #[tokio::test]
-async fn what_the_console_changed_is_looked_at_again_at_once() {
+async fn change_by_the_console_triggers_an_immediate_poll() {
     let lab = lab(PveSetup::default()).await;
     let changes = watch::Sender::new(());
     // Without a notification, the next poll would be in an hour.
-    let seldom = ProxmoxSettings {
+    let hourly = ProxmoxSettings {
         every: Duration::from_secs(3600),
         ..settings(&lab, PveAccount::Console)
     };
-    let mut console = told_by(seldom, &changes);
+    let mut console = start_console_with_changes(hourly, &changes);
     console
-        .until("guests", |console| !console.inventory.proxmox.is_empty())
+        .wait_until("guests", |console| !console.inventory.proxmox.is_empty())
         .await;
     assert_eq!(&*console.guest(210).status, "running");
     let (url, ..) = lab.pve(PveAccount::Console);
@@ -294,10 +317,10 @@ async fn what_the_console_changed_is_looked_at_again_at_once() {
             "{url}/api2/json/nodes/wow-prox1/lxc/210/status/stop"
         ))
         .header("Authorization", authorization(&lab, PveAccount::Console));
-    assert_eq!(said(stop).await.status, 200);
+    assert_eq!(send_request(stop).await.status, 200);
     changes.send_replace(());
     console
-        .until("the stop", |console| {
+        .wait_until("the stop", |console| {
             let mut tasks = console.state().tasks.iter();
             tasks.any(|task| &*task.kind == "vzstop" && &*task.about == "210")
         })
@@ -305,7 +328,7 @@ async fn what_the_console_changed_is_looked_at_again_at_once() {
 }
 
 #[tokio::test]
-async fn a_probe_reads_until_when_a_certificate_is_valid() {
+async fn probe_reads_the_certificate_expiry() {
     let lab = lab(PveSetup::default()).await;
     let (url, ..) = lab.pve(PveAccount::Console);
     let (host, port) = url.trim_start_matches("https://").split_once(':').unwrap();
@@ -339,21 +362,21 @@ async fn an_idle_connection_is_closed_by_the_server_and_not_used_again() {
     let address = url.trim_start_matches("https://").to_owned();
     let mut stream = tokio::net::TcpStream::connect(&address).await.unwrap();
     // The server closes an idle connection, even before the TLS handshake.
-    let begun = tokio::time::Instant::now();
+    let started = tokio::time::Instant::now();
     let mut byte = [0];
     let end = tokio::io::AsyncReadExt::read(&mut stream, &mut byte);
     assert_eq!(
-        tokio::time::timeout(PATIENCE, end).await.unwrap().unwrap(),
+        tokio::time::timeout(TIMEOUT, end).await.unwrap().unwrap(),
         0
     );
-    assert!(begun.elapsed() >= Duration::from_secs(4));
+    assert!(started.elapsed() >= Duration::from_secs(4));
     // The console polls every 8 s, so each poll finds its previous connection closed.
-    let mut console = first(settings(&lab, PveAccount::Console)).await;
+    let mut console = loaded_console(settings(&lab, PveAccount::Console)).await;
     let first = console.status().unwrap().heard;
     console
-        .until("a second poll", |console| {
+        .wait_until("a second poll", |console| {
             console.status().is_some_and(|status| status.heard > first)
         })
         .await;
-    assert_eq!(console.said(), "live");
+    assert_eq!(console.status_text(), "live");
 }

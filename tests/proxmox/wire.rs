@@ -5,7 +5,7 @@ use std::time::Duration;
 use redbutton::lab::{self, PveAccount, PveSetup};
 use serde_json::Value;
 
-use super::{lab, tell::PATIENCE};
+use super::{lab, tell::TIMEOUT};
 
 pub fn http() -> reqwest::Client {
     // Another test in this process may have installed the provider already.
@@ -17,29 +17,29 @@ pub fn http() -> reqwest::Client {
         .unwrap()
 }
 
-pub struct Said {
+pub struct RawResponse {
     pub status: u16,
     pub phrase: String,
-    closes: bool,
+    closes_connection: bool,
     pub body: String,
 }
 
-impl Said {
+impl RawResponse {
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap()
     }
 }
 
-pub async fn said(request: reqwest::RequestBuilder) -> Said {
+pub async fn send_request(request: reqwest::RequestBuilder) -> RawResponse {
     let response = request.send().await.unwrap();
     let phrase = response
         .extensions()
         .get::<hyper::ext::ReasonPhrase>()
         .map(|phrase| String::from_utf8_lossy(phrase.as_bytes()).into_owned());
-    Said {
+    RawResponse {
         status: response.status().as_u16(),
         phrase: phrase.unwrap_or_default(),
-        closes: response
+        closes_connection: response
             .headers()
             .get("connection")
             .is_some_and(|value| value == "close"),
@@ -53,7 +53,7 @@ pub fn authorization(lab: &lab::Running, account: PveAccount) -> String {
 }
 
 #[tokio::test]
-async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
+async fn python_client_calls_work_with_token_and_ticket_auth() {
     let lab = lab(PveSetup::default()).await;
     let (url, ..) = lab.pve(PveAccount::Console);
     let (user, password) = lab.pve_login();
@@ -61,7 +61,7 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
     let http = http();
     let token = authorization(&lab, PveAccount::Console);
     let login = [("username", user), ("password", password)];
-    let ticket = said(http.post(format!("{base}/access/ticket")).form(&login))
+    let ticket = send_request(http.post(format!("{base}/access/ticket")).form(&login))
         .await
         .json();
     let cookie = format!(
@@ -74,11 +74,14 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
         let request = request.header("Cookie", &cookie);
         request.header("CSRFPreventionToken", csrf)
     };
-    let ways: [&dyn Fn(reqwest::RequestBuilder) -> reqwest::RequestBuilder; 2] =
+    let auth_methods: [&dyn Fn(reqwest::RequestBuilder) -> reqwest::RequestBuilder; 2] =
         [&by_token, &by_ticket];
     // The second method starts the container that the first one stopped.
-    for (way, action, kind) in [(ways[0], "stop", "vzstop"), (ways[1], "start", "vzstart")] {
-        let get = |path: &str| said(way(http.get(format!("{base}{path}"))));
+    for (authenticate, action, kind) in [
+        (auth_methods[0], "stop", "vzstop"),
+        (auth_methods[1], "start", "vzstart"),
+    ] {
+        let get = |path: &str| send_request(authenticate(http.get(format!("{base}{path}"))));
         assert_eq!(get("/nodes").await.json()["data"][0]["node"], "wow-prox1");
         for (list, count) in [("lxc", 8), ("qemu", 4), ("storage", 3)] {
             let rows = get(&format!("/nodes/wow-prox1/{list}")).await.json();
@@ -87,24 +90,29 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
         // The Python client sends an empty form.
         let path = format!("{base}/nodes/wow-prox1/lxc/210/status/{action}");
         let form = "application/x-www-form-urlencoded";
-        let begun = said(way(http.post(path)).header("Content-Type", form).body("")).await;
-        let upid = begun.json()["data"].as_str().unwrap().to_owned();
+        let response = send_request(
+            authenticate(http.post(path))
+                .header("Content-Type", form)
+                .body(""),
+        )
+        .await;
+        let upid = response.json()["data"].as_str().unwrap().to_owned();
         assert!(upid.contains(&format!(":{kind}:210:{user}")), "{upid}");
         let task = format!("/nodes/wow-prox1/tasks/{upid}");
         let status = get(&format!("{task}/status")).await.json();
         assert_eq!(status["data"]["status"], "running");
-        let over = tokio::time::timeout(PATIENCE, async {
+        let finished = tokio::time::timeout(TIMEOUT, async {
             // Poll as such clients do: there is no completion event to wait for.
-            let mut turns = tokio::time::interval(Duration::from_millis(200));
+            let mut interval = tokio::time::interval(Duration::from_millis(200));
             loop {
-                turns.tick().await;
+                interval.tick().await;
                 let status = get(&format!("{task}/status")).await.json();
                 if status["data"]["status"] != "running" {
                     return status;
                 }
             }
         });
-        assert_eq!(over.await.unwrap()["data"]["exitstatus"], "OK");
+        assert_eq!(finished.await.unwrap()["data"]["exitstatus"], "OK");
         let log = get(&format!("{task}/log")).await.json();
         assert_eq!(log["total"], 2);
         assert_eq!(log["data"][1]["t"], "TASK OK");
@@ -112,7 +120,7 @@ async fn the_calls_of_a_python_client_are_answered_by_token_and_by_ticket() {
 }
 
 #[tokio::test]
-async fn requests_are_refused_as_by_the_real_server() {
+async fn invalid_requests_are_rejected_like_on_a_real_server() {
     let lab = lab(PveSetup::default()).await;
     let (url, ..) = lab.pve(PveAccount::Console);
     let base = format!("{url}/api2/json");
@@ -224,14 +232,14 @@ async fn requests_are_refused_as_by_the_real_server() {
         ),
     ];
     for (request, status, phrase) in cases {
-        let answer = said(request).await;
-        assert_eq!((answer.status, &*answer.phrase), (status, phrase));
+        let response = send_request(request).await;
+        assert_eq!((response.status, &*response.phrase), (status, phrase));
         assert!(
-            answer.closes,
+            response.closes_connection,
             "{phrase}: the connection should close after an error"
         );
-        if !answer.body.is_empty() {
-            let body = answer.json();
+        if !response.body.is_empty() {
+            let body = response.json();
             assert!(body["data"].is_null());
             assert_eq!(body["message"], format!("{phrase}\n"));
             assert_eq!(body["errors"].is_object(), status == 400, "{body}");
@@ -240,38 +248,41 @@ async fn requests_are_refused_as_by_the_real_server() {
 }
 
 #[tokio::test]
-async fn a_refused_login_comes_late_and_empty() {
+async fn failed_authentication_is_delayed_and_has_an_empty_body() {
     let lab = lab(PveSetup::default()).await;
     let (url, ..) = lab.pve(PveAccount::Console);
     let base = format!("{url}/api2/json");
     let http = http();
     let (user, password) = lab.pve_login();
     let form = [("username", user), ("password", "wrong")];
-    let begun = tokio::time::Instant::now();
+    let started = tokio::time::Instant::now();
     let get =
         |name: &'static str, value: &str| http.get(format!("{base}/version")).header(name, value);
-    let half = format!("PVEAuthCookie=PVE:{user}:6B003594::{password}");
+    let cookie_only = format!("PVEAuthCookie=PVE:{user}:6B003594::{password}");
     let write = http.post(format!("{base}/nodes/wow-prox1/lxc/210/status/stop"));
     let (none, wrong, ticket, csrf, user) = tokio::join!(
-        said(http.get(format!("{base}/version"))),
-        said(get(
+        send_request(http.get(format!("{base}/version"))),
+        send_request(get(
             "Authorization",
             "PVEAPIToken=sre-bot@pve!sre-token=wrong"
         )),
-        said(get("Cookie", "PVEAuthCookie=PVE:x")),
-        said(write.header("Cookie", half)),
-        said(http.post(format!("{base}/access/ticket")).form(&form)),
+        send_request(get("Cookie", "PVEAuthCookie=PVE:x")),
+        send_request(write.header("Cookie", cookie_only)),
+        send_request(http.post(format!("{base}/access/ticket")).form(&form)),
     );
-    assert!(begun.elapsed() >= Duration::from_secs(3));
-    for (answer, phrase) in [
+    assert!(started.elapsed() >= Duration::from_secs(3));
+    for (response, phrase) in [
         (&none, "No ticket"),
         (&wrong, "invalid token value!"),
         (&ticket, "permission denied - invalid PVE ticket"),
     ] {
-        assert_eq!((answer.status, &*answer.phrase), (401, phrase));
-        assert!(answer.body.is_empty() && answer.closes);
+        assert_eq!((response.status, &*response.phrase), (401, phrase));
+        assert!(response.body.is_empty() && response.closes_connection);
     }
-    assert_eq!(csrf.status, 401, "a write with only a ticket should be rejected");
+    assert_eq!(
+        csrf.status, 401,
+        "a write with only a ticket should be rejected"
+    );
     assert_eq!(
         (user.status, &*user.phrase),
         (401, "authentication failure")

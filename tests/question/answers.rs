@@ -12,13 +12,13 @@ use redbutton::{
 };
 
 use super::{
-    CLAIM, HOMER, NODE, SIZES, armed, asked, closed, crowd, drawn, executes, key, now, press,
-    screen,
+    HOMER, NODE, PVC, SIZES, add_pods, app_with_closed_glass, armed, drawn, executes, key, now,
+    open_dialog, press, screen,
 };
 
 /// Restarts a Deployment and returns the id of the change.
 fn restart(app: &mut App) -> u64 {
-    asked(app, HOMER, 0, DryRun::Passed);
+    open_dialog(app, HOMER, 0, DryRun::Passed);
     update(app, Msg::Quiet);
     key(app, KeyCode::Tab);
     update(app, Msg::Quiet);
@@ -35,8 +35,8 @@ fn control(app: &mut App, letter: char) -> Vec<Effect> {
 }
 
 #[test]
-fn enter_breaks_the_glass_for_a_reason_and_a_paste_does_not() {
-    let mut app = closed(Rules::default());
+fn enter_breaks_the_glass_with_a_reason_but_a_pasted_newline_does_not() {
+    let mut app = app_with_closed_glass(Rules::default());
     let open = |app: &mut App| drawn(app, 120, 40).contains("GLASS OPEN");
     press(&mut app, "B");
     update(&mut app, Msg::Quiet);
@@ -55,45 +55,45 @@ fn enter_breaks_the_glass_for_a_reason_and_a_paste_does_not() {
     update(&mut app, Msg::Quiet);
     let effects = key(&mut app, KeyCode::Enter);
     assert!(open(&mut app));
-    let why = effects.iter().find_map(|effect| match effect {
+    let reason = effects.iter().find_map(|effect| match effect {
         Effect::Record(record) => Some(record.reason.as_str()),
         _ => None,
     });
-    assert_eq!(why, Some("first second  third"));
+    assert_eq!(reason, Some("first second  third"));
 }
 
 #[test]
-fn the_question_says_what_is_missing_as_it_is_now() {
+fn dialog_hint_tracks_the_next_required_step() {
     let mut app = armed(Rules::default());
-    asked(&mut app, NODE, 1, DryRun::Passed);
+    open_dialog(&mut app, NODE, 1, DryRun::Passed);
     update(&mut app, Msg::Quiet);
-    let says = |app: &mut App, wanted: &str| {
+    let assert_shows = |app: &mut App, expected: &str| {
         let shown = drawn(app, 120, 40);
-        assert!(shown.contains(wanted), "{wanted}\n{shown}");
+        assert!(shown.contains(expected), "{expected}\n{shown}");
     };
-    says(&mut app, "type the words above, tab to Proceed, then y");
+    assert_shows(&mut app, "type the words above, tab to Proceed, then y");
     press(&mut app, "wow-ocp");
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Quiet);
-    says(&mut app, "the words above come first");
+    assert_shows(&mut app, "the words above come first");
     assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
-    says(&mut app, "type `wow-ocp-node2` to confirm");
+    assert_shows(&mut app, "type `wow-ocp-node2` to confirm");
     key(&mut app, KeyCode::Tab);
     control(&mut app, 'u');
     press(&mut app, "wow-ocp-node2");
     update(&mut app, Msg::Quiet);
-    says(&mut app, "tab to Proceed, then y");
+    assert_shows(&mut app, "tab to Proceed, then y");
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Quiet);
-    says(&mut app, "press y to do it");
+    assert_shows(&mut app, "press y to do it");
     update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
-    says(&mut app, "the glass is closed: break it first");
+    assert_shows(&mut app, "the glass is closed: break it first");
 }
 
 #[test]
-fn what_is_pressed_too_early_counts_down() {
+fn confirming_too_early_shows_a_countdown() {
     let mut app = armed(Rules::default());
-    asked(&mut app, CLAIM, 2, DryRun::Passed);
+    open_dialog(&mut app, PVC, 2, DryRun::Passed);
     update(&mut app, Msg::Quiet);
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Quiet);
@@ -107,11 +107,11 @@ fn what_is_pressed_too_early_counts_down() {
 }
 
 #[test]
-fn under_a_question_there_are_its_own_keys_and_above_it_the_glass() {
+fn dialog_shows_its_key_hints_below_and_the_glass_state_above() {
     for (width, height) in SIZES {
         let mut app = armed(Rules::default());
-        crowd(&mut app, 30);
-        asked(&mut app, NODE, 1, DryRun::Passed);
+        add_pods(&mut app, 30);
+        open_dialog(&mut app, NODE, 1, DryRun::Passed);
         let shown = drawn(&mut app, width, height);
         assert!(shown.contains("GLASS OPEN 15:00"), "{shown}");
         let last = shown.lines().last().unwrap();
@@ -121,17 +121,17 @@ fn under_a_question_there_are_its_own_keys_and_above_it_the_glass() {
 }
 
 #[test]
-fn the_mildest_comes_first_with_the_tier_that_the_question_will_have() {
+fn menu_lists_the_safest_action_first_and_shows_the_effective_tier() {
     let mut app = armed(Rules::default());
-    press(&mut app, CLAIM);
+    press(&mut app, PVC);
     press(&mut app, "x");
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("▶ expand to 125 Gi"), "{shown}");
-    let tier = |shown: &str| {
+    let is_catastrophe = |shown: &str| {
         let line = shown.lines().find(|line| line.contains("delete the PVC"));
         line.unwrap().contains("catastrophe")
     };
-    assert!(tier(&shown), "{shown}");
+    assert!(is_catastrophe(&shown), "{shown}");
     // Every pod action removes the pod, so none is preselected.
     press(&mut app, "<esc>:pods<enter>/sonarr<enter>x");
     assert!(!drawn(&mut app, 120, 40).contains('▶'));
@@ -141,7 +141,7 @@ fn the_mildest_comes_first_with_the_tier_that_the_question_will_have() {
 }
 
 #[test]
-fn a_batch_that_takes_all_ready_pods_says_who_falls_silent() {
+fn batch_removing_all_ready_pods_names_the_affected_workload() {
     let mut app = armed(Rules::default());
     let mut budget = DisruptionBudget {
         allowed: 1,
@@ -155,28 +155,28 @@ fn a_batch_that_takes_all_ready_pods_says_who_falls_silent() {
         Msg::Update(Box::new(Update::Changes(vec![change]))),
     );
     press(&mut app, ":pods<enter>/nautobot-nsplx<enter>mm");
-    let plan = asked(&mut app, "", 2, DryRun::Passed);
+    let plan = open_dialog(&mut app, "", 2, DryRun::Passed);
     assert_eq!(plan.targets.len(), 2, "{:?}", plan.targets);
-    for wanted in [
+    for expected in [
         "no ready pod of nautobot-nsplx is left: nothing answers until new ones are up",
         "PDB keeps-one allows 1 of these 2 pods to be evicted at a time; a delete ignores it",
         "one after the other: the first that fails ends it",
     ] {
-        let mut facts = plan.impact.iter();
-        let said = facts.any(|fact| fact.text == wanted);
-        assert!(said, "{wanted}: {:?}", plan.impact);
+        let mut impact_lines = plan.impact.iter();
+        let is_listed = impact_lines.any(|line| line.text == expected);
+        assert!(is_listed, "{expected}: {:?}", plan.impact);
     }
     // Evictions respect the PDB, which keeps one pod running.
     press(&mut app, "<esc>");
-    let plan = asked(&mut app, "", 1, DryRun::Passed);
-    let texts: Vec<&str> = plan.impact.iter().map(|fact| &*fact.text).collect();
+    let plan = open_dialog(&mut app, "", 1, DryRun::Passed);
+    let texts: Vec<&str> = plan.impact.iter().map(|line| &*line.text).collect();
     let waits = "PDB keeps-one allows 1 of these 2 pods to be evicted at a time: the others wait until new ones are ready";
     assert!(texts.contains(&waits), "{texts:?}");
     assert!(!texts.iter().any(|text| text.contains("nothing answers")));
 }
 
 #[test]
-fn esc_on_the_overview_puts_away_what_has_ended() {
+fn esc_on_the_overview_dismisses_finished_changes() {
     let mut app = armed(Rules::default());
     let id = restart(&mut app);
     let outcome = Outcome::Unknown("nobody knows".into());
@@ -189,13 +189,13 @@ fn esc_on_the_overview_puts_away_what_has_ended() {
 }
 
 #[test]
-fn the_change_that_is_under_way_stays_in_sight() {
-    for going in 0..3 {
+fn running_change_stays_visible() {
+    for running in 0..3 {
         let mut app = armed(Rules::default());
         let all = [restart(&mut app), restart(&mut app), restart(&mut app)];
-        for id in all.into_iter().filter(|id| *id != all[going]) {
-            let why = "the server did not take it; ".repeat(12);
-            update(&mut app, Msg::Outcome(id, Err(why)));
+        for id in all.into_iter().filter(|id| *id != all[running]) {
+            let message = "the server did not take it; ".repeat(12);
+            update(&mut app, Msg::Outcome(id, Err(message)));
         }
         let shown = drawn(&mut app, 80, 24);
         assert!(shown.contains("X stops it"), "{shown}");
@@ -205,10 +205,10 @@ fn the_change_that_is_under_way_stays_in_sight() {
 }
 
 #[test]
-fn a_change_is_stopped_where_the_hint_stands_and_no_other() {
+fn stop_key_stops_only_the_change_that_shows_the_hint() {
     let mut app = armed(Rules::default());
     let (older, newest) = (restart(&mut app), restart(&mut app));
-    let stops = |effects: &[Effect], id| matches!(effects, [Effect::StopChange(one)] if *one == id);
+    let stops = |effects: &[Effect], id| matches!(effects, [Effect::StopChange(stopped_id)] if *stopped_id == id);
     assert!(stops(&key(&mut app, KeyCode::Char('X')), newest));
     assert!(key(&mut app, KeyCode::Char('X')).is_empty());
     let shown = drawn(&mut app, 120, 40);
@@ -221,7 +221,7 @@ fn a_change_is_stopped_where_the_hint_stands_and_no_other() {
 }
 
 #[test]
-fn a_note_is_typed_where_its_cursor_stands() {
+fn note_text_is_inserted_at_the_cursor() {
     let mut app = armed(Rules::default()).with_rules(Rules::default(), true);
     let id = restart(&mut app);
     let done = Outcome::Done("it runs".into());
@@ -235,8 +235,8 @@ fn a_note_is_typed_where_its_cursor_stands() {
 }
 
 #[test]
-fn a_question_that_comes_by_itself_is_hidden_by_nothing() {
-    let asked_after = |keys: &str| {
+fn dialog_that_opens_asynchronously_is_not_covered_by_overlays() {
+    let dialog_after = |keys: &str| {
         let mut app = armed(Rules::default());
         press(&mut app, ":helm upgrade plex ./plex");
         let [Effect::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
@@ -246,16 +246,16 @@ fn a_question_that_comes_by_itself_is_hidden_by_nothing() {
         update(&mut app, Msg::ToolFound(line.clone()));
         drawn(&mut app, 120, 40)
     };
-    let wanted = asked_after("");
-    assert!(wanted.contains("[ Cancel ]"), "{wanted}");
+    let expected = dialog_after("");
+    assert!(expected.contains("[ Cancel ]"), "{expected}");
     for keys in ["?", "N", ":del"] {
-        assert_eq!(asked_after(keys), wanted, "{keys}");
+        assert_eq!(dialog_after(keys), expected, "{keys}");
     }
 }
 
 #[test]
-fn why_the_glass_is_broken_is_asked_in_full_whatever_the_context_is_called() {
-    let mut app = closed(Rules::default());
+fn reason_prompt_is_not_truncated_by_a_long_context_name() {
+    let mut app = app_with_closed_glass(Rules::default());
     let identity = Identity {
         context: "default/api-ocp-example-com:6443/kube:admin".into(),
         ..Identity::default()
@@ -267,15 +267,15 @@ fn why_the_glass_is_broken_is_asked_in_full_whatever_the_context_is_called() {
 }
 
 #[test]
-fn a_reason_may_be_pasted_and_an_answer_may_not() {
-    let mut app = closed(Rules::default());
+fn reason_can_be_pasted_but_confirmation_cannot() {
+    let mut app = app_with_closed_glass(Rules::default());
     press(&mut app, "B");
     update(&mut app, Msg::Paste("INC-4711: the claim\nis stuck".into()));
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("│ INC-4711: the claim"), "{shown}");
     assert!(!shown.contains("GLASS OPEN"), "{shown}");
     control(&mut app, 's');
-    asked(&mut app, CLAIM, 2, DryRun::Passed);
+    open_dialog(&mut app, PVC, 2, DryRun::Passed);
     update(&mut app, Msg::Paste("lose the data of plex-config".into()));
     let shown = drawn(&mut app, 80, 24);
     assert!(shown.contains("paste is not taken here"), "{shown}");
@@ -286,9 +286,9 @@ fn a_reason_may_be_pasted_and_an_answer_may_not() {
 }
 
 #[test]
-fn a_glass_that_closed_meanwhile_is_broken_from_the_question_which_comes_back() {
+fn expired_glass_can_be_broken_from_the_dialog_which_then_reopens() {
     let mut app = armed(Rules::default());
-    let plan = asked(&mut app, HOMER, 0, DryRun::Passed);
+    let plan = open_dialog(&mut app, HOMER, 0, DryRun::Passed);
     update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
     let shown = drawn(&mut app, 120, 40);
     let last = shown.lines().last().unwrap();
@@ -303,9 +303,9 @@ fn a_glass_that_closed_meanwhile_is_broken_from_the_question_which_comes_back() 
 }
 
 #[test]
-fn what_the_server_refuses_offers_no_answer() {
+fn rejected_dry_run_offers_no_confirmation() {
     let mut app = armed(Rules::default());
-    asked(&mut app, CLAIM, 2, DryRun::Refused("no".into()));
+    open_dialog(&mut app, PVC, 2, DryRun::Refused("no".into()));
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
     for offered in ["Type \"", "[ Proceed ]", "y do it"] {
@@ -318,12 +318,14 @@ fn what_the_server_refuses_offers_no_answer() {
 }
 
 #[test]
-fn a_long_confirmation_is_seen_whole() {
+fn long_confirmation_text_is_fully_visible() {
     let raised = [("workload.restart".to_owned(), "catastrophe".to_owned())];
     let mut app = armed(Rules::new(&raised.into(), 30).unwrap());
     let name = "a-deployment-with-a-name-that-is-as-long-as-names-of-charts-are";
     let homer = screen::dumped::dump().inventory.deployments;
-    let homer = homer.iter().find(|one| &**one.meta.name() == "homer");
+    let homer = homer
+        .iter()
+        .find(|deployment| &**deployment.meta.name() == "homer");
     let mut long = (**homer.unwrap()).clone();
     long.meta.key = Key::new("homer", name);
     let change = Change::Put(Object::Workload(long.into()));
@@ -332,7 +334,7 @@ fn a_long_confirmation_is_seen_whole() {
         Msg::Update(Box::new(Update::Changes(vec![change]))),
     );
     let row = format!(":deploy<enter>/{name}<enter>");
-    let plan = asked(&mut app, &row, 2, DryRun::Passed);
+    let plan = open_dialog(&mut app, &row, 2, DryRun::Passed);
     update(&mut app, Msg::Quiet);
     press(&mut app, &plan.typed());
     let shown = drawn(&mut app, 80, 24);
@@ -340,9 +342,9 @@ fn a_long_confirmation_is_seen_whole() {
 }
 
 #[test]
-fn no_line_of_an_unmarked_paste_gets_past_the_question() {
+fn unbracketed_paste_does_not_get_past_the_dialog() {
     let mut app = armed(Rules::default());
-    asked(&mut app, CLAIM, 2, DryRun::Passed);
+    open_dialog(&mut app, PVC, 2, DryRun::Passed);
     update(&mut app, Msg::Quiet);
     press(&mut app, "first<enter>:nodes<enter>");
     assert!(drawn(&mut app, 120, 40).contains("Proceed?"));

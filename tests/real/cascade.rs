@@ -37,7 +37,10 @@ fn stateful_set(name: &str, policy: Value, owners: Value) -> Value {
 }
 
 async fn pvcs(cluster: &Cluster) -> BTreeSet<String> {
-    let list = cluster.ask("GET", PVCS, JSON, &Value::Null).await.unwrap();
+    let list = cluster
+        .request("GET", PVCS, JSON, &Value::Null)
+        .await
+        .unwrap();
     let items = list["items"].as_array().unwrap().iter();
     items
         .map(|pvc| format!("default/{}", pvc["metadata"]["name"].as_str().unwrap()))
@@ -69,12 +72,12 @@ async fn assert_predicted(
     } else {
         JSON
     };
-    cluster.ask(method, path, content, &body).await.unwrap();
+    cluster.request(method, path, content, &body).await.unwrap();
     until(command, async || {
-        let gone = &before - &pvcs(cluster).await;
-        (gone == listed)
+        let deleted = &before - &pvcs(cluster).await;
+        (deleted == listed)
             .then_some(())
-            .ok_or_else(|| format!("listed {listed:?}, deleted {gone:?}"))
+            .ok_or_else(|| format!("listed {listed:?}, deleted {deleted:?}"))
     })
     .await;
 }

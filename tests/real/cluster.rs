@@ -69,7 +69,7 @@ pub fn assets(programs: &[&str]) -> Option<PathBuf> {
     let folder = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
     let needed = ["etcd", "kube-apiserver"].iter().chain(programs).copied();
     let missing: Vec<_> = needed
-        .filter(|name| !folder.as_ref().is_some_and(|at| at.join(name).is_file()))
+        .filter(|name| !folder.as_ref().is_some_and(|dir| dir.join(name).is_file()))
         .collect();
     if missing.is_empty() {
         return folder;
@@ -120,14 +120,14 @@ fn kubeconfig(folder: &Path, port: u16) -> String {
 impl Cluster {
     pub async fn start(assets: &Path) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let at = folder.path().to_owned();
-        let place = |name: &str| at.join(name).display().to_string();
+        let dir = folder.path().to_owned();
+        let path_of = |name: &str| dir.join(name).display().to_string();
         let (client_port, peer_port, port) = (free_port(), free_port(), free_port());
         let etcd = format!("http://127.0.0.1:{client_port}");
         let peer = format!("http://127.0.0.1:{peer_port}");
         let key = rcgen::KeyPair::generate().unwrap();
-        std::fs::write(at.join("sa.key"), key.serialize_pem()).unwrap();
-        std::fs::write(at.join("sa.pub"), key.public_key_pem()).unwrap();
+        std::fs::write(dir.join("sa.key"), key.serialize_pem()).unwrap();
+        std::fs::write(dir.join("sa.pub"), key.public_key_pem()).unwrap();
         let tokens: String = USERS[..4]
             .iter()
             .map(|user| {
@@ -139,12 +139,12 @@ impl Cluster {
                 format!("{user}-token,{user},{user},{group}\n")
             })
             .collect();
-        std::fs::write(at.join("tokens.csv"), tokens).unwrap();
+        std::fs::write(dir.join("tokens.csv"), tokens).unwrap();
         let mut servers = vec![spawn(
             assets,
             "etcd",
             &[
-                format!("--data-dir={}", place("etcd")),
+                format!("--data-dir={}", path_of("etcd")),
                 format!("--listen-client-urls={etcd}"),
                 format!("--advertise-client-urls={etcd}"),
                 format!("--listen-peer-urls={peer}"),
@@ -152,7 +152,7 @@ impl Cluster {
                 format!("--initial-cluster=default={peer}"),
                 "--unsafe-no-fsync=true".into(),
             ],
-            &at,
+            &dir,
         )];
         servers.push(spawn(
             assets,
@@ -164,19 +164,19 @@ impl Cluster {
                 "--advertise-address=127.0.0.1".into(),
                 "--endpoint-reconciler-type=none".into(),
                 format!("--secure-port={port}"),
-                format!("--cert-dir={}", place("certs")),
+                format!("--cert-dir={}", path_of("certs")),
                 "--authorization-mode=RBAC".into(),
-                format!("--token-auth-file={}", place("tokens.csv")),
-                format!("--service-account-key-file={}", place("sa.pub")),
-                format!("--service-account-signing-key-file={}", place("sa.key")),
+                format!("--token-auth-file={}", path_of("tokens.csv")),
+                format!("--service-account-key-file={}", path_of("sa.pub")),
+                format!("--service-account-signing-key-file={}", path_of("sa.key")),
                 "--service-account-issuer=https://127.0.0.1".into(),
                 "--service-cluster-ip-range=10.0.0.0/24".into(),
                 "--disable-admission-plugins=ServiceAccount".into(),
             ],
-            &at,
+            &dir,
         ));
-        std::fs::write(at.join("kubeconfig"), kubeconfig(&at, port)).unwrap();
-        let client = ready(&at, &mut servers).await;
+        std::fs::write(dir.join("kubeconfig"), kubeconfig(&dir, port)).unwrap();
+        let client = ready(&dir, &mut servers).await;
         Self {
             servers,
             folder,
@@ -205,7 +205,7 @@ impl Cluster {
     }
 
     /// Starts a component that opens no port, and waits until it holds its leader lease.
-    async fn with_component(mut self, program: &str, more: &[String]) -> Self {
+    async fn with_component(mut self, program: &str, extra_args: &[String]) -> Self {
         let folder = self.folder.path();
         let mut arguments = vec![
             format!("--kubeconfig={}", folder.join("kubeconfig").display()),
@@ -216,12 +216,12 @@ impl Cluster {
             "--leader-elect-lease-duration=600s".into(),
             "--leader-elect-renew-deadline=500s".into(),
         ];
-        arguments.extend_from_slice(more);
+        arguments.extend_from_slice(extra_args);
         let mut server = spawn(&self.assets, program, &arguments, folder);
         let lease = format!("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{program}");
         until(program, async || {
             server.assert_running();
-            self.ask("GET", &lease, JSON, &Value::Null).await
+            self.request("GET", &lease, JSON, &Value::Null).await
         })
         .await;
         self.servers.push(server);
@@ -238,7 +238,7 @@ impl Cluster {
     }
 
     /// Sends a request as admin. Returns the response, or the error's code and message.
-    pub async fn ask(
+    pub async fn request(
         &self,
         method: &str,
         path: &str,
@@ -258,25 +258,25 @@ impl Cluster {
         self.client
             .request::<Value>(request)
             .await
-            .map_err(|why| why.to_string())
+            .map_err(|err| err.to_string())
     }
 
     /// Creates an object.
     pub async fn create(&self, path: &str, body: Value) -> Value {
-        self.ask("POST", path, JSON, &body)
+        self.request("POST", path, JSON, &body)
             .await
-            .unwrap_or_else(|why| panic!("{path}: {why}"))
+            .unwrap_or_else(|err| panic!("{path}: {err}"))
     }
 
     /// Waits until a user may list pods in `namespace`, or cluster-wide if it is empty. A new
     /// binding takes effect only once the authorizer has observed it.
-    pub async fn may_list(&self, user: &str, namespace: &str) {
+    pub async fn wait_for_list_permission(&self, user: &str, namespace: &str) {
         let review = json!({"apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview", "spec": {"user": user, "resourceAttributes": {"verb": "list", "resource": "pods", "namespace": namespace}}});
         let path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
         until(user, async || {
-            let said = self.ask("POST", path, JSON, &review).await?;
-            let allowed = said["status"]["allowed"] == true;
-            allowed.then_some(()).ok_or_else(|| said.to_string())
+            let response = self.request("POST", path, JSON, &review).await?;
+            let allowed = response["status"]["allowed"] == true;
+            allowed.then_some(()).ok_or_else(|| response.to_string())
         })
         .await;
     }
@@ -294,11 +294,12 @@ impl Cluster {
         let groups = format!("/apis/{group}/{version}");
         let list = format!("{groups}/{plural}");
         until(kind, async || {
-            self.ask("GET", &list, JSON, &Value::Null).await?;
-            let found = self.ask("GET", &groups, JSON, &Value::Null).await?;
-            let named = found["resources"]
-                .as_array()
-                .is_some_and(|all| all.iter().any(|one| one["name"] == plural.as_str()));
+            self.request("GET", &list, JSON, &Value::Null).await?;
+            let found = self.request("GET", &groups, JSON, &Value::Null).await?;
+            let named = found["resources"].as_array().is_some_and(|all| {
+                all.iter()
+                    .any(|resource| resource["name"] == plural.as_str())
+            });
             named.then_some(()).ok_or_else(|| found.to_string())
         })
         .await;
@@ -306,14 +307,14 @@ impl Cluster {
 }
 
 /// Polls until `poll` succeeds. Panics with its last error after the timeout.
-pub async fn until<T>(what: &str, mut ask: impl AsyncFnMut() -> Result<T, String>) -> T {
-    let end = Instant::now() + TIMEOUT;
-    let mut turns = tokio::time::interval(Duration::from_millis(50));
+pub async fn until<T>(description: &str, mut poll: impl AsyncFnMut() -> Result<T, String>) -> T {
+    let deadline = Instant::now() + TIMEOUT;
+    let mut interval = tokio::time::interval(Duration::from_millis(50));
     loop {
-        turns.tick().await;
-        match ask().await {
-            Ok(answer) => return answer,
-            Err(why) => assert!(Instant::now() < end, "{what}: {why}"),
+        interval.tick().await;
+        match poll().await {
+            Ok(value) => return value,
+            Err(err) => assert!(Instant::now() < deadline, "{description}: {err}"),
         }
     }
 }
@@ -329,10 +330,10 @@ async fn ready(folder: &Path, servers: &mut [Server]) -> kube::Client {
     until("not ready", async || {
         servers.iter_mut().for_each(Server::assert_running);
         // The server writes its certificate at startup.
-        let client = client(folder).await.map_err(|why| why.to_string())?;
+        let client = client(folder).await.map_err(|err| err.to_string())?;
         let request = http::Request::get("/readyz").body(Vec::new()).unwrap();
-        let answer = client.request_text(request).await;
-        answer.map_err(|why| why.to_string())?;
+        let response = client.request_text(request).await;
+        response.map_err(|err| err.to_string())?;
         Ok(client)
     })
     .await

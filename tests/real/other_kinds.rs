@@ -20,29 +20,31 @@ const KINDS: usize = 28;
 async fn until(
     rx: &mut Receiver<Update>,
     inventory: &mut Inventory,
-    what: &str,
-    is_so: impl Fn(&Inventory) -> bool,
+    description: &str,
+    condition: impl Fn(&Inventory) -> bool,
 ) {
     let wait = async {
-        while !is_so(inventory) {
+        while !condition(inventory) {
             inventory.apply(rx.recv().await.unwrap());
         }
     };
-    let patience = Duration::from_secs(150);
-    tokio::time::timeout(patience, wait).await.expect(what);
+    let timeout = Duration::from_secs(150);
+    tokio::time::timeout(timeout, wait)
+        .await
+        .expect(description);
 }
 
 /// Counts the objects whose `spec.size` is `size`. Each kind has one object.
-fn sized(inventory: &Inventory, size: &str) -> usize {
+fn count_with_size(inventory: &Inventory, size: &str) -> usize {
     let tables = (0..KINDS).filter_map(|nth| inventory.custom(&format!("Thing{nth}")));
     let objects = tables.flat_map(|table| table.iter());
     objects
-        .filter(|one| one.text("spec.size") == Some(size))
+        .filter(|object| object.text("spec.size") == Some(size))
         .count()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn crds_are_followed_from_their_installation_to_their_removal() {
+async fn crds_are_watched_from_installation_to_removal() {
     let Some(assets) = assets(&[]) else {
         return;
     };
@@ -65,12 +67,12 @@ async fn crds_are_followed_from_their_installation_to_their_removal() {
         let status = json!([{"op": "add", "path": "/spec/versions/0/subresources", "value": {"status": {}}}]);
         let crd = format!("{CRDS}/thing{nth}s.example.com");
         cluster
-            .ask("PATCH", &crd, "application/json-patch+json", &status)
+            .request("PATCH", &crd, "application/json-patch+json", &status)
             .await
             .unwrap();
     }
     until(&mut rx, &mut inventory, "new kinds", |now| {
-        sized(now, "small") == KINDS
+        count_with_size(now, "small") == KINDS
     })
     .await;
 
@@ -79,27 +81,30 @@ async fn crds_are_followed_from_their_installation_to_their_removal() {
             format!("{}/one", things(nth)),
             json!({"spec": {"size": "large"}}),
         );
-        cluster.ask("PATCH", &path, MERGE, &patch).await.unwrap();
+        cluster
+            .request("PATCH", &path, MERGE, &patch)
+            .await
+            .unwrap();
     }
     until(&mut rx, &mut inventory, "changes", |now| {
-        sized(now, "large") == KINDS
+        count_with_size(now, "large") == KINDS
     })
     .await;
 
     let crd = format!("{CRDS}/thing0s.example.com");
     cluster
-        .ask("DELETE", &crd, "application/json", &Value::Null)
+        .request("DELETE", &crd, "application/json", &Value::Null)
         .await
         .unwrap();
     until(&mut rx, &mut inventory, "removal", |now| {
-        sized(now, "large") == KINDS - 1
+        count_with_size(now, "large") == KINDS - 1
     })
     .await;
 
-    a_fight_names_who_scaled(&cluster).await;
+    check_self_heal_conflict_names_the_scaler(&cluster).await;
 }
 
-async fn a_fight_names_who_scaled(cluster: &Cluster) {
+async fn check_self_heal_conflict_names_the_scaler(cluster: &Cluster) {
     let deployments = "/apis/apps/v1/namespaces/default/deployments";
     let labels = json!({"app": "web"});
     let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container()]}});
@@ -112,7 +117,7 @@ async fn a_fight_names_who_scaled(cluster: &Cluster) {
         .await;
     let scale = format!("{deployments}/web/scale?fieldManager=downscaler");
     cluster
-        .ask("PATCH", &scale, MERGE, &json!({"spec": {"replicas": 3}}))
+        .request("PATCH", &scale, MERGE, &json!({"spec": {"replicas": 3}}))
         .await
         .unwrap();
     cluster

@@ -8,23 +8,23 @@ use redbutton::{
     domain::{Freshness, Kind, Time},
     inventory::{Inventory, Update},
     sources::kube::follow,
-    tui::{App, Ground, Keymap, Opening, Theme, view},
+    tui::{App, Background, Keymap, StartMode, Theme, view},
 };
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::{cluster::Cluster, lines::text};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The result of watching the cluster until every readable kind has loaded.
-struct Seen {
+struct LoadedCluster {
     inventory: Inventory,
     /// Pods of the first screen, as `namespace/name`.
     first_screen: Vec<String>,
 }
 
 fn is_settled(inventory: &Inventory) -> bool {
-    let waits =
+    let is_loading =
         |freshness: &Freshness| matches!(freshness, Freshness::Waiting | Freshness::Loading(..));
     // With rejected credentials, the identity never arrives.
     let is_refused = matches!(
@@ -34,40 +34,40 @@ fn is_settled(inventory: &Inventory) -> bool {
     (is_refused || !inventory.identity.server.is_empty())
         && !Kind::ALL
             .iter()
-            .any(|kind| waits(inventory.freshness(*kind)))
+            .any(|kind| is_loading(inventory.freshness(*kind)))
 }
 
-async fn look(cluster: &Cluster, user: &str) -> Seen {
+async fn load_as(cluster: &Cluster, user: &str) -> LoadedCluster {
     let (tx, mut rx) = mpsc::channel(1000);
     let _source = follow(cluster.settings(user), tx).unwrap();
-    let mut seen = Seen {
+    let mut loaded = LoadedCluster {
         inventory: Inventory::new(),
         first_screen: Vec::new(),
     };
     let all = async {
-        while !is_settled(&seen.inventory) {
+        while !is_settled(&loaded.inventory) {
             let update = rx.recv().await.unwrap();
             if let Update::PodRows(rows) = &update {
                 let pods = rows.iter().map(|row| row.pod.to_string());
-                seen.first_screen.extend(pods);
+                loaded.first_screen.extend(pods);
                 assert!(rows.iter().all(|row| &*row.status == "Pending"), "{rows:?}");
             }
-            seen.inventory.apply(update);
+            loaded.inventory.apply(update);
         }
     };
-    let done = timeout(PATIENCE, all).await;
-    assert!(done.is_ok(), "{user}: {:?}", seen.inventory.sources);
-    seen.first_screen.sort();
-    seen
+    let done = timeout(TIMEOUT, all).await;
+    assert!(done.is_ok(), "{user}: {:?}", loaded.inventory.sources);
+    loaded.first_screen.sort();
+    loaded
 }
 
 /// Renders the overview one column of panes after the other, so that wrapped text stays contiguous.
 fn overview(inventory: Inventory) -> String {
     let keys = Keymap::new(&Default::default()).unwrap();
-    let theme = Theme::named("dark", Path::new("none"), Ground::Dark).unwrap();
+    let theme = Theme::named("dark", Path::new("none"), Background::Dark).unwrap();
     let profile = profile("neutral").unwrap();
     let mut app =
-        App::new(profile, theme, keys, Opening::Live, Time::now()).with_inventory(inventory);
+        App::new(profile, theme, keys, StartMode::Live, Time::now()).with_inventory(inventory);
     app.derive();
     let mut terminal = Terminal::new(TestBackend::new(120, 50)).unwrap();
     terminal.draw(|frame| view(&mut app, frame)).unwrap();
@@ -85,15 +85,15 @@ fn overview(inventory: Inventory) -> String {
     columns.join("\n")
 }
 
-fn holds(user: &str, screen: &str, wanted: &[&str]) {
-    for words in wanted {
-        assert!(screen.contains(words), "{user}: no `{words}` in\n{screen}");
+fn assert_contains_all(user: &str, screen: &str, expected: &[&str]) {
+    for text in expected {
+        assert!(screen.contains(text), "{user}: no `{text}` in\n{screen}");
     }
 }
 
 /// Checks each user's overview. `operators` says whether the operators' CRDs are installed.
-pub async fn each_user_sees_the_truth(cluster: &Cluster, operators: bool) {
-    let machines = if operators {
+pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
+    let vms = if operators {
         "Virtual machines · none"
     } else {
         "not installed"
@@ -104,49 +104,49 @@ pub async fn each_user_sees_the_truth(cluster: &Cluster, operators: bool) {
         "not installed"
     };
     for user in ["admin", "reader"] {
-        let seen = look(cluster, user).await;
+        let loaded = load_as(cluster, user).await;
         assert_eq!(
-            seen.first_screen,
+            loaded.first_screen,
             ["media/media-app", "other/other-app"],
             "{user}"
         );
-        let screen = overview(seen.inventory);
-        holds(
+        let screen = overview(loaded.inventory);
+        assert_contains_all(
             user,
             &screen,
             &[
                 "blade-1",
                 "media/library Pending nfs-fast",
-                machines,
+                vms,
                 applications,
             ],
         );
         assert_eq!(screen.contains("(admin)"), user == "admin", "{screen}");
     }
 
-    let part = look(cluster, "nsuser").await;
-    assert!(part.first_screen.is_empty());
-    assert_eq!(part.inventory.pods.len(), 1);
-    let screen = overview(part.inventory);
-    let own = [
+    let restricted = load_as(cluster, "nsuser").await;
+    assert!(restricted.first_screen.is_empty());
+    assert_eq!(restricted.inventory.pods.len(), 1);
+    let screen = overview(restricted.inventory);
+    let expected = [
         "⊘ only media",
         "media/library Pending",
         "May not list nodes in the whole cluster",
     ];
-    holds("nsuser", &screen, &own);
-    holds("nsuser", &screen, &[machines, applications]);
+    assert_contains_all("nsuser", &screen, &expected);
+    assert_contains_all("nsuser", &screen, &[vms, applications]);
 
-    let none = look(cluster, "nobody").await;
-    let screen = overview(none.inventory);
-    holds(
+    let unprivileged = load_as(cluster, "nobody").await;
+    let screen = overview(unprivileged.inventory);
+    assert_contains_all(
         "nobody",
         &screen,
         &["✖ ? broken", "May not list pods", "May not list nodes"],
     );
 
-    let bad = look(cluster, "bad").await;
+    let bad = load_as(cluster, "bad").await;
     let screen = overview(bad.inventory);
-    holds(
+    assert_contains_all(
         "bad",
         &screen,
         &[

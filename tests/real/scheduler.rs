@@ -33,7 +33,7 @@ async fn the_pod_of_a_deployment_is_created_and_scheduled() {
         .await;
     let node = until("no pod is scheduled", async || {
         let pods = cluster
-            .ask("GET", "/api/v1/pods", JSON, &Value::Null)
+            .request("GET", "/api/v1/pods", JSON, &Value::Null)
             .await?;
         let node = pods["items"][0]["spec"]["nodeName"].as_str();
         node.map(str::to_owned).ok_or_else(|| pods.to_string())
@@ -44,7 +44,7 @@ async fn the_pod_of_a_deployment_is_created_and_scheduled() {
 
 /// Set `REDBUTTON_SEEDS` to change the number of random clusters.
 #[tokio::test(flavor = "multi_thread")]
-async fn where_a_loss_fits_the_scheduler_places_every_pod() {
+async fn scheduler_places_every_pod_when_the_node_loss_forecast_fits() {
     let Some(assets) = assets(&["kube-scheduler"]) else {
         return;
     };
@@ -66,7 +66,11 @@ async fn where_a_loss_fits_the_scheduler_places_every_pod() {
                 &["capacity", "--lose", lost, "-o", "json"],
             )
             .await;
-            assert_eq!(report(&live), forecast, "live and dump forecasts should match");
+            assert_eq!(
+                report(&live),
+                forecast,
+                "live and dump forecasts should match"
+            );
         }
         let verdict = forecast["verdict"].as_str().unwrap();
         let outcome = drain(&cluster, &random).await;
@@ -114,7 +118,7 @@ fn pods_path(pod: &Value) -> String {
 
 async fn list(cluster: &Cluster, plural: &str) -> Value {
     cluster
-        .ask("GET", &format!("/api/v1/{plural}"), JSON, &Value::Null)
+        .request("GET", &format!("/api/v1/{plural}"), JSON, &Value::Null)
         .await
         .unwrap()
 }
@@ -125,7 +129,7 @@ async fn pods(cluster: &Cluster) -> Vec<Value> {
 
 async fn delete(cluster: &Cluster, path: &str) {
     let now = json!({"apiVersion": "v1", "kind": "DeleteOptions", "gracePeriodSeconds": 0});
-    cluster.ask("DELETE", path, JSON, &now).await.unwrap();
+    cluster.request("DELETE", path, JSON, &now).await.unwrap();
 }
 
 /// Gives a node its own taints, and the one that the node lifecycle controller adds to a cordoned node.
@@ -138,7 +142,7 @@ async fn set_taints(cluster: &Cluster, node: &Value, is_cordoned: bool) {
     let patch = json!({"spec": {"taints": taints, "unschedulable": is_cordoned}});
     let path = format!("/api/v1/nodes/{}", name(node));
     cluster
-        .ask("PATCH", &path, "application/merge-patch+json", &patch)
+        .request("PATCH", &path, "application/merge-patch+json", &patch)
         .await
         .unwrap();
 }
@@ -151,7 +155,7 @@ async fn build(cluster: &Cluster, random: &RandomCluster) {
     for pod in &random.pods {
         // Admission may not have observed a new PriorityClass or RuntimeClass yet.
         until(name(pod), async || {
-            cluster.ask("POST", &pods_path(pod), JSON, pod).await
+            cluster.request("POST", &pods_path(pod), JSON, pod).await
         })
         .await;
     }
@@ -195,7 +199,7 @@ async fn await_nodes(cluster: &Cluster, marker: &str) {
         .await;
     let path = format!("/api/v1/namespaces/default/pods/{marker}");
     until(marker, async || {
-        let pod = cluster.ask("GET", &path, JSON, &Value::Null).await?;
+        let pod = cluster.request("GET", &path, JSON, &Value::Null).await?;
         is_bound(&pod).then_some(()).ok_or_else(|| pod.to_string())
     })
     .await;
@@ -215,7 +219,7 @@ async fn settled(cluster: &Cluster) -> Vec<Value> {
             if let Some(node) = pod["status"]["nominatedNodeName"].as_str() {
                 let path = format!("{}/{}/binding", pods_path(pod), name(pod));
                 let binding = json!({"metadata": {"name": name(pod)}, "target": {"name": node}});
-                cluster.ask("POST", &path, JSON, &binding).await?;
+                cluster.request("POST", &path, JSON, &binding).await?;
                 return Err(pod.to_string());
             }
         }
@@ -243,12 +247,12 @@ async fn drain(cluster: &Cluster, random: &RandomCluster) -> Outcome {
             .collect()
     };
     let mut present = pods(cluster).await;
-    let at_first = placements(&present);
+    let initial = placements(&present);
     loop {
         let before = placements(&present);
         let is_missing = |pod: &&Value| !before.contains_key(name(pod));
         if !random.pods.iter().any(|pod| is_missing(&pod)) {
-            let is_untouched = at_first.iter().all(|(name, uid)| before[name] == *uid);
+            let is_untouched = initial.iter().all(|(name, uid)| before[name] == *uid);
             return if is_untouched {
                 Outcome::AllPlaced
             } else {

@@ -3,8 +3,8 @@
 use super::*;
 
 /// Returns a switch to a context for which nothing has been loaded yet.
-pub fn another() -> Fresh {
-    Fresh {
+pub fn context_switch() -> ContextSwitch {
+    ContextSwitch {
         context: "work".into(),
         profile: Default::default(),
         glass: Default::default(),
@@ -14,25 +14,25 @@ pub fn another() -> Fresh {
 }
 
 #[test]
-fn changes_of_another_context_that_were_cut_off_are_shown_there() {
+fn context_switch_shows_that_contexts_interrupted_changes() {
     let mut app = app(false);
     let intent = Record {
         command: "oc rollout restart deploy/homer".into(),
         ..Record::new(EntryKind::Intent, "1", "2026-01-01T00:00:00Z")
     };
-    let fresh = Fresh {
+    let switch = ContextSwitch {
         unsettled: vec![intent],
-        ..another()
+        ..context_switch()
     };
-    update(&mut app, Msg::Fresh(Box::new(fresh)));
-    holds(&mut app, &["never recorded", "oc rollout restart"]);
+    update(&mut app, Msg::Fresh(Box::new(switch)));
+    assert_shows(&mut app, &["never recorded", "oc rollout restart"]);
 }
 
 #[test]
-fn what_was_being_typed_is_not_for_another_context() {
+fn context_switch_discards_the_command_being_typed() {
     let mut app = app(false);
     press(&mut app, ":oc delete pod");
-    update(&mut app, Msg::Fresh(Box::new(another())));
+    update(&mut app, Msg::Fresh(Box::new(context_switch())));
     let shown = shown(&mut app);
     assert!(!shown.contains("oc delete"), "{shown}");
 }
@@ -46,59 +46,71 @@ fn live() -> (App, impl Fn(&mut App, i64) -> bool) {
         Default::default(),
         theme("dark"),
         keys,
-        Opening::Live,
+        StartMode::Live,
         at(0),
     );
-    let asks = move |app: &mut App, second| {
+    let requests_scan = move |app: &mut App, second| {
         let effects = update(app, Msg::Tick(at(second)));
-        let is_survey = |effect: &Effect| matches!(effect, Effect::Survey { .. });
-        effects.iter().any(is_survey)
+        let is_scan = |effect: &Effect| matches!(effect, Effect::Survey { .. });
+        effects.iter().any(is_scan)
     };
-    (app, asks)
+    (app, requests_scan)
 }
 
 #[test]
-fn the_first_survey_of_each_context_waits_for_what_is_being_read() {
-    let (mut app, asks) = live();
-    let pod_comes = |app: &mut App| {
+fn first_scan_of_each_context_waits_for_loading_kinds() {
+    let (mut app, requests_scan) = live();
+    let add_pod = |app: &mut App| {
         let pod = Object::Pod(Pod::default().into());
-        let update_of = Update::Changes(vec![Change::Put(pod)]);
-        update(app, Msg::Update(Box::new(update_of)));
+        let changes = Update::Changes(vec![Change::Put(pod)]);
+        update(app, Msg::Update(Box::new(changes)));
     };
-    assert!(!asks(&mut app, 0), "there are no pods yet");
-    pod_comes(&mut app);
-    assert!(!asks(&mut app, 1) && !asks(&mut app, 30));
-    assert!(asks(&mut app, 31), "the wait should have timed out");
-    update(&mut app, Msg::Fresh(Box::new(another())));
-    pod_comes(&mut app);
-    assert!(!asks(&mut app, 40), "the wait should restart for the new context");
-    assert!(asks(&mut app, 70));
+    assert!(!requests_scan(&mut app, 0), "there are no pods yet");
+    add_pod(&mut app);
+    assert!(!requests_scan(&mut app, 1) && !requests_scan(&mut app, 30));
+    assert!(
+        requests_scan(&mut app, 31),
+        "the wait should have timed out"
+    );
+    update(&mut app, Msg::Fresh(Box::new(context_switch())));
+    add_pod(&mut app);
+    assert!(
+        !requests_scan(&mut app, 40),
+        "the wait should restart for the new context"
+    );
+    assert!(requests_scan(&mut app, 70));
 }
 
 #[test]
-fn where_pods_may_not_be_read_nobody_waits_for_them() {
-    let (mut app, asks) = live();
+fn scan_does_not_wait_for_forbidden_pods() {
+    let (mut app, requests_scan) = live();
     let forbidden = Freshness::Forbidden(Default::default());
-    let told = Update::Freshness(Kind::Pod, forbidden);
-    update(&mut app, Msg::Update(Box::new(told)));
-    assert!(!asks(&mut app, 0), "the other kinds are still loading");
-    assert!(asks(&mut app, 30));
+    let freshness = Update::Freshness(Kind::Pod, forbidden);
+    update(&mut app, Msg::Update(Box::new(freshness)));
+    assert!(
+        !requests_scan(&mut app, 0),
+        "the other kinds are still loading"
+    );
+    assert!(requests_scan(&mut app, 30));
 }
 
 #[test]
-fn another_context_is_surveyed_though_the_one_before_was_being_surveyed() {
+fn new_context_is_scanned_while_the_previous_scan_is_pending() {
     let mut app = app(false);
     let now = now();
-    let surveyed = |app: &mut App| {
+    let requested_scan = |app: &mut App| {
         let effects = update(app, Msg::Tick(now));
         effects.into_iter().find_map(|effect| match effect {
             Effect::Survey { inventory, .. } => Some(inventory),
             _ => None,
         })
     };
-    let before = surveyed(&mut app).unwrap();
-    assert!(surveyed(&mut app).is_none(), "only one scan should run at a time");
-    let effects = update(&mut app, Msg::Fresh(Box::new(another())));
+    let before = requested_scan(&mut app).unwrap();
+    assert!(
+        requested_scan(&mut app).is_none(),
+        "only one scan should run at a time"
+    );
+    let effects = update(&mut app, Msg::Fresh(Box::new(context_switch())));
     assert!(matches!(effects[..], [Effect::Arrived]), "{effects:?}");
     let pod = before.pods.iter().next().unwrap().clone();
     let change = Change::Put(Object::Pod(pod));
@@ -106,6 +118,6 @@ fn another_context_is_surveyed_though_the_one_before_was_being_surveyed() {
         &mut app,
         Msg::Update(Box::new(Update::Changes(vec![change]))),
     );
-    let after = surveyed(&mut app).unwrap();
+    let after = requested_scan(&mut app).unwrap();
     assert_eq!(after.pods.iter().count(), 1);
 }

@@ -1,27 +1,27 @@
 //! Content that must stay visible and correctly labelled as the state changes.
 
-use super::{contexts::another, *};
+use super::{contexts::context_switch, *};
 
 #[test]
-fn what_is_gone_is_no_longer_marked() {
+fn deleted_rows_are_unmarked() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/nautobot-nsplx<enter>mm");
-    holds(&mut app, &["2 marked"]);
+    assert_shows(&mut app, &["2 marked"]);
     let pods = screen::dumped::dump().inventory.pods;
-    let gone = pods
+    let deleted = pods
         .iter()
         .filter(|pod| pod.meta.name().starts_with("nautobot-nsplx"));
-    let gone = gone.map(|pod| Change::Gone(Kind::Pod, pod.meta.key.clone()));
-    let gone = Update::Changes(gone.collect());
-    update(&mut app, Msg::Update(Box::new(gone)));
+    let deleted = deleted.map(|pod| Change::Gone(Kind::Pod, pod.meta.key.clone()));
+    let deleted = Update::Changes(deleted.collect());
+    update(&mut app, Msg::Update(Box::new(deleted)));
     press(&mut app, "<esc>");
     assert!(!shown(&mut app).contains("marked"));
     press(&mut app, "x");
-    holds(&mut app, &["evict the pod"]);
+    assert_shows(&mut app, &["evict the pod"]);
 }
 
 #[test]
-fn a_long_command_is_seen_whole_while_it_is_typed() {
+fn long_command_is_fully_visible_while_typing() {
     let line = "oc patch deployment sonarr -n media --type=merge -p {\"spec\":{\"template\":{\"spec\":{\"priorityClassName\":\"high\"}}}}";
     for (width, height) in [(80, 24), (120, 40)] {
         let mut app = app(false);
@@ -36,14 +36,14 @@ fn a_long_command_is_seen_whole_while_it_is_typed() {
 }
 
 #[test]
-fn details_stay_below_a_table_whatever_else_is_told() {
+fn details_stay_visible_under_a_long_error_banner() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>");
-    let why = "the server failed (500): etcdserver: request timed out, and so on ".repeat(3);
+    let reason = "the server failed (500): etcdserver: request timed out, and so on ".repeat(3);
     let status = SourceStatus {
         state: SourceState::Stale {
             since: now(),
-            why: why.into(),
+            why: reason.into(),
             retry: None,
         },
         heard: Some(now()),
@@ -56,7 +56,7 @@ fn details_stay_below_a_table_whatever_else_is_told() {
 }
 
 #[test]
-fn one_namespace_is_looked_at_everywhere_and_said_where_it_counts() {
+fn namespace_selection_applies_everywhere_and_is_shown_where_relevant() {
     let mut app = app(false);
     press(&mut app, "Nmonit<enter><esc>");
     update(
@@ -70,19 +70,19 @@ fn one_namespace_is_looked_at_everywhere_and_said_where_it_counts() {
     for other in ["media/overseerr", "keycloak", "win2022"] {
         assert!(!overview.contains(other), "{other}: {overview}");
     }
-    for (view, is_said) in [("blades", false), ("guests", false), ("pods", true)] {
+    for (view, is_shown) in [("blades", false), ("guests", false), ("pods", true)] {
         press(&mut app, &format!(":{view}<enter>"));
         let table = shown(&mut app);
         let title = table.lines().nth(2).unwrap();
-        assert_eq!(title.contains("only monitoring"), is_said, "{title}");
+        assert_eq!(title.contains("only monitoring"), is_shown, "{title}");
     }
     // A PVC in this namespace is blocked by a problem in another one.
     press(&mut app, "Nnautobot<enter>:incidents<enter>");
-    holds(&mut app, &["CSI driver truenas-iscsi"]);
+    assert_shows(&mut app, &["CSI driver truenas-iscsi"]);
 }
 
 #[test]
-fn wrapped_lines_begin_at_their_beginning() {
+fn wrapping_resets_horizontal_scrolling() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>y");
     let about = ObjectRef::new("Pod", "monitoring", "prometheus-0");
@@ -90,25 +90,27 @@ fn wrapped_lines_begin_at_their_beginning() {
     press(&mut app, "<right>");
     assert!(!shown(&mut app).contains("kind: Pod"));
     press(&mut app, "w<right>");
-    holds(&mut app, &["kind: Pod"]);
+    assert_shows(&mut app, &["kind: Pod"]);
 }
 
 #[test]
-fn an_application_that_waits_for_its_deletion_says_so() {
+fn application_being_deleted_is_shown_as_terminating() {
     let mut app = app(false);
     let apps = screen::dumped::dump().inventory.apps;
-    let homer = apps.iter().find(|one| &**one.meta.name() == "homer");
+    let homer = apps
+        .iter()
+        .find(|application| &**application.meta.name() == "homer");
     let mut homer = (**homer.unwrap()).clone();
     homer.meta.deleting = now().into();
     let put = Change::Put(Object::App(homer.into()));
     update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
     assert!(drawn(&mut app, 200, 50).contains("Terminating"));
     press(&mut app, ":apps<enter>/homer<enter>");
-    holds(&mut app, &["Terminating"]);
+    assert_shows(&mut app, &["Terminating"]);
 }
 
 #[test]
-fn a_share_of_a_host_is_whole_or_not_there() {
+fn host_figures_are_never_truncated() {
     let mut app = app(false);
     let node = PveNode {
         name: "wow-prox1".into(),
@@ -125,8 +127,8 @@ fn a_share_of_a_host_is_whole_or_not_there() {
         nodes: vec![node],
         ..PveState::default()
     };
-    let told = Update::Proxmox("wow-prox1".into(), state.into());
-    update(&mut app, Msg::Update(Box::new(told)));
+    let proxmox_update = Update::Proxmox("wow-prox1".into(), state.into());
+    update(&mut app, Msg::Update(Box::new(proxmox_update)));
     for width in 110..210 {
         let overview = drawn(&mut app, width, 60);
         let mut parts = overview.split('│');
@@ -137,25 +139,25 @@ fn a_share_of_a_host_is_whole_or_not_there() {
 }
 
 #[test]
-fn applications_that_were_named_and_not_told_yet_are_waited_for() {
+fn listed_applications_without_data_are_shown_as_loading() {
     let mut app = app(false);
-    update(&mut app, Msg::Fresh(Box::new(another())));
+    update(&mut app, Msg::Fresh(Box::new(context_switch())));
     let live = SourceStatus {
         state: SourceState::Live(now()),
         heard: Some(now()),
         ..SourceStatus::default()
     };
-    let named = |names: &[&str]| Update::AppsListed {
+    let listed = |names: &[&str]| Update::AppsListed {
         instance: "gitops".into(),
         keys: names.iter().map(|name| Key::new("argocd", name)).collect(),
     };
     let argo = Update::Source(SourceId::Argo("gitops".into()), live);
-    for told in [argo, named(&["plex"])] {
-        update(&mut app, Msg::Update(Box::new(told)));
+    for event in [argo, listed(&["plex"])] {
+        update(&mut app, Msg::Update(Box::new(event)));
     }
     press(&mut app, ":apps<enter>");
-    holds(&mut app, &["◌ Waiting for the first applications."]);
-    update(&mut app, Msg::Update(Box::new(named(&[]))));
+    assert_shows(&mut app, &["◌ Waiting for the first applications."]);
+    update(&mut app, Msg::Update(Box::new(listed(&[]))));
     press(&mut app, "<esc>:apps<enter>");
-    holds(&mut app, &["No applications."]);
+    assert_shows(&mut app, &["No applications."]);
 }

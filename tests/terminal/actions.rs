@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use serde_json::{Value, json};
 
-use crate::{pty::PATIENCE, session::Session};
+use crate::{pty::TIMEOUT, session::Session};
 
 const MEDIA: &str = "/api/v1/namespaces/media";
 const BATCH: &str = "/apis/batch/v1/namespaces/media";
@@ -25,49 +25,52 @@ type Step<'s> = (
     fn(Option<&Value>) -> bool,
 );
 
-fn walk(session: &mut Session, steps: &[Step<'_>]) {
-    for (view, filter, entry, says, path, wanted) in steps {
-        session.act(view, filter, entry, says);
-        session.until(&format!("{entry} {filter}"), path, *wanted);
+fn run_steps(session: &mut Session, steps: &[Step<'_>]) {
+    for (view, filter, entry, tray_text, path, condition) in steps {
+        session.act(view, filter, entry, tray_text);
+        session.until(&format!("{entry} {filter}"), path, *condition);
     }
 }
 
 /// Asserts that at least `count` actions journalled an intent and an outcome, and that the
 /// journal's chain verifies.
-fn recorded(mut session: Session, count: usize) {
-    let end = Instant::now() + PATIENCE;
+fn assert_journalled(mut session: Session, count: usize) {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let journal = session.journal();
-        let of = |kind: &str| journal.matches(&format!("\"kind\":\"{kind}\"")).count();
+        let count_of = |kind: &str| journal.matches(&format!("\"kind\":\"{kind}\"")).count();
         // An action that was rejected at the last moment was retried, which adds records.
-        if of("intent") == of("outcome") && of("intent") >= count {
+        if count_of("intent") == count_of("outcome") && count_of("intent") >= count {
             break;
         }
-        assert!(Instant::now() < end, "expected at least {count} intents, each with an outcome: {journal}");
+        assert!(
+            Instant::now() < deadline,
+            "expected at least {count} intents, each with an outcome: {journal}"
+        );
     }
     session.screen.send("q");
-    let (code, words) = session.verified();
-    assert_eq!(code, 0, "{words}");
+    let (code, output) = session.verify_journal();
+    assert_eq!(code, 0, "{output}");
 }
 
 /// Whether the VM is running and its controller has finished updating its status.
-fn runs(now: Option<&Value>) -> bool {
-    let status = &now.unwrap()["status"];
+fn is_running(object: Option<&Value>) -> bool {
+    let status = &object.unwrap()["status"];
     status["printableStatus"] == "Running" && status["ready"] == true
 }
 
-fn gone(now: Option<&Value>) -> bool {
-    now.is_none()
+fn is_deleted(object: Option<&Value>) -> bool {
+    object.is_none()
 }
 
 /// Returns the name of the first pod whose name starts with `prefix`.
-fn pod(session: &Session, start: &str) -> String {
+fn pod(session: &Session, prefix: &str) -> String {
     let pods = session.list(&format!("{MEDIA}/pods"));
     let mut names = pods
         .iter()
         .map(|pod| pod["metadata"]["name"].as_str().unwrap());
     names
-        .find(|name| name.starts_with(start))
+        .find(|name| name.starts_with(prefix))
         .unwrap()
         .to_owned()
 }
@@ -77,12 +80,12 @@ fn workloads_pods_and_nodes() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");
     let (deleted, evicted) = (pod(&session, "prowlarr-"), pod(&session, "radarr-"));
-    let (at, evicted_at) = (
+    let (deleted_path, evicted_path) = (
         format!("{MEDIA}/pods/{deleted}"),
         format!("{MEDIA}/pods/{evicted}"),
     );
     let node = "/api/v1/nodes/wow-ocp-node4";
-    walk(
+    run_steps(
         &mut session,
         &[
             (
@@ -117,16 +120,16 @@ fn workloads_pods_and_nodes() {
                 &deleted,
                 "delete the pod",
                 "is gone, and a new pod runs · oc delete pod",
-                &at,
-                gone,
+                &deleted_path,
+                is_deleted,
             ),
             (
                 "pods",
                 &evicted,
                 "evict the pod",
                 "is gone, and a new pod runs · oc create --raw",
-                &evicted_at,
-                gone,
+                &evicted_path,
+                is_deleted,
             ),
             (
                 "nodes",
@@ -148,43 +151,43 @@ fn workloads_pods_and_nodes() {
     );
     // A VM whose disk no other node can write to blocks the drain until the VM is stopped.
     session.act("nodes", "node4", "drain", "held back: virt-launcher");
-    let machine = format!("{VMS}/virtualmachines/build-runner");
-    session.patch(&machine, &json!({"spec": {"runStrategy": "Halted"}}));
+    let vm = format!("{VMS}/virtualmachines/build-runner");
+    session.patch(&vm, &json!({"spec": {"runStrategy": "Halted"}}));
     session.screen.wait("pods are gone · oc adm drain");
-    let left = session.list("/api/v1/pods");
-    let left = left.iter().filter(|pod| {
+    let pods = session.list("/api/v1/pods");
+    let remaining = pods.iter().filter(|pod| {
         pod["spec"]["nodeName"] == "wow-ocp-node4"
             && pod["metadata"]["ownerReferences"][0]["kind"] != "DaemonSet"
             && pod["status"]["phase"] == "Running"
     });
-    assert_eq!(left.count(), 0);
-    recorded(session, 8);
+    assert_eq!(remaining.count(), 0);
+    assert_journalled(session, 8);
 }
 
 /// Creates an unused PVC with its own PV and no backup.
-fn claim_without_backup(session: &Session) {
-    session.make(
+fn create_pvc_without_backup(session: &Session) {
+    session.create(
         "/api/v1/persistentvolumes",
         json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "spare"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": "", "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "homer", "name": "spare"}}, "status": {"phase": "Bound"}}),
     );
-    session.make(
+    session.create(
         "/api/v1/namespaces/homer/persistentvolumeclaims",
         json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "spare", "namespace": "homer"}, "spec": {"accessModes": ["ReadWriteOnce"], "storageClassName": "", "volumeName": "spare", "resources": {"requests": {"storage": "1Gi"}}}, "status": {"phase": "Bound", "capacity": {"storage": "1Gi"}}}),
     );
 }
 
 /// Creates a Job to delete, a Job stuck on a finalizer, a CronJob and a released PV.
-fn batch_and_leftovers(session: &Session) {
+fn create_jobs_and_released_pv(session: &Session) {
     let template = json!({"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "one", "image": "busybox"}]}}});
     let job = |name: &str, finalizers: Value| json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name, "namespace": "media", "finalizers": finalizers}, "spec": template});
-    session.make(&format!("{BATCH}/jobs"), job("report", json!([])));
-    session.make(&format!("{BATCH}/jobs"), job("held", json!(["lab/keeps"])));
+    session.create(&format!("{BATCH}/jobs"), job("report", json!([])));
+    session.create(&format!("{BATCH}/jobs"), job("held", json!(["lab/keeps"])));
     session.delete(&format!("{BATCH}/jobs/held"));
-    session.make(
+    session.create(
         &format!("{BATCH}/cronjobs"),
         json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "nightly", "namespace": "media"}, "spec": {"schedule": "0 3 * * *", "suspend": false, "jobTemplate": {"spec": template}}}),
     );
-    session.make(
+    session.create(
         "/api/v1/persistentvolumes",
         json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left-over"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}, "status": {"phase": "Released"}}),
     );
@@ -193,11 +196,11 @@ fn batch_and_leftovers(session: &Session) {
 #[test]
 fn storage_and_jobs() {
     let mut session = Session::open("");
-    claim_without_backup(&session);
-    batch_and_leftovers(&session);
+    create_pvc_without_backup(&session);
+    create_jobs_and_released_pv(&session);
     session.screen.break_glass("a walk through the actions");
     let cron = format!("{BATCH}/cronjobs/nightly");
-    walk(
+    run_steps(
         &mut session,
         &[
             (
@@ -206,7 +209,7 @@ fn storage_and_jobs() {
                 "delete the PVC",
                 "is gone · oc delete pvc spare",
                 "/api/v1/namespaces/homer/persistentvolumeclaims/spare",
-                gone,
+                is_deleted,
             ),
             (
                 "pvc",
@@ -222,7 +225,7 @@ fn storage_and_jobs() {
                 "delete the PV",
                 "is gone · oc delete pv left-over",
                 "/api/v1/persistentvolumes/left-over",
-                gone,
+                is_deleted,
             ),
             (
                 "jobs",
@@ -230,7 +233,7 @@ fn storage_and_jobs() {
                 "delete the job",
                 "is gone · oc delete job",
                 &format!("{BATCH}/jobs/report"),
-                gone,
+                is_deleted,
             ),
             (
                 "jobs",
@@ -238,7 +241,7 @@ fn storage_and_jobs() {
                 "remove its finalizers",
                 "is gone · oc patch job held",
                 &format!("{BATCH}/jobs/held"),
-                gone,
+                is_deleted,
             ),
             (
                 "cj",
@@ -279,20 +282,20 @@ fn storage_and_jobs() {
         journal.contains("\"overridden\":\"lose the data of spare\""),
         "{journal}"
     );
-    recorded(session, 8);
+    assert_journalled(session, 8);
 }
 
 #[test]
-fn machines() {
+fn virtual_machines() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");
-    let machine = format!("{VMS}/virtualmachines/rhel9-idm");
+    let vm = format!("{VMS}/virtualmachines/rhel9-idm");
     let instance = format!("{VMS}/virtualmachineinstances/rhel9-idm");
     let before = session.get(&instance).unwrap()["status"]["nodeName"].clone();
-    walk(
+    run_steps(
         &mut session,
         &[
-            ("vms", "rhel9-idm", "pause", "is Paused", &machine, |now| {
+            ("vms", "rhel9-idm", "pause", "is Paused", &vm, |now| {
                 now.unwrap()["status"]["printableStatus"] == "Paused"
             }),
             (
@@ -300,8 +303,8 @@ fn machines() {
                 "rhel9-idm",
                 "unpause",
                 "· virtctl unpause vm",
-                &machine,
-                runs,
+                &vm,
+                is_running,
             ),
             (
                 "vms",
@@ -324,7 +327,7 @@ fn machines() {
     let launcher = launcher.unwrap()["metadata"]["name"].as_str().unwrap();
     session.act("pods", launcher, "evict the pod", "its VM has migrated");
     assert_ne!(session.get(&instance).unwrap()["status"]["nodeName"], moved);
-    walk(
+    run_steps(
         &mut session,
         &[
             (
@@ -332,21 +335,28 @@ fn machines() {
                 "rhel9-idm",
                 "restart the VM",
                 "· virtctl restart",
-                &machine,
-                runs,
+                &vm,
+                is_running,
             ),
-            ("vms", "rhel9-idm", "stop", "is Stopped", &instance, gone),
+            (
+                "vms",
+                "rhel9-idm",
+                "stop",
+                "is Stopped",
+                &instance,
+                is_deleted,
+            ),
             (
                 "vms",
                 "rhel9-idm",
                 "start",
                 "· virtctl start",
-                &machine,
-                runs,
+                &vm,
+                is_running,
             ),
         ],
     );
-    recorded(session, 6);
+    assert_journalled(session, 6);
 }
 
 #[test]
@@ -354,7 +364,7 @@ fn guests() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");
     // Guests are polled every few seconds, so wait until the row reflects the previous action.
-    for (row, entry, says) in [
+    for (row, entry, tray_text) in [
         (
             "running wow-prox1 -",
             "take a snapshot",
@@ -385,13 +395,13 @@ fn guests() {
     ] {
         session.screen.row("guests", "traefik");
         session.screen.wait(row);
-        session.act("guests", "traefik", entry, says);
+        session.act("guests", "traefik", entry, tray_text);
     }
     // Destroying a guest is left to its Ansible playbook.
     session.screen.row("guests", "traefik");
     session.screen.choose("destroy");
     session.screen.wait("Ansible is the source of truth");
-    recorded(session, 7);
+    assert_journalled(session, 7);
 }
 
 #[test]
@@ -401,7 +411,7 @@ fn frozen_and_hibernated_guests() {
             assert!(world.lab.inject_pve_fault(&format!("guest/{fault}")));
         }
     };
-    let mut session = Session::after(faults, "", &[]);
+    let mut session = Session::with_setup(faults, "", &[]);
     session.screen.row("incidents", "frozen");
     session.screen.wait("nautobot (VM 215) is frozen");
     session.screen.break_glass("a walk through the actions");
@@ -418,7 +428,7 @@ fn applications() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");
     let homer = format!("{APPS}/homer");
-    walk(
+    run_steps(
         &mut session,
         &[
             (
@@ -459,7 +469,7 @@ fn applications() {
     session.screen.send("\r");
     session.screen.proceed();
     session.screen.wait_tray("· argocd app rollback homer");
-    walk(
+    run_steps(
         &mut session,
         &[(
             "apps",
@@ -470,12 +480,12 @@ fn applications() {
             |now| now.unwrap()["spec"]["syncPolicy"]["automated"]["enabled"] == true,
         )],
     );
-    stuck(&mut session);
-    recorded(session, 9);
+    unblock_stuck_operations(&mut session);
+    assert_journalled(session, 9);
 }
 
 /// Terminates a sync that waits for its hook, and approves a deletion that waits for confirmation.
-fn stuck(session: &mut Session) {
+fn unblock_stuck_operations(session: &mut Session) {
     let nautobot = format!("{APPS}/nautobot");
     session.control("argocd/hook/nautobot");
     session.screen.row("apps", "nautobot");
@@ -505,7 +515,7 @@ fn stuck(session: &mut Session) {
         "approve the pending deletion",
         "· argocd app confirm-deletion nautobot",
     );
-    session.until("the application to be deleted", &nautobot, gone);
+    session.until("the application to be deleted", &nautobot, is_deleted);
     let claim = "/api/v1/namespaces/nautobot/persistentvolumeclaims/nautobot-media";
     assert_eq!(session.get(claim), None);
 }

@@ -20,23 +20,21 @@ pub struct Action {
 
 impl Action {
     /// Whether this is a refresh, which needs no broken glass and makes no observable change.
-    fn is_nudge(self) -> bool {
+    fn is_refresh(self) -> bool {
         self.entry.ends_with("refresh")
     }
 
     /// Whether the precondition is the UID rather than the version, as for objects that change
     /// constantly.
-    fn minds_identity_only(self) -> bool {
-        use Subject::{Blade, CordonedBlade, DeletedApp, SyncingApp};
-        matches!(
-            self.subject,
-            Blade | CordonedBlade | SyncingApp | DeletedApp
-        ) || self.is_nudge()
+    fn checks_uid_only(self) -> bool {
+        use Subject::{CordonedNode, DeletedApp, Node, SyncingApp};
+        matches!(self.subject, Node | CordonedNode | SyncingApp | DeletedApp)
+            || self.is_refresh()
             || self.entry == "evict the pod"
     }
 
     /// Whether the action cannot be batched: a size or a past deployment is specific to one object.
-    fn is_for_one(self) -> bool {
+    fn is_single_target(self) -> bool {
         matches!(self.entry, "expand to" | "roll back …")
     }
 }
@@ -66,10 +64,10 @@ gauntlet! {
     delete_claim: Claim, "delete the PVC";
     expand: Claim, "expand to";
     delete_volume: Volume, "delete the PV";
-    remove_finalizers: HeldJob, "remove its finalizers";
-    cordon: Blade, "cordon";
-    uncordon: CordonedBlade, "uncordon";
-    drain: Blade, "drain";
+    remove_finalizers: JobWithFinalizer, "remove its finalizers";
+    cordon: Node, "cordon";
+    uncordon: CordonedNode, "uncordon";
+    drain: Node, "drain";
     delete_job: Job, "delete the job";
     suspend: CronJob, "suspend";
     resume: SuspendedCronJob, "resume";
@@ -81,12 +79,12 @@ gauntlet! {
     app_auto_sync: App, "switch auto-sync on";
     app_terminate: SyncingApp, "terminate the operation";
     app_approve: DeletedApp, "approve the pending deletion";
-    vm_start: StoppedMachine, "start";
-    vm_stop: Machine, "stop";
-    vm_restart: Machine, "restart the VM";
-    vm_pause: Machine, "pause";
-    vm_unpause: PausedMachine, "unpause";
-    vm_migrate: Machine, "migrate";
+    vm_start: StoppedVm, "start";
+    vm_stop: Vm, "stop";
+    vm_restart: Vm, "restart the VM";
+    vm_pause: Vm, "pause";
+    vm_unpause: PausedVm, "unpause";
+    vm_migrate: Vm, "migrate";
     guest_start: StoppedGuest, "start";
     guest_shutdown: Guest, "shut down";
     guest_stop: Guest, "stop";

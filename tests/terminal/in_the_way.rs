@@ -10,35 +10,35 @@ use crate::{
 const HOMER: &str = "/apis/apps/v1/namespaces/homer/deployments/homer";
 
 /// Opens the confirmation dialog for a restart.
-fn asked(session: &mut Session) {
+fn open_restart_dialog(session: &mut Session) {
     session.screen.row("deploy", "homer");
     // The Deployment keeps changing during its previous rollout, so the displayed version may be
     // stale by the time of the dry run.
     for _ in 0..5 {
         session.screen.choose("restart the rollout");
-        session.screen.until("the dialog", |text| {
+        session.screen.wait_until("the dialog", |text| {
             text.contains("tab to Proceed") || text.contains("the server would refuse it")
         });
         if session.screen.text().contains("tab to Proceed") {
             return;
         }
         session.screen.send(ESC);
-        session.screen.gone("[ Proceed ]");
+        session.screen.wait_absent("[ Proceed ]");
     }
     session.screen.wait("tab to Proceed");
 }
 
 fn restarted(session: &Session) -> bool {
-    let now = session.get(HOMER).unwrap();
-    let template = &now["spec"]["template"]["metadata"];
+    let deployment = session.get(HOMER).unwrap();
+    let template = &deployment["spec"]["template"]["metadata"];
     template["annotations"]["kubectl.kubernetes.io/restartedAt"].is_string()
 }
 
 #[test]
-fn what_changed_what_went_and_what_answers_no_more() {
+fn conflict_lost_response_and_deleted_target_are_reported() {
     let mut session = Session::open("");
     session.screen.break_glass("something is in the way");
-    asked(&mut session);
+    open_restart_dialog(&mut session);
     session.patch(HOMER, &json!({"metadata": {"labels": {"touched": "yes"}}}));
     session.screen.proceed();
     session
@@ -47,7 +47,7 @@ fn what_changed_what_went_and_what_answers_no_more() {
     assert!(!restarted(&session));
 
     // The dialog still works after a resize.
-    asked(&mut session);
+    open_restart_dialog(&mut session);
     session.screen.resize(24, 80);
     session.outage("POST", "/lost?seconds=60");
     session.screen.proceed();
@@ -58,28 +58,28 @@ fn what_changed_what_went_and_what_answers_no_more() {
     session.screen.resize(40, 120);
     assert!(restarted(&session));
 
-    asked(&mut session);
+    open_restart_dialog(&mut session);
     session.delete(HOMER);
     session.screen.proceed();
     session.screen.wait_tray("not found (404)");
     session.screen.send("q");
-    assert_eq!(session.verified().0, 0);
+    assert_eq!(session.verify_journal().0, 0);
 }
 
 #[test]
-fn a_back_end_that_hangs_leaves_the_outcome_open() {
+fn hanging_backend_leaves_the_outcome_unknown() {
     let mut session = Session::open("");
     session.screen.break_glass("it hangs");
-    asked(&mut session);
+    open_restart_dialog(&mut session);
     session.outage("POST", "/hang?seconds=40");
     session.screen.proceed();
     session.screen.wait_tray("no answer within 20 s");
     session.screen.send("q");
-    assert_eq!(session.verified().0, 0);
+    assert_eq!(session.verify_journal().0, 0);
 }
 
 #[test]
-fn what_the_server_would_refuse_is_not_asked_of_it() {
+fn change_rejected_by_the_dry_run_is_not_sent() {
     let mut session = Session::open("");
     session.screen.break_glass("a refusal");
     session.outage("POST", "/deny?seconds=600");
@@ -87,25 +87,25 @@ fn what_the_server_would_refuse_is_not_asked_of_it() {
     session.screen.choose("restart the rollout");
     session.screen.wait("denied the request");
     session.screen.wait("the server would refuse it");
-    refused(&mut session);
+    assert_refused(&mut session);
     assert!(!restarted(&session));
 }
 
 #[test]
-fn who_may_not_is_told_so_before_it_is_tried() {
+fn missing_permission_is_reported_before_the_change_is_sent() {
     let mut session = Session::with("", &["--context", "viewer"]);
     session.screen.break_glass("no rights");
     session.screen.row("deploy", "homer");
     session.screen.choose("restart the rollout");
     session.screen.wait("cannot patch resource");
-    refused(&mut session);
+    assert_refused(&mut session);
     assert!(!restarted(&session));
 }
 
 /// Asserts that the dialog offers no confirmation, and that confirming anyway changes nothing.
-fn refused(session: &mut Session) {
+fn assert_refused(session: &mut Session) {
     session.screen.wait("the server would refuse it");
-    session.screen.gone("[ Proceed ]");
+    session.screen.wait_absent("[ Proceed ]");
     session.screen.send("\ty");
     session.screen.send(ESC);
     session.screen.wait("cancelled: nothing was done");
@@ -115,7 +115,7 @@ fn refused(session: &mut Session) {
 }
 
 #[test]
-fn a_batch_of_restarts_is_done_at_once_though_one_of_them_fails() {
+fn batch_restart_completes_the_others_when_one_fails() {
     let mut session = Session::open("");
     session.screen.break_glass("three at once");
     session.screen.send(":deploy\r");
@@ -138,17 +138,17 @@ fn a_batch_of_restarts_is_done_at_once_though_one_of_them_fails() {
         .wait_tray("failed: deploy/media/radarr: Operation cannot be fulfilled");
     session.screen.send("q");
     let journal = session.journal();
-    for words in [
+    for expected in [
         "· done: deploy/media/prowlarr wants",
         "; deploy/media/sonarr wants",
         "deploy/media/sonarr uid ",
     ] {
-        assert!(journal.contains(words), "{words}: {journal}");
+        assert!(journal.contains(expected), "{expected}: {journal}");
     }
 }
 
 #[test]
-fn a_drain_that_hangs_is_stopped_by_a_key_or_by_who_opens_the_blade() {
+fn stuck_drain_is_stopped_by_a_key_or_by_uncordoning() {
     let mut session = Session::open("");
     session.screen.break_glass("a machine that cannot move");
     session.act("nodes", "node4", "drain", "held back: virt-launcher");
@@ -167,11 +167,11 @@ fn a_drain_that_hangs_is_stopped_by_a_key_or_by_who_opens_the_blade() {
         .screen
         .wait_tray("stopped: node/wow-ocp-node4: the node was uncordoned");
     session.screen.send("q");
-    assert_eq!(session.verified().0, 0);
+    assert_eq!(session.verify_journal().0, 0);
 }
 
 #[test]
-fn a_closed_glass_asks_why_and_an_open_one_can_be_kept_or_closed() {
+fn closed_glass_asks_for_a_reason_and_open_glass_can_be_extended_or_closed() {
     let mut session = Session::open("");
     let screen = &mut session.screen;
     screen.row("deploy", "homer");
@@ -180,7 +180,7 @@ fn a_closed_glass_asks_why_and_an_open_one_can_be_kept_or_closed() {
     screen.send(BREAK);
     screen.wait("say why");
     screen.send(ESC);
-    screen.gone("Why?");
+    screen.wait_absent("Why?");
     screen.break_glass("to look at it");
     screen.send("B");
     screen.wait("keep it open");
@@ -198,11 +198,11 @@ fn a_closed_glass_asks_why_and_an_open_one_can_be_kept_or_closed() {
 }
 
 #[test]
-fn a_window_that_runs_out_under_the_question_shuts_the_gate() {
+fn glass_expiring_during_the_dialog_blocks_the_change() {
     let mut session = Session::open("minutes = 1");
     session.screen.break_glass("not for long");
-    asked(&mut session);
-    session.screen.gone("GLASS OPEN");
+    open_restart_dialog(&mut session);
+    session.screen.wait_absent("GLASS OPEN");
     session.screen.send("\t");
     session.screen.wait("[ Proceed ]");
     session.screen.press("y", "closed glass", |text| {
@@ -217,7 +217,7 @@ fn a_window_that_runs_out_under_the_question_shuts_the_gate() {
 }
 
 #[test]
-fn a_typed_command_is_asked_for_like_every_other_change_and_can_be_learnt() {
+fn typed_command_needs_confirmation_and_can_be_remembered() {
     let mut session = Session::open("");
     session.screen.break_glass("by hand");
     session.screen.send(":!frobnicate now\r");
@@ -225,17 +225,17 @@ fn a_typed_command_is_asked_for_like_every_other_change_and_can_be_learnt() {
         .screen
         .wait("frobnicate is not installed here (not found in PATH); nothing was run");
     session.tool("helm");
-    let ask = |session: &mut Session| {
+    let open_dialog = |session: &mut Session| {
         session.screen.send(":helm upgrade plex ./plex\r");
         session.screen.wait("[ Proceed ]");
     };
-    ask(&mut session);
+    open_dialog(&mut session);
     // Like an unbracketed paste or a held key.
     session.screen.send(&"\ty".repeat(1000));
     session.screen.wait("one moment");
     session.screen.send(ESC);
     session.screen.wait("cancelled: nothing was run");
-    ask(&mut session);
+    open_dialog(&mut session);
     session.screen.wait("tab to Proceed");
     session.screen.send("a");
     session
@@ -247,10 +247,10 @@ fn a_typed_command_is_asked_for_like_every_other_change_and_can_be_learnt() {
     session.screen.wait("$ helm upgrade plex ./plex");
     session.screen.wait("[exit status");
     session.screen.send(ESC);
-    session.screen.gone("$ helm upgrade");
+    session.screen.wait_absent("$ helm upgrade");
     session.screen.send("q");
     assert_eq!(session.screen.end().0, 0);
-    let approved = session.book("approved.txt");
+    let approved = session.file_path("approved.txt");
     let approved = std::fs::read_to_string(approved).unwrap();
     assert!(
         approved.starts_with("helm upgrade *  # Added "),
@@ -265,10 +265,10 @@ fn a_typed_command_is_asked_for_like_every_other_change_and_can_be_learnt() {
 }
 
 #[test]
-fn a_command_at_the_shell_is_asked_for_with_the_damage_it_does() {
+fn run_subcommand_shows_the_impact_and_asks_for_confirmation() {
     let session = Session::open("");
     session.tool("kubectl");
-    let ask = |answer: &str, end: &str| {
+    let run_with_answer = |answer: &str, expected: &str| {
         let line = [
             "run",
             "--",
@@ -282,16 +282,16 @@ fn a_command_at_the_shell_is_asked_for_with_the_damage_it_does() {
         let mut shell = session.command(&line);
         // Typed before the prompt appears.
         shell.send(&format!("{answer}\r"));
-        shell.until(end, |text| flat(text).contains(end));
+        shell.wait_until(expected, |text| flat(text).contains(expected));
         assert_eq!(shell.end().0, 1);
         flat(&shell.text())
     };
-    let asked = ask("delete", "not run");
-    for wanted in ["100 Gi", "are deleted", "Type plex-config 1 to run it"] {
-        assert!(asked.contains(wanted), "{wanted}\n{asked}");
+    let output = run_with_answer("delete", "not run");
+    for expected in ["100 Gi", "are deleted", "Type plex-config 1 to run it"] {
+        assert!(output.contains(expected), "{expected}\n{output}");
     }
     // Even the correct text is rejected if it arrives before the prompt could have been read.
-    ask("plex-config 1", "not run: answered in less than 3 s");
+    run_with_answer("plex-config 1", "not run: answered in less than 3 s");
     let path = "/api/v1/namespaces/media/persistentvolumeclaims/plex-config";
     assert!(session.get(path).is_some());
 }

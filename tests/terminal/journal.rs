@@ -10,9 +10,9 @@ use crate::{
 };
 
 #[test]
-fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
+fn interrupted_change_is_shown_and_can_be_rechecked() {
     let session = Session::open("");
-    let journal = Journal::in_folder(&session.book("journal"));
+    let journal = Journal::in_folder(&session.file_path("journal"));
     journal
         .append(&Record {
             context: "admin".into(),
@@ -28,7 +28,7 @@ fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
     screen.send("r");
     screen.wait("was recreated");
     screen.send("\u{1b}");
-    screen.gone("never recorded");
+    screen.wait_absent("never recorded");
     screen.send("q");
     assert_eq!(screen.end().0, 0);
     let verified = journal.verify().unwrap();
@@ -36,7 +36,7 @@ fn a_change_whose_end_was_never_recorded_is_shown_and_looked_at_again() {
 }
 
 #[test]
-fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
+fn killed_console_leaves_a_valid_journal_and_the_next_one_offers_recovery() {
     let mut session = Session::open("");
     // Make the pods unschedulable, so that the rollout never finishes.
     let prowlarr = "/apis/apps/v1/namespaces/media/deployments/prowlarr";
@@ -67,28 +67,28 @@ fn a_console_that_is_killed_leaves_a_sound_journal_and_the_next_one_asks() {
     assert_eq!(second.end().0, 0);
     assert!(
         session
-            .verified()
+            .verify_journal()
             .1
             .contains("under way: oc rollout restart")
     );
     session.screen.child.kill().unwrap();
     session.screen.child.wait().unwrap();
-    let (code, words) = session.verified();
+    let (code, output) = session.verify_journal();
     assert!(
-        code == 1 && words.contains("unknown: oc rollout restart"),
-        "{code} {words}"
+        code == 1 && output.contains("unknown: oc rollout restart"),
+        "{code} {output}"
     );
-    assert!(!words.contains("line "), "{words}");
+    assert!(!output.contains("line "), "{output}");
     let mut next = session.another();
     next.wait("never recorded");
     next.wait("blocks ");
     next.send("r");
     next.wait("now deploy/media/prowlarr wants");
     next.send(ESC);
-    next.gone("never recorded");
+    next.wait_absent("never recorded");
     next.send("q");
     assert_eq!(next.end().0, 0);
-    assert_eq!(session.verified().0, 0);
+    assert_eq!(session.verify_journal().0, 0);
 }
 
 #[test]
@@ -110,14 +110,14 @@ fn two_consoles_write_at_once_and_keep_one_chain() {
     second.send("q");
     session.screen.send("q");
     assert_eq!(second.end().0, 0);
-    let (code, words) = session.verified();
-    assert!(code == 0 && words.contains("6 sound entries"), "{words}");
+    let (code, output) = session.verify_journal();
+    assert!(code == 0 && output.contains("6 sound entries"), "{output}");
 }
 
 #[test]
-fn what_was_reached_is_noted_once_and_never_over_lost_history() {
+fn progress_note_is_written_once_and_refused_if_the_file_lost_content() {
     let mut session = Session::open("");
-    let progress = session.book("PROGRESS.md");
+    let progress = session.file_path("PROGRESS.md");
     std::fs::write(&progress, "# Progress\n").unwrap();
     session.screen.send("W");
     session.screen.wait("nothing was done that is worth a note");
@@ -153,13 +153,13 @@ fn what_was_reached_is_noted_once_and_never_over_lost_history() {
 #[test]
 fn each_change_without_a_note_is_offered_with_its_own_reason() {
     let mut session = Session::open("");
-    let progress = session.book("PROGRESS.md");
+    let progress = session.file_path("PROGRESS.md");
     session.screen.break_glass("it hung");
     session.act("deploy", "homer", "restart the rollout", "W notes it");
     session.screen.send("B");
     session.screen.wait("close it now");
     session.screen.send("B");
-    session.screen.gone("close it now");
+    session.screen.wait_absent("close it now");
     session.screen.break_glass("more load");
     session.act("deploy", "homer", "scale to 2", "2 of 2 ready · oc scale");
     session.tool("oc");

@@ -6,7 +6,7 @@ use serde_json::Value;
 use tokio::runtime::Runtime;
 
 use crate::{
-    pty::{ESC, PATIENCE, Screen, flat, is_answerable},
+    pty::{ESC, Screen, TIMEOUT, flat, is_answerable},
     world::World,
 };
 
@@ -27,19 +27,19 @@ impl Session {
 
     /// Like `open`, with command-line arguments, for example to select another of the lab's users.
     pub fn with(config: &str, arguments: &[&str]) -> Self {
-        Self::after(|_| {}, config, arguments)
+        Self::with_setup(|_| {}, config, arguments)
     }
 
     /// Like `with`, but first calls `setup` to modify the lab and its files.
-    pub fn after(first: fn(&World), config: &str, arguments: &[&str]) -> Self {
+    pub fn with_setup(setup: fn(&World), config: &str, arguments: &[&str]) -> Self {
         let runtime = Runtime::new().unwrap();
         let world = runtime.block_on(World::open());
-        first(&world);
+        setup(&world);
         let file = world.folder.path().join("config.toml");
-        let own = std::fs::read_to_string(&file).unwrap();
+        let base = std::fs::read_to_string(&file).unwrap();
         std::fs::write(
             &file,
-            format!("{own}\n[glass]\ncool-down-seconds = 3\n{config}"),
+            format!("{base}\n[glass]\ncool-down-seconds = 3\n{config}"),
         )
         .unwrap();
         let state = tempfile::tempdir().unwrap();
@@ -69,8 +69,8 @@ impl Session {
         let tools = self.state.path().join("bin");
         std::fs::create_dir_all(&tools).unwrap();
         std::fs::write(tools.join(name), "#!/bin/sh\n").unwrap();
-        let all = std::fs::Permissions::from_mode(0o755);
-        std::fs::set_permissions(tools.join(name), all).unwrap();
+        let executable = std::fs::Permissions::from_mode(0o755);
+        std::fs::set_permissions(tools.join(name), executable).unwrap();
     }
 
     pub fn get(&self, path: &str) -> Option<Value> {
@@ -81,19 +81,19 @@ impl Session {
         self.runtime.block_on(self.world.list(path))
     }
 
-    pub fn make(&self, path: &str, object: Value) -> Value {
-        self.runtime.block_on(self.world.make(path, object))
+    pub fn create(&self, path: &str, object: Value) -> Value {
+        self.runtime.block_on(self.world.create(path, object))
     }
 
     /// Polls an object until `condition` is true.
-    pub fn until(&self, what: &str, path: &str, wanted: impl Fn(Option<&Value>) -> bool) {
-        let end = Instant::now() + PATIENCE;
+    pub fn until(&self, description: &str, path: &str, condition: impl Fn(Option<&Value>) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
-            let now = self.get(path);
-            if wanted(now.as_ref()) {
+            let object = self.get(path);
+            if condition(object.as_ref()) {
                 return;
             }
-            assert!(Instant::now() < end, "{what}: {now:#?}");
+            assert!(Instant::now() < deadline, "{description}: {object:#?}");
         }
     }
 
@@ -107,20 +107,20 @@ impl Session {
     }
 
     pub fn call(&self, method: &str, path: &str, body: &Value) {
-        let form = match method {
+        let content_type = match method {
             "PATCH" => "application/merge-patch+json",
             _ => "application/json",
         };
         let request = http::Request::builder()
             .method(method)
             .uri(path)
-            .header("content-type", form)
+            .header("content-type", content_type)
             .body(body.to_string().into_bytes())
             .unwrap();
-        let done = self
+        let response = self
             .runtime
             .block_on(self.world.client.request_text(request));
-        assert!(done.is_ok(), "{path}: {done:?}");
+        assert!(response.is_ok(), "{path}: {response:?}");
     }
 
     /// Starts or ends an outage of the lab.
@@ -135,65 +135,72 @@ impl Session {
 
     /// Runs a menu action on a row, confirms it and waits for `tray_text` in the tray. Retries, as
     /// a user would, if the object had just changed.
-    pub fn act(&mut self, view: &str, filter: &str, entry: &str, says: &str) {
-        let end = Instant::now() + PATIENCE;
-        while !self.is_done(view, filter, entry, says) {
-            assert!(Instant::now() < end, "{entry}:\n{}", self.screen.text());
+    pub fn act(&mut self, view: &str, filter: &str, entry: &str, tray_text: &str) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !self.try_act(view, filter, entry, tray_text) {
+            assert!(
+                Instant::now() < deadline,
+                "{entry}:\n{}",
+                self.screen.text()
+            );
         }
     }
 
     /// Tries the action once. Returns `false` if it was rejected and should be retried.
-    fn is_done(&mut self, view: &str, filter: &str, entry: &str, says: &str) -> bool {
+    fn try_act(&mut self, view: &str, filter: &str, entry: &str, tray_text: &str) -> bool {
         const REFUSED: &str = "the server would refuse it";
         const LOCKED: &str = "wait until that is over";
         // The page's key hints are shown instead of the menu's: the chosen action was no longer
         // available.
-        let is_over = |text: &str| text.contains("? keys") && !text.contains("esc nothing");
+        let is_unavailable = |text: &str| text.contains("? keys") && !text.contains("esc nothing");
         let refusals = |text: &str| text.matches("nothing was done").count();
         self.screen.row(view, filter);
         // Count earlier rejections now, because the dialog may cover them.
         let before = refusals(&self.screen.text());
         self.screen.choose(entry);
-        self.screen.until("the dialog", |text| {
-            text.contains(REFUSED) || text.contains(LOCKED) || is_over(text) || is_answerable(text)
+        self.screen.wait_until("the dialog", |text| {
+            text.contains(REFUSED)
+                || text.contains(LOCKED)
+                || is_unavailable(text)
+                || is_answerable(text)
         });
         let text = self.screen.text();
         if text.contains(REFUSED) {
             self.screen.send(ESC);
-            self.screen.gone(REFUSED);
+            self.screen.wait_absent(REFUSED);
             return false;
         }
-        if text.contains(LOCKED) || is_over(&text) {
+        if text.contains(LOCKED) || is_unavailable(&text) {
             return false;
         }
         self.screen.proceed();
-        self.screen.until(says, |text| {
-            flat(text).contains(says) || refusals(text) > before
+        self.screen.wait_until(tray_text, |text| {
+            flat(text).contains(tray_text) || refusals(text) > before
         });
         refusals(&self.screen.text()) <= before
     }
 
     /// Returns the path of a file named in the lab's configuration, such as the journal.
-    pub fn book(&self, name: &str) -> PathBuf {
+    pub fn file_path(&self, name: &str) -> PathBuf {
         self.world.folder.path().join(name)
     }
 
     pub fn journal(&self) -> String {
-        std::fs::read_to_string(self.book("journal/journal.jsonl")).unwrap()
+        std::fs::read_to_string(self.file_path("journal/journal.jsonl")).unwrap()
     }
 
     /// Runs `journal verify` and returns its exit code and output.
-    pub fn verified(&self) -> (i32, String) {
+    pub fn verify_journal(&self) -> (i32, String) {
         let out = std::process::Command::new(env!("CARGO_BIN_EXE_redbutton"))
             .args(["journal", "verify", "--config"])
-            .arg(self.book("config.toml"))
+            .arg(self.file_path("config.toml"))
             .env("XDG_STATE_HOME", self.state.path())
             .env("XDG_CONFIG_HOME", self.state.path())
             .env("HOME", self.state.path())
             .output()
             .unwrap();
-        let words = String::from_utf8_lossy(&out.stdout).into_owned();
-        (out.status.code().unwrap(), words)
+        let stdout = String::from_utf8_lossy(&out.stdout).into_owned();
+        (out.status.code().unwrap(), stdout)
     }
 }
 
@@ -202,5 +209,5 @@ fn screen(world: &World, state: &tempfile::TempDir, arguments: &[&str]) -> Scree
     let mut all = vec!["--config", config.to_str().unwrap()];
     all.extend(arguments);
     let kubeconfig = world.folder.path().join("kubeconfig");
-    Screen::on(&all, state.path(), Some(&kubeconfig))
+    Screen::with_kubeconfig(&all, state.path(), Some(&kubeconfig))
 }

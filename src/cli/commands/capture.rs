@@ -11,16 +11,16 @@ use serde_json::json;
 
 use super::runbooks;
 use crate::{
-    cli::{Ctx, Exit, Scene, backends, gather},
+    cli::{Ctx, Exit, Snapshot, backends, gather},
     domain::{App, AppVia, Freshness, Kind, LogKey, ReadState, Text},
     insight::{
-        diagnosis::{Case, Runbooks},
+        diagnosis::{DiagnosisInput, Runbooks},
         incidents,
     },
     inventory::{SourceId, SourceState},
     sources::{
         argocd::{self, Captured},
-        dump::Beside,
+        dump::CaptureExtras,
         kube::KubeReader,
     },
 };
@@ -48,7 +48,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         );
         return Exit::Usage;
     }
-    let books = match runbooks::of(ctx) {
+    let runbooks = match runbooks::of(ctx) {
         Ok(books) => books,
         Err(exit) => return exit,
     };
@@ -59,23 +59,23 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     let Some(reader) = scene.reader() else {
         return Exit::Unreadable;
     };
-    if let Some(why) = unreached(&scene, &SourceId::Kube) {
+    if let Some(reason) = unreachable_reason(&scene, &SourceId::Kube) {
         complain!("redbutton: {why}: nothing was captured");
         return Exit::Unreadable;
     }
-    read_logs(&mut scene, &books, ctx).await;
+    read_logs(&mut scene, &runbooks, ctx).await;
     let dir = &args.dir;
-    let counted = async {
+    let write_all = async {
         let (kinds, missing) = write_objects(dir, &scene, &reader).await?;
         let (other_kinds, other_missing) = write_other_kinds(dir, &scene, &reader).await?;
         let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
         let (argocd, unread) = applications(&scene, ctx).await;
-        write_beside(dir, &scene, &reader, argocd).await?;
+        write_extras(dir, &scene, &reader, argocd).await?;
         Ok((kinds, missing + unread, write_logs(dir, &scene)?))
     };
-    let (kinds, missing, logs) = match counted.await {
-        Ok(counted) => counted,
-        Err(Unwritten { file, why }) => {
+    let (kinds, missing, logs) = match write_all.await {
+        Ok(counts) => counts,
+        Err(WriteError { file, source: err }) => {
             complain!("redbutton: {}: {why}", file.display());
             return Exit::Unreadable;
         }
@@ -92,11 +92,11 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
 }
 
 /// Returns the reason why a backend could not be read at all.
-fn unreached(scene: &Scene, source: &SourceId) -> Option<Text> {
+fn unreachable_reason(scene: &Snapshot, source: &SourceId) -> Option<Text> {
     let status = scene.inventory.sources.get(source)?;
     match &status.state {
-        SourceState::Refused { why, .. } | SourceState::Unreachable { why, .. } => {
-            Some(why.clone())
+        SourceState::Refused { why: reason, .. } | SourceState::Unreachable { why: reason, .. } => {
+            Some(reason.clone())
         }
         SourceState::Connecting => Some("no response".into()),
         _ => None,
@@ -104,21 +104,21 @@ fn unreached(scene: &Scene, source: &SourceId) -> Option<Text> {
 }
 
 /// A file that could not be written.
-struct Unwritten {
+struct WriteError {
     file: PathBuf,
-    why: io::Error,
+    source: io::Error,
 }
 
-async fn read_logs(scene: &mut Scene, books: &Runbooks, ctx: &Ctx) {
+async fn read_logs(scene: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
     for _ in 0..ROUNDS {
-        let case = Case {
+        let input = DiagnosisInput {
             inventory: &scene.inventory,
             logs: &scene.logs,
-            runbooks: books,
+            runbooks: runbooks,
             profile: &ctx.profile,
             now: scene.now,
         };
-        let wanted: Vec<LogKey> = incidents::survey(&case).wanted();
+        let wanted: Vec<LogKey> = incidents::survey(&input).wanted();
         if !scene.fetch_logs(&wanted).await {
             break;
         }
@@ -129,9 +129,9 @@ async fn read_logs(scene: &mut Scene, books: &Runbooks, ctx: &Ctx) {
 /// not be read.
 async fn write_objects(
     dir: &Path,
-    scene: &Scene,
+    scene: &Snapshot,
     reader: &KubeReader,
-) -> Result<(usize, usize), Unwritten> {
+) -> Result<(usize, usize), WriteError> {
     let (mut kinds, mut missing) = (0, 0);
     for kind in Kind::ALL {
         if matches!(
@@ -151,10 +151,10 @@ async fn write_objects(
                     "kind": format!("{}List", kind.as_str()),
                     "items": items,
                 });
-                private(file, &list.to_string())?;
+                write_private(file, &list.to_string())?;
                 kinds += 1;
             }
-            Err(why) => {
+            Err(err) => {
                 complain!("redbutton: {} skipped: {why}", kind.plural_group());
                 missing += 1;
             }
@@ -166,9 +166,9 @@ async fn write_objects(
 /// Like `write_objects`, for the other watched kinds. Forbidden kinds do not count as missing.
 async fn write_other_kinds(
     dir: &Path,
-    scene: &Scene,
+    scene: &Snapshot,
     reader: &KubeReader,
-) -> Result<(usize, usize), Unwritten> {
+) -> Result<(usize, usize), WriteError> {
     let (mut kinds, mut missing) = (0, 0);
     for (kind, state) in scene.inventory.discovered_kinds() {
         let is_empty = scene
@@ -180,9 +180,9 @@ async fn write_other_kinds(
             ReadState::Listed => reader
                 .list_other(&kind)
                 .await
-                .map_err(|why| why.to_string()),
+                .map_err(|err| err.to_string()),
             ReadState::Core | ReadState::Forbidden | ReadState::NotWatched(_) => continue,
-            unread => Err(unread.why_unread().unwrap_or_default()),
+            unread => Err(unread.incomplete_reason().unwrap_or_default()),
         };
         match items {
             Ok(items) => {
@@ -196,10 +196,10 @@ async fn write_other_kinds(
                 );
                 // the name comes from the server
                 let file = format!("{}.json", kind.plural_group().replace(['/', '\\'], "_"));
-                private(dir.join("objects").join(file), &text)?;
+                write_private(dir.join("objects").join(file), &text)?;
                 kinds += 1;
             }
-            Err(why) => {
+            Err(err) => {
                 complain!("redbutton: {} skipped: {why}", kind.name);
                 missing += 1;
             }
@@ -210,39 +210,47 @@ async fn write_other_kinds(
 
 /// Reads the applications from each Argo CD API. Returns them by instance name, with the number of
 /// failed reads.
-async fn applications(scene: &Scene, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
-    let (mut told, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
-    for one in &ctx.config.argocd {
-        let is_its = |app: &&App| app.via == AppVia::Api && *app.instance == one.name;
+async fn applications(scene: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
+    let (mut captured, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
+    for instance in &ctx.config.argocd {
+        let is_of_instance = |app: &&App| app.via == AppVia::Api && *app.instance == instance.name;
         let apps = scene.inventory.apps.iter().map(|app| &**app);
-        let apps: Vec<&App> = apps.filter(is_its).collect();
+        let apps: Vec<&App> = apps.filter(is_of_instance).collect();
         let read = async {
-            if let Some(why) = unreached(scene, &SourceId::Argo(one.name.as_str().into())) {
-                return Err(why.to_string());
+            if let Some(reason) =
+                unreachable_reason(scene, &SourceId::Argo(instance.name.as_str().into()))
+            {
+                return Err(reason.to_string());
             }
-            argocd::capture(&backends::argo_settings(ctx, one).await?, &apps).await
+            argocd::capture(&backends::argo_settings(ctx, instance).await?, &apps).await
         };
-        for answer in read.await.unwrap_or_else(|why| vec![Err(why)]) {
-            match answer {
-                Ok(app) => told.entry(one.name.as_str().into()).or_default().push(app),
-                Err(why) => {
-                    complain!("redbutton: skipped data of Argo CD {}: {why}", one.name);
+        for result in read.await.unwrap_or_else(|err| vec![Err(err)]) {
+            match result {
+                Ok(app) => captured
+                    .entry(instance.name.as_str().into())
+                    .or_default()
+                    .push(app),
+                Err(err) => {
+                    complain!(
+                        "redbutton: skipped data of Argo CD {}: {why}",
+                        instance.name
+                    );
                     unread += 1;
                 }
             }
         }
     }
-    (told, unread)
+    (captured, unread)
 }
 
 /// Writes everything other than objects: usage, Argo CD, Proxmox VE, probes and the cluster's
 /// identity.
-async fn write_beside(
+async fn write_extras(
     dir: &Path,
-    scene: &Scene,
+    scene: &Snapshot,
     reader: &KubeReader,
     argocd: BTreeMap<Text, Vec<Captured>>,
-) -> Result<(), Unwritten> {
+) -> Result<(), WriteError> {
     let nodes: Vec<Text> = scene
         .inventory
         .nodes
@@ -250,22 +258,22 @@ async fn write_beside(
         .map(|key| key.name.clone())
         .collect();
     for (file, text) in reader.usage(&nodes).await {
-        private(dir.join(file), &text)?;
+        write_private(dir.join(file), &text)?;
     }
-    let mut beside = Beside::of(&scene.inventory, scene.now);
-    beside.argocd = argocd;
+    let mut extras = CaptureExtras::of(&scene.inventory, scene.now);
+    extras.argocd = argocd;
     let file = dir.join("redbutton.json");
-    match serde_json::to_string(&beside) {
-        Ok(text) => private(file, &text),
-        Err(why) => Err(Unwritten {
+    match serde_json::to_string(&extras) {
+        Ok(text) => write_private(file, &text),
+        Err(err) => Err(WriteError {
             file,
-            why: why.into(),
+            source: err.into(),
         }),
     }
 }
 
 /// Writes the logs that were read and returns their number.
-fn write_logs(dir: &Path, scene: &Scene) -> Result<usize, Unwritten> {
+fn write_logs(dir: &Path, scene: &Snapshot) -> Result<usize, WriteError> {
     let mut logs = 0;
     for (key, text) in scene.logs.iter() {
         let name = if key.previous {
@@ -278,14 +286,14 @@ fn write_logs(dir: &Path, scene: &Scene) -> Result<usize, Unwritten> {
             .join(&*key.namespace)
             .join(&*key.pod)
             .join(name);
-        private(file, text)?;
+        write_private(file, text)?;
         logs += 1;
     }
     Ok(logs)
 }
 
 /// Writes a file that only its owner can read, because a capture contains sensitive data.
-fn private(file: PathBuf, text: &str) -> Result<(), Unwritten> {
+fn write_private(file: PathBuf, text: &str) -> Result<(), WriteError> {
     use io::Write;
     let write = || {
         if let Some(folder) = file.parent() {
@@ -297,8 +305,8 @@ fn private(file: PathBuf, text: &str) -> Result<(), Unwritten> {
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         options.open(&file)?.write_all(text.as_bytes())
     };
-    write().map_err(|why| Unwritten {
+    write().map_err(|err| WriteError {
         file: file.clone(),
-        why,
+        source: err,
     })
 }

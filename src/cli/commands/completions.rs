@@ -29,7 +29,7 @@ pub fn run(command: &Completions) -> Exit {
 pub fn man() -> Exit {
     match clap_mangen::Man::new(Cli::command()).render(&mut std::io::stdout()) {
         Ok(()) => Exit::Healthy,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             Exit::Unreadable
         }

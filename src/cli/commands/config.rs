@@ -9,7 +9,7 @@ use crate::{
     cli::{Exit, Globals},
     config::{self, Config, Paths, TEMPLATE},
     redbutton::Rules,
-    tui::{Ground, Keymap, Theme},
+    tui::{Background, Keymap, Theme},
 };
 
 /// Create, check and locate the configuration file.
@@ -50,7 +50,7 @@ pub fn run(command: &ConfigCommand, globals: &Globals) -> Exit {
 fn init(path: &Path, force: bool) -> Exit {
     use std::os::unix::fs::OpenOptionsExt;
     if let Some(folder) = path.parent()
-        && let Err(why) = std::fs::create_dir_all(folder)
+        && let Err(err) = std::fs::create_dir_all(folder)
     {
         complain!("redbutton: {}: {why}", folder.display());
         return Exit::Config;
@@ -73,14 +73,14 @@ fn init(path: &Path, force: bool) -> Exit {
             );
             Exit::Healthy
         }
-        Err(why) if why.kind() == std::io::ErrorKind::AlreadyExists => {
+        Err(err) if err.kind() == std::io::ErrorKind::AlreadyExists => {
             complain!(
                 "redbutton: {} already exists; use --force to replace it",
                 path.display()
             );
             Exit::Config
         }
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {}: {why}", path.display());
             Exit::Config
         }
@@ -91,7 +91,7 @@ fn check(path: &Path, globals: &Globals) -> Exit {
     let of_file = check_file(path, globals);
     match runbooks::load(&Paths::of_user().runbooks()) {
         Ok(_) => of_file,
-        Err(why) => {
+        Err(err) => {
             complain!("{why}");
             Exit::Config
         }
@@ -108,15 +108,15 @@ fn check_file(path: &Path, globals: &Globals) -> Exit {
     }
     let config = match config::load(path, true) {
         Ok(config) => config,
-        Err(why) => {
+        Err(err) => {
             complain!("{why}");
             return Exit::Config;
         }
     };
-    let faults = faults(&config);
+    let faults = semantic_errors(&config);
     let text = std::fs::read_to_string(path).unwrap_or_default();
-    for (needle, why) in &faults {
-        complain!("{}", config::error_at(path, &text, needle, why.clone()));
+    for (needle, message) in &faults {
+        complain!("{}", config::error_at(path, &text, needle, message.clone()));
     }
     if !faults.is_empty() {
         return Exit::Config;
@@ -130,44 +130,52 @@ fn check_file(path: &Path, globals: &Globals) -> Exit {
 
 /// Finds errors that parsing does not catch: unknown profiles, themes and keys. Each error comes
 /// with the text to search for in the file.
-fn faults(config: &Config) -> Vec<(String, String)> {
+fn semantic_errors(config: &Config) -> Vec<(String, String)> {
     let mut found = Vec::new();
     let quoted = |text: &str| format!("\"{text}\"");
-    let of_contexts = config.context.iter().filter_map(|one| one.profile.as_ref());
+    let of_contexts = config
+        .context
+        .iter()
+        .filter_map(|context| context.profile.as_ref());
     for name in std::iter::once(&config.profile).chain(of_contexts) {
         match config::profile(name) {
             Ok(profile) => {
                 for id in policy::unknown_rules(profile.policy.off.iter()) {
-                    let why = format!("the profile turns off `{id}`, but there is no such rule");
-                    found.push((quoted(name), why));
+                    let message =
+                        format!("the profile turns off `{id}`, but there is no such rule");
+                    found.push((quoted(name), message));
                 }
             }
-            Err(why) => found.push((quoted(name), why.to_string())),
+            Err(err) => found.push((quoted(name), err.to_string())),
         }
     }
     for (action, tier) in &config.tiers {
-        let one = [(action.clone(), tier.clone())].into();
-        if let Err(why) = Rules::new(&one, config.glass.cool_down_seconds) {
-            found.push((action.clone(), why));
+        let single = [(action.clone(), tier.clone())].into();
+        if let Err(err) = Rules::new(&single, config.glass.cool_down_seconds) {
+            found.push((action.clone(), err));
         }
     }
-    let suppressed = config.policy.suppress.iter().map(|one| &one.id);
+    let suppressed = config
+        .policy
+        .suppress
+        .iter()
+        .map(|suppression| &suppression.id);
     for id in policy::unknown_rules(suppressed) {
         found.push((
             quoted(id),
             format!("unknown rule `{id}`; `redbutton policy` lists the rules"),
         ));
     }
-    if let Err(why) = Theme::named(&config.theme, &Paths::of_user().themes(), Ground::Dark) {
-        found.push((quoted(&config.theme), why.to_string()));
+    if let Err(err) = Theme::named(&config.theme, &Paths::of_user().themes(), Background::Dark) {
+        found.push((quoted(&config.theme), err.to_string()));
     }
-    if let Err(why) = Keymap::new(&config.keys) {
+    if let Err(err) = Keymap::new(&config.keys) {
         let named = config.keys.iter().find(|(action, key)| {
             Keymap::new(&[((*action).clone(), (*key).clone())].into()).is_err()
         });
         // each binding may be valid alone, while two of them conflict
         let needle = named.map_or_else(|| "[keys]".to_owned(), |(action, _)| action.clone());
-        found.push((needle, why.to_string()));
+        found.push((needle, err.to_string()));
     }
     found
 }
@@ -188,7 +196,7 @@ fn schema() -> Exit {
             say!("{text}");
             Exit::Healthy
         }
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             Exit::Unreadable
         }

@@ -6,15 +6,15 @@ use serde_json::json;
 use super::runbooks;
 use crate::{
     cli::{
-        Ctx, Exit, Scene, gather,
-        output::format::Form,
+        Ctx, Exit, Snapshot, gather,
+        output::format::OutputFormat,
         scope::{Scope, reference_json},
         subject,
     },
     domain::{Kind, LogKey, ObjectRef, Subject},
     insight::{
-        diagnosis::{Case, CheckResult, Diagnosis, Runbooks, diagnose},
-        incidents::{self, Incident, Severity, Survey},
+        diagnosis::{CheckResult, Diagnosis, DiagnosisInput, Runbooks, diagnose},
+        incidents::{self, Incident, Scan, Severity},
     },
 };
 
@@ -25,8 +25,8 @@ pub struct DiagnoseArgs {
     /// kind/namespace/name; if omitted, list all incidents
     subject: Option<String>,
     /// Output format
-    #[arg(short, long, value_enum, default_value_t = Form::Text)]
-    output: Form,
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
+    output: OutputFormat,
 }
 
 /// Maximum number of diagnosis rounds. One log may point to another, which the next round reads.
@@ -36,13 +36,13 @@ const MAX_EVIDENCE: usize = 8;
 
 /// Runs the command.
 pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
-    let books = match runbooks::of(ctx) {
+    let runbooks = match runbooks::of(ctx) {
         Ok(books) => books,
         Err(exit) => return exit,
     };
     let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
         Ok(subject) => subject,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             return Exit::Usage;
         }
@@ -52,43 +52,48 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
         Err(exit) => return exit,
     };
     match subject {
-        Some(subject) => one(args, ctx, &mut scene, &books, &subject).await,
-        None => everything(args, ctx, &mut scene, &books).await,
+        Some(subject) => diagnose_subject(args, ctx, &mut scene, &runbooks, &subject).await,
+        None => diagnose_all(args, ctx, &mut scene, &runbooks).await,
     }
 }
 
-fn case<'a>(ctx: &'a Ctx, scene: &'a Scene, books: &'a Runbooks) -> Case<'a> {
-    Case {
+fn input<'a>(ctx: &'a Ctx, scene: &'a Snapshot, runbooks: &'a Runbooks) -> DiagnosisInput<'a> {
+    DiagnosisInput {
         inventory: &scene.inventory,
         logs: &scene.logs,
-        runbooks: books,
+        runbooks: runbooks,
         profile: &ctx.profile,
         now: scene.now,
     }
 }
 
-async fn one(
+async fn diagnose_subject(
     args: &DiagnoseArgs,
     ctx: &Ctx,
-    scene: &mut Scene,
-    books: &Runbooks,
+    scene: &mut Snapshot,
+    runbooks: &Runbooks,
     subject: &Subject,
 ) -> Exit {
     let object = match subject::find(ctx, scene, subject).await {
         Ok(object) => object,
         Err(exit) => return exit,
     };
-    let Some(mut answer) = diagnosed(ctx, scene, books, &object).await else {
+    let Some(mut diagnosis) = diagnose_with_logs(ctx, scene, runbooks, &object).await else {
         complain!("redbutton: {object} not found");
         return Exit::Unreadable;
     };
-    super::journal::remember(&super::journal::past(ctx), &mut answer, None, ctx.now());
+    super::journal::add_history(
+        &super::journal::history(ctx),
+        &mut diagnosis,
+        None,
+        ctx.now(),
+    );
     match args.output {
-        Form::Json => print_json(&diagnosis_json(&answer)),
-        Form::Text => say!("{}", text(&answer).trim_end()),
-        Form::Markdown => say!("{}", markdown(&answer).trim_end()),
+        OutputFormat::Json => print_json(&diagnosis_json(&diagnosis)),
+        OutputFormat::Text => say!("{}", text(&diagnosis).trim_end()),
+        OutputFormat::Markdown => say!("{}", markdown(&diagnosis).trim_end()),
     }
-    if answer.fault {
+    if diagnosis.fault {
         Exit::Critical
     } else {
         Exit::Healthy
@@ -96,63 +101,68 @@ async fn one(
 }
 
 /// Diagnoses one object, fetching the logs that the diagnosis requests.
-async fn diagnosed(
+async fn diagnose_with_logs(
     ctx: &Ctx,
-    scene: &mut Scene,
-    books: &Runbooks,
+    scene: &mut Snapshot,
+    runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Option<Diagnosis> {
-    let mut answer = diagnose(&case(ctx, scene, books), object)?;
+    let mut diagnosis = diagnose(&input(ctx, scene, runbooks), object)?;
     for _ in 1..ROUNDS {
-        if !scene.fetch_logs(&answer.wanted).await {
+        if !scene.fetch_logs(&diagnosis.wanted).await {
             break;
         }
-        answer = diagnose(&case(ctx, scene, books), object)?;
+        diagnosis = diagnose(&input(ctx, scene, runbooks), object)?;
     }
-    Some(answer)
+    Some(diagnosis)
 }
 
 fn print_json(value: &impl serde::Serialize) {
     match serde_json::to_string_pretty(value) {
         Ok(text) => say!("{text}"),
-        Err(why) => complain!("redbutton: {why}"),
+        Err(err) => complain!("redbutton: {why}"),
     }
 }
 
 /// Scans the cluster for incidents, fetching the logs that the scan requests.
-pub async fn surveyed(ctx: &Ctx, scene: &mut Scene, books: &Runbooks) -> Survey {
+pub async fn scan_with_logs(ctx: &Ctx, scene: &mut Snapshot, runbooks: &Runbooks) -> Scan {
     let mut cache = incidents::Cache::default();
-    let mut survey = cache.survey(&case(ctx, scene, books), &[]);
+    let mut scan = cache.scan(&input(ctx, scene, runbooks), &[]);
     for _ in 1..ROUNDS {
-        let wanted: Vec<LogKey> = survey.wanted();
+        let wanted: Vec<LogKey> = scan.wanted();
         if !scene.fetch_logs(&wanted).await {
             break;
         }
-        survey = cache.survey(&case(ctx, scene, books), &[]);
+        scan = cache.scan(&input(ctx, scene, runbooks), &[]);
     }
-    survey
+    scan
 }
 
-async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &Runbooks) -> Exit {
-    let survey = surveyed(ctx, scene, books).await;
-    let found = &survey.incidents;
+async fn diagnose_all(
+    args: &DiagnoseArgs,
+    ctx: &Ctx,
+    scene: &mut Snapshot,
+    runbooks: &Runbooks,
+) -> Exit {
+    let scan = scan_with_logs(ctx, scene, runbooks).await;
+    let found = &scan.incidents;
     let unread = scene.unread(&[Kind::Pod]);
-    if let Some(why) = &unread {
+    if let Some(reason) = &unread {
         complain!("redbutton: {why}");
     }
-    let scope = Scope::of(&scene.inventory, &survey, scene.now, |_| true);
+    let scope = Scope::of(&scene.inventory, &scan, scene.now, |_| true);
     match args.output {
-        Form::Json => print_json(&json!({
+        OutputFormat::Json => print_json(&json!({
             "unread": unread,
             "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),
-            "diagnoses": survey.diagnoses.values().filter(|one| one.fault).map(diagnosis_json).collect::<Vec<_>>(),
+            "diagnoses": scan.diagnoses.values().filter(|diagnosis| diagnosis.fault).map(diagnosis_json).collect::<Vec<_>>(),
             "checked": scope.checked,
             "not_checked": scope.not_checked,
             "notes": scope.notes,
         })),
-        Form::Text => {
-            for one in found {
-                say!("{}", incident_text(one).trim_end());
+        OutputFormat::Text => {
+            for incident in found {
+                say!("{}", incident_text(incident).trim_end());
             }
             let notes = scope.note_lines();
             if !found.is_empty() {
@@ -169,17 +179,17 @@ async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &R
                 say!("{line}");
             }
         }
-        Form::Markdown => {
+        OutputFormat::Markdown => {
             say!("# Incidents\n");
-            for one in found {
+            for incident in found {
                 say!(
                     "- **{}** ({})\n  - `{}`",
-                    crate::tui::clean(&one.title),
-                    one.cause_label(),
-                    crate::tui::clean(&one.evidence)
+                    crate::tui::clean(&incident.title),
+                    incident.cause_label(),
+                    crate::tui::clean(&incident.evidence)
                 );
-                if !one.holds_up.is_empty() {
-                    say!("  - blocks {}", one.holds_up_words());
+                if !incident.holds_up.is_empty() {
+                    say!("  - blocks {}", incident.holds_up_words());
                 }
             }
             if !found.is_empty() {
@@ -194,7 +204,7 @@ async fn everything(args: &DiagnoseArgs, ctx: &Ctx, scene: &mut Scene, books: &R
             }
         }
     }
-    match found.iter().map(|one| one.severity).max() {
+    match found.iter().map(|incident| incident.severity).max() {
         Some(Severity::Critical) => Exit::Critical,
         _ if unread.is_some() => Exit::Unreadable,
         Some(Severity::Warning) => Exit::Warnings,
@@ -217,43 +227,46 @@ fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
 }
 
 /// Converts an incident to JSON.
-pub fn incident_json(one: &Incident) -> serde_json::Value {
-    let held: Vec<_> = one
+pub fn incident_json(incident: &Incident) -> serde_json::Value {
+    let blocked: Vec<_> = incident
         .holds_up
         .iter()
-        .map(|held| json!({"kind": &*held.kind, "objects": held.objects.iter().map(reference_json).collect::<Vec<_>>()}))
+        .map(|blocked| json!({"kind": &*blocked.kind, "objects": blocked.objects.iter().map(reference_json).collect::<Vec<_>>()}))
         .collect();
     json!({
-        "id": &*one.id,
-        "severity": one.severity,
-        "title": one.title,
-        "cause": &*one.cause,
-        "confidence": one.confidence,
-        "certainty": one.certainty(),
-        "root": reference_json(&one.root),
-        "since": one.since.map(|at| at.to_string()),
-        "evidence": one.evidence,
-        "holds_up": held,
-        "subject": reference_json(&one.subject),
+        "id": &*incident.id,
+        "severity": incident.severity,
+        "title": incident.title,
+        "cause": &*incident.cause,
+        "confidence": incident.confidence,
+        "certainty": incident.certainty(),
+        "root": reference_json(&incident.root),
+        "since": incident.since.map(|at| at.to_string()),
+        "evidence": incident.evidence,
+        "holds_up": blocked,
+        "subject": reference_json(&incident.subject),
     })
 }
 
-fn incident_text(one: &Incident) -> String {
-    let mark = match one.severity {
+fn incident_text(incident: &Incident) -> String {
+    let mark = match incident.severity {
         Severity::Critical => "✖",
         Severity::Warning => "▲",
     };
     let mut out = format!(
         "{mark} {}\n  {} · {}\n",
-        crate::tui::clean(&one.title),
-        one.cause_label(),
-        one.root.short()
+        crate::tui::clean(&incident.title),
+        incident.cause_label(),
+        incident.root.short()
     );
-    if !one.evidence.is_empty() {
-        out.push_str(&format!("  \"{}\"\n", crate::tui::clean(&one.evidence)));
+    if !incident.evidence.is_empty() {
+        out.push_str(&format!(
+            "  \"{}\"\n",
+            crate::tui::clean(&incident.evidence)
+        ));
     }
-    if !one.holds_up.is_empty() {
-        out.push_str(&format!("  blocks {}\n", one.holds_up_words()));
+    if !incident.holds_up.is_empty() {
+        out.push_str(&format!("  blocks {}\n", incident.holds_up_words()));
     }
     out.push('\n');
     out
@@ -269,38 +282,42 @@ fn mark(result: CheckResult) -> &'static str {
 }
 
 /// Returns the prefix of a cause: its rank, or `Note:` if there is no fault.
-fn prefix(answer: &Diagnosis, nth: usize) -> String {
-    if answer.fault {
-        format!("{}.", nth + 1)
+fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
+    if diagnosis.fault {
+        format!("{}.", index + 1)
     } else {
         "Note:".into()
     }
 }
 
 /// Formats a diagnosis as plain text.
-fn text(answer: &Diagnosis) -> String {
+fn text(diagnosis: &Diagnosis) -> String {
     let clean = crate::tui::clean;
-    let mut out = format!("{}  {}\n", answer.subject.short(), clean(&answer.state));
-    if let Some(verdict) = answer.verdict() {
+    let mut out = format!(
+        "{}  {}\n",
+        diagnosis.subject.short(),
+        clean(&diagnosis.state)
+    );
+    if let Some(verdict) = diagnosis.verdict() {
         out.push_str(&format!("{verdict}\n"));
     }
-    for (nth, cause) in answer.causes.iter().enumerate() {
+    for (index, cause) in diagnosis.causes.iter().enumerate() {
         out.push_str(&format!(
             "\n{} {}  ({})\n",
-            prefix(answer, nth),
+            prefix(diagnosis, index),
             clean(&cause.title),
             cause.label()
         ));
         out.push_str(&format!("   fix at {}\n", cause.object.short()));
-        for one in cause.evidence.iter().take(if nth == 0 { 6 } else { 2 }) {
+        for evidence in cause.evidence.iter().take(if index == 0 { 6 } else { 2 }) {
             out.push_str(&format!(
                 "   │ {}{}: \"{}\"\n",
-                one.side(),
-                clean(&one.reference),
-                clean(&one.quote)
+                evidence.side(),
+                clean(&evidence.reference),
+                clean(&evidence.quote)
             ));
         }
-        if nth == 0 {
+        if index == 0 {
             out.push_str(&format!("   why: {}\n", clean(&cause.why)));
             for step in &cause.fix.steps {
                 out.push_str(&format!("   → {}\n", clean(step)));
@@ -313,9 +330,9 @@ fn text(answer: &Diagnosis) -> String {
             }
         }
     }
-    if !answer.checks.is_empty() {
+    if !diagnosis.checks.is_empty() {
         out.push_str("\nChecks\n");
-        for check in &answer.checks {
+        for check in &diagnosis.checks {
             out.push_str(&format!(
                 "   {} {}  {}\n",
                 mark(check.result),
@@ -328,35 +345,35 @@ fn text(answer: &Diagnosis) -> String {
 }
 
 /// Formats a diagnosis as Markdown.
-fn markdown(answer: &Diagnosis) -> String {
+fn markdown(diagnosis: &Diagnosis) -> String {
     let clean = |text: &str| crate::tui::clean(text).replace('`', "'");
     let mut out = format!(
         "## {}\n\nState: {}\n",
-        answer.subject.short(),
-        clean(&answer.state)
+        diagnosis.subject.short(),
+        clean(&diagnosis.state)
     );
-    if let Some(verdict) = answer.verdict() {
+    if let Some(verdict) = diagnosis.verdict() {
         out.push_str(&format!("\n{verdict}\n"));
     }
-    for (nth, cause) in answer.causes.iter().enumerate() {
+    for (index, cause) in diagnosis.causes.iter().enumerate() {
         out.push_str(&format!(
             "\n### {} {} ({})\n\nFix at `{}`\n\n",
-            prefix(answer, nth),
+            prefix(diagnosis, index),
             clean(&cause.title),
             cause.label(),
             cause.object.short()
         ));
-        for one in cause.evidence.iter().take(MAX_EVIDENCE) {
+        for evidence in cause.evidence.iter().take(MAX_EVIDENCE) {
             out.push_str(&format!(
                 "- {}{}: `{}`\n",
-                one.side(),
-                clean(&one.reference),
-                clean(&one.quote)
+                evidence.side(),
+                clean(&evidence.reference),
+                clean(&evidence.quote)
             ));
         }
         out.push_str(&format!("\n{}\n\n", clean(&cause.why)));
-        for (nth, step) in cause.fix.steps.iter().enumerate() {
-            out.push_str(&format!("{}. {}\n", nth + 1, clean(step)));
+        for (index, step) in cause.fix.steps.iter().enumerate() {
+            out.push_str(&format!("{}. {}\n", index + 1, clean(step)));
         }
         if !cause.fix.verify.is_empty() {
             out.push_str("\nVerify:\n\n```\n");
@@ -370,10 +387,10 @@ fn markdown(answer: &Diagnosis) -> String {
             out.push_str(&format!("\nSeen before: {}\n", clean(line)));
         }
     }
-    if !answer.checks.is_empty() {
+    if !diagnosis.checks.is_empty() {
         out.push_str("\n| check | result | |\n|---|---|---|\n");
     }
-    for check in &answer.checks {
+    for check in &diagnosis.checks {
         out.push_str(&format!(
             "| {} | {} | {} |\n",
             clean(&check.title).replace('|', "\\|"),

@@ -71,7 +71,7 @@ pub async fn run(command: &LabCommand) -> Exit {
 async fn serve(args: &ServeArgs) -> Exit {
     let faults = match args.faults.as_slice() {
         [] => None,
-        [one] if one == "none" => Some(Vec::new()),
+        [name] if name == "none" => Some(Vec::new()),
         list => Some(list.to_vec()),
     };
     let options = Options {
@@ -87,14 +87,14 @@ async fn serve(args: &ServeArgs) -> Exit {
     };
     let running = match lab::start(&options).await {
         Ok(running) => running,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: the lab cannot start: {why}");
             return Exit::Usage;
         }
     };
     say!("lab on https://{}", running.address());
     if let Some(dir) = &args.dir {
-        if let Err(why) = running.write_files(dir) {
+        if let Err(err) = running.write_files(dir) {
             complain!("redbutton: {}: {why}", dir.display());
             return Exit::Unreadable;
         }

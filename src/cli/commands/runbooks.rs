@@ -47,7 +47,7 @@ pub enum LoadError {
     Read(PathBuf, std::io::Error),
     /// A file is invalid.
     #[error("{0}")]
-    Wrong(#[from] RunbookError),
+    Invalid(#[from] RunbookError),
 }
 
 /// Loads the bundled runbooks, then those in `folder`, which replace bundled ones with the same ID.
@@ -56,23 +56,23 @@ pub enum LoadError {
 /// [`LoadError`] with file, line and what was expected.
 pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
     let mut all = bundled_runbooks()?;
-    all.extend(own(folder)?);
+    all.extend(load_user_runbooks(folder)?);
     Ok(Runbooks::new(all))
 }
 
 /// Loads the user's runbooks.
-fn own(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
+fn load_user_runbooks(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
         let text =
-            std::fs::read_to_string(&file).map_err(|why| LoadError::Read(file.clone(), why))?;
+            std::fs::read_to_string(&file).map_err(|err| LoadError::Read(file.clone(), err))?;
         all.extend(parse_runbooks(&file.display().to_string(), &text)?);
     }
     Ok(all)
 }
 
 /// Runbooks that are compiled when they are first awaited.
-pub type Soon = Shared<BoxFuture<'static, Arc<Runbooks>>>;
+pub type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 
 /// Loads the runbooks for the console. The user's files are parsed at once, so that errors are
 /// printed before the TUI starts. Regular expressions, bundled ones included, are compiled at the
@@ -80,14 +80,14 @@ pub type Soon = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 ///
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
-pub fn soon(ctx: &Ctx) -> Result<Soon, Exit> {
-    let own = own(&ctx.paths.runbooks()).map_err(|why| {
+pub fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
+    let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(|err| {
         complain!("redbutton: {why}");
         Exit::Config
     })?;
     let read = move || {
-        let mut all = bundled_runbooks().unwrap_or_else(|why| {
-            tracing::error!("{why}");
+        let mut all = bundled_runbooks().unwrap_or_else(|err| {
+            tracing::error!("{err}");
             Vec::new()
         });
         all.extend(own);
@@ -117,7 +117,7 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
 pub fn of(ctx: &Ctx) -> Result<Runbooks, Exit> {
-    load(&ctx.paths.runbooks()).map_err(|why| {
+    load(&ctx.paths.runbooks()).map_err(|err| {
         complain!("redbutton: {why}");
         Exit::Config
     })
@@ -129,11 +129,9 @@ pub fn run(command: &RunbooksCommand, ctx: &Ctx) -> Exit {
         RunbooksCommand::List => of(ctx).map_or_else(|exit| exit, |all| list(&all)),
         RunbooksCommand::Show { id } => match of(ctx) {
             Ok(all) => match all.get(id) {
-                Some(one) => show(one),
+                Some(runbook) => show(runbook),
                 None => {
-                    complain!(
-                        "redbutton: unknown runbook `{id}`; see `redbutton runbooks list`"
-                    );
+                    complain!("redbutton: unknown runbook `{id}`; see `redbutton runbooks list`");
                     Exit::Usage
                 }
             },
@@ -144,56 +142,56 @@ pub fn run(command: &RunbooksCommand, ctx: &Ctx) -> Exit {
 }
 
 fn list(all: &Runbooks) -> Exit {
-    for one in all.iter() {
-        say!("{:46} {:32} {}", one.id, one.file, one.title);
+    for runbook in all.iter() {
+        say!("{:46} {:32} {}", runbook.id, runbook.file, runbook.title);
     }
     Exit::Healthy
 }
 
-fn show(one: &Runbook) -> Exit {
+fn show(runbook: &Runbook) -> Exit {
     say!(
         "{}  (cause {}, from {})\n\n{}\n\nWhy\n  {}\n\nFix",
-        one.id,
-        one.cause,
-        one.file,
-        one.title,
-        one.why
+        runbook.id,
+        runbook.cause,
+        runbook.file,
+        runbook.title,
+        runbook.why
     );
-    for (nth, step) in one.fix.iter().enumerate() {
-        say!("  {}. {step}", nth + 1);
+    for (index, step) in runbook.fix.iter().enumerate() {
+        say!("  {}. {step}", index + 1);
     }
-    for step in &one.glass {
+    for step in &runbook.glass {
         say!("  break-glass: {step}");
     }
     say!("\nVerify");
-    for line in &one.verify {
+    for line in &runbook.verify {
         say!("  {line}");
     }
-    for line in &one.seen {
+    for line in &runbook.seen {
         say!("\nSeen: {line}");
     }
-    if !one.source.is_empty() {
-        say!("\nSource: {}", one.source);
+    if !runbook.source.is_empty() {
+        say!("\nSource: {}", runbook.source);
     }
-    say!("\nPatterns: {}", one.patterns.len());
+    say!("\nPatterns: {}", runbook.patterns.len());
     Exit::Healthy
 }
 
 fn test(file: &Path, on: &str) -> Exit {
-    let complain = |why: String| {
+    let complain = |message: String| {
         complain!("redbutton: {why}");
         Exit::Config
     };
     let text = match std::fs::read_to_string(file) {
         Ok(text) => text,
-        Err(why) => return complain(format!("{}: {why}", file.display())),
+        Err(err) => return complain(format!("{}: {err}", file.display())),
     };
     let runbooks = match parse_runbooks(&file.display().to_string(), &text) {
         Ok(runbooks) => runbooks,
-        Err(why) => return complain(why.to_string()),
+        Err(err) => return complain(err.to_string()),
     };
-    let many = counted(runbooks.len(), "runbook");
-    say!("{}: {many} read, no errors", file.display());
+    let count = counted(runbooks.len(), "runbook");
+    say!("{}: {count} read, no errors", file.display());
     let all = Runbooks::new(runbooks);
     use std::io::IsTerminal;
     if std::io::stdin().is_terminal() {

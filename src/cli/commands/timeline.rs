@@ -33,7 +33,7 @@ enum Form {
 pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
         Ok(subject) => subject,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             return Exit::Usage;
         }
@@ -44,7 +44,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     };
     // rollouts, syncs, tasks and journal entries are shown even without events
     let unread = scene.unread(&[Kind::Event]);
-    if let Some(why) = &unread {
+    if let Some(reason) = &unread {
         complain!("redbutton: {why}");
     }
     let object = match &subject {
@@ -73,27 +73,27 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
 }
 
 fn print_json(changes: &[TimedChange], found: Option<&Suspect>) {
-    let row = |one: &TimedChange| json!({"at": one.at.to_string(), "kind": one.kind, "object": one.object.short(), "what": one.what});
+    let row = |change: &TimedChange| json!({"at": change.at.to_string(), "kind": change.kind, "object": change.object.short(), "what": change.what});
     let rows: Vec<_> = changes.iter().map(row).collect();
-    let suspect = found.map(|one| json!({"at": one.change.at.to_string(), "object": one.change.object.short(), "what": one.words(), "seconds_before": one.before, "confidence": one.confidence}));
+    let suspect = found.map(|suspect| json!({"at": suspect.change.at.to_string(), "object": suspect.change.object.short(), "what": suspect.describe(), "seconds_before": suspect.before, "confidence": suspect.confidence}));
     say!("{}", json!({"changes": rows, "suspect": suspect}));
 }
 
 fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
-    for one in changes {
+    for change in changes {
         say!(
             "{}  {:9}  {}  {}",
-            one.at.strftime("%m-%d %H:%M:%S"),
-            one.kind.word(),
-            one.object.short(),
-            clean(&one.what)
+            change.at.strftime("%m-%d %H:%M:%S"),
+            change.kind.word(),
+            change.object.short(),
+            clean(&change.what)
         );
     }
     if let Some(found) = found {
         say!(
             "\nSuspect ({}): {}, {} before the first symptom",
             crate::insight::certainty::Certainty::of(found.confidence).as_str(),
-            clean(&found.words()),
+            clean(&found.describe()),
             crate::tui::seconds(found.before.unsigned_abs())
         );
     }

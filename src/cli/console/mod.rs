@@ -18,7 +18,7 @@ use crate::{
         dump,
         kube::{self, ConnectError},
     },
-    tui::{App, Ground, Grounds, Keymap, Msg, Opening, RunOptions, Theme},
+    tui::{App, Background, Keymap, Msg, RunOptions, StartMode, Theme, ThemePair},
 };
 use clap::Args;
 use session::Session;
@@ -40,24 +40,30 @@ pub struct ConsoleArgs {
 /// Runs the console.
 pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     let _log = start_log(ctx);
-    let (Look { theme, grounds }, keys) = match look(args, ctx) {
-        Ok(look) => look,
-        Err(why) => {
+    let (
+        Appearance {
+            theme,
+            theme_pair: grounds,
+        },
+        keys,
+    ) = match load_appearance(args, ctx) {
+        Ok(appearance) => appearance,
+        Err(err) => {
             complain!("redbutton: {}: {why}", ctx.config_file.display());
             return Exit::Config;
         }
     };
     let (tx, rx) = mpsc::channel(QUEUE);
     let (effects_tx, effects_rx) = mpsc::unbounded_channel();
-    let books = match super::commands::runbooks::soon(ctx) {
-        Ok(books) => books,
+    let runbooks = match super::commands::runbooks::load_lazily(ctx) {
+        Ok(runbooks) => runbooks,
         Err(exit) => return exit,
     };
     let (app, clock, session) = match open(ctx, theme, keys, tx.clone()) {
         Ok(opened) => opened,
         Err(exit) => return exit,
     };
-    let worker = worker::Worker::new(ctx.clone(), tx, session, books);
+    let worker = worker::Worker::new(ctx.clone(), tx, session, runbooks);
     let worker = tokio::spawn(worker.work(effects_rx));
     let options = RunOptions {
         mouse: ctx.config.mouse,
@@ -65,9 +71,9 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
         log_file: ctx.paths.log_file().display().to_string(),
         clock,
     };
-    let ended = crate::tui::run(app, rx, effects_tx, options).await;
+    let result = crate::tui::run(app, rx, effects_tx, options).await;
     worker.abort();
-    match ended {
+    match result {
         Ok(None) => Exit::Healthy,
         Ok(Some(signal)) => {
             let log = ctx.paths.log_file();
@@ -77,7 +83,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
             );
             Exit::Healthy
         }
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             Exit::Usage
         }
@@ -86,41 +92,41 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
 
 /// The initial theme, and the light and dark themes to choose from once the terminal reports its
 /// background.
-struct Look {
+struct Appearance {
     theme: Theme,
-    grounds: Option<Grounds>,
+    theme_pair: Option<ThemePair>,
 }
 
-fn look(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Look, Keymap), String> {
+fn load_appearance(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Appearance, Keymap), String> {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let name = args.theme.as_deref().unwrap_or(&ctx.config.theme);
     let terminal = variable("TERM");
-    let ground = match terminal.as_deref() {
-        Some("linux") => Ground::Dark,
-        _ => Ground::told(variable("COLORFGBG").as_deref()),
+    let background = match terminal.as_deref() {
+        Some("linux") => Background::Dark,
+        _ => Background::told(variable("COLORFGBG").as_deref()),
     };
-    let named = |ground: Ground| {
-        Theme::named(name, &ctx.paths.themes(), ground)
-            .map_err(|why| format!("field `theme`: {why}"))
+    let named = |background: Background| {
+        Theme::named(name, &ctx.paths.themes(), background)
+            .map_err(|err| format!("field `theme`: {err}"))
     };
-    let theme = named(ground)?;
-    let keys = Keymap::new(&ctx.config.keys).map_err(|why| format!("field `keys`: {why}"))?;
+    let theme = named(background)?;
+    let keys = Keymap::new(&ctx.config.keys).map_err(|err| format!("field `keys`: {err}"))?;
     if variable("NO_COLOR").is_some() {
         let theme = theme.without_colours();
-        let grounds = None;
-        return Ok((Look { theme, grounds }, keys));
+        let theme_pair = None;
+        return Ok((Appearance { theme, theme_pair }, keys));
     }
     // a dumb terminal would print the background query on the screen
-    let asks = !matches!(terminal.as_deref(), None | Some("dumb"));
-    let grounds = if name == "auto" && ground == Ground::Unknown && asks {
-        Some(Grounds {
-            light: named(Ground::Light)?,
-            dark: named(Ground::Dark)?,
+    let can_query = !matches!(terminal.as_deref(), None | Some("dumb"));
+    let theme_pair = if name == "auto" && background == Background::Unknown && can_query {
+        Some(ThemePair {
+            light: named(Background::Light)?,
+            dark: named(Background::Dark)?,
         })
     } else {
         None
     };
-    Ok((Look { theme, grounds }, keys))
+    Ok((Appearance { theme, theme_pair }, keys))
 }
 
 type Opened = (App, Box<dyn Fn() -> Time + Send>, Session);
@@ -128,12 +134,12 @@ type Opened = (App, Box<dyn Fn() -> Time + Send>, Session);
 fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<Opened, Exit> {
     let now = ctx.now();
     if let Some(path) = &ctx.globals.dump {
-        let dump = dump::read(path).map_err(|why| {
+        let dump = dump::read(path).map_err(|err| {
             complain!("redbutton: {why}");
             Exit::Unreadable
         })?;
         let at = ctx.globals.now.unwrap_or(dump.now);
-        let app = App::new(ctx.profile.clone(), theme, keys, Opening::Dump, at)
+        let app = App::new(ctx.profile.clone(), theme, keys, StartMode::Dump, at)
             .with_inventory(dump.inventory)
             .with_namespace(ctx.globals.namespace.clone());
         let session = Session::without_sources(dump.logs);
@@ -143,29 +149,29 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
     let rules = ctx.rules()?;
     match Session::open(ctx) {
         Ok((mut session, updates)) => {
-            session.show(updates, tx);
+            session.forward_updates(updates, tx);
             let context = session.context();
-            let app = App::new(ctx.profile.clone(), theme, keys, Opening::Live, now)
+            let app = App::new(ctx.profile.clone(), theme, keys, StartMode::Live, now)
                 .with_glass(glass(ctx, context), ctx.config.glass.minutes)
                 .with_namespace(ctx.globals.namespace.clone())
                 .with_contexts(kube::contexts(&kube_settings(ctx)).unwrap_or_default())
                 .with_rules(rules, ctx.config.journal.progress.is_some())
                 .with_registry(super::commands::run::registry(ctx)?)
-                .with_unsettled(unsettled(ctx, context));
+                .with_unsettled(interrupted_changes(ctx, context));
             Ok((app, clock, session))
         }
-        Err(why @ ConnectError::NoKubeconfig) => Ok((
+        Err(err @ ConnectError::NoKubeconfig) => Ok((
             App::new(
                 ctx.profile.clone(),
                 theme,
                 keys,
-                Opening::Nothing(why.to_string()),
+                StartMode::Nothing(err.to_string()),
                 now,
             ),
             clock,
             Session::without_sources(LogBook::new()),
         )),
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             Err(Exit::Unreadable)
         }
@@ -174,7 +180,7 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
 
 /// Returns the interrupted changes of a context: the journal has no outcome for them, and no other
 /// console is running them.
-fn unsettled(ctx: &Ctx, context: &str) -> Vec<Record> {
+fn interrupted_changes(ctx: &Ctx, context: &str) -> Vec<Record> {
     let Ok(verified) = super::commands::journal::of(ctx).verify() else {
         return Vec::new();
     };
@@ -186,7 +192,7 @@ fn unsettled(ctx: &Ctx, context: &str) -> Vec<Record> {
 /// Returns the initial state of the glass, which is locked if the context is read-only.
 fn glass(ctx: &Ctx, context: &str) -> Glass {
     ctx.read_only(context)
-        .map_or_else(Glass::default, Glass::welded)
+        .map_or_else(Glass::default, Glass::locked)
 }
 
 /// Logs to a file, because the UI occupies the terminal.

@@ -31,16 +31,16 @@ pub(super) async fn app_details(
     project: Text,
     tx: mpsc::Sender<Msg>,
 ) {
-    let answer = async {
-        let mut known = ctx.config.argocd.iter();
-        let one = known
-            .find(|one| one.name == *instance)
+    let result = async {
+        let mut instances = ctx.config.argocd.iter();
+        let config = instances
+            .find(|config| config.name == *instance)
             .ok_or("its instance is not configured")?;
-        let settings = crate::cli::backends::argo_settings(&ctx, one).await?;
+        let settings = crate::cli::backends::argo_settings(&ctx, config).await?;
         argocd::details(&settings, &object.key, &project).await
     };
-    let answer = answer.await.map(Box::new);
-    tx.send(Msg::AppDetails(object, answer)).await.ok();
+    let result = result.await.map(Box::new);
+    tx.send(Msg::AppDetails(object, result)).await.ok();
 }
 
 pub(super) async fn read_log(
@@ -55,16 +55,16 @@ pub(super) async fn read_log(
     };
     let mut stream = match reader.log_stream(&query).await {
         Ok(stream) => stream,
-        Err(why) => {
-            tx.send(Msg::LogEnd(id, Some(why))).await.ok();
+        Err(err) => {
+            tx.send(Msg::LogEnd(id, Some(err))).await.ok();
             return;
         }
     };
     while let Some(part) = stream.next().await {
         let msg = match part {
             Ok(text) => Msg::LogPart(id, text),
-            Err(why) => {
-                tx.send(Msg::LogEnd(id, Some(why))).await.ok();
+            Err(err) => {
+                tx.send(Msg::LogEnd(id, Some(err))).await.ok();
                 return;
             }
         };
@@ -77,13 +77,13 @@ pub(super) async fn read_log(
 
 pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, tx: mpsc::Sender<Msg>) {
     let read = async {
-        let one = ctx
+        let config = ctx
             .config
             .proxmox
             .iter()
-            .find(|one| one.name == *task.key.namespace)
+            .find(|config| config.name == *task.key.namespace)
             .ok_or("this installation is not configured")?;
-        let settings = crate::cli::backends::proxmox_settings(&ctx, one).await?;
+        let settings = crate::cli::backends::proxmox_settings(&ctx, config).await?;
         proxmox::task_log(&settings, &task.key.name, |part| {
             let tx = tx.clone();
             async move { tx.send(Msg::LogPart(id, part)).await.is_ok() }

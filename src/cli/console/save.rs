@@ -5,21 +5,21 @@ use std::{io, path::Path};
 use tokio::io::AsyncWriteExt;
 
 /// Maximum number of files with the same base name.
-const MOST: usize = 1000;
+const MAX_FILES: usize = 1000;
 
 /// Saves `text` as `name`, adding a number if that file exists, so that nothing is overwritten.
 /// Returns a status message.
 pub(super) async fn save(name: &str, text: &str) -> String {
-    let (stem, kind) = name.rsplit_once('.').unwrap_or((name, "txt"));
-    let more = (2..=MOST).map(|nth| format!("{stem}-{nth}.{kind}"));
-    for name in std::iter::once(name.to_owned()).chain(more) {
+    let (stem, extension) = name.rsplit_once('.').unwrap_or((name, "txt"));
+    let numbered = (2..=MAX_FILES).map(|number| format!("{stem}-{number}.{extension}"));
+    for name in std::iter::once(name.to_owned()).chain(numbered) {
         match create(Path::new(&name), text).await {
             Ok(()) => return format!("saved as {name}"),
-            Err(why) if why.kind() == io::ErrorKind::AlreadyExists => {}
-            Err(why) => return format!("{name}: {why}"),
+            Err(err) if err.kind() == io::ErrorKind::AlreadyExists => {}
+            Err(err) => return format!("{name}: {err}"),
         }
     }
-    format!("{name}: {MOST} files with this name already exist")
+    format!("{name}: {MAX_FILES} files with this name already exist")
 }
 
 /// Writes a new file that only its owner can read, because logs may contain sensitive data.
@@ -38,20 +38,20 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_was_saved_before_stays() {
+    async fn existing_files_are_not_overwritten() {
         let folder = tempfile::tempdir().unwrap();
-        let place = |name: &str| folder.path().join(name).display().to_string();
-        let name = place("media-plex.log");
+        let path_of = |name: &str| folder.path().join(name).display().to_string();
+        let name = path_of("media-plex.log");
         assert_eq!(save(&name, "first").await, format!("saved as {name}"));
-        let second = place("media-plex-2.log");
+        let second = path_of("media-plex-2.log");
         assert_eq!(save(&name, "second").await, format!("saved as {second}"));
         assert_eq!(std::fs::read_to_string(&name).unwrap(), "first");
         assert_eq!(std::fs::read_to_string(&second).unwrap(), "second");
-        let nowhere = place("none/media-plex.log");
-        let said = save(&nowhere, "third").await;
+        let nowhere = path_of("none/media-plex.log");
+        let message = save(&nowhere, "third").await;
         assert!(
-            said.starts_with(&nowhere) && said.len() > nowhere.len() + 2,
-            "{said}"
+            message.starts_with(&nowhere) && message.len() > nowhere.len() + 2,
+            "{message}"
         );
     }
 }

@@ -12,30 +12,30 @@ use crate::{
     cli::{Ctx, gather::fetch_logs},
     domain::{ContainerState, LogBook, LogKey, ObjectRef, Profile, Time},
     insight::{
-        diagnosis::{Case, Runbooks},
-        incidents::{Cache, Survey},
+        diagnosis::{DiagnosisInput, Runbooks},
+        incidents::{Cache, Scan},
     },
     inventory::Inventory,
-    journal::Past,
+    journal::History,
     sources::kube::KubeReader,
     tui::Msg,
 };
 
 /// Time after which the history is read again, because changes made in the console add to it.
-const PAST_LIFE: Duration = Duration::from_secs(20);
+const HISTORY_TTL: Duration = Duration::from_secs(20);
 /// Time after which the log of a running container, or a log that could not be read, is fetched
 /// again. With many cached logs it is longer, so that on average one is fetched per [`LOG_PACE`].
-const LOG_LIFE: Duration = Duration::from_secs(30);
+const LOG_TTL: Duration = Duration::from_secs(30);
 const LOG_PACE: Duration = Duration::from_secs(4);
 /// Maximum number of logs fetched in one round of a scan.
-const MOST_LOGS: usize = 64;
+const MAX_LOGS: usize = 64;
 /// Maximum number of rounds. A log may name another pod whose log is then needed.
 const ROUNDS: usize = 3;
 /// If fetching logs takes longer than this, the scan is first shown without them.
-const LOGS_AWAITED: Duration = Duration::from_secs(1);
+const LOG_WAIT: Duration = Duration::from_secs(1);
 
 /// State kept between the scans of one context: logs, and diagnoses whose inputs have not changed.
-pub(super) struct Surveyor {
+pub(super) struct Scanner {
     logs: LogBook,
     fetched: BTreeMap<LogKey, Fetched>,
     cache: Cache,
@@ -47,7 +47,7 @@ struct Fetched {
     restarts: i32,
 }
 
-impl Surveyor {
+impl Scanner {
     pub(super) fn new(logs: LogBook) -> Self {
         Self {
             logs,
@@ -65,7 +65,7 @@ impl Surveyor {
             let pod = inventory.pods.find(&key.namespace, &key.pod);
             let restarts = pod
                 .and_then(|pod| pod.status_of(&key.container))
-                .map_or(0, |one| one.restarts);
+                .map_or(0, |status| status.restarts);
             self.fetched.insert(
                 key,
                 Fetched {
@@ -78,7 +78,7 @@ impl Surveyor {
 
     /// Drops the logs of deleted pods, and returns the keys of logs that may have changed.
     fn outdated(&mut self, inventory: &Inventory) -> Vec<LogKey> {
-        let life = LOG_LIFE.max(LOG_PACE * u32::try_from(self.fetched.len()).unwrap_or(u32::MAX));
+        let ttl = LOG_TTL.max(LOG_PACE * u32::try_from(self.fetched.len()).unwrap_or(u32::MAX));
         let mut outdated = Vec::new();
         self.fetched.retain(|key, fetched| {
             let Some(pod) = inventory.pods.find(&key.namespace, &key.pod) else {
@@ -87,10 +87,10 @@ impl Surveyor {
             };
             let status = pod.status_of(&key.container);
             let grows = !key.previous
-                && status.is_some_and(|one| matches!(one.state, ContainerState::Running(_)));
-            let restarted = status.is_some_and(|one| one.restarts != fetched.restarts);
+                && status.is_some_and(|status| matches!(status.state, ContainerState::Running(_)));
+            let restarted = status.is_some_and(|status| status.restarts != fetched.restarts);
             let failed = !matches!(self.logs.at(key), Some(Ok(_)));
-            if (grows || restarted || failed) && fetched.at.elapsed() > life {
+            if (grows || restarted || failed) && fetched.at.elapsed() > ttl {
                 outdated.push(key.clone());
             }
             true
@@ -99,65 +99,76 @@ impl Surveyor {
     }
 
     /// Runs a scan on a blocking thread. Returns it with the time it took.
-    async fn survey(&mut self, request: &Arc<Request>) -> (Survey, Duration) {
+    async fn scan(&mut self, request: &Arc<ScanRequest>) -> (Scan, Duration) {
         let request = request.clone();
         let (logs, mut cache) = (self.logs.clone(), std::mem::take(&mut self.cache));
         let done = tokio::task::spawn_blocking(move || {
-            let began = Instant::now();
-            let case = Case {
+            let started = Instant::now();
+            let input = DiagnosisInput {
                 inventory: &request.inventory,
                 logs: &logs,
-                runbooks: &request.books,
+                runbooks: &request.runbooks,
                 profile: &request.profile,
                 now: request.now,
             };
-            let mut found = cache.survey(&case, &request.also);
-            add_history(&mut found, &request);
-            let logs = cache.compact_logs(&case);
-            (found, began.elapsed(), cache, logs)
+            let mut scan = cache.scan(&input, &request.also);
+            add_history(&mut scan, &request);
+            let logs = cache.compact_logs(&input);
+            (scan, started.elapsed(), cache, logs)
         });
-        let Ok((found, took, cache, logs)) = done.await else {
+        let Ok((scan, took, cache, logs)) = done.await else {
             return Default::default();
         };
         (self.cache, self.logs) = (cache, logs);
-        (found, took)
+        (scan, took)
     }
 }
 
 /// Adds "seen before" to the diagnoses that are on the screen.
-fn add_history(found: &mut Survey, request: &Request) {
+fn add_history(scan: &mut Scan, request: &ScanRequest) {
     for subject in &request.also {
-        let began = found.incident_of(subject).and_then(|one| one.since);
-        if let Some(one) = found.diagnoses.get_mut(subject).filter(|one| one.fault) {
-            crate::cli::commands::journal::remember(&request.past, one, began, request.now);
+        let began = scan
+            .incident_of(subject)
+            .and_then(|incident| incident.since);
+        if let Some(diagnosis) = scan
+            .diagnoses
+            .get_mut(subject)
+            .filter(|diagnosis| diagnosis.fault)
+        {
+            crate::cli::commands::journal::add_history(
+                &request.history,
+                diagnosis,
+                began,
+                request.now,
+            );
         }
     }
 }
 
 /// The input of a scan.
-pub(super) struct Request {
+pub(super) struct ScanRequest {
     pub inventory: Box<Inventory>,
     pub also: Vec<ObjectRef>,
     pub now: Time,
-    pub books: Arc<Runbooks>,
+    pub runbooks: Arc<Runbooks>,
     pub profile: Profile,
-    pub past: Arc<Past>,
+    pub history: Arc<History>,
 }
 
 /// Caches the history for "seen before" and reloads it periodically.
 #[derive(Default)]
-pub(super) struct Memory {
-    read: Option<(Instant, Arc<Past>)>,
+pub(super) struct HistoryCache {
+    read: Option<(Instant, Arc<History>)>,
 }
 
-impl Memory {
-    pub(super) fn past(&mut self, ctx: &Ctx) -> Arc<Past> {
+impl HistoryCache {
+    pub(super) fn history(&mut self, ctx: &Ctx) -> Arc<History> {
         match &self.read {
-            Some((at, past)) if at.elapsed() < PAST_LIFE => past.clone(),
+            Some((at, history)) if at.elapsed() < HISTORY_TTL => history.clone(),
             _ => {
-                let past = Arc::new(crate::cli::commands::journal::past(ctx));
-                self.read = Some((Instant::now(), past.clone()));
-                past
+                let history = Arc::new(crate::cli::commands::journal::history(ctx));
+                self.read = Some((Instant::now(), history.clone()));
+                history
             }
         }
     }
@@ -165,48 +176,47 @@ impl Memory {
 
 /// Runs a scan outside the UI task. Fetches the logs that it requests, then diagnoses the affected
 /// objects again.
-pub(super) async fn survey(
-    surveyor: Arc<tokio::sync::Mutex<Surveyor>>,
-    request: Request,
+pub(super) async fn run_scan(
+    scanner: Arc<tokio::sync::Mutex<Scanner>>,
+    request: ScanRequest,
     reader: Option<KubeReader>,
     tx: mpsc::Sender<Msg>,
 ) {
-    let mut surveyor = surveyor.lock().await;
+    let mut scanner = scanner.lock().await;
     let request = Arc::new(request);
-    let mut outdated = surveyor.outdated(&request.inventory);
-    let (mut found, mut took) = surveyor.survey(&request).await;
+    let mut outdated = scanner.outdated(&request.inventory);
+    let (mut scan, mut took) = scanner.scan(&request).await;
     for _ in 0..ROUNDS {
         let Some(reader) = &reader else { break };
         let on_screen = request
             .also
             .iter()
-            .filter_map(|one| found.diagnoses.get(one));
-        let mut keys: Vec<LogKey> = on_screen.flat_map(|one| one.wanted.clone()).collect();
-        keys.extend(found.wanted());
+            .filter_map(|subject| scan.diagnoses.get(subject));
+        let mut keys: Vec<LogKey> = on_screen
+            .flat_map(|diagnosis| diagnosis.wanted.clone())
+            .collect();
+        keys.extend(scan.wanted());
         keys.append(&mut outdated);
         let mut distinct = BTreeSet::new();
         keys.retain(|key| distinct.insert(key.clone()));
-        keys.truncate(MOST_LOGS);
+        keys.truncate(MAX_LOGS);
         if keys.is_empty() {
             break;
         }
-        let before = surveyor.logs.fingerprint();
+        let before = scanner.logs.fingerprint();
         {
-            let mut fetching = std::pin::pin!(surveyor.fetch(reader, &request.inventory, keys));
-            if tokio::time::timeout(LOGS_AWAITED, &mut fetching)
-                .await
-                .is_err()
-            {
-                tx.send(Msg::Surveyed(Box::new(found.clone()), took))
+            let mut fetching = std::pin::pin!(scanner.fetch(reader, &request.inventory, keys));
+            if tokio::time::timeout(LOG_WAIT, &mut fetching).await.is_err() {
+                tx.send(Msg::Surveyed(Box::new(scan.clone()), took))
                     .await
                     .ok();
                 fetching.await;
             }
         }
-        if surveyor.logs.fingerprint() == before {
+        if scanner.logs.fingerprint() == before {
             break;
         }
-        (found, took) = surveyor.survey(&request).await;
+        (scan, took) = scanner.scan(&request).await;
     }
-    tx.send(Msg::Surveyed(Box::new(found), took)).await.ok();
+    tx.send(Msg::Surveyed(Box::new(scan), took)).await.ok();
 }

@@ -7,13 +7,13 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::scan::Surveyor;
+use super::scan::Scanner;
 use crate::{
     cli::{Ctx, backends, commands::run::approved, gather::kube_settings},
     domain::LogBook,
     inventory::Update,
     sources::kube::{self, ConnectError, KubeReader, KubeSource},
-    tui::{Fresh, Msg},
+    tui::{ContextSwitch, Msg},
 };
 
 /// Capacity of the queue of updates for the UI. When it is full, the sources wait.
@@ -25,7 +25,7 @@ pub(super) struct Session {
     /// Tasks that watch the other backends, read for the UI, and forward updates.
     tasks: JoinSet<()>,
     /// Scans the context and caches the logs for that.
-    pub surveyor: Arc<Mutex<Surveyor>>,
+    pub scanner: Arc<Mutex<Scanner>>,
 }
 
 impl Session {
@@ -34,7 +34,7 @@ impl Session {
         Self {
             kube: None,
             tasks: JoinSet::new(),
-            surveyor: Arc::new(Mutex::new(Surveyor::new(logs))),
+            scanner: Arc::new(Mutex::new(Scanner::new(logs))),
         }
     }
 
@@ -55,7 +55,11 @@ impl Session {
     }
 
     /// Forwards updates to the UI as they arrive.
-    pub(super) fn show(&mut self, mut updates: mpsc::Receiver<Update>, screen: mpsc::Sender<Msg>) {
+    pub(super) fn forward_updates(
+        &mut self,
+        mut updates: mpsc::Receiver<Update>,
+        screen: mpsc::Sender<Msg>,
+    ) {
         self.tasks.spawn(async move {
             while let Some(update) = updates.recv().await {
                 if screen.send(Msg::Update(Box::new(update))).await.is_err() {
@@ -77,7 +81,7 @@ impl Session {
     ///
     /// # Errors
     /// A message if the switch fails. The session then stays on the current context.
-    pub(super) async fn go(
+    pub(super) async fn switch_context(
         &mut self,
         ctx: &Ctx,
         context: &str,
@@ -86,20 +90,20 @@ impl Session {
         if ctx.globals.dump.is_some() {
             return Err("a dump has no other context".into());
         }
-        let ctx = ctx.on(context).map_err(|why| why.to_string())?;
-        let fresh = Fresh {
+        let ctx = ctx.on(context).map_err(|err| err.to_string())?;
+        let switch = ContextSwitch {
             context: context.into(),
             profile: ctx.profile.clone(),
             glass: super::glass(&ctx, context),
             registry: approved(&ctx)?,
-            unsettled: super::unsettled(&ctx, context),
+            unsettled: super::interrupted_changes(&ctx, context),
         };
-        let (next, updates) = Self::open(&ctx).map_err(|why| why.to_string())?;
-        let mut before = std::mem::replace(self, next);
-        before.tasks.shutdown().await;
+        let (next, updates) = Self::open(&ctx).map_err(|err| err.to_string())?;
+        let mut previous = std::mem::replace(self, next);
+        previous.tasks.shutdown().await;
         // the receiver is dropped when the program exits
-        screen.send(Msg::Fresh(Box::new(fresh))).await.ok();
-        self.show(updates, screen.clone());
+        screen.send(Msg::Fresh(Box::new(switch))).await.ok();
+        self.forward_updates(updates, screen.clone());
         Ok(ctx)
     }
 
@@ -141,10 +145,10 @@ password = { env = 'PATH' }
 ";
 
     /// Returns the next context that the UI is sent, and whether the message was a context switch.
-    async fn told(heard: &mut mpsc::Receiver<Msg>) -> (Text, bool) {
+    async fn next_context(rx: &mut mpsc::Receiver<Msg>) -> (Text, bool) {
         loop {
-            match heard.recv().await.unwrap() {
-                Msg::Fresh(fresh) => return (fresh.context.into(), true),
+            match rx.recv().await.unwrap() {
+                Msg::Fresh(switch) => return (switch.context.into(), true),
                 Msg::Update(update) => {
                     if let Update::Identity(identity) = *update {
                         return (identity.context, false);
@@ -156,44 +160,54 @@ password = { env = 'PATH' }
     }
 
     #[tokio::test]
-    async fn a_context_ends_with_all_that_follows_and_reads_it() {
+    async fn switching_context_stops_its_watches_and_reads() {
         let (_folder, globals) = two_contexts(PROXMOX);
         let ctx = Ctx::load(&globals).unwrap();
-        let (screen, mut heard) = mpsc::channel(100);
+        let (screen, mut rx) = mpsc::channel(100);
         let (mut session, updates) = Session::open(&ctx).unwrap();
-        session.show(updates, screen.clone());
-        let (answer, question) = oneshot::channel::<()>();
-        session.read(question.map(drop));
-        assert_eq!(told(&mut heard).await, ("home".into(), false));
-        session.go(&ctx, "work", &screen).await.unwrap();
-        assert!(answer.is_closed(), "the read was not cancelled");
+        session.forward_updates(updates, screen.clone());
+        let (sender, pending_read) = oneshot::channel::<()>();
+        session.read(pending_read.map(drop));
+        assert_eq!(next_context(&mut rx).await, ("home".into(), false));
+        session.switch_context(&ctx, "work", &screen).await.unwrap();
+        assert!(sender.is_closed(), "the read was not cancelled");
         assert_eq!(
             ctx.guests_changed.receiver_count(),
             1,
             "number of Proxmox VE watchers"
         );
-        assert_eq!(told(&mut heard).await, ("work".into(), true));
-        assert_eq!(told(&mut heard).await, ("work".into(), false));
+        assert_eq!(next_context(&mut rx).await, ("work".into(), true));
+        assert_eq!(next_context(&mut rx).await, ("work".into(), false));
         // an unknown context leaves the session unchanged
-        assert!(session.go(&ctx, "nowhere", &screen).await.is_err());
+        assert!(
+            session
+                .switch_context(&ctx, "nowhere", &screen)
+                .await
+                .is_err()
+        );
         let globals = Globals {
             dump: Some("dump".into()),
             ..globals
         };
         let of_dump = Ctx::load(&globals).unwrap();
-        assert!(session.go(&of_dump, "home", &screen).await.is_err());
+        assert!(
+            session
+                .switch_context(&of_dump, "home", &screen)
+                .await
+                .is_err()
+        );
         assert_eq!(session.context(), "work");
     }
 
     #[tokio::test]
-    async fn what_was_asked_for_on_the_context_before_is_not_done_on_the_next() {
+    async fn effects_from_the_previous_context_are_not_run() {
         let (_folder, globals) = two_contexts("");
         let ctx = Ctx::load(&globals).unwrap();
-        let (screen, mut heard) = mpsc::channel(100);
+        let (screen, mut rx) = mpsc::channel(100);
         let (session, _updates) = Session::open(&ctx).unwrap();
-        let books = async { Arc::default() }.boxed().shared();
-        let (effects, asked) = mpsc::unbounded_channel();
-        tokio::spawn(Worker::new(ctx, screen, session, books).work(asked));
+        let runbooks = async { Arc::default() }.boxed().shared();
+        let (effects, effects_rx) = mpsc::unbounded_channel();
+        tokio::spawn(Worker::new(ctx, screen, session, runbooks).work(effects_rx));
         let command = clear(
             &judge_line("oc get pods", &Registry::default()),
             &Glass::default(),
@@ -215,11 +229,11 @@ password = { env = 'PATH' }
             who: String::new(),
         };
         effects.send(run).unwrap();
-        assert_eq!(told(&mut heard).await, ("work".into(), true));
+        assert_eq!(next_context(&mut rx).await, ("work".into(), true));
         // the command's pane gets an end message, or it would keep waiting
         let ended = loop {
-            match heard.recv().await.unwrap() {
-                Msg::LogEnd(7, why) => break why,
+            match rx.recv().await.unwrap() {
+                Msg::LogEnd(7, reason) => break reason,
                 Msg::LogPart(..) => panic!("it was run"),
                 _ => {}
             }
@@ -228,7 +242,7 @@ password = { env = 'PATH' }
         effects.send(Effect::Arrived).unwrap();
         effects.send(details_of("after")).unwrap();
         let answered = loop {
-            if let Msg::AppDetails(object, _) = heard.recv().await.unwrap() {
+            if let Msg::AppDetails(object, _) = rx.recv().await.unwrap() {
                 break object;
             }
         };

@@ -12,7 +12,7 @@ use super::writer::Writer;
 use crate::{
     cli::{Ctx, subprocess},
     domain::Time,
-    journal::{EntryKind, Record, UnderWay},
+    journal::{EntryKind, InFlight, Record},
     redbutton::{Outcome, command::Cleared},
     tui::Msg,
 };
@@ -30,32 +30,32 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
     let at = Time::now();
     let key = format!("run-{}", at.as_nanosecond());
     let intent = cleared.intent(who, &key, at);
-    let begun = cleared
+    let recorded = cleared
         .is_recorded()
         .then(|| journal.begin(&intent))
         .transpose();
-    let under_way = match begun {
-        Ok(under_way) => under_way,
-        Err(why) => return refused(id, &why, tx).await,
+    let in_flight = match recorded {
+        Ok(in_flight) => in_flight,
+        Err(err) => return report_journal_error(id, &err, tx).await,
     };
-    let mut pending = under_way.map(|under_way| Pending {
-        under_way: Some(under_way),
+    let mut pending = in_flight.map(|in_flight| PendingOutcome {
+        in_flight: Some(in_flight),
         key,
         command: cleared.line().into(),
     });
-    let End {
+    let CommandResult {
         result,
         error,
         succeeded,
     } = stream(id, &cleared, ctx, tx).await;
-    let kept = match &*error {
+    let recorded_result = match &*error {
         "" => result.clone(),
         error => format!("{result}: {error}"),
     };
     if let Some(pending) = &mut pending
-        && let Err(why) = pending.settle(&kept)
+        && let Err(err) = pending.finish(&recorded_result)
     {
-        let text = format!("the journal cannot be written: {why}");
+        let text = format!("the journal cannot be written: {err}");
         tx.send(Msg::Notice(text)).await.ok();
     }
     let end = format!("\n[{result}]\n");
@@ -65,14 +65,14 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
         let outcome = if succeeded {
             Outcome::Done("the command succeeded".into())
         } else {
-            Outcome::Failed(kept)
+            Outcome::Failed(recorded_result)
         };
         tx.send(Msg::Outcome(id, Ok(outcome))).await.ok();
     }
 }
 
 /// The result of a command.
-struct End {
+struct CommandResult {
     /// The exit status, or the reason why there is none.
     result: String,
     /// The line of its output that says why it failed; may be empty.
@@ -81,18 +81,18 @@ struct End {
 }
 
 /// An outcome that has yet to be written. If dropped, it records that the command was cancelled.
-struct Pending {
-    under_way: Option<UnderWay>,
+struct PendingOutcome {
+    in_flight: Option<InFlight>,
     key: String,
     command: String,
 }
 
-impl Pending {
-    fn settle(&mut self, result: &str) -> io::Result<()> {
-        let Some(under_way) = self.under_way.take() else {
+impl PendingOutcome {
+    fn finish(&mut self, result: &str) -> io::Result<()> {
+        let Some(in_flight) = self.in_flight.take() else {
             return Ok(());
         };
-        under_way.end(&Record {
+        in_flight.end(&Record {
             command: self.command.clone(),
             result: result.into(),
             ..Record::new(EntryKind::Outcome, &self.key, &Time::now().to_string())
@@ -100,32 +100,38 @@ impl Pending {
     }
 }
 
-impl Drop for Pending {
+impl Drop for PendingOutcome {
     fn drop(&mut self) {
-        if let Err(why) = self.settle("cancelled; changes made so far are not undone") {
-            tracing::error!(%why, "the journal cannot be written");
+        if let Err(err) = self.finish("cancelled; changes made so far are not undone") {
+            tracing::error!(%err, "the journal cannot be written");
         }
     }
 }
 
-async fn refused(id: u64, why: &io::Error, tx: &mpsc::Sender<Msg>) {
-    let words = format!("the journal cannot be written: {why}; nothing was run");
-    tx.send(Msg::LogEnd(id, Some(words))).await.ok();
+async fn report_journal_error(id: u64, err: &io::Error, tx: &mpsc::Sender<Msg>) {
+    let message = format!("the journal cannot be written: {err}; nothing was run");
+    tx.send(Msg::LogEnd(id, Some(message))).await.ok();
 }
 
 /// Runs the command to completion, streaming its output.
-async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -> End {
-    let unsaid = |result: String| End {
+async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -> CommandResult {
+    let without_error = |result: String| CommandResult {
         result,
         error: String::new(),
         succeeded: false,
     };
-    let command = subprocess::sees(ctx, Some(cleared.context())).and_then(|sees| {
-        subprocess::command(cleared.line(), cleared.needs_shell(), ctx, sees.as_ref())
-    });
+    let command =
+        subprocess::resolve_context(ctx, Some(cleared.context())).and_then(|kubeconfig| {
+            subprocess::command(
+                cleared.line(),
+                cleared.needs_shell(),
+                ctx,
+                kubeconfig.as_ref(),
+            )
+        });
     let mut command = match command {
         Ok(command) => command,
-        Err(why) => return unsaid(format!("cannot be started: {why}")),
+        Err(err) => return without_error(format!("cannot be started: {err}")),
     };
     command
         .stdin(Stdio::null())
@@ -135,94 +141,104 @@ async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -
         .kill_on_drop(true);
     let mut child = match command.spawn() {
         Ok(child) => child,
-        Err(why) => return unsaid(subprocess::unstarted(cleared.line(), &why)),
+        Err(err) => return without_error(subprocess::spawn_error(cleared.line(), &err)),
     };
-    let mut group = Group(child.id());
+    let mut group = ProcessGroup(child.id());
     let (out, err) = (child.stdout.take(), child.stderr.take());
-    let (_, said) = futures::future::join(pass_on(id, out, tx), pass_on(id, err, tx)).await;
-    let ended = child.wait().await;
+    let (_, stderr) =
+        futures::future::join(forward_output(id, out, tx), forward_output(id, err, tx)).await;
+    let status = child.wait().await;
     group.0 = None;
-    match ended {
-        Ok(status) if status.success() => End {
+    match status {
+        Ok(status) if status.success() => CommandResult {
             succeeded: true,
-            ..unsaid(status.to_string())
+            ..without_error(status.to_string())
         },
-        Ok(status) => End {
-            error: complaint(&said),
-            ..unsaid(status.to_string())
+        Ok(status) => CommandResult {
+            error: error_line(&stderr),
+            ..without_error(status.to_string())
         },
-        Err(why) => unsaid(format!("its exit status is unknown: {why}")),
+        Err(err) => without_error(format!("its exit status is unknown: {err}")),
     }
 }
 
 /// Returns the line that says why a command failed: the first that starts with "error", otherwise
 /// the first.
-fn complaint(said: &str) -> String {
-    const LONGEST: usize = 300;
-    let lines = || said.lines().map(str::trim).filter(|line| !line.is_empty());
+fn error_line(stderr: &str) -> String {
+    const MAX_CHARS: usize = 300;
+    let lines = || {
+        stderr
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.is_empty())
+    };
     let is_error = |line: &&str| line.to_lowercase().starts_with("error");
     let line = lines().find(is_error).or_else(|| lines().next());
-    line.unwrap_or_default().chars().take(LONGEST).collect()
+    line.unwrap_or_default().chars().take(MAX_CHARS).collect()
 }
 
 /// The process group of a command. Dropping it terminates the processes, as when the pane is closed
 /// before they finish.
-struct Group(Option<u32>);
+struct ProcessGroup(Option<u32>);
 
-impl Drop for Group {
+impl Drop for ProcessGroup {
     fn drop(&mut self) {
         let Some(group) = self.0 else { return };
         // the shell's built-in kill supports process groups on every platform
-        let ended = std::process::Command::new("sh")
+        let result = std::process::Command::new("sh")
             .args(["-c", &format!("kill -TERM -- -{group}")])
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .status();
-        if let Err(why) = ended {
-            tracing::warn!(%why, group, "a cancelled command may still be running");
+        if let Err(err) = result {
+            tracing::warn!(%err, group, "a cancelled command may still be running");
         }
     }
 }
 
 /// Forwards output as it arrives and returns the first part of it. Both the channel and the pane's
 /// buffer are bounded.
-async fn pass_on(id: u64, from: Option<impl AsyncRead + Unpin>, tx: &mpsc::Sender<Msg>) -> String {
-    const BEGINNING: usize = 16 * 1024;
-    let mut beginning = String::new();
+async fn forward_output(
+    id: u64,
+    from: Option<impl AsyncRead + Unpin>,
+    tx: &mpsc::Sender<Msg>,
+) -> String {
+    const MAX_HEAD: usize = 16 * 1024;
+    let mut head = String::new();
     let Some(mut from) = from else {
-        return beginning;
+        return head;
     };
     let mut buffer = vec![0; 8 * 1024];
-    let mut left = Vec::new();
+    let mut pending = Vec::new();
     while let Ok(count @ 1..) = from.read(&mut buffer).await {
-        left.extend_from_slice(&buffer[..count]);
+        pending.extend_from_slice(&buffer[..count]);
         // a UTF-8 character may be split between two reads
-        let whole = match std::str::from_utf8(&left) {
-            Err(why) if why.error_len().is_none() => why.valid_up_to(),
-            _ => left.len(),
+        let whole = match std::str::from_utf8(&pending) {
+            Err(err) if err.error_len().is_none() => err.valid_up_to(),
+            _ => pending.len(),
         };
-        let text = String::from_utf8_lossy(&left[..whole]).into_owned();
-        left.drain(..whole);
-        if beginning.len() < BEGINNING {
-            beginning.push_str(&text);
+        let text = String::from_utf8_lossy(&pending[..whole]).into_owned();
+        pending.drain(..whole);
+        if head.len() < MAX_HEAD {
+            head.push_str(&text);
         }
         if tx.send(Msg::LogPart(id, text)).await.is_err() {
             break;
         }
     }
-    beginning
+    head
 }
 
 #[cfg(test)]
 mod tests {
-    use super::complaint;
+    use super::error_line;
 
     #[test]
-    fn a_failure_is_kept_with_the_line_that_says_why() {
-        let said = "Warning: old\n\nerror: unable to drain node n1\nmore\n";
-        assert_eq!(complaint(said), "error: unable to drain node n1");
-        assert_eq!(complaint("\nno such host\n"), "no such host");
-        assert_eq!(complaint(""), "");
+    fn error_line_prefers_a_line_that_starts_with_error() {
+        let stderr = "Warning: old\n\nerror: unable to drain node n1\nmore\n";
+        assert_eq!(error_line(stderr), "error: unable to drain node n1");
+        assert_eq!(error_line("\nno such host\n"), "no such host");
+        assert_eq!(error_line(""), "");
     }
 }

@@ -7,18 +7,18 @@ use tokio::{sync::mpsc, task::JoinHandle};
 use super::{
     reads,
     save::save,
-    scan::{Memory, Request, survey},
+    scan::{HistoryCache, ScanRequest, run_scan},
     session::Session,
-    writes::{self, Deed},
+    writes::{self, ConfirmedChange},
 };
 use crate::{
     cli::{
         Ctx,
-        commands::{policy, runbooks::Soon},
+        commands::{policy, runbooks::LazyRunbooks},
         subprocess,
     },
     domain::ObjectRef,
-    journal::{Journal, Scribe, ScribeError},
+    journal::{Journal, ProgressLog, ScribeError},
     redbutton::Stop,
     sources::kube::LogQuery,
     tui::{Effect, Msg},
@@ -33,28 +33,33 @@ pub(super) struct Worker {
     tx: mpsc::Sender<Msg>,
     session: Session,
     /// Number of context switches sent to the UI that it has not acknowledged yet.
-    behind: usize,
-    books: Soon,
+    pending_switches: usize,
+    runbooks: LazyRunbooks,
     /// Running log streams and commands, by ID.
     logs: HashMap<u64, JoinHandle<()>>,
     /// Started changes and their stop handles, by ID.
     changes: HashMap<u64, (JoinHandle<()>, Stop)>,
-    scribe: Option<Result<Scribe, ScribeError>>,
-    memory: Memory,
+    progress_log: Option<Result<ProgressLog, ScribeError>>,
+    history: HistoryCache,
 }
 
 impl Worker {
-    pub(super) fn new(ctx: Ctx, tx: mpsc::Sender<Msg>, session: Session, books: Soon) -> Self {
+    pub(super) fn new(
+        ctx: Ctx,
+        tx: mpsc::Sender<Msg>,
+        session: Session,
+        runbooks: LazyRunbooks,
+    ) -> Self {
         Self {
-            scribe: writes::scribe(&ctx),
+            progress_log: writes::open_progress_log(&ctx),
             ctx,
             tx,
             session,
-            behind: 0,
-            books,
+            pending_switches: 0,
+            runbooks,
             logs: HashMap::new(),
             changes: HashMap::new(),
-            memory: Memory::default(),
+            history: HistoryCache::default(),
         }
     }
 
@@ -62,19 +67,19 @@ impl Worker {
     pub(super) async fn work(mut self, mut effects: mpsc::UnboundedReceiver<Effect>) {
         while let Some(effect) = effects.recv().await {
             match effect {
-                Effect::Arrived => self.behind = self.behind.saturating_sub(1),
-                effect if self.behind > 0 => self.come_late(effect).await,
-                effect => self.take(effect).await,
+                Effect::Arrived => self.pending_switches = self.pending_switches.saturating_sub(1),
+                effect if self.pending_switches > 0 => self.handle_stale(effect).await,
+                effect => self.handle(effect).await,
             }
         }
     }
 
     /// Handles an effect from before a context switch. It must not run against the new context.
-    async fn come_late(&mut self, effect: Effect) {
-        const WHY: &str = "nothing was done: the console switched to another context";
-        let said = match effect {
-            Effect::Execute { id, .. } => Msg::Outcome(id, Err(WHY.into())),
-            Effect::Run { id, .. } => Msg::LogEnd(id, Some(WHY.into())),
+    async fn handle_stale(&mut self, effect: Effect) {
+        const REASON: &str = "nothing was done: the console switched to another context";
+        let msg = match effect {
+            Effect::Execute { id, .. } => Msg::Outcome(id, Err(REASON.into())),
+            Effect::Run { id, .. } => Msg::LogEnd(id, Some(REASON.into())),
             // the view that waited for the result no longer exists
             Effect::Preflight(_)
             | Effect::FindTool(_)
@@ -85,12 +90,12 @@ impl Worker {
             | Effect::FetchAppDetails { .. }
             | Effect::FetchTaskLog { .. }
             | Effect::FetchLog { .. } => return,
-            other => return self.take(other).await,
+            other => return self.handle(other).await,
         };
-        self.tx.send(said).await.ok();
+        self.tx.send(msg).await.ok();
     }
 
-    async fn take(&mut self, effect: Effect) {
+    async fn handle(&mut self, effect: Effect) {
         match effect {
             Effect::Quit | Effect::Copy(_) => {}
             Effect::StopLog(id) => {
@@ -104,15 +109,15 @@ impl Worker {
                 }
             }
             Effect::FindTool(line) => {
-                let said = match subprocess::missing(&line) {
-                    Some(why) => Msg::Notice(format!("{why}; nothing was run")),
+                let msg = match subprocess::missing(&line) {
+                    Some(reason) => Msg::Notice(format!("{reason}; nothing was run")),
                     None => Msg::ToolFound(line),
                 };
-                self.tx.send(said).await.ok();
+                self.tx.send(msg).await.ok();
             }
             Effect::Save(name, text) => {
-                let said = save(&name, &text).await;
-                self.tx.send(Msg::Notice(said)).await.ok();
+                let message = save(&name, &text).await;
+                self.tx.send(Msg::Notice(message)).await.ok();
             }
             Effect::SwitchContext(name) => self.switch(&name).await,
             Effect::ReadDeeds => {
@@ -121,7 +126,7 @@ impl Worker {
                 self.tx.send(Msg::Deeds(actions)).await.ok();
             }
             Effect::ReadJournal { about, of } => {
-                let text = crate::cli::commands::journal::told(&self.ctx, of);
+                let text = crate::cli::commands::journal::format_records(&self.ctx, of);
                 self.tx.send(Msg::Yaml(about, text)).await.ok();
             }
             Effect::Preflight(_)
@@ -144,35 +149,38 @@ impl Worker {
             }
             Effect::Execute { id, confirmed, who } => {
                 let stop = Stop::default();
-                let deed = Deed {
+                let change = ConfirmedChange {
                     id,
                     confirmed: *confirmed,
                     who,
                     stop: stop.clone(),
                 };
-                let task = tokio::spawn(writes::execute(ctx, journal, deed, tx));
+                let task = tokio::spawn(writes::execute(ctx, journal, change, tx));
                 self.changes.retain(|_, (task, _)| !task.is_finished());
                 self.changes.insert(id, (task, stop));
             }
             Effect::Run { id, cleared, who } => {
-                self.begin(id, async move {
+                self.spawn_stream(id, async move {
                     super::shell::run(id, *cleared, &who, &ctx, &tx).await;
                 });
             }
-            Effect::Learn { pattern, why } => {
-                let said = match crate::cli::commands::run::learn(&ctx, &pattern, &why) {
+            Effect::Learn {
+                pattern,
+                why: reason,
+            } => {
+                let message = match crate::cli::commands::run::learn(&ctx, &pattern, &reason) {
                     Ok(()) => format!("approved from now on: {pattern}"),
-                    Err(why) => why,
+                    Err(err) => err,
                 };
-                tx.send(Msg::Notice(said)).await.ok();
+                tx.send(Msg::Notice(message)).await.ok();
             }
             Effect::Settle(intents) => {
                 let reader = self.session.reader();
-                tokio::spawn(writes::settle_all(ctx, reader, journal, intents, tx));
+                tokio::spawn(writes::recover_all(ctx, reader, journal, intents, tx));
             }
             Effect::Note { task, description } => {
-                let said = writes::note(&mut self.scribe, &journal, (&task, &description));
-                tx.send(Msg::Notice(said)).await.ok();
+                let message = writes::note(&mut self.progress_log, &journal, (&task, &description));
+                tx.send(Msg::Notice(message)).await.ok();
             }
             Effect::Record(record) => writes::record(journal, record, tx).await,
             _ => {}
@@ -188,19 +196,19 @@ impl Worker {
                 also,
                 now,
             } => {
-                let (books, profile) = (self.books.clone(), self.ctx.profile.clone());
-                let surveyor = self.session.surveyor.clone();
-                let past = self.memory.past(&self.ctx);
+                let (runbooks, profile) = (self.runbooks.clone(), self.ctx.profile.clone());
+                let scanner = self.session.scanner.clone();
+                let history = self.history.history(&self.ctx);
                 self.session.read(async move {
-                    let request = Request {
+                    let request = ScanRequest {
                         inventory,
                         also,
                         now,
-                        books: books.await,
+                        runbooks: runbooks.await,
                         profile,
-                        past,
+                        history,
                     };
-                    survey(surveyor, request, reader, tx).await;
+                    run_scan(scanner, request, reader, tx).await;
                 });
             }
             Effect::Judge {
@@ -210,9 +218,11 @@ impl Worker {
             } => {
                 let ctx = self.ctx.clone();
                 self.session.read(async move {
-                    let asked = namespace.clone();
-                    let found = policy::judgement(&ctx, *inventory, reader, asked, now).await;
-                    tx.send(Msg::Judged(Box::new(found), namespace)).await.ok();
+                    let selected = namespace.clone();
+                    let results = policy::evaluate(&ctx, *inventory, reader, selected, now).await;
+                    tx.send(Msg::Judged(Box::new(results), namespace))
+                        .await
+                        .ok();
                 });
             }
             Effect::FetchYaml(object) => {
@@ -228,7 +238,7 @@ impl Worker {
                     .read(reads::app_details(ctx, instance, object, project, tx));
             }
             Effect::FetchTaskLog { id, task } => {
-                self.begin(id, reads::task_log(self.ctx.clone(), id, task, tx));
+                self.spawn_stream(id, reads::task_log(self.ctx.clone(), id, task, tx));
             }
             Effect::FetchLog {
                 id,
@@ -245,26 +255,30 @@ impl Worker {
                     timestamps,
                     ..query(&pod)
                 };
-                self.begin(id, reads::read_log(reader, id, query, tx));
+                self.spawn_stream(id, reads::read_log(reader, id, query, tx));
             }
             _ => {}
         }
     }
 
     /// Spawns a task that runs until it finishes or its pane is closed.
-    fn begin(&mut self, id: u64, work: impl Future<Output = ()> + Send + 'static) {
+    fn spawn_stream(&mut self, id: u64, work: impl Future<Output = ()> + Send + 'static) {
         self.logs.retain(|_, task| !task.is_finished());
         self.logs.insert(id, tokio::spawn(work));
     }
 
     async fn switch(&mut self, context: &str) {
-        match self.session.go(&self.ctx, context, &self.tx).await {
+        match self
+            .session
+            .switch_context(&self.ctx, context, &self.tx)
+            .await
+        {
             Ok(ctx) => {
                 self.ctx = ctx;
-                self.behind += 1;
+                self.pending_switches += 1;
             }
-            Err(why) => {
-                self.tx.send(Msg::Notice(why)).await.ok();
+            Err(err) => {
+                self.tx.send(Msg::Notice(err)).await.ok();
             }
         }
     }

@@ -29,13 +29,13 @@ impl Writer {
     pub(in crate::cli) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
         let instance = &*plan.apps.instance;
         if plan.verb.is_of_apps() && !instance.is_empty() {
-            let one = ctx
+            let config = ctx
                 .config
                 .argocd
                 .iter()
-                .find(|one| one.name == instance)
+                .find(|config| config.name == instance)
                 .ok_or_else(|| format!("{instance} is not configured"))?;
-            let writer = ArgoWriter::connect(&argo_settings(ctx, one).await?).await?;
+            let writer = ArgoWriter::connect(&argo_settings(ctx, config).await?).await?;
             return Ok(Self::Argo(Box::new(writer.until(stop))));
         }
         let guest = plan
@@ -50,7 +50,7 @@ impl Writer {
             };
             let writer = KubeWriter::connect(&settings)
                 .await
-                .map_err(|why| why.to_string())?;
+                .map_err(|err| err.to_string())?;
             return Ok(Self::Kube(Box::new(writer.until(stop))));
         };
         let host = &*guest.object.key.namespace;
@@ -60,15 +60,17 @@ impl Writer {
             .iter()
             .any(|target| &*target.object.key.namespace != host)
         {
-            return Err("the guests are in different installations: select guests of only one".into());
+            return Err(
+                "the guests are in different installations: select guests of only one".into(),
+            );
         }
-        let one = ctx
+        let config = ctx
             .config
             .proxmox
             .iter()
-            .find(|one| one.name == host)
+            .find(|config| config.name == host)
             .ok_or_else(|| format!("{host} is not configured"))?;
-        let writer = PveWriter::connect(&proxmox_settings(ctx, one).await?)?;
+        let writer = PveWriter::connect(&proxmox_settings(ctx, config).await?)?;
         Ok(Self::Pve(writer.until(stop)))
     }
 
@@ -94,7 +96,7 @@ impl Writer {
             Self::Argo(writer) => writer.recheck(plan).await,
             Self::Pve(_) => Ok(()),
         };
-        checked.map_err(|objection| objection.words())
+        checked.map_err(|objection| objection.describe())
     }
 
     /// Executes a confirmed plan and reports progress.
@@ -106,12 +108,12 @@ impl Writer {
         confirmed: Confirmed,
         journal: &Journal,
         who: &str,
-        tell: &(dyn Fn(String) + Send + Sync),
+        on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         match self {
-            Self::Kube(writer) => writer.execute(confirmed, journal, who, tell).await,
-            Self::Pve(writer) => writer.execute(confirmed, journal, who, tell).await,
-            Self::Argo(writer) => writer.execute(confirmed, journal, who, tell).await,
+            Self::Kube(writer) => writer.execute(confirmed, journal, who, on_progress).await,
+            Self::Pve(writer) => writer.execute(confirmed, journal, who, on_progress).await,
+            Self::Argo(writer) => writer.execute(confirmed, journal, who, on_progress).await,
         }
     }
 }

@@ -8,8 +8,8 @@ use super::writer::Writer;
 use crate::{
     cli::Ctx,
     domain::Time,
-    journal::{EntryKind, Journal, Record, Scribe, ScribeError},
-    redbutton::{Confirmed, DryRun, Eyes, Plan, Stop, settle},
+    journal::{EntryKind, Journal, ProgressLog, Record, ScribeError},
+    redbutton::{Confirmed, DryRun, Plan, Readers, Stop, recover},
     sources::kube::KubeReader,
     tui::{Msg, NOTED},
 };
@@ -17,20 +17,22 @@ use crate::{
 /// Dry-runs a plan, and adds the other changes in progress on the same objects.
 pub(super) async fn preflight(ctx: Ctx, plan: Box<Plan>, tx: mpsc::Sender<Msg>) {
     let stop = Stop::default();
-    let (mut plan, said) = match Writer::of(&ctx, &plan, stop).await {
+    let (mut plan, dry_run) = match Writer::of(&ctx, &plan, stop).await {
         Ok(writer) => writer.preflight(*plan).await,
-        Err(why) => (*plan, DryRun::Unknown(why)),
+        Err(err) => (*plan, DryRun::Unknown(err)),
     };
     match crate::cli::commands::journal::of(&ctx).under_way() {
-        Ok(under_way) => plan.beside(&under_way),
+        Ok(in_flight) => plan.beside(&in_flight),
         // the user sees this error before any change, because the intent cannot be written either
-        Err(why) => tracing::warn!(%why, "the journal cannot be read"),
+        Err(err) => tracing::warn!(%err, "the journal cannot be read"),
     }
-    tx.send(Msg::Preflighted(Box::new(plan), said)).await.ok();
+    tx.send(Msg::Preflighted(Box::new(plan), dry_run))
+        .await
+        .ok();
 }
 
 /// A confirmed change, with the user who confirmed it and its ID in the UI.
-pub(super) struct Deed {
+pub(super) struct ConfirmedChange {
     pub id: u64,
     pub confirmed: Confirmed,
     pub who: String,
@@ -39,28 +41,33 @@ pub(super) struct Deed {
 }
 
 /// Executes a confirmed change and reports progress.
-pub(super) async fn execute(ctx: Ctx, journal: Journal, deed: Deed, tx: mpsc::Sender<Msg>) {
-    let id = deed.id;
+pub(super) async fn execute(
+    ctx: Ctx,
+    journal: Journal,
+    change: ConfirmedChange,
+    tx: mpsc::Sender<Msg>,
+) {
+    let id = change.id;
     let progress = tx.clone();
     // if the UI's queue is full, drop this message; the next one replaces it
-    let tell = move |words: String| drop(progress.try_send(Msg::Progress(id, words)));
-    let outcome = match Writer::of(&ctx, deed.confirmed.plan(), deed.stop).await {
+    let on_progress = move |message: String| drop(progress.try_send(Msg::Progress(id, message)));
+    let outcome = match Writer::of(&ctx, change.confirmed.plan(), change.stop).await {
         Ok(writer) => {
             let outcome = writer
-                .execute(deed.confirmed, &journal, &deed.who, &tell)
+                .execute(change.confirmed, &journal, &change.who, &on_progress)
                 .await;
             if matches!(writer, Writer::Pve(_)) {
                 ctx.guests_changed.send_replace(());
             }
             outcome
         }
-        Err(why) => Err(format!("nothing was done: {why}")),
+        Err(err) => Err(format!("nothing was done: {err}")),
     };
     tx.send(Msg::Outcome(id, outcome)).await.ok();
 }
 
 /// Determines the outcome of interrupted changes.
-pub(super) async fn settle_all(
+pub(super) async fn recover_all(
     ctx: Ctx,
     reader: Option<KubeReader>,
     journal: Journal,
@@ -68,61 +75,66 @@ pub(super) async fn settle_all(
     tx: mpsc::Sender<Msg>,
 ) {
     let mut proxmox = Vec::new();
-    for one in &ctx.config.proxmox {
-        let about = [format!("lxc/{}/", one.name), format!("qemu/{}/", one.name)];
+    for config in &ctx.config.proxmox {
+        let prefixes = [
+            format!("lxc/{}/", config.name),
+            format!("qemu/{}/", config.name),
+        ];
         let concerned = intents
             .iter()
             .flat_map(|intent| &intent.objects)
-            .any(|line| about.iter().any(|start| line.starts_with(start)));
+            .any(|line| prefixes.iter().any(|start| line.starts_with(start)));
         // an installation whose token cannot be resolved is treated as not configured
-        if concerned && let Ok(settings) = crate::cli::backends::proxmox_settings(&ctx, one).await {
+        if concerned
+            && let Ok(settings) = crate::cli::backends::proxmox_settings(&ctx, config).await
+        {
             proxmox.push(settings);
         }
     }
-    let eyes = Eyes {
+    let readers = Readers {
         kube: reader.as_ref(),
         proxmox: &proxmox,
     };
     let mut found = Vec::new();
     for intent in &intents {
-        found.push(settle(eyes, &journal, intent).await);
+        found.push(recover(readers, &journal, intent).await);
     }
     tx.send(Msg::Settled(found)).await.ok();
 }
 
 /// Appends a record to the journal, and notifies the user if that fails.
 pub(super) async fn record(journal: Journal, record: Box<Record>, tx: mpsc::Sender<Msg>) {
-    if let Err(why) = journal.append(&record) {
-        tx.send(Msg::Notice(format!("the journal cannot be written: {why}")))
+    if let Err(err) = journal.append(&record) {
+        tx.send(Msg::Notice(format!("the journal cannot be written: {err}")))
             .await
             .ok();
     }
 }
 
 /// Opens PROGRESS.md when the console starts, so that content lost later is detected.
-pub(super) fn scribe(ctx: &Ctx) -> Option<Result<Scribe, ScribeError>> {
+pub(super) fn open_progress_log(ctx: &Ctx) -> Option<Result<ProgressLog, ScribeError>> {
     let path = ctx.config.journal.progress.as_deref()?;
     let path = crate::config::expand(path);
-    Some(Scribe::open(Path::new(&path)))
+    Some(ProgressLog::open(Path::new(&path)))
 }
 
 /// Appends an entry to PROGRESS.md and records that in the journal.
 pub(super) fn note(
-    scribe: &mut Option<Result<Scribe, ScribeError>>,
+    progress_log: &mut Option<Result<ProgressLog, ScribeError>>,
     journal: &Journal,
     entry: (&str, &str),
 ) -> String {
     let (task, description) = entry;
     let now = Time::now();
     let date = now.strftime("%Y-%m-%d").to_string();
-    let written = match scribe {
+    let written = match progress_log {
         None => return "no PROGRESS.md is configured".into(),
-        Some(Err(why)) => return why.to_string(),
-        Some(Ok(scribe)) => scribe.append(&date, task, description),
+        Some(Err(err)) => return err.to_string(),
+        Some(Ok(log)) => log.append(&date, task, description),
     };
     let line = match written {
         Ok(line) => line,
-        Err(why) => return why.to_string(),
+        Err(err) => return err.to_string(),
     };
     let id = format!("note-{}", now.as_nanosecond());
     let record = Record {
@@ -131,6 +143,6 @@ pub(super) fn note(
     };
     match journal.append(&record) {
         Ok(()) => format!("{NOTED}: {line}"),
-        Err(why) => format!("{NOTED}, but the journal cannot be written: {why}"),
+        Err(err) => format!("{NOTED}, but the journal cannot be written: {err}"),
     }
 }

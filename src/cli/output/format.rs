@@ -4,7 +4,7 @@ use clap::ValueEnum;
 
 /// Output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Form {
+pub(crate) enum OutputFormat {
     /// Human-readable text
     Text,
     /// Machine-readable JSON

@@ -56,14 +56,14 @@ impl Grid {
 
     /// Renders the table for the terminal. Empty columns are left out.
     pub(crate) fn text(&self) -> String {
-        let widest = |at: usize| {
-            let cells = self.rows.iter().filter_map(|row| row.get(at));
+        let widest = |column: usize| {
+            let cells = self.rows.iter().filter_map(|row| row.get(column));
             cells.map(|cell| cell.width()).max().unwrap_or(0)
         };
         let widths: Vec<usize> = (0..self.head.len())
-            .map(|at| match widest(at) {
+            .map(|column| match widest(column) {
                 0 => 0,
-                cells => cells.max(self.head[at].name.width()),
+                cells => cells.max(self.head[column].name.width()),
             })
             .collect();
         let line = |cells: &mut dyn Iterator<Item = &str>| {
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_stand_on_the_right_and_an_empty_column_is_left_out() {
+    fn numbers_are_right_aligned_and_empty_columns_are_omitted() {
         assert_eq!(
             grid().text(),
             "   NODE     PODS\n●  node2       7\n▲  a|b\u{fffd}[2J   250\n"
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn markdown_keeps_its_columns_whatever_a_name_is() {
+    fn markdown_escapes_column_separators() {
         let text = grid().markdown();
         assert_eq!(text.lines().nth(1), Some("| --- | --- | ---: | --- |"));
         assert_eq!(

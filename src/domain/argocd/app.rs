@@ -91,8 +91,9 @@ impl App {
     /// that was compared but failed to sync can be.
     #[must_use]
     pub fn true_health(&self) -> Health {
-        let hides_health =
-            |one: &Condition| one.kind.ends_with("Error") && &*one.kind != "SyncError";
+        let hides_health = |condition: &Condition| {
+            condition.kind.ends_with("Error") && &*condition.kind != "SyncError"
+        };
         if self.health == Health::Healthy
             && (self.sync == SyncStatus::Unknown || self.conditions.iter().any(hides_health))
         {
@@ -130,7 +131,7 @@ impl App {
     /// revision in Git.
     #[must_use]
     pub fn deployed(&self) -> &str {
-        self.history.last().map_or("", |past| &past.revision)
+        self.history.last().map_or("", |entry| &entry.revision)
     }
 
     /// Returns the Git path of the first source; may be empty (Helm charts have none).
@@ -141,28 +142,30 @@ impl App {
 }
 
 /// Length of an abbreviated commit hash.
-const COMMIT: usize = 7;
+const SHORT_COMMIT_LEN: usize = 7;
 
 /// Shortens a revision for display. Commit hashes are abbreviated; chart versions are kept whole.
 #[must_use]
 pub fn short_revision(revision: &str) -> String {
-    let several = revision.split(',').map(|one| {
-        let is_commit = one.bytes().all(|byte| byte.is_ascii_hexdigit());
-        one.get(..COMMIT).filter(|_| is_commit).unwrap_or(one)
+    let parts = revision.split(',').map(|part| {
+        let is_commit = part.bytes().all(|byte| byte.is_ascii_hexdigit());
+        part.get(..SHORT_COMMIT_LEN)
+            .filter(|_| is_commit)
+            .unwrap_or(part)
     });
-    several.collect::<Vec<_>>().join(",")
+    parts.collect::<Vec<_>>().join(",")
 }
 
 /// Separates the namespace from the Argo CD instance in an application's key. It cannot occur in a
 /// namespace name.
-const OF_INSTANCE: char = '@';
+const INSTANCE_SEPARATOR: char = '@';
 
 /// Returns the key of an application of an Argo CD instance other than the first. Two instances can
 /// have applications with the same namespace and name.
 #[must_use]
 pub fn key_of_instance(key: &Key, instance: &str) -> Key {
     Key::new(
-        &format!("{}{OF_INSTANCE}{instance}", key.namespace),
+        &format!("{}{INSTANCE_SEPARATOR}{instance}", key.namespace),
         &key.name,
     )
 }
@@ -171,7 +174,7 @@ pub fn key_of_instance(key: &Key, instance: &str) -> Key {
 #[must_use]
 pub fn namespace_there(key: &Key) -> &str {
     key.namespace
-        .split_once(OF_INSTANCE)
+        .split_once(INSTANCE_SEPARATOR)
         .map_or(&*key.namespace, |(namespace, _)| namespace)
 }
 
@@ -311,14 +314,14 @@ impl AppResource {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::Said;
+    use crate::domain::ConditionData;
 
     #[test]
-    fn an_application_that_cannot_be_compared_is_not_healthy_whatever_else_failed() {
-        let said = |kind: &str| Condition {
-            said: Said {
+    fn comparison_error_makes_health_unknown() {
+        let condition = |kind: &str| Condition {
+            said: ConditionData {
                 kind: kind.into(),
-                ..Said::default()
+                ..ConditionData::default()
             }
             .into(),
             ..Condition::default()
@@ -330,7 +333,7 @@ mod tests {
             let app = App {
                 health: Health::Healthy,
                 sync: SyncStatus::OutOfSync,
-                conditions: kinds.iter().map(|kind| said(kind)).collect(),
+                conditions: kinds.iter().map(|kind| condition(kind)).collect(),
                 ..App::default()
             };
             assert_eq!(app.true_health(), health, "{kinds:?}");
@@ -338,10 +341,10 @@ mod tests {
     }
 
     #[test]
-    fn a_commit_is_known_by_its_beginning_and_a_chart_by_its_version() {
+    fn short_revision_abbreviates_commits_but_not_chart_versions() {
         let commit = "3f2c1abd90e1f4a6b8d0c2e4f6a8b0d2c4e6f8a0";
         assert_eq!(short_revision(commit), "3f2c1ab");
-        let several = format!("{commit},10.12.3-rc.1");
-        assert_eq!(short_revision(&several), "3f2c1ab,10.12.3-rc.1");
+        let revisions = format!("{commit},10.12.3-rc.1");
+        assert_eq!(short_revision(&revisions), "3f2c1ab,10.12.3-rc.1");
     }
 }

@@ -74,26 +74,26 @@ pub struct Operation {
 }
 
 /// After this long without a self-heal, the count starts again.
-const LULL: jiff::SignedDuration = jiff::SignedDuration::from_mins(15);
+const SELF_HEAL_RESET_AFTER: jiff::SignedDuration = jiff::SignedDuration::from_mins(15);
 
 impl Operation {
     /// Carries the self-heal count over from the previous operation. A dry run or a manual sync
     /// replaces the operation that holds the count, but does not end a self-heal loop.
-    pub fn follow_on(&mut self, before: &Self) {
+    pub fn follow_on(&mut self, previous: &Self) {
         let gap = self
             .started
-            .zip(before.finished.or(before.started))
-            .map(|(now, then)| now.duration_since(then));
-        if self.revision != before.revision || gap.is_none_or(|gap| gap > LULL) {
+            .zip(previous.finished.or(previous.started))
+            .map(|(started, previous_end)| started.duration_since(previous_end));
+        if self.revision != previous.revision || gap.is_none_or(|gap| gap > SELF_HEAL_RESET_AFTER) {
             return;
         }
-        let goes_on = self.heals_counted >= before.heals_counted;
-        let new = if goes_on {
-            self.heals_counted - before.heals_counted
+        let count_continues = self.heals_counted >= previous.heals_counted;
+        let new_heals = if count_continues {
+            self.heals_counted - previous.heals_counted
         } else {
             self.heals_counted
         };
-        self.self_heals = before.self_heals + new;
+        self.self_heals = previous.self_heals + new_heals;
     }
 }
 
@@ -153,16 +153,16 @@ mod tests {
     }
 
     #[test]
-    fn a_dry_run_between_does_not_make_a_fight_forgotten() {
+    fn self_heal_count_survives_a_dry_run() {
         // (minute, count in the operation, expected total)
-        let told = [(0, 12, 12), (1, 13, 13), (2, 0, 13), (4, 1, 14), (6, 2, 15)];
+        let steps = [(0, 12, 12), (1, 13, 13), (2, 0, 13), (4, 1, 14), (6, 2, 15)];
         let mut before: Option<Operation> = None;
-        for (minute, counted, known) in told {
+        for (minute, counted, expected) in steps {
             let mut now = operation(counted, minute);
             if let Some(before) = &before {
                 now.follow_on(before);
             }
-            assert_eq!(now.self_heals, known, "in minute {minute}");
+            assert_eq!(now.self_heals, expected, "in minute {minute}");
             before = Some(now);
         }
         let long_after = {

@@ -87,7 +87,7 @@ impl ApiKind {
             _ if lower.ends_with(['s', 'x']) || lower.ends_with("ch") => format!("{lower}es"),
             _ => format!("{lower}s"),
         };
-        let short = SHORT_NAMES.iter().filter(|(known, _)| *known == kind);
+        let short = SHORT_NAMES.iter().filter(|(name, _)| *name == kind);
         Self {
             name: name.into(),
             kind: kind.into(),
@@ -101,21 +101,21 @@ impl ApiKind {
     /// Describes one of the kinds that are always watched.
     pub(crate) fn of(kind: Kind) -> Self {
         let resource = kind.resource();
-        let mut known = Self {
+        let mut api_kind = Self {
             version: resource.version.into(),
             plural: resource.plural.into(),
             namespaced: resource.namespaced,
             ..Self::guessed(resource.kind, resource.group)
         };
-        known.short_names.push(kind.short().into());
-        known
+        api_kind.short_names.push(kind.short().into());
+        api_kind
     }
 
     /// Whether `query` refers to this kind: its kind, plural or short name in any case, optionally
     /// followed by `.group` or `.version.group`.
-    pub(crate) fn is_called(&self, word: &str) -> bool {
-        let word = word.to_lowercase();
-        let (name, group) = word.split_once('.').unwrap_or((&word, ""));
+    pub(crate) fn matches_name(&self, query: &str) -> bool {
+        let query = query.to_lowercase();
+        let (name, group) = query.split_once('.').unwrap_or((&query, ""));
         let is_name = self.kind.eq_ignore_ascii_case(name)
             || self.plural == name
             || self.short_names.iter().any(|short| short == name);
@@ -185,14 +185,14 @@ impl ReadState {
 
     /// Returns the reason why not all objects are known; `None` if they are, or if the kind's
     /// `Freshness` tracks that.
-    pub(crate) fn why_unread(&self) -> Option<String> {
+    pub(crate) fn incomplete_reason(&self) -> Option<String> {
         Some(match self {
             Self::Core | Self::Listed => return None,
             Self::Loading => "still loading".into(),
             Self::Forbidden => "forbidden: cannot list it in all namespaces".into(),
-            Self::Failed(why) => format!("failed: {why}"),
+            Self::Failed(reason) => format!("failed: {reason}"),
             Self::TooLarge => "not watched: its list is too large".into(),
-            Self::NotWatched(why) => format!("not watched: {why}"),
+            Self::NotWatched(reason) => format!("not watched: {reason}"),
         })
     }
 }
@@ -202,22 +202,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_is_called_as_kubectl_calls_it() {
+    fn matches_the_names_that_kubectl_accepts() {
         let kind = ApiKind {
             version: "v1".into(),
             ..ApiKind::guessed("Gateway.networking.istio.io", "networking.istio.io")
         };
-        for word in [
+        for query in [
             "GATEWAY",
             "gateways",
             "gtw",
             "Gateway.networking.istio.io",
             "gateways.v1.networking.istio.io",
         ] {
-            assert!(kind.is_called(word), "{word}");
+            assert!(kind.matches_name(query), "{query}");
         }
-        for word in ["", "gate", "gateway.apps", ".networking.istio.io"] {
-            assert!(!kind.is_called(word), "{word}");
+        for query in ["", "gate", "gateway.apps", ".networking.istio.io"] {
+            assert!(!kind.matches_name(query), "{query}");
         }
         assert_eq!(
             ApiKind::guessed("ClusterPolicy", "").plural,
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_gives_back_what_was_put_in() {
+    fn record_round_trips() {
         let (kind, state) = (ApiKind::of(Kind::Job), ReadState::Failed("503".into()));
         let record = kind.record(&state);
         assert_eq!(ApiKind::from_record(&record), Some(kind));

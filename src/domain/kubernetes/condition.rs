@@ -6,7 +6,7 @@ use crate::domain::{Moment, Text};
 
 /// Substrings of condition types for which `True` indicates a problem. For all other types, `True`
 /// is the healthy state.
-const BAD: [&str; 17] = [
+const NEGATIVE_TYPES: [&str; 17] = [
     "Corrupt",
     "Deadlock",
     "Degraded",
@@ -27,11 +27,11 @@ const BAD: [&str; 17] = [
 ];
 /// Substrings of condition types that report work in progress, which is neither healthy nor
 /// unhealthy.
-const UNDER_WAY: [&str; 3] = ["Progressing", "Resizing", "Updating"];
+const IN_PROGRESS_TYPES: [&str; 3] = ["Progressing", "Resizing", "Updating"];
 
 /// The status of a condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Truth {
+pub enum ConditionStatus {
     /// The condition is true.
     True,
     /// The condition is false.
@@ -41,7 +41,7 @@ pub enum Truth {
     Unknown,
 }
 
-impl Truth {
+impl ConditionStatus {
     /// Parses the API value. Anything other than `True` and `False` is `Unknown`.
     #[must_use]
     pub fn parse(text: &str) -> Self {
@@ -68,33 +68,33 @@ impl Truth {
 pub struct Condition {
     /// Type, status, reason and message. Shared, because thousands of pods have conditions that
     /// differ only in their transition time.
-    pub said: Arc<Said>,
+    pub said: Arc<ConditionData>,
     /// Last change of `status`.
     pub since: Moment,
 }
 
 impl Deref for Condition {
-    type Target = Said;
+    type Target = ConditionData;
 
-    fn deref(&self) -> &Said {
+    fn deref(&self) -> &ConditionData {
         &self.said
     }
 }
 
 /// The type, status, reason and message of a condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Said {
+pub struct ConditionData {
     /// Condition type, such as `Ready`.
     pub kind: Text,
     /// Status.
-    pub status: Truth,
+    pub status: ConditionStatus,
     /// Machine-readable reason; may be empty.
     pub reason: Text,
     /// Human-readable message; may be empty.
     pub message: Text,
 }
 
-impl Said {
+impl ConditionData {
     /// Whether the condition indicates a problem, such as `DiskPressure` being true or `Ready` not
     /// being true.
     #[must_use]
@@ -103,15 +103,15 @@ impl Said {
         if &*self.reason == "AsExpected" {
             return false;
         }
-        let speaks_of = |words: &[&str]| words.iter().any(|word| self.kind.contains(word));
-        if speaks_of(&UNDER_WAY) {
+        let type_contains = |parts: &[&str]| parts.iter().any(|part| self.kind.contains(part));
+        if type_contains(&IN_PROGRESS_TYPES) {
             // Only these reasons mean that the work failed rather than finished.
             return matches!(
                 &*self.reason,
                 "ProgressDeadlineExceeded" | "ReplicaSetCreateError"
             );
         }
-        speaks_of(&BAD) == (self.status == Truth::True)
+        type_contains(&NEGATIVE_TYPES) == (self.status == ConditionStatus::True)
     }
 }
 
@@ -123,13 +123,13 @@ pub trait Conditions {
     /// Whether the condition of the given type exists and is true.
     fn holds(&self, kind: &str) -> bool {
         self.condition(kind)
-            .is_some_and(|found| found.status == Truth::True)
+            .is_some_and(|found| found.status == ConditionStatus::True)
     }
 
     /// Whether the condition of the given type exists and is false.
     fn fails(&self, kind: &str) -> bool {
         self.condition(kind)
-            .is_some_and(|found| found.status == Truth::False)
+            .is_some_and(|found| found.status == ConditionStatus::False)
     }
 }
 
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_condition_names_tells_which_of_its_values_is_bad() {
+    fn condition_type_decides_which_status_is_bad() {
         for (kind, status, reason, bad) in [
             ("Ready", "True", "", false),
             ("Ready", "False", "", true),
@@ -164,13 +164,13 @@ mod tests {
             ("Disabled", "False", "AsExpected", false),
             ("EvaluationConditionsDetected", "False", "AsExpected", false),
         ] {
-            let said = Said {
+            let condition = ConditionData {
                 kind: kind.into(),
-                status: Truth::parse(status),
+                status: ConditionStatus::parse(status),
                 reason: reason.into(),
-                ..Said::default()
+                ..ConditionData::default()
             };
-            assert_eq!(said.is_bad(), bad, "{kind} {status} {reason}");
+            assert_eq!(condition.is_bad(), bad, "{kind} {status} {reason}");
         }
     }
 }

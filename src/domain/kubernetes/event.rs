@@ -52,12 +52,19 @@ impl Event {
     /// UID derived from the manifest file.
     #[must_use]
     pub fn concerns(&self, kind: &str, meta: &Meta) -> bool {
-        let told = &self.about_uid;
-        let by_kubelet =
-            || *told == meta.key.name || meta.annotations.is("kubernetes.io/config.mirror", told);
+        let event_uid = &self.about_uid;
+        let by_kubelet = || {
+            *event_uid == meta.key.name
+                || meta
+                    .annotations
+                    .is("kubernetes.io/config.mirror", event_uid)
+        };
         *self.about_kind == *kind
             && self.about == meta.key
-            && (meta.uid.is_empty() || told.is_empty() || *told == meta.uid || by_kubelet())
+            && (meta.uid.is_empty()
+                || event_uid.is_empty()
+                || *event_uid == meta.uid
+                || by_kubelet())
     }
 }
 
@@ -67,7 +74,7 @@ mod tests {
     use crate::domain::Labels;
 
     #[test]
-    fn a_kubelet_speaks_of_its_node_and_its_own_pods_by_other_uids() {
+    fn matches_kubelet_uids_for_nodes_and_static_pods() {
         let meta = |namespace: &str, name: &str, uid: &str| Meta {
             key: Key::new(namespace, name),
             uid: uid.into(),
@@ -79,7 +86,7 @@ mod tests {
             annotations: Labels::new(vec![mirror]),
             ..meta("kube-system", "etcd-n1", "91ab")
         };
-        for (kind, meta, uid, own) in [
+        for (kind, meta, uid, expected) in [
             ("Node", &node, "5f0c", true),
             ("Node", &node, "n1", true),
             ("Node", &node, "of-the-last-n1", false),
@@ -92,7 +99,7 @@ mod tests {
                 about_uid: uid.into(),
                 ..Event::default()
             };
-            assert_eq!(event.concerns(kind, meta), own, "{uid}");
+            assert_eq!(event.concerns(kind, meta), expected, "{uid}");
         }
     }
 }

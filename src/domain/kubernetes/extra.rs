@@ -127,9 +127,9 @@ impl Meta {
         self.annotations.extra(field)
     }
 
-    fn extra_words(&self, field: Extra) -> Vec<&str> {
-        let words = self.extra(field).unwrap_or_default();
-        words.split_whitespace().collect()
+    fn extra_list(&self, field: Extra) -> Vec<&str> {
+        let value = self.extra(field).unwrap_or_default();
+        value.split_whitespace().collect()
     }
 }
 
@@ -137,7 +137,9 @@ impl EndpointSlice {
     /// Whether it has the Service's port of this name. A named `targetPort` that no pod declares is left out.
     pub(crate) fn has_port(&self, name: &str) -> bool {
         let names = self.meta.extra(Extra::SlicePorts).unwrap_or_default();
-        names.split_terminator(',').any(|own| own == name)
+        names
+            .split_terminator(',')
+            .any(|port_name| port_name == name)
     }
 }
 
@@ -153,12 +155,12 @@ impl Pod {
 
     /// `spec.dnsConfig.nameservers`.
     pub(crate) fn nameservers(&self) -> Vec<&str> {
-        self.meta.extra_words(Extra::Nameservers)
+        self.meta.extra_list(Extra::Nameservers)
     }
 
     /// The host names of `spec.hostAliases`.
     pub(crate) fn host_aliases(&self) -> Vec<&str> {
-        self.meta.extra_words(Extra::HostAliases)
+        self.meta.extra_list(Extra::HostAliases)
     }
 
     /// `spec.enableServiceLinks`.
@@ -274,14 +276,14 @@ impl NetworkPolicy {
         let mut rest = self.peers.as_slice();
         let lines = self.meta.extra(Extra::PolicyRules).unwrap_or_default();
         let rules = lines.lines().filter_map(|line| {
-            let mut words = line.split_whitespace();
-            let inbound = words.next()? == "in";
+            let mut fields = line.split_whitespace();
+            let inbound = fields.next()? == "in";
             let peers;
-            (peers, rest) = rest.split_at_checked(words.next()?.parse().ok()?)?;
+            (peers, rest) = rest.split_at_checked(fields.next()?.parse().ok()?)?;
             Some(PolicyRule {
                 inbound,
                 peers,
-                ports: words.map(PolicyPort::parse).collect(),
+                ports: fields.map(PolicyPort::parse).collect(),
             })
         });
         rules.collect()

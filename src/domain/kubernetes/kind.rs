@@ -184,16 +184,16 @@ impl Kind {
 
     /// Parses a kind as a user types it: the kind name, plural or short name, in any case.
     #[must_use]
-    pub fn typed(word: &str) -> Option<Self> {
-        let lower = word.to_lowercase();
-        let word = match &*lower {
+    pub fn typed(name: &str) -> Option<Self> {
+        let lower = name.to_lowercase();
+        let name = match &*lower {
             "po" => "pod",
             "no" => "node",
-            word => word,
+            name => name,
         };
         Self::ALL.iter().copied().find(|kind| {
-            [kind.short(), kind.resource().plural].contains(&word)
-                || kind.as_str().eq_ignore_ascii_case(word)
+            [kind.short(), kind.resource().plural].contains(&name)
+                || kind.as_str().eq_ignore_ascii_case(name)
         })
     }
 

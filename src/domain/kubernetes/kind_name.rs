@@ -53,8 +53,8 @@ pub(crate) fn kind_name_among<'a>(
     mut all: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> String {
     let name = kind_name(kind, group);
-    let is_taken = all.any(|(other, its_group)| {
-        other == kind && its_group < group && kind_name(other, its_group) == name
+    let is_taken = all.any(|(other, other_group)| {
+        other == kind && other_group < group && kind_name(other, other_group) == name
     });
     if is_taken && Kind::parse(kind).is_none() {
         format!("{kind}.{group}")
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_namesake_of_a_known_kind_has_its_group_appended() {
+    fn group_is_appended_when_the_name_clashes_with_a_known_kind() {
         for (kind, group, name) in [
             ("Service", "", "Service"),
             (

@@ -1,6 +1,6 @@
 //! Nodes and taints.
 
-use crate::domain::{Condition, HasMeta, List, Meta, ResourceList, Text, Time, Truth};
+use crate::domain::{Condition, ConditionStatus, HasMeta, List, Meta, ResourceList, Text, Time};
 
 /// A node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -60,8 +60,10 @@ impl Node {
 
     /// Returns the conditions that are true and indicate a problem, such as `DiskPressure`.
     pub fn ailments(&self) -> impl Iterator<Item = &Condition> {
-        let held = |one: &&Condition| one.status == Truth::True && one.is_bad();
-        self.conditions.iter().filter(held)
+        let is_problem = |condition: &&Condition| {
+            condition.status == ConditionStatus::True && condition.is_bad()
+        };
+        self.conditions.iter().filter(is_problem)
     }
 }
 

@@ -11,11 +11,14 @@ impl NodeTerm {
     pub fn accepts(&self, node: &Node) -> bool {
         let label = |key: &str| node.meta.labels.get(key).map(|value| &**value);
         !(self.labels.is_empty() && self.fields.is_empty())
-            && self.labels.iter().all(|one| one.accepts(label(&one.key)))
+            && self
+                .labels
+                .iter()
+                .all(|requirement| requirement.accepts(label(&requirement.key)))
             && self
                 .fields
                 .iter()
-                .all(|one| one.accepts(Some(node.meta.name())))
+                .all(|requirement| requirement.accepts(Some(node.meta.name())))
     }
 }
 
@@ -69,10 +72,10 @@ impl PodSpec {
     #[must_use]
     pub fn tolerates(&self, taint: &Taint) -> bool {
         &*taint.effect == "PreferNoSchedule"
-            || self.tolerations.iter().any(|one| {
-                (one.effect.is_empty() || one.effect == taint.effect)
-                    && (one.key.is_empty() || one.key == taint.key)
-                    && (&*one.operator == "Exists" || one.value == taint.value)
+            || self.tolerations.iter().any(|toleration| {
+                (toleration.effect.is_empty() || toleration.effect == taint.effect)
+                    && (toleration.key.is_empty() || toleration.key == taint.key)
+                    && (&*toleration.operator == "Exists" || toleration.value == taint.value)
             })
     }
 }
@@ -116,11 +119,11 @@ impl PodTerm {
     pub(crate) fn namespace_requirements(&self) -> impl Iterator<Item = Requirement> {
         let lines = self.selector.labels.extra(Extra::NamespaceSelector);
         lines.unwrap_or_default().lines().filter_map(|line| {
-            let mut words = line.split(' ');
+            let mut fields = line.split(' ');
             Some(Requirement {
-                key: words.next()?.into(),
-                operator: words.next()?.into(),
-                values: words.map(Into::into).collect(),
+                key: fields.next()?.into(),
+                operator: fields.next()?.into(),
+                values: fields.map(Into::into).collect(),
             })
         })
     }
@@ -144,12 +147,12 @@ impl PodTerm {
             return self.namespaces.is_empty() && own.namespace() == namespace;
         }
         let labels = namespace_labels();
-        self.namespace_requirements().all(|wanted| {
-            let value = match &*wanted.key {
+        self.namespace_requirements().all(|requirement| {
+            let value = match &*requirement.key {
                 "kubernetes.io/metadata.name" => Some(namespace),
                 key => labels.and_then(|labels| labels.get(key)),
             };
-            wanted.accepts(value.map(|value| &**value))
+            requirement.accepts(value.map(|value| &**value))
         })
     }
 }

@@ -114,34 +114,34 @@ impl Pod {
     /// Returns the STATUS column of `kubectl get pods`.
     #[must_use]
     pub fn status_word(&self) -> String {
-        let mut word = if self.reason.is_empty() {
+        let mut status = if self.reason.is_empty() {
             self.phase.to_string()
         } else {
             self.reason.to_string()
         };
         if !self.spec.gates.is_empty() && &*self.phase == "Pending" && self.node.is_none() {
-            word = "SchedulingGated".into();
+            status = "SchedulingGated".into();
         }
-        match self.init_word() {
-            Some(init) => word = init,
+        match self.init_status_text() {
+            Some(init) => status = init,
             None => {
-                if let Some(main) = self.main_word() {
-                    word = main;
+                if let Some(main) = self.main_status_text() {
+                    status = main;
                 }
             }
         }
         if self.meta.deleting.is_some() {
-            word = if &*self.reason == "NodeLost" {
+            status = if &*self.reason == "NodeLost" {
                 "Unknown".into()
             } else {
                 "Terminating".into()
             };
         }
-        word
+        status
     }
 
-    fn init_word(&self) -> Option<String> {
-        for (at, status) in self.init_statuses.iter().enumerate() {
+    fn init_status_text(&self) -> Option<String> {
+        for (index, status) in self.init_statuses.iter().enumerate() {
             let sidecar = self
                 .spec
                 .container(&status.name)
@@ -155,37 +155,37 @@ impl Pod {
                 {
                     return Some(format!("Init:{reason}"));
                 }
-                _ => return Some(format!("Init:{at}/{}", self.spec.init_containers.len())),
+                _ => return Some(format!("Init:{index}/{}", self.spec.init_containers.len())),
             }
         }
         None
     }
 
-    fn main_word(&self) -> Option<String> {
-        let mut word = None;
+    fn main_status_text(&self) -> Option<String> {
+        let mut text = None;
         let mut running = false;
         for status in self.statuses.iter().rev() {
             match &status.state {
                 ContainerState::Waiting { reason, .. } if !reason.is_empty() => {
-                    word = Some(reason.to_string())
+                    text = Some(reason.to_string())
                 }
-                ContainerState::Terminated(end) => word = Some(end.word()),
+                ContainerState::Terminated(end) => text = Some(end.word()),
                 ContainerState::Running(_) if status.ready => running = true,
                 _ => {}
             }
         }
-        if running && word.as_deref() == Some("Completed") {
+        if running && text.as_deref() == Some("Completed") {
             let ready = self
                 .conditions
                 .iter()
-                .any(|c| &*c.kind == "Ready" && c.status == crate::domain::Truth::True);
-            word = Some(if ready {
+                .any(|c| &*c.kind == "Ready" && c.status == crate::domain::ConditionStatus::True);
+            text = Some(if ready {
                 "Running".into()
             } else {
                 "NotReady".into()
             });
         }
-        word
+        text
     }
 }
 

@@ -58,7 +58,7 @@ impl PodSpec {
         self.init_containers
             .iter()
             .chain(&self.containers)
-            .map(|one| &**one)
+            .map(|container| &**container)
     }
 
     /// Returns the container with the given name.
@@ -85,7 +85,7 @@ impl PodSpec {
     /// request replaces the containers' requests.
     #[must_use]
     pub fn request(&self, resource: &str) -> Quantity {
-        let of_containers = || {
+        let container_total = || {
             let sum = self.effective(|container| {
                 let request = container.requests.get(resource);
                 request.or_else(|| container.limits.get(resource))
@@ -94,8 +94,8 @@ impl PodSpec {
             let limit = || self.pod_level_amount(Extra::PodLimits, resource);
             sum.is_zero().then(limit).flatten().unwrap_or(sum)
         };
-        let of_pod = self.pod_level_amount(Extra::PodRequests, resource);
-        of_pod.unwrap_or_else(of_containers) + self.overhead.of(resource)
+        let pod_level = self.pod_level_amount(Extra::PodRequests, resource);
+        pod_level.unwrap_or_else(container_total) + self.overhead.of(resource)
     }
 
     /// Returns the effective limit, summed like [`Self::request`]; `None` unless the pod or every
@@ -103,12 +103,12 @@ impl PodSpec {
     #[must_use]
     pub fn limit(&self, resource: &str) -> Option<Quantity> {
         let limit = |container: &Container| container.limits.get(resource);
-        let of_containers = || {
+        let container_total = || {
             let all_limited = self.containers.iter().all(|main| limit(main).is_some());
             all_limited.then(|| self.effective(limit))
         };
-        let of_pod = self.pod_level_amount(Extra::PodLimits, resource);
-        Some(of_pod.or_else(of_containers)? + self.overhead.of(resource))
+        let pod_level = self.pod_level_amount(Extra::PodLimits, resource);
+        Some(pod_level.or_else(container_total)? + self.overhead.of(resource))
     }
 
     fn pod_level_amount(&self, field: Extra, resource: &str) -> Option<Quantity> {
@@ -117,18 +117,22 @@ impl PodSpec {
     }
 
     fn effective(&self, amount: impl Fn(&Container) -> Option<Quantity>) -> Quantity {
-        let of = |container: &Container| amount(container).unwrap_or_default();
+        let amount_of = |container: &Container| amount(container).unwrap_or_default();
         let mut sidecars = Quantity::ZERO;
         let mut largest_init = Quantity::ZERO;
         for init in &self.init_containers {
             if init.is_sidecar() {
-                sidecars += of(init);
+                sidecars += amount_of(init);
                 largest_init = largest_init.max(sidecars);
             } else {
-                largest_init = largest_init.max(sidecars + of(init));
+                largest_init = largest_init.max(sidecars + amount_of(init));
             }
         }
-        let main: Quantity = self.containers.iter().map(|one| of(one)).sum();
+        let main: Quantity = self
+            .containers
+            .iter()
+            .map(|container| amount_of(container))
+            .sum();
         (main + sidecars).max(largest_init)
     }
 }
@@ -450,11 +454,11 @@ impl Requirement {
     /// Whether a label value (or its absence) meets it.
     #[must_use]
     pub fn accepts(&self, value: Option<&str>) -> bool {
-        let listed = |value: &str| self.values.iter().any(|wanted| **wanted == *value);
+        let listed = |value: &str| self.values.iter().any(|candidate| **candidate == *value);
         let bound = || {
             self.values
                 .first()
-                .and_then(|wanted| wanted.parse::<i64>().ok())
+                .and_then(|operand| operand.parse::<i64>().ok())
         };
         match &*self.operator {
             "In" => value.is_some_and(listed),
@@ -492,9 +496,8 @@ impl Selector {
     pub fn matches(&self, labels: &Labels) -> bool {
         self.present
             && labels.contains(&self.labels)
-            && self
-                .expressions
-                .iter()
-                .all(|wanted| wanted.accepts(labels.get(&wanted.key).map(|value| &**value)))
+            && self.expressions.iter().all(|requirement| {
+                requirement.accepts(labels.get(&requirement.key).map(|value| &**value))
+            })
     }
 }

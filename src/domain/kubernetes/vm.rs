@@ -38,8 +38,8 @@ impl Vm {
     /// KubeVirt from creating its VMI.
     #[must_use]
     pub fn is_in_order(&self) -> bool {
-        let rests = &*self.status == "Stopped" && &*self.run_strategy != "Always";
-        let fine = rests
+        let is_stopped = &*self.status == "Stopped" && &*self.run_strategy != "Always";
+        let is_normal = is_stopped
             || matches!(
                 &*self.status,
                 "" | "Running"
@@ -49,22 +49,22 @@ impl Vm {
                     | "Terminating"
                     | "Provisioning"
             );
-        fine && !self.conditions.as_slice().holds("Failure")
+        is_normal && !self.conditions.as_slice().holds("Failure")
     }
 
     /// Returns the conditions that indicate a problem and have a message.
     pub fn complaints(&self) -> impl Iterator<Item = &Condition> {
-        complaints(&self.conditions)
+        problem_conditions(&self.conditions)
     }
 }
 
 /// Returns the conditions that indicate a problem and have a message. Not being migratable does not
 /// count, because the VM still runs.
-fn complaints(conditions: &[Condition]) -> impl Iterator<Item = &Condition> {
+fn problem_conditions(conditions: &[Condition]) -> impl Iterator<Item = &Condition> {
     conditions
         .iter()
-        .filter(|one| one.is_bad() && !one.message.is_empty())
-        .filter(|one| !matches!(&*one.kind, "LiveMigratable" | "StorageLiveMigratable"))
+        .filter(|condition| condition.is_bad() && !condition.message.is_empty())
+        .filter(|condition| !matches!(&*condition.kind, "LiveMigratable" | "StorageLiveMigratable"))
 }
 
 /// The hardware and placement of a VM.
@@ -219,7 +219,7 @@ impl Vmi {
 
     /// Returns the conditions that indicate a problem and have a message.
     pub fn complaints(&self) -> impl Iterator<Item = &Condition> {
-        complaints(&self.conditions)
+        problem_conditions(&self.conditions)
     }
 
     /// Returns every reason why the VMI cannot be live-migrated; empty if it can be. The
@@ -231,15 +231,16 @@ impl Vmi {
         if !conditions.fails("LiveMigratable") {
             return Vec::new();
         }
-        let told = conditions
-            .condition("LiveMigratable")
-            .map_or_else(String::new, |one| {
-                if one.message.is_empty() {
-                    one.reason.to_string()
-                } else {
-                    one.message.to_string()
-                }
-            });
+        let reported =
+            conditions
+                .condition("LiveMigratable")
+                .map_or_else(String::new, |condition| {
+                    if condition.message.is_empty() {
+                        condition.reason.to_string()
+                    } else {
+                        condition.message.to_string()
+                    }
+                });
         let claims = self
             .claims
             .iter()
@@ -266,23 +267,26 @@ impl Vmi {
             .host_devices
             .iter()
             .map(|name| (name, format!("it uses the host device {name}")));
-        let links = self
+        let interfaces = self
             .spec
             .interfaces
             .iter()
-            .filter(|one| &*one.binding == "bridge" && &*one.network == "pod")
-            .map(|one| {
-                let words = format!("interface {} uses bridge binding on the pod network", one.name);
-                (&one.name, words)
+            .filter(|interface| &*interface.binding == "bridge" && &*interface.network == "pod")
+            .map(|interface| {
+                let reason = format!(
+                    "interface {} uses bridge binding on the pod network",
+                    interface.name
+                );
+                (&interface.name, reason)
             });
         let more: Vec<String> = claims
             .chain(disks)
             .chain(devices)
-            .chain(links)
-            .filter(|(name, _)| !told.contains(&***name))
-            .map(|(_, words)| words)
+            .chain(interfaces)
+            .filter(|(name, _)| !reported.contains(&***name))
+            .map(|(_, reason)| reason)
             .collect();
-        std::iter::once(told).chain(more).collect()
+        std::iter::once(reported).chain(more).collect()
     }
 }
 
@@ -360,18 +364,18 @@ impl HasMeta for DataVolume {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::{Said, Truth};
+    use crate::domain::{ConditionData, ConditionStatus};
 
     #[test]
-    fn every_reason_why_a_machine_cannot_move_is_told_once() {
-        let said = Said {
+    fn each_migration_blocker_is_reported_once() {
+        let data = ConditionData {
             kind: "LiveMigratable".into(),
-            status: Truth::False,
+            status: ConditionStatus::False,
             reason: "DisksNotLiveMigratable".into(),
             message: "cannot migrate VMI: PVC root is not shared".into(),
         };
         let condition = Condition {
-            said: said.into(),
+            said: data.into(),
             ..Condition::default()
         };
         let mut vmi = Vmi {

@@ -81,8 +81,8 @@ impl Workload {
     #[must_use]
     pub fn number_of_claim(&self, name: &str) -> Option<i32> {
         self.claim_templates.iter().find_map(|(template, _)| {
-            let own = name.strip_prefix(&**template)?.strip_prefix('-')?;
-            let number = own.strip_prefix(&*self.meta.key.name)?.strip_prefix('-')?;
+            let rest = name.strip_prefix(&**template)?.strip_prefix('-')?;
+            let number = rest.strip_prefix(&*self.meta.key.name)?.strip_prefix('-')?;
             number.parse().ok().filter(|number| *number >= 0)
         })
     }

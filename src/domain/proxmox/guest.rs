@@ -91,8 +91,10 @@ pub struct Guest {
 }
 
 /// Deserializes a field that is present as `Some`, even if its value is null.
-fn if_told<'de, D: serde::Deserializer<'de>>(told: D) -> Result<Option<Option<Time>>, D::Error> {
-    Option::deserialize(told).map(Some)
+fn if_told<'de, D: serde::Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Option<Time>>, D::Error> {
+    Option::deserialize(deserializer).map(Some)
 }
 
 impl Guest {
@@ -116,7 +118,7 @@ impl Guest {
 impl GuestChange {
     /// Describes the task.
     #[must_use]
-    pub fn words(&self) -> &str {
+    pub fn describe(&self) -> &str {
         task_words(&self.task)
     }
 }
@@ -257,11 +259,11 @@ impl PveState {
 /// unchanged, because the set of types is open-ended.
 #[must_use]
 pub fn task_words(kind: &str) -> &str {
-    let bare = ["vz", "qm", "ha"]
+    let action = ["vz", "qm", "ha"]
         .into_iter()
-        .find_map(|family| kind.strip_prefix(family))
+        .find_map(|prefix| kind.strip_prefix(prefix))
         .unwrap_or(kind);
-    match bare {
+    match action {
         "shutdown" => "shut down",
         "delsnapshot" => "snapshot deleted",
         "rollback" => "snapshot rollback",
@@ -279,7 +281,7 @@ pub fn task_words(kind: &str) -> &str {
         "aptupdate" => "package lists updated",
         "vncproxy" | "vncshell" | "termproxy" => "console opened",
         "start" | "stop" | "reboot" | "reset" | "resume" | "create" | "restore" | "clone"
-        | "migrate" | "snapshot" | "config" | "download" => bare,
+        | "migrate" | "snapshot" | "config" | "download" => action,
         _ => kind,
     }
 }
@@ -287,18 +289,18 @@ pub fn task_words(kind: &str) -> &str {
 impl PveTask {
     /// Describes the task.
     #[must_use]
-    pub fn words(&self) -> &str {
+    pub fn describe(&self) -> &str {
         task_words(&self.kind)
     }
 
     /// Whether the task can change a guest's run state.
     #[must_use]
     pub fn changes_state(&self) -> bool {
-        let bare = ["vz", "qm", "ha"]
+        let action = ["vz", "qm", "ha"]
             .into_iter()
-            .find_map(|family| self.kind.strip_prefix(family));
+            .find_map(|prefix| self.kind.strip_prefix(prefix));
         matches!(
-            bare,
+            action,
             Some(
                 "start"
                     | "stop"
@@ -388,8 +390,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn types_of_tasks_are_told_in_words_and_unknown_ones_as_they_are() {
-        let told = [
+    fn known_task_types_are_described_and_unknown_ones_kept() {
+        let cases = [
             ("vzstop", "stop"),
             ("qmshutdown", "shut down"),
             ("vzdump", "backup"),
@@ -399,8 +401,8 @@ mod tests {
             ("zfscreate", "zfscreate"),
             ("qmsomething", "qmsomething"),
         ];
-        for (kind, words) in told {
-            assert_eq!(task_words(kind), words);
+        for (kind, expected) in cases {
+            assert_eq!(task_words(kind), expected);
         }
         let task = |kind: &str| PveTask {
             kind: kind.into(),

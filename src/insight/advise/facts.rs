@@ -50,14 +50,17 @@ pub fn known(
     profile: &Profile,
     object: &Object,
 ) -> BTreeMap<String, Known> {
-    let words = |question: &str| tree.known.get(question).map_or(&[] as &[_], Vec::as_slice);
+    let keywords = |question: &str| tree.known.get(question).map_or(&[] as &[_], Vec::as_slice);
     let found = match object {
-        Object::Claim(claim) => of_claim(inventory, profile, claim, words("writes")),
-        Object::Workload(one) => vec![
-            ("device", device(&one.template)),
-            ("bandwidth", bandwidth(profile, one, words("bandwidth"))),
+        Object::Claim(claim) => of_claim(inventory, profile, claim, keywords("writes")),
+        Object::Workload(workload) => vec![
+            ("device", device(&workload.template)),
+            (
+                "bandwidth",
+                bandwidth(profile, workload, keywords("bandwidth")),
+            ),
         ],
-        Object::Service(service) => vec![("protocol", protocol(service, words("http")))],
+        Object::Service(service) => vec![("protocol", protocol(service, keywords("http")))],
         _ => Vec::new(),
     };
     let named = found
@@ -74,12 +77,9 @@ fn of_claim(
 ) -> Vec<(&'static str, Known)> {
     let mut found = vec![("existing", existing(inventory, profile, claim))];
     let key = &claim.meta.key;
-    if let Some(machine) = inventory.indexes.vmis_by_claim.get(key).first() {
+    if let Some(vm) = inventory.indexes.vmis_by_claim.get(key).first() {
         found.push(("shared", no("one VM uses it")));
-        found.push((
-            "migrates",
-            yes(format!("VM {machine} uses it as a disk")),
-        ));
+        found.push(("migrates", yes(format!("VM {vm} uses it as a disk"))));
         return found;
     }
     let pods: Vec<_> = inventory
@@ -96,10 +96,13 @@ fn of_claim(
     found.push(("migrates", no("no VM uses it as a disk")));
     let images = pods.iter().flat_map(|pod| pod.spec.all_containers());
     let mut images = images.map(|container| &container.image);
-    let writes = images.find(|image| is_one_of(image, writers));
+    let writes = images.find(|image| image_matches(image, writers));
     found.push(match writes {
         Some(image) => ("writes", yes(format!("{image} is known to be write-heavy"))),
-        None => ("writes", no("none of its images is known to be write-heavy")),
+        None => (
+            "writes",
+            no("none of its images is known to be write-heavy"),
+        ),
     });
     found
 }
@@ -108,8 +111,8 @@ fn of_claim(
 fn existing(inventory: &Inventory, profile: &Profile, claim: &Claim) -> Known {
     let volume = inventory.volumes.find("", &claim.volume);
     let library = &profile.media;
-    let place = volume.and_then(|volume| volume.backend.nfs());
-    match (volume, place) {
+    let export = volume.and_then(|volume| volume.backend.nfs());
+    match (volume, export) {
         (_, Some((server, path)))
             if !library.path.is_empty()
                 && server == library.server
@@ -125,15 +128,17 @@ fn existing(inventory: &Inventory, profile: &Profile, claim: &Claim) -> Known {
 }
 
 /// Whether the last part of an image name contains one of the keywords.
-fn is_one_of(image: &str, words: &[String]) -> bool {
+fn image_matches(image: &str, keywords: &[String]) -> bool {
     let name = image.rsplit('/').next().unwrap_or(image);
     let name = name.split([':', '@']).next().unwrap_or(name);
-    words.iter().any(|word| name.contains(word.as_str()))
+    keywords.iter().any(|word| name.contains(word.as_str()))
 }
 
 /// Returns the first device plugin resource that a pod template requests.
 pub(super) fn device_of(template: &PodSpec) -> Option<&str> {
-    let limits = template.all_containers().flat_map(|one| one.limits.iter());
+    let limits = template
+        .all_containers()
+        .flat_map(|container| container.limits.iter());
     let mut names = limits.map(|(name, _)| &**name);
     names.find(|name| name.contains('/'))
 }
@@ -145,13 +150,17 @@ fn device(template: &PodSpec) -> Known {
     }
 }
 
-fn bandwidth(profile: &Profile, one: &Workload, words: &[String]) -> Known {
-    let name = &**one.meta.name();
+fn bandwidth(profile: &Profile, workload: &Workload, keywords: &[String]) -> Known {
+    let name = &**workload.meta.name();
     if profile.media.apps.iter().any(|app| app == name) {
         return yes("the profile lists it as a media application");
     }
-    let mut images = one.template.containers.iter().map(|one| &one.image);
-    match images.find(|image| is_one_of(image, words)) {
+    let mut images = workload
+        .template
+        .containers
+        .iter()
+        .map(|container| &container.image);
+    match images.find(|image| image_matches(image, keywords)) {
         Some(image) => yes(format!("{image} is known to be network-heavy")),
         None => no("none of its images is known to be network-heavy"),
     }
@@ -163,7 +172,7 @@ fn protocol(service: &Service, web: &[String]) -> Known {
         let named = |word: &String| *word == number || *word == *port.name;
         !matches!(&*port.protocol, "UDP" | "SCTP") && web.iter().any(named)
     };
-    let words = |port: &crate::domain::ServicePort| {
+    let describe = |port: &crate::domain::ServicePort| {
         let protocol = if port.protocol.is_empty() {
             "TCP"
         } else {
@@ -180,7 +189,7 @@ fn protocol(service: &Service, web: &[String]) -> Known {
     };
     Known {
         answer,
-        because: port.map_or_else(|| "it has no port".to_owned(), words),
+        because: port.map_or_else(|| "it has no port".to_owned(), describe),
     }
 }
 
@@ -206,10 +215,14 @@ pub(super) fn class_trait(
     }
     let claims = inventory.indexes.claims_by_class.get(class).iter();
     let mut claims = claims.filter_map(|key| inventory.claims.get(key));
-    let many = |claim: &std::sync::Arc<Claim>| {
+    let is_bound_rwx = |claim: &std::sync::Arc<Claim>| {
         &*claim.phase == "Bound" && claim.modes.iter().any(|mode| &**mode == "ReadWriteMany")
     };
-    Some(if claims.any(many) { "shared" } else { "single" })
+    Some(if claims.any(is_bound_rwx) {
+        "shared"
+    } else {
+        "single"
+    })
 }
 
 /// Checks whether an object follows the advice.
@@ -223,7 +236,7 @@ pub fn verdict(
 ) -> Option<Verdict> {
     match object {
         Object::Claim(claim) => claim_verdict(tree, inventory, profile, claim, advice),
-        Object::Workload(one) => Some(workload_verdict(one, advice)),
+        Object::Workload(workload) => Some(workload_verdict(workload, advice)),
         Object::Service(service) => Some(service_verdict(inventory, service, advice)),
         _ => None,
     }
@@ -242,7 +255,7 @@ fn claim_verdict(
         (None, Some(_)) => "static",
         _ => class_trait(tree, inventory, profile, class.or(default)?)?,
     };
-    let place = match found {
+    let storage = match found {
         "static" => "a static PV".to_owned(),
         _ => format!("{} ({found})", class.or(default)?),
     };
@@ -254,12 +267,12 @@ fn claim_verdict(
     };
     Some(Verdict {
         follows,
-        words: format!("it uses {place}{advice}"),
+        words: format!("it uses {storage}{advice}"),
     })
 }
 
-fn workload_verdict(one: &Workload, advice: &Outcome) -> Verdict {
-    let spec = &one.template;
+fn workload_verdict(workload: &Workload, advice: &Outcome) -> Verdict {
+    let spec = &workload.template;
     let selector: Vec<String> = spec
         .node_selector
         .iter()
@@ -268,11 +281,11 @@ fn workload_verdict(one: &Workload, advice: &Outcome) -> Verdict {
         .collect();
     let prefers = !spec.affinity.node_preferred.is_empty();
     let (follows, words) = if !selector.is_empty() {
-        let words = format!(
+        let text = format!(
             "it requires a node with {}: without one it stays Pending",
             selector.join(", ")
         );
-        (false, words)
+        (false, text)
     } else if !spec.affinity.node_required.is_empty() {
         (
             false,
@@ -291,16 +304,16 @@ fn workload_verdict(one: &Workload, advice: &Outcome) -> Verdict {
 fn service_verdict(inventory: &Inventory, service: &Service, advice: &Outcome) -> Verdict {
     let name = service.meta.name();
     let mut ingresses = inventory.ingresses.in_namespace(service.meta.namespace());
-    let ingress = ingresses.find(|one| one.rules.iter().any(|(_, _, to, _)| to == name));
+    let ingress = ingresses.find(|ingress| ingress.rules.iter().any(|(_, _, to, _)| to == name));
     let routes = inventory.custom(Kind::Route.as_str());
-    let route = routes.and_then(|all| {
-        let mut all = all.in_namespace(service.meta.namespace());
-        all.find(|one| one.text("spec.to.name") == Some(&**name))
+    let route = routes.and_then(|table| {
+        let mut routes = table.in_namespace(service.meta.namespace());
+        routes.find(|route| route.text("spec.to.name") == Some(&**name))
     });
     let (found, words) = match (ingress, route, &*service.kind) {
-        (Some(one), ..) => (
+        (Some(ingress), ..) => (
             "ingress",
-            format!("Ingress {} exposes it", one.meta.name()),
+            format!("Ingress {} exposes it", ingress.meta.name()),
         ),
         (_, _, "LoadBalancer") => ("balancer", "it has its own load balancer address".into()),
         (_, Some(route), _) => ("route", format!("Route {} exposes it", route.meta.name())),
@@ -316,6 +329,6 @@ fn service_verdict(inventory: &Inventory, service: &Service, advice: &Outcome) -
 /// Looks up an object, if the tree applies to its kind.
 #[must_use]
 pub fn judged(tree: &Tree, inventory: &Inventory, object: &ObjectRef) -> Option<Object> {
-    let can = tree.about.iter().any(|kind| *kind == *object.kind);
-    can.then(|| inventory.object(object)).flatten()
+    let applies = tree.about.iter().any(|kind| *kind == *object.kind);
+    applies.then(|| inventory.object(object)).flatten()
 }

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_repeated_for_each_value_and_gone_without_one() {
+    fn line_is_repeated_per_value_and_removed_without_values() {
         let template = "name: {name}\nannotations:\n  {annotation}\nvalues:\n  - {blade}\n";
         let mut places = Place::from([
             ("name", vec!["plex".to_owned()]),

@@ -31,27 +31,27 @@ pub fn places(
         ("name", vec![target.name.clone()]),
         ("namespace", vec![target.namespace.clone()]),
     ]);
-    let mut open = Vec::new();
-    let mut put = |name: &'static str, found: Option<String>, or: &str, what: &str| {
+    let mut notes = Vec::new();
+    let mut put = |name: &'static str, found: Option<String>, default: &str, description: &str| {
         let used = advice.manifest.contains(&format!("{{{name}}}"));
         if found.is_none() && used {
-            open.push(format!("{or}: {what}"));
+            notes.push(format!("{default}: {description}"));
         }
-        places.insert(name, vec![found.unwrap_or_else(|| or.to_owned())]);
+        places.insert(name, vec![found.unwrap_or_else(|| default.to_owned())]);
     };
     let (claim, workload, service) = match &target.object {
-        Some(Object::Claim(one)) => (Some(&**one), None, None),
-        Some(Object::Workload(one)) => (None, Some(&**one), None),
-        Some(Object::Service(one)) => (None, None, Some(&**one)),
+        Some(Object::Claim(claim)) => (Some(&**claim), None, None),
+        Some(Object::Workload(workload)) => (None, Some(&**workload), None),
+        Some(Object::Service(service)) => (None, None, Some(&**service)),
         _ => (None, None, None),
     };
     let class = class_with(tree, inventory, profile, &advice.wants);
-    let what = format!(
+    let description = format!(
         "a StorageClass with {} volumes; the profile names none",
         advice.wants
     );
-    put("class", class, "CLASS", &what);
-    let share = share(inventory, profile, claim);
+    put("class", class, "CLASS", &description);
+    let share = nfs_export(inventory, profile, claim);
     let (server, path) = share.unzip();
     put("server", server, "SERVER", "the file server");
     put("path", path, "/PATH", "the exported directory");
@@ -64,22 +64,22 @@ pub fn places(
     let port = service.and_then(|service| service.ports.first());
     let port = port.map(|port| port.port.to_string());
     put("port", port, "8080", "the port of the Service");
-    let device = workload.and_then(|one| facts::device_of(&one.template));
-    let what = "the resource that the device plugin offers";
-    put("device", device.map(str::to_owned), "DEVICE", what);
+    let device = workload.and_then(|workload| facts::device_of(&workload.template));
+    let description = "the resource that the device plugin offers";
+    put("device", device.map(str::to_owned), "DEVICE", description);
     places.extend(of_workload(profile, workload));
-    let blades = fast_blades(profile);
-    if blades.is_empty() && advice.manifest.contains("{fast-blade}") {
-        open.push("NODE: the nodes with the fastest link; the profile names none".into());
+    let nodes = fast_nodes(profile);
+    if nodes.is_empty() && advice.manifest.contains("{fast-blade}") {
+        notes.push("NODE: the nodes with the fastest link; the profile names none".into());
     }
-    let blades = if blades.is_empty() {
+    let nodes = if nodes.is_empty() {
         vec!["NODE".into()]
     } else {
-        blades
+        nodes
     };
-    places.insert("fast-blade", blades);
+    places.insert("fast-blade", nodes);
     places.extend(of_service(profile, service, &target.name));
-    (places, open)
+    (places, notes)
 }
 
 /// Formats a quantity with the largest binary suffix that divides it.
@@ -110,15 +110,15 @@ fn class_with(
 }
 
 /// Returns the NFS export behind a PVC, otherwise the profile's media library.
-fn share(
+fn nfs_export(
     inventory: &Inventory,
     profile: &Profile,
     claim: Option<&Claim>,
 ) -> Option<(String, String)> {
     let volume = claim.and_then(|claim| inventory.volumes.find("", &claim.volume));
-    let place = volume.and_then(|volume| volume.backend.nfs());
+    let export = volume.and_then(|volume| volume.backend.nfs());
     let library = (profile.media.server.as_str(), profile.media.path.as_str());
-    let (server, path) = place.or((!library.0.is_empty()).then_some(library))?;
+    let (server, path) = export.or((!library.0.is_empty()).then_some(library))?;
     Some((server.to_owned(), path.to_owned()))
 }
 
@@ -126,26 +126,29 @@ fn share(
 fn domain(inventory: &Inventory, profile: &Profile) -> Option<String> {
     let own = Some(&profile.ingress.domain).filter(|domain| !domain.is_empty());
     own.cloned().or_else(|| {
-        let mut hosts = inventory.ingresses.iter().flat_map(|one| &one.rules);
+        let mut hosts = inventory
+            .ingresses
+            .iter()
+            .flat_map(|ingress| &ingress.rules);
         hosts.find_map(|(host, ..)| Some(host.split_once('.')?.1.to_owned()))
     })
 }
 
 /// Returns the nodes that have the fastest link in the profile.
-fn fast_blades(profile: &Profile) -> Vec<String> {
-    let links = profile.blades.values().map(|blade| blade.link_gbit);
+fn fast_nodes(profile: &Profile) -> Vec<String> {
+    let links = profile.blades.values().map(|node| node.link_gbit);
     let fastest = links.max().filter(|gbit| *gbit > 0);
     let fast = profile
         .blades
         .iter()
-        .filter(|(_, blade)| Some(blade.link_gbit) == fastest);
+        .filter(|(_, node)| Some(node.link_gbit) == fastest);
     fast.map(|(name, _)| name.clone()).collect()
 }
 
 /// Returns the kind, container name and resources of a workload. Resources default to the profile's
 /// `small` size.
 fn of_workload(profile: &Profile, workload: Option<&Workload>) -> Place {
-    let container = workload.and_then(|one| one.template.containers.first());
+    let container = workload.and_then(|workload| workload.template.containers.first());
     let size = profile.sizes.get("small").cloned().unwrap_or_default();
     let Size {
         cpu,
@@ -153,10 +156,16 @@ fn of_workload(profile: &Profile, workload: Option<&Workload>) -> Place {
         cpu_limit,
         memory_limit,
     } = size;
-    let own = |limits: bool, name: &str, or: String| {
-        let list = container.map(|one| if limits { &one.limits } else { &one.requests });
+    let resource = |limits: bool, name: &str, default: String| {
+        let list = container.map(|container| {
+            if limits {
+                &container.limits
+            } else {
+                &container.requests
+            }
+        });
         let found = list.and_then(|list| list.get(name));
-        found.map_or(or, |found| {
+        found.map_or(default, |found| {
             if name == "cpu" {
                 found.to_string()
             } else {
@@ -164,15 +173,15 @@ fn of_workload(profile: &Profile, workload: Option<&Workload>) -> Place {
             }
         })
     };
-    let kind = workload.map_or("Deployment", |one| one.kind.kind().as_str());
-    let name = container.map_or("app", |one| &one.name);
+    let kind = workload.map_or("Deployment", |workload| workload.kind.kind().as_str());
+    let name = container.map_or("app", |container| &container.name);
     Place::from([
         ("kind", vec![kind.to_owned()]),
         ("container", vec![name.to_owned()]),
-        ("cpu", vec![own(false, "cpu", cpu)]),
-        ("memory", vec![own(false, "memory", memory)]),
-        ("cpu-limit", vec![own(true, "cpu", cpu_limit)]),
-        ("memory-limit", vec![own(true, "memory", memory_limit)]),
+        ("cpu", vec![resource(false, "cpu", cpu)]),
+        ("memory", vec![resource(false, "memory", memory)]),
+        ("cpu-limit", vec![resource(true, "cpu", cpu_limit)]),
+        ("memory-limit", vec![resource(true, "memory", memory_limit)]),
     ])
 }
 
@@ -211,13 +220,17 @@ fn of_service(profile: &Profile, service: Option<&Service>, name: &str) -> Place
         };
         ports.map(entry).collect()
     });
-    let or = |list: Vec<String>, other: String| if list.is_empty() { vec![other] } else { list };
+    let or_default =
+        |list: Vec<String>, default: String| if list.is_empty() { vec![default] } else { list };
     Place::from([
         ("annotation", annotations.collect()),
-        ("selector", or(selector, format!("app: {}", quoted(name)))),
+        (
+            "selector",
+            or_default(selector, format!("app: {}", quoted(name))),
+        ),
         (
             "port-entry",
-            or(ports, "{name: udp, port: 53, protocol: UDP}".into()),
+            or_default(ports, "{name: udp, port: 53, protocol: UDP}".into()),
         ),
     ])
 }

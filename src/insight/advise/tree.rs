@@ -89,23 +89,27 @@ impl Tree {
     /// a cycle.
     pub fn parse(text: &str) -> Result<Self, TreeError> {
         let tree: Self = toml::from_str(text)
-            .map_err(|why| TreeError::Form(why.to_string().trim_end().into()))?;
+            .map_err(|err| TreeError::Form(err.to_string().trim_end().into()))?;
         tree.check(&tree.first, &mut BTreeSet::new())?;
         Ok(tree)
     }
 
-    fn check<'a>(&'a self, at: &'a str, above: &mut BTreeSet<&'a str>) -> Result<(), TreeError> {
-        let Some(question) = self.question(at) else {
-            let known = self.result.iter().any(|result| result.id == at);
-            return known.then_some(()).ok_or(TreeError::Nowhere(at.into()));
+    fn check<'a>(
+        &'a self,
+        id: &'a str,
+        ancestors: &mut BTreeSet<&'a str>,
+    ) -> Result<(), TreeError> {
+        let Some(question) = self.question(id) else {
+            let known = self.result.iter().any(|result| result.id == id);
+            return known.then_some(()).ok_or(TreeError::Nowhere(id.into()));
         };
-        if !above.insert(at) {
-            return Err(TreeError::Circle(at.into()));
+        if !ancestors.insert(id) {
+            return Err(TreeError::Circle(id.into()));
         }
         for (_, next) in &question.answers {
-            self.check(next, above)?;
+            self.check(next, ancestors)?;
         }
-        above.remove(at);
+        ancestors.remove(id);
         Ok(())
     }
 
@@ -123,20 +127,20 @@ pub fn walk<'a>(
     tree: &'a Tree,
     answers: &'a BTreeMap<String, String>,
 ) -> (Vec<(&'a Question, &'a str)>, Option<Step<'a>>) {
-    let mut way = Vec::new();
-    let mut at = tree.first.as_str();
-    while let Some(question) = tree.question(at) {
+    let mut path = Vec::new();
+    let mut current = tree.first.as_str();
+    while let Some(question) = tree.question(current) {
         let Some(given) = answers.get(&question.id) else {
-            return (way, Some(Step::Ask(question)));
+            return (path, Some(Step::Ask(question)));
         };
         let Some((answer, next)) = question.answers.iter().find(|(word, _)| word == given) else {
-            return (way, Some(Step::Wrong(question, given)));
+            return (path, Some(Step::Wrong(question, given)));
         };
-        way.push((question, answer.as_str()));
-        at = next;
+        path.push((question, answer.as_str()));
+        current = next;
     }
-    let end = tree.result.iter().find(|result| result.id == at);
-    (way, end.map(Step::End))
+    let end = tree.result.iter().find(|result| result.id == current);
+    (path, end.map(Step::End))
 }
 
 #[cfg(test)]
@@ -144,8 +148,8 @@ mod tests {
     use super::*;
     use crate::insight::advise::BUNDLED;
 
-    fn end(word: &str, answers: &[(&str, &str)]) -> String {
-        let (_, text) = BUNDLED.iter().find(|(name, _)| *name == word).unwrap();
+    fn result_of(topic: &str, answers: &[(&str, &str)]) -> String {
+        let (_, text) = BUNDLED.iter().find(|(name, _)| *name == topic).unwrap();
         let tree = Tree::parse(text).unwrap();
         let answers = answers
             .iter()
@@ -158,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_lead_to_what_the_lab_has_learnt() {
+    fn bundled_trees_give_the_expected_results() {
         let no = ("existing", "no");
         for (answers, result) in [
             (&[("existing", "yes")][..], "static"),
@@ -173,17 +177,17 @@ mod tests {
                 "network",
             ),
         ] {
-            assert_eq!(end("storage", answers), result);
+            assert_eq!(result_of("storage", answers), result);
         }
         assert_eq!(
-            end("scheduling", &[("device", "no"), ("bandwidth", "yes")]),
+            result_of("scheduling", &[("device", "no"), ("bandwidth", "yes")]),
             "fast"
         );
-        assert_eq!(end("ingress", &[("protocol", "other")]), "balancer");
+        assert_eq!(result_of("ingress", &[("protocol", "other")]), "balancer");
     }
 
     #[test]
-    fn a_tree_that_leads_nowhere_or_in_a_circle_is_refused() {
+    fn rejects_unknown_ids_and_cycles() {
         let tree = |next: &str| {
             format!(
                 "title = \"t\"\nabout = []\nfirst = \"a\"\nresult = []\n[[question]]\nid = \"a\"\nask = \"?\"\nhelp = \"\"\nanswers = [[\"yes\", \"{next}\"]]\n"

@@ -269,10 +269,10 @@ impl<'a> Backups<'a> {
                 .unwrap_or_else(|| self.by_rules(backup, pvc)),
         };
         if status >= BackupStatus::Likely
-            && let Some((limit, doubt)) = self.doubt(object)
+            && let Some((limit, caveat)) = self.caveat(object)
         {
             status = status.min(limit);
-            reason = format!("{reason}; {doubt}");
+            reason = format!("{reason}; {caveat}");
         }
         let name = object.meta.name();
         let taken = ended(object).or_else(|| began(object));
@@ -342,7 +342,7 @@ impl<'a> Backups<'a> {
 
     /// Returns the reason that a Backup which has the data cannot count as proven, and the best
     /// status that it can still have.
-    fn doubt(&self, backup: &Custom) -> Option<Finding> {
+    fn caveat(&self, backup: &Custom) -> Option<Finding> {
         let is_stale = |kind| matches!(self.inventory.freshness(kind), Freshness::Stale { .. });
         if is_stale(Kind::Backup) || is_stale(Kind::BackupLocation) {
             return Some((

@@ -76,7 +76,7 @@ impl CachedGaps {
         if self
             .inputs
             .as_ref()
-            .is_none_or(|old| !old.still_hold(&inputs))
+            .is_none_or(|old| !old.is_still_valid(&inputs))
         {
             self.gaps = Gaps::of(inventory, profile, now);
             self.inputs = Some(inputs);
@@ -85,7 +85,7 @@ impl CachedGaps {
 }
 
 impl Inputs {
-    fn still_hold(&self, new: &Self) -> bool {
+    fn is_still_valid(&self, new: &Self) -> bool {
         let same_backups = self
             .backups
             .iter()

@@ -74,7 +74,7 @@ pub(super) fn method(
         Ok(None) => pods
             .iter()
             .copied()
-            .filter(|pod| asks_for_file_copy(filters, pod, pvc))
+            .filter(|pod| requests_file_copy(filters, pod, pvc))
             .collect(),
     };
     // Once a pod requests a file system backup, Velero takes no snapshot, even if it then skips the
@@ -115,7 +115,7 @@ fn volume_names<'a>(pod: &'a Pod, pvc: &'a Claim) -> impl Iterator<Item = &'a st
         .map(|volume| &*volume.name)
 }
 
-fn asks_for_file_copy(filters: &Filters, pod: &Pod, pvc: &Claim) -> bool {
+fn requests_file_copy(filters: &Filters, pod: &Pod, pvc: &Claim) -> bool {
     // Velero splits at commas and does not trim.
     let lists = |annotation: &str, volume: &str| {
         let names = pod.meta.annotations.get(annotation);

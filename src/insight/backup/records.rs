@@ -255,11 +255,11 @@ fn pvcs_by_id(inventory: &Inventory) -> HashMap<&str, &Key> {
 /// Returns a Backup's name as Velero writes it into labels: a long name is truncated and ends in
 /// part of its hash.
 pub(super) fn label_value(name: &str) -> String {
-    const LONGEST: usize = 63;
+    const MAX_LEN: usize = 63;
     const HASH_BYTES: usize = 3;
-    if name.len() <= LONGEST {
+    if name.len() <= MAX_LEN {
         return name.to_owned();
     }
-    let start: String = name.chars().take(LONGEST - 2 * HASH_BYTES).collect();
+    let start: String = name.chars().take(MAX_LEN - 2 * HASH_BYTES).collect();
     start + &hex::encode(&Sha256::digest(name)[..HASH_BYTES])
 }

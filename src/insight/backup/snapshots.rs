@@ -45,7 +45,7 @@ pub(super) fn by_counts(
         );
     }
     let recorded = |kind| records.count(&backup.label, kind);
-    let are_all_of_others = if moves_data {
+    let all_belong_to_others = if moves_data {
         recorded(RecordKind::DataUpload) > 0
     } else {
         recorded(RecordKind::VolumeSnapshot).max(recorded(RecordKind::VolumeSnapshotContent)) >= csi
@@ -65,7 +65,7 @@ pub(super) fn by_counts(
         Some(Backend::Other) if native == 0 => {
             none("took only CSI snapshots, and the PV is not a CSI volume")
         }
-        Some(Backend::Csi { .. }) if native == 0 && are_all_of_others => {
+        Some(Backend::Csi { .. }) if native == 0 && all_belong_to_others => {
             none("has snapshots only of other PVCs")
         }
         Some(Backend::Csi { .. } | Backend::Other) => likely(

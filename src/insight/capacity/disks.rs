@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use super::{Wish, scheduler::Refusal};
+use super::{WorkloadRequest, scheduler::Refusal};
 use crate::{
     domain::{Key, Node, Quantity},
     inventory::Inventory,
@@ -18,15 +18,15 @@ pub(super) struct Disks<'a> {
 }
 
 impl<'a> Disks<'a> {
-    pub(super) fn of(inventory: &'a Inventory, wish: &'a Wish) -> Self {
-        let (class, size) = match &wish.storage {
+    pub(super) fn of(inventory: &'a Inventory, request: &'a WorkloadRequest) -> Self {
+        let (class, size) = match &request.storage {
             Some((class, size)) => (&**class, *size),
             None => ("", Quantity::ZERO),
         };
-        let told = inventory.storage_capacities.iter();
-        let left = told
-            .filter(|one| !class.is_empty() && *one.class == *class)
-            .map(|one| (&one.meta.key, one.capacity));
+        let capacities = inventory.storage_capacities.iter();
+        let left = capacities
+            .filter(|capacity| !class.is_empty() && *capacity.class == *class)
+            .map(|capacity| (&capacity.meta.key, capacity.capacity));
         Self {
             size,
             class,
@@ -38,8 +38,8 @@ impl<'a> Disks<'a> {
     /// Returns the index of the CSIStorageCapacity that serves a node.
     fn serving(&self, node: &Node) -> Option<usize> {
         self.left.borrow().iter().position(|(key, _)| {
-            let one = self.inventory.storage_capacities.get(key);
-            one.is_some_and(|one| one.nodes.matches(&node.meta.labels))
+            let capacity = self.inventory.storage_capacities.get(key);
+            capacity.is_some_and(|capacity| capacity.nodes.matches(&node.meta.labels))
         })
     }
 
@@ -48,15 +48,15 @@ impl<'a> Disks<'a> {
         if self.left.borrow().is_empty() {
             return None;
         }
-        let room = self.serving(node).map(|at| self.left.borrow()[at].1);
-        (room.unwrap_or_default() < self.size).then(|| Refusal::Storage(self.class.into()))
+        let available = self.serving(node).map(|index| self.left.borrow()[index].1);
+        (available.unwrap_or_default() < self.size).then(|| Refusal::Storage(self.class.into()))
     }
 
     /// Reserves the capacity for one volume.
     pub(super) fn take(&self, node: &Node) {
-        if let Some(at) = self.serving(node) {
+        if let Some(index) = self.serving(node) {
             let mut left = self.left.borrow_mut();
-            left[at].1 = left[at].1 - self.size;
+            left[index].1 = left[index].1 - self.size;
         }
     }
 }

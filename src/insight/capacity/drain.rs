@@ -41,12 +41,12 @@ pub struct Stranded {
 
 /// Largest cluster for which the loss of each node is simulated. In a larger one, losing a single
 /// node does not matter.
-const MOST_BLADES: usize = 32;
+const MAX_NODES: usize = 32;
 
 /// Whether the cluster has a size at which the loss of a single node is worth simulating.
 #[must_use]
 pub fn is_small(inventory: &Inventory) -> bool {
-    (2..=MOST_BLADES).contains(&inventory.nodes.len())
+    (2..=MAX_NODES).contains(&inventory.nodes.len())
 }
 
 impl Loss {
@@ -61,28 +61,34 @@ impl Loss {
     /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (node affinity of PV
     /// vol-1)`. Empty if all can be.
     #[must_use]
-    pub fn words(&self) -> String {
-        let machines = self.stranded.iter().filter(|one| one.machine).count();
+    pub fn describe(&self) -> String {
+        let vms = self
+            .stranded
+            .iter()
+            .filter(|stranded| stranded.machine)
+            .count();
         let counts = [
-            (machines, "VM", "VMs"),
-            (self.stranded.len() - machines, "pod", "pods"),
+            (vms, "VM", "VMs"),
+            (self.stranded.len() - vms, "pod", "pods"),
         ];
         let counts: Vec<String> = counts
             .into_iter()
             .filter(|(count, ..)| *count > 0)
-            .map(|(count, one, many)| format!("{count} {}", if count == 1 { one } else { many }))
+            .map(|(count, singular, plural)| {
+                format!("{count} {}", if count == 1 { singular } else { plural })
+            })
             .collect();
         let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
-        for one in &self.stranded {
-            *reasons.entry(&one.why).or_default() += 1;
+        for stranded in &self.stranded {
+            *reasons.entry(&stranded.why).or_default() += 1;
         }
         match reasons.into_iter().max_by_key(|(_, count)| *count) {
-            Some((why, _)) => {
-                let why = why.strip_prefix("not enough ").unwrap_or(why);
+            Some((reason, _)) => {
+                let reason = reason.strip_prefix("not enough ").unwrap_or(reason);
                 // In `node selector or required affinity`, the first reason is enough for a narrow
                 // screen.
-                let why = why.split(" or ").next().unwrap_or(why);
-                format!("{} ({why})", counts.join(", "))
+                let reason = reason.split(" or ").next().unwrap_or(reason);
+                format!("{} ({reason})", counts.join(", "))
             }
             None => String::new(),
         }
@@ -102,12 +108,12 @@ pub fn lose(inventory: &Inventory, node: &str) -> Loss {
 pub fn lose_at_best(inventory: &Inventory, node: &str) -> Loss {
     let snapshot = Snapshot::new(inventory);
     let scenario = Scenario::loss(Simulation::new(&snapshot), node);
-    scenario.play(Order::LargestFirst, Scoring::Spread).loss
+    scenario.simulate(Order::LargestFirst, Scoring::Spread).loss
 }
 
 fn likely_loss(start: Simulation<'_, '_>, node: &str) -> Loss {
     Scenario::loss(start, node)
-        .play(Order::Likely, Scoring::Preferred)
+        .simulate(Order::Likely, Scoring::Preferred)
         .loss
 }
 
@@ -124,8 +130,8 @@ pub fn elsewhere(inventory: &Inventory, pod: &Pod) -> Result<Text, String> {
     let pod = inventory
         .pods
         .get(&pod.meta.key)
-        .filter(|known| ***known == *pod)
-        .map_or(pod, |known| known);
+        .filter(|stored| ***stored == *pod)
+        .map_or(pod, |stored| stored);
     simulation.remove(pod);
     let incoming = match migrates(inventory, pod) {
         true => snapshot.migration_target(pod),
@@ -153,7 +159,7 @@ pub(crate) fn loss_forecasts(inventory: &Inventory) -> Vec<Forecast> {
 
 /// Converts the forecasts to [`Loss`], which has no field for a verdict: a pod that is not certain
 /// to be scheduled gets an empty node name, and a loss that could not be checked is omitted.
-pub(crate) fn survey_losses(inventory: &Inventory) -> Vec<Loss> {
+pub(crate) fn scan_losses(inventory: &Inventory) -> Vec<Loss> {
     let forecasts = loss_forecasts(inventory).into_iter();
     let checked = forecasts.filter(|forecast| forecast.verdict() != Verdict::Unknown);
     let losses = checked.map(
@@ -165,7 +171,9 @@ pub(crate) fn survey_losses(inventory: &Inventory) -> Vec<Loss> {
          }| {
             for (pod, node) in &mut loss.moves {
                 if tight.iter().any(|(key, _)| key == pod)
-                    || preemptions.iter().any(|one| one.victim == *pod)
+                    || preemptions
+                        .iter()
+                        .any(|preemption| preemption.victim == *pod)
                 {
                     *node = Text::default();
                 }
@@ -193,19 +201,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_loss_is_told_with_its_commonest_reason() {
-        let stranded = |machine: bool, why: &str| Stranded {
+    fn loss_is_described_with_its_most_common_reason() {
+        let stranded = |machine: bool, reason: &str| Stranded {
             pod: Key::new("a", "b"),
             machine,
-            why: why.into(),
+            why: reason.into(),
         };
         let mut loss = Loss::default();
-        assert_eq!(loss.words(), "");
+        assert_eq!(loss.describe(), "");
         loss.stranded = vec![
             stranded(true, "not enough memory"),
             stranded(true, "not enough memory"),
             stranded(false, "taint gpu"),
         ];
-        assert_eq!(loss.words(), "2 VMs, 1 pod (memory)");
+        assert_eq!(loss.describe(), "2 VMs, 1 pod (memory)");
     }
 }

@@ -63,7 +63,7 @@ pub(crate) struct Forecast {
 
 /// The predicted placement of one pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Placement<'a> {
+pub(crate) enum PodPlacement<'a> {
     On(&'a Text),
     Tight(&'a str),
     Nowhere(&'a str),
@@ -89,7 +89,7 @@ impl Forecast {
     }
 
     /// Returns a pod's placement, or `None` if it needs no node.
-    pub(crate) fn placement(&self, pod: &Key) -> Option<Placement<'_>> {
+    pub(crate) fn placement(&self, pod: &Key) -> Option<PodPlacement<'_>> {
         let tight = self.tight.iter().find(|(key, _)| key == pod);
         let stranded = || {
             self.loss
@@ -97,19 +97,19 @@ impl Forecast {
                 .iter()
                 .find(|stranded| stranded.pod == *pod)
         };
-        (tight.map(|(_, reason)| Placement::Tight(reason)))
-            .or_else(|| stranded().map(|stranded| Placement::Nowhere(&stranded.why)))
-            .or_else(|| self.target(pod).map(Placement::On))
+        (tight.map(|(_, reason)| PodPlacement::Tight(reason)))
+            .or_else(|| stranded().map(|stranded| PodPlacement::Nowhere(&stranded.why)))
+            .or_else(|| self.target(pod).map(PodPlacement::On))
     }
 
     /// Describes a preemption and what happens to its victim.
     pub(crate) fn describe(&self, preemption: &Preemption) -> String {
         let Preemption { victim, by, node } = preemption;
-        let fate = match self.target(victim) {
+        let outcome = match self.target(victim) {
             Some(target) => format!("moves to {target}"),
             None => "cannot be rescheduled".into(),
         };
-        format!("{by} preempts {victim} on {node}, which {fate}")
+        format!("{by} preempts {victim} on {node}, which {outcome}")
     }
 }
 
@@ -170,8 +170,8 @@ impl<'s, 'a> Scenario<'s, 'a> {
 
     fn drain(&mut self, node: &str) {
         let snapshot = self.start.snapshot;
-        if let Some(at) = snapshot.position(node) {
-            self.incoming.extend(self.start.cordon(at));
+        if let Some(index) = snapshot.position(node) {
+            self.incoming.extend(self.start.cordon(index));
         }
         for pod in snapshot.inventory.pods_on(node) {
             if pod.is_finished() || pod.stays_with_node() {
@@ -206,7 +206,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
         self
     }
 
-    pub(super) fn play(&self, order: Order, scoring: Scoring) -> Outcome<'a> {
+    pub(super) fn simulate(&self, order: Order, scoring: Scoring) -> Outcome<'a> {
         let mut pods = self.incoming.clone();
         pods.sort_by_cached_key(|new| {
             let pod = new.pod;
@@ -238,20 +238,20 @@ impl<'s, 'a> Scenario<'s, 'a> {
             bound_to_node: self.bound_to_node,
             ..Loss::default()
         };
-        let mut strand = |pod: &Pod, why: String| {
+        let mut strand = |pod: &Pod, reason: String| {
             let machine = pod.meta.carries_machine();
             loss.stranded.push(Stranded {
                 pod: pod.meta.key.clone(),
                 machine,
-                why,
+                why: reason,
             });
         };
         let preemptor = |pod: &Pod| {
             let found = run
                 .preempted
                 .iter()
-                .find(|one| ptr::eq(one.victim.pod, pod));
-            found.map(|one| &one.by.meta.key)
+                .find(|preemption| ptr::eq(preemption.victim.pod, pod));
+            found.map(|preemption| &preemption.by.meta.key)
         };
         let incoming: FxHashSet<*const Pod> = self
             .incoming
@@ -277,7 +277,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
             }
         }
         for (pod, refusals) in &run.pending {
-            let reason = refusals.commonest();
+            let reason = refusals.most_common();
             strand(
                 pod,
                 match preemptor(pod) {
@@ -286,7 +286,11 @@ impl<'s, 'a> Scenario<'s, 'a> {
                 },
             );
         }
-        for lost in run.preempted.iter().filter(|one| !one.is_recreated()) {
+        for lost in run
+            .preempted
+            .iter()
+            .filter(|preemption| !preemption.is_recreated())
+        {
             strand(
                 lost.victim.pod,
                 format!(
@@ -301,7 +305,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
     /// Simulates the likely order, then others if that fails, and tries to prove the result for all
     /// orders.
     pub(super) fn forecast(&self) -> Forecast {
-        let mut outcome = self.play(Order::Likely, Scoring::Preferred);
+        let mut outcome = self.simulate(Order::Likely, Scoring::Preferred);
         let mut tight = Vec::new();
         if let Some(better) = self.better_than(&outcome) {
             let saved = outcome
@@ -322,8 +326,10 @@ impl<'s, 'a> Scenario<'s, 'a> {
             .run
             .preempted
             .iter()
-            .filter(|one| one.is_recreated());
-        let victims: Vec<_> = victims.map(|one| one.victim.clone()).collect();
+            .filter(|preemption| preemption.is_recreated());
+        let victims: Vec<_> = victims
+            .map(|preemption| preemption.victim.clone())
+            .collect();
         let mut reported: BTreeSet<Key> = outcome
             .loss
             .stranded
@@ -336,10 +342,10 @@ impl<'s, 'a> Scenario<'s, 'a> {
                 tight.push((pod.meta.key.clone(), risk.to_string()));
             }
         }
-        let preemptions = outcome.run.preempted.iter().map(|one| Preemption {
-            victim: one.victim.pod.meta.key.clone(),
-            by: one.by.meta.key.clone(),
-            node: snapshot.nodes[one.node].meta.name().clone(),
+        let preemptions = outcome.run.preempted.iter().map(|preemption| Preemption {
+            victim: preemption.victim.pod.meta.key.clone(),
+            by: preemption.by.meta.key.clone(),
+            node: snapshot.nodes[preemption.node].meta.name().clone(),
         });
         Forecast {
             preemptions: preemptions.collect(),
@@ -353,13 +359,13 @@ impl<'s, 'a> Scenario<'s, 'a> {
     fn better_than(&self, likely: &Outcome<'a>) -> Option<Outcome<'a>> {
         let mut best: Option<Outcome<'a>> = None;
         for (order, scoring) in ALTERNATIVES {
-            let known = best.as_ref().unwrap_or(likely);
-            if self.incoming.len() < 2 || known.run.pending.is_empty() {
+            let current = best.as_ref().unwrap_or(likely);
+            if self.incoming.len() < 2 || current.run.pending.is_empty() {
                 break;
             }
-            let other = self.play(order, scoring);
+            let other = self.simulate(order, scoring);
             let stranded = &other.loss.stranded;
-            if stranded.len() < known.loss.stranded.len()
+            if stranded.len() < current.loss.stranded.len()
                 && stranded.iter().all(|pod| likely.strands(&pod.pod))
             {
                 best = Some(other);
@@ -398,7 +404,7 @@ fn migration_blocker(inventory: &Inventory, pod: &Pod) -> Option<String> {
 
 impl Forecast {
     /// Maximum number of new replicas to simulate.
-    pub(crate) const MOST_REPLICAS: usize = 1000;
+    pub(crate) const MAX_REPLICAS: usize = 1000;
 
     /// Forecasts the loss of a node, whose pods all need another one.
     pub(crate) fn of_loss(inventory: &Inventory, node: &str) -> Self {
@@ -448,12 +454,12 @@ impl Forecast {
         let replica = replica_of(inventory, workload);
         let snapshot = Snapshot::new(inventory);
         let mut scenario = Scenario::new(Simulation::new(&snapshot));
-        scenario.incoming = vec![snapshot.incoming(&replica); count.min(Self::MOST_REPLICAS)];
+        scenario.incoming = vec![snapshot.incoming(&replica); count.min(Self::MAX_REPLICAS)];
         let mut forecast = scenario.forecast();
-        if count > Self::MOST_REPLICAS {
+        if count > Self::MAX_REPLICAS {
             forecast
                 .unchecked
-                .push(format!("more than {} new replicas", Self::MOST_REPLICAS));
+                .push(format!("more than {} new replicas", Self::MAX_REPLICAS));
         }
         if !workload.claim_templates.is_empty() {
             forecast

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::Share;
 use crate::{
     domain::{Quantity, Text},
-    inventory::{Asked, Inventory},
+    inventory::{Inventory, RequestTotals},
 };
 
 /// The resources that a namespace takes up in the cluster.
@@ -26,45 +26,47 @@ pub struct NamespaceUse {
 /// Returns all namespaces whose pods hold resources, largest memory request first.
 #[must_use]
 pub fn namespaces(inventory: &Inventory) -> Vec<NamespaceUse> {
-    let mut sums: BTreeMap<&Text, (Asked, Option<[Quantity; 2]>)> = BTreeMap::new();
-    let holds = |pod: &&std::sync::Arc<_>| {
+    let mut sums: BTreeMap<&Text, (RequestTotals, Option<[Quantity; 2]>)> = BTreeMap::new();
+    let holds_resources = |pod: &&std::sync::Arc<_>| {
         let pod: &crate::domain::Pod = pod;
         pod.node.is_some() && !pod.is_finished()
     };
-    for pod in inventory.pods.iter().filter(holds) {
-        let (asked, used) = sums.entry(pod.meta.namespace()).or_default();
-        asked.add(&Asked::of(pod));
+    for pod in inventory.pods.iter().filter(holds_resources) {
+        let (totals, used) = sums.entry(pod.meta.namespace()).or_default();
+        totals.add(&RequestTotals::of(pod));
         if let Some(usage) = inventory.usage_of(&pod.meta.key) {
             let [cpu, memory] = used.get_or_insert_default();
             *cpu += usage.cpu();
             *memory += usage.memory();
         }
     }
-    let all = |resource: &str| -> Quantity {
+    let allocatable = |resource: &str| -> Quantity {
         let nodes = inventory.nodes.iter();
         nodes.map(|node| node.allocatable.of(resource)).sum()
     };
-    let (cpu, memory) = (all("cpu"), all("memory"));
+    let (cpu, memory) = (allocatable("cpu"), allocatable("memory"));
     let mut out: Vec<NamespaceUse> = sums
         .into_iter()
-        .map(|(name, (asked, used))| NamespaceUse {
+        .map(|(name, (totals, used))| NamespaceUse {
             name: name.clone(),
             cpu: Share {
                 allocatable: cpu,
-                requested: asked.cpu,
-                limited: asked.cpu_limit,
+                requested: totals.cpu,
+                limited: totals.cpu_limit,
                 used: used.map(|[cpu, _]| cpu),
             },
             memory: Share {
                 allocatable: memory,
-                requested: asked.memory,
-                limited: asked.memory_limit,
+                requested: totals.memory,
+                limited: totals.memory_limit,
                 used: used.map(|[_, memory]| memory),
             },
-            pods: asked.pods,
-            unbounded: asked.unbounded,
+            pods: totals.pods,
+            unbounded: totals.unbounded,
         })
         .collect();
-    out.sort_by_key(|one| std::cmp::Reverse((one.memory.requested, one.cpu.requested)));
+    out.sort_by_key(|namespace| {
+        std::cmp::Reverse((namespace.memory.requested, namespace.cpu.requested))
+    });
     out
 }

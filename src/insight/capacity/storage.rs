@@ -28,8 +28,8 @@ impl ClassUse {
     #[must_use]
     #[allow(clippy::cast_precision_loss)] // only a ratio
     pub fn share(&self) -> Option<f64> {
-        let (taken, all) = self.fill?;
-        (all > 0).then(|| taken as f64 / all as f64)
+        let (used, total) = self.fill?;
+        (total > 0).then(|| used as f64 / total as f64)
     }
 }
 
@@ -52,8 +52,8 @@ fn class_use(inventory: &Inventory, profile: &Profile, class: &StorageClass) -> 
         .iter()
         .filter_map(|key| inventory.claims.get(key).map(|claim| &**claim))
         .collect();
-    let given: Quantity = claims.iter().map(|claim| claim.capacity).sum();
-    let given = given.value().unsigned_abs();
+    let provisioned: Quantity = claims.iter().map(|claim| claim.capacity).sum();
+    let provisioned = provisioned.value().unsigned_abs();
     let mut modes: Vec<String> = claims
         .iter()
         .flat_map(|claim| {
@@ -65,19 +65,22 @@ fn class_use(inventory: &Inventory, profile: &Profile, class: &StorageClass) -> 
     modes.dedup();
     ClassUse {
         class: name.clone(),
-        unbound: claims.iter().filter(|one| &*one.phase != "Bound").count(),
-        fill: common_file_system(inventory, &claims)
-            .or_else(|| said_by_profile(profile, name, given))
-            .or_else(|| said_by_driver(inventory, name, given)),
+        unbound: claims
+            .iter()
+            .filter(|claim| &*claim.phase != "Bound")
+            .count(),
+        fill: shared_file_system_usage(inventory, &claims)
+            .or_else(|| usage_from_profile(profile, name, provisioned))
+            .or_else(|| usage_from_driver(inventory, name, provisioned)),
         claims: claims.len(),
-        given,
+        given: provisioned,
         modes: modes.join(" "),
     }
 }
 
 /// Returns the usage of a shared file system, as with NFS. A volume far larger than its PVC is part
 /// of one, so the kubelet's figures for it apply to the whole class.
-fn common_file_system(inventory: &Inventory, claims: &[&Claim]) -> Option<(u64, u64)> {
+fn shared_file_system_usage(inventory: &Inventory, claims: &[&Claim]) -> Option<(u64, u64)> {
     claims
         .iter()
         .filter_map(|claim| {
@@ -88,22 +91,22 @@ fn common_file_system(inventory: &Inventory, claims: &[&Claim]) -> Option<(u64, 
         .max_by_key(|(_, all)| *all)
 }
 
-fn said_by_profile(profile: &Profile, class: &str, given: u64) -> Option<(u64, u64)> {
-    let all: Quantity = profile.storage.get(class)?.capacity.parse().ok()?;
-    Some((given, all.value().unsigned_abs()))
+fn usage_from_profile(profile: &Profile, class: &str, provisioned: u64) -> Option<(u64, u64)> {
+    let total: Quantity = profile.storage.get(class)?.capacity.parse().ok()?;
+    Some((provisioned, total.value().unsigned_abs()))
 }
 
 /// Computes the total as the provisioned size plus the free capacity that the CSI driver reports
 /// for each topology segment.
-fn said_by_driver(inventory: &Inventory, class: &str, given: u64) -> Option<(u64, u64)> {
+fn usage_from_driver(inventory: &Inventory, class: &str, provisioned: u64) -> Option<(u64, u64)> {
     let mut segments = inventory
         .storage_capacities
         .iter()
-        .filter(|one| &*one.class == class)
+        .filter(|segment| &*segment.class == class)
         .peekable();
     segments.peek()?;
-    let free: Quantity = segments.map(|one| one.capacity).sum();
-    Some((given, given + free.value().unsigned_abs()))
+    let free: Quantity = segments.map(|segment| segment.capacity).sum();
+    Some((provisioned, provisioned + free.value().unsigned_abs()))
 }
 
 /// Returns the bound PVCs that no sufficiently recent backup covers. `None` if the cluster has no
@@ -141,15 +144,15 @@ mod tests {
         inventory
     }
 
-    fn only(inventory: &Inventory, profile: &Profile) -> ClassUse {
+    fn first_class(inventory: &Inventory, profile: &Profile) -> ClassUse {
         classes(inventory, profile).remove(0)
     }
 
     #[test]
-    fn how_full_a_class_is_comes_from_whoever_knows() {
+    fn class_usage_comes_from_the_best_available_source() {
         let mut inventory = inventory();
         let mut profile = Profile::default();
-        let (gib, found) = (1_u64 << 30, only(&inventory, &profile));
+        let (gib, found) = (1_u64 << 30, first_class(&inventory, &profile));
         assert_eq!((found.claims, found.unbound, found.given), (3, 1, 16 * gib));
         assert_eq!((found.modes.as_str(), found.fill), ("RWX", None));
 
@@ -160,11 +163,11 @@ mod tests {
         };
         left.meta.key = Key::new("csi", "one");
         inventory.put(Object::StorageCapacity(left.into()));
-        let found = only(&inventory, &profile);
+        let found = first_class(&inventory, &profile);
         assert_eq!(found.fill, Some((16 * gib, 100 * gib)));
 
         profile.storage.entry("nfs".into()).or_default().capacity = "32Gi".into();
-        assert_eq!(only(&inventory, &profile).share(), Some(0.5));
+        assert_eq!(first_class(&inventory, &profile).share(), Some(0.5));
 
         let shared = VolumeUsage {
             claim: Key::new("media", "plex"),
@@ -175,7 +178,7 @@ mod tests {
         let rows = std::sync::Arc::make_mut(&mut inventory.volume_usage);
         rows.insert(shared.claim.clone(), shared);
         assert_eq!(
-            only(&inventory, &profile).fill,
+            first_class(&inventory, &profile).fill,
             Some((5, 500 * gib)),
             "one volume on a shared file system reports the usage of the whole class"
         );

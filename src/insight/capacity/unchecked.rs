@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    domain::{Freshness, Kind, Pod, told},
+    domain::{Freshness, Kind, Pod, join_truncated},
     inventory::Inventory,
 };
 
@@ -25,7 +25,7 @@ pub(super) fn of<'a>(inventory: &Inventory, pods: impl Iterator<Item = &'a Pod>)
     let lines = names.into_iter().map(|(gap, mut names)| {
         names.sort_unstable();
         names.dedup();
-        format!("{gap} ({})", told(&names, 2))
+        format!("{gap} ({})", join_truncated(&names, 2))
     });
     let mut lines: Vec<String> = lines.collect();
     if !matches!(

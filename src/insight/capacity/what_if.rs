@@ -4,23 +4,23 @@
 use std::sync::Arc;
 
 use super::{
-    Blade, Cluster, Footprint, Level, Verdict, Wish, blades, cluster,
+    Cluster, Footprint, Level, NodeCapacity, Verdict, WorkloadRequest, cluster,
     disks::Disks,
     forecast::Scenario,
-    is_small,
+    is_small, nodes,
     scheduler::{KVM, Preempted, SCHEDULABLE, Scoring, Simulation, Snapshot},
-    weigh::weigh,
+    weigh::check_limits,
 };
 use crate::{
     domain::{
         Container, Key, Labels, Pod, PodSpec, Profile, Quantity, ResourceList, Thresholds, Vmi,
-        counted, told,
+        counted, join_truncated,
     },
-    inventory::{Asked, Inventory},
+    inventory::{Inventory, RequestTotals},
 };
 
 /// Maximum number of running VMs sampled to estimate the CPU request per vCPU.
-const MACHINES: usize = 50;
+const MAX_SAMPLED_VMS: usize = 50;
 
 /// The result of simulating a workload request.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -34,7 +34,7 @@ pub struct Answer {
     /// The fraction of the cluster's CPU and memory that all replicas request (1.0 = all).
     pub share: [f64; 2],
     /// Every node before and after the deployment.
-    pub landings: Vec<Landing>,
+    pub landings: Vec<Placement>,
     /// The cluster before the deployment.
     pub before: Cluster,
     /// The cluster with the replicas that can be scheduled.
@@ -45,13 +45,13 @@ pub struct Answer {
 
 /// A node and the number of replicas scheduled on it.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Landing {
+pub struct Placement {
     /// Number of replicas scheduled on this node.
     pub count: usize,
     /// The node before the deployment.
-    pub before: Blade,
+    pub before: NodeCapacity,
     /// The node after the deployment.
-    pub after: Blade,
+    pub after: NodeCapacity,
 }
 
 /// An objection to a workload request, or an informational note.
@@ -78,20 +78,20 @@ impl Answer {
     #[must_use]
     pub fn consumes(&self) -> String {
         let [cpu, memory] = self.share;
-        let (share, what) = if cpu > memory {
+        let (share, resource) = if cpu > memory {
             (cpu, "CPU")
         } else {
             (memory, "memory")
         };
         let percent = share * 100.0;
         if percent < 1.0 {
-            format!("less than 1 % of the cluster's {what}")
+            format!("less than 1 % of the cluster's {resource}")
         } else {
-            format!("{percent:.0} % of the cluster's {what}")
+            format!("{percent:.0} % of the cluster's {resource}")
         }
     }
 
-    pub(super) fn say(&mut self, level: Level, text: impl Into<String>) {
+    pub(super) fn add_reason(&mut self, level: Level, text: impl Into<String>) {
         let text = text.into();
         self.level = self.level.max(level);
         self.reasons.push(Reason { level, text });
@@ -102,18 +102,18 @@ impl Answer {
 
 /// Schedules all replicas of a request in a simulation and assesses the result.
 #[must_use]
-pub fn what_if(inventory: &Inventory, profile: &Profile, wish: &Wish) -> Answer {
-    let pod = pod_of(inventory, wish);
-    answer(&Snapshot::new(inventory), profile, wish, &pod).0
+pub fn what_if(inventory: &Inventory, profile: &Profile, request: &WorkloadRequest) -> Answer {
+    let pod = replica_pod(inventory, request);
+    simulate(&Snapshot::new(inventory), profile, request, &pod).0
 }
 
 /// Like [`what_if`], but also simulates the loss of each node afterwards, which takes longer on
 /// large clusters.
 #[must_use]
-pub fn with_reserve(inventory: &Inventory, profile: &Profile, wish: &Wish) -> Answer {
-    let pod = pod_of(inventory, wish);
+pub fn with_reserve(inventory: &Inventory, profile: &Profile, request: &WorkloadRequest) -> Answer {
+    let pod = replica_pod(inventory, request);
     let snapshot = Snapshot::new(inventory);
-    let (mut answer, then) = answer(&snapshot, profile, wish, &pod);
+    let (mut answer, deployed) = simulate(&snapshot, profile, request, &pod);
     if !is_small(inventory) {
         return answer;
     }
@@ -121,7 +121,7 @@ pub fn with_reserve(inventory: &Inventory, profile: &Profile, wish: &Wish) -> An
     let losses = snapshot.nodes.iter().map(|node| {
         let forecast =
             |start: &Simulation<'_, '_>| Scenario::loss(start.clone(), node.meta.name()).forecast();
-        (forecast(&now), forecast(&then))
+        (forecast(&now), forecast(&deployed))
     });
     let losses: Vec<_> = losses.collect();
     let worse = losses.iter().map(|(before, after)| {
@@ -136,32 +136,32 @@ pub fn with_reserve(inventory: &Inventory, profile: &Profile, wish: &Wish) -> An
         let pods = if then == 1 { "pod" } else { "pods" };
         let text =
             format!("if {label} then fails, {then} {pods} cannot be rescheduled ({now} now)");
-        answer.say(Level::Warning, text);
+        answer.add_reason(Level::Warning, text);
     } else if let Some((_, after)) = tighter.next() {
         let label = label(&answer, &after.loss.node);
         let text = format!("if {label} then fails, capacity is tight: a pod may stay Pending");
-        answer.say(Level::Warning, text);
+        answer.add_reason(Level::Warning, text);
     }
     answer
 }
 
 fn label(answer: &Answer, node: &str) -> String {
-    let mut blades = answer.landings.iter().map(|landing| &landing.before);
-    let known = blades.find(|blade| *blade.node == *node);
-    known.map_or_else(|| node.to_owned(), |blade| blade.label.clone())
+    let mut nodes = answer.landings.iter().map(|landing| &landing.before);
+    let found = nodes.find(|capacity| *capacity.node == *node);
+    found.map_or_else(|| node.to_owned(), |capacity| capacity.label.clone())
 }
 
-fn answer<'s, 'a>(
+fn simulate<'s, 'a>(
     snapshot: &'s Snapshot<'a>,
     profile: &Profile,
-    wish: &Wish,
+    request: &WorkloadRequest,
     pod: &'a Pod,
 ) -> (Answer, Simulation<'s, 'a>) {
     let inventory = snapshot.inventory;
-    let each = Asked::of(pod);
-    let now = blades(inventory, profile);
+    let each = RequestTotals::of(pod);
+    let now = nodes(inventory, profile);
     let before = cluster(inventory, profile, &now);
-    let times = i64::from(wish.count);
+    let times = i64::from(request.count);
     let share = |each: Quantity, all: Quantity| each.times(times).share_of(all).unwrap_or(0.0);
     let mut answer = Answer {
         each: [each.cpu, each.memory],
@@ -174,38 +174,43 @@ fn answer<'s, 'a>(
     };
     let mut simulation = Simulation::new(snapshot);
     let (replica, mut preempted) = (snapshot.incoming(pod), Vec::new());
-    let disks = Disks::of(inventory, wish);
-    for nth in 0..wish.count {
+    let disks = Disks::of(inventory, request);
+    for nth in 0..request.count {
         match simulation.schedule(&replica, Scoring::Spread, &|node| disks.refusal(node)) {
             Ok((node, victims)) => {
                 disks.take(snapshot.nodes[node]);
                 preempted.extend(victims);
             }
             // the replicas are identical: if one cannot be scheduled, neither can the rest
-            Err(why) => {
-                answer.homeless = usize::try_from(wish.count - nth).unwrap_or(usize::MAX);
-                let homeless = match (answer.homeless, wish.count) {
+            Err(refusals) => {
+                answer.homeless = usize::try_from(request.count - nth).unwrap_or(usize::MAX);
+                let message = match (answer.homeless, request.count) {
                     (1, 1) => "it cannot be scheduled".to_owned(),
-                    (some, all) => format!("{some} of {all} cannot be scheduled"),
+                    (unschedulable, total) => {
+                        format!("{unschedulable} of {total} cannot be scheduled")
+                    }
                 };
-                answer.say(Level::Critical, format!("{homeless}: {}", why.summary()));
+                answer.add_reason(
+                    Level::Critical,
+                    format!("{message}: {}", refusals.summary()),
+                );
                 break;
             }
         }
     }
     let preempted = replace_victims(&mut answer, &mut simulation, preempted);
-    answer.landings = landings(now, &simulation, pod, &preempted, &profile.thresholds);
-    if wish.size.machine && !has_kubevirt(inventory) {
+    answer.landings = placements(now, &simulation, pod, &preempted, &profile.thresholds);
+    if request.size.machine && !has_kubevirt(inventory) {
         let text = format!("no node has the label {SCHEDULABLE}: only CPU and memory were checked");
-        answer.say(Level::Warning, text);
+        answer.add_reason(Level::Warning, text);
     }
-    let after: Vec<Blade> = answer
+    let after: Vec<NodeCapacity> = answer
         .landings
         .iter()
-        .map(|one| one.after.clone())
+        .map(|placement| placement.after.clone())
         .collect();
     answer.after = cluster(inventory, profile, &after);
-    weigh(&mut answer, inventory, profile, wish);
+    check_limits(&mut answer, inventory, profile, request);
     (answer, simulation)
 }
 
@@ -218,53 +223,63 @@ fn replace_victims<'a>(
     if preempted.is_empty() {
         return preempted;
     }
-    let recreated = preempted.iter().filter(|one| one.is_recreated());
+    let recreated = preempted
+        .iter()
+        .filter(|preemption| preemption.is_recreated());
     let run = simulation.run(
-        recreated.map(|one| one.victim.clone()).collect(),
+        recreated
+            .map(|preemption| preemption.victim.clone())
+            .collect(),
         Scoring::Preferred,
     );
     preempted.extend(run.preempted);
     let names: Vec<_> = preempted
         .iter()
-        .map(|one| one.victim.pod.meta.key.to_string())
+        .map(|preemption| preemption.victim.pod.meta.key.to_string())
         .collect();
-    let mut text = format!("tight: it preempts {}", told(&names, 3));
-    let lost = run.pending.len() + preempted.iter().filter(|one| !one.is_recreated()).count();
+    let mut text = format!("tight: it preempts {}", join_truncated(&names, 3));
+    let lost = run.pending.len()
+        + preempted
+            .iter()
+            .filter(|preemption| !preemption.is_recreated())
+            .count();
     if lost > 0 {
         text += &format!("; no other node for {}", counted(lost, "pod"));
     }
-    answer.say(Level::Warning, text);
+    answer.add_reason(Level::Warning, text);
     preempted
 }
 
 /// Each node before and after the simulation.
-fn landings(
-    now: Vec<Blade>,
+fn placements(
+    now: Vec<NodeCapacity>,
     simulation: &Simulation<'_, '_>,
     replica: &Pod,
     preempted: &[Preempted<'_>],
     thresholds: &Thresholds,
-) -> Vec<Landing> {
-    let unchanged = |before: Blade| Landing {
+) -> Vec<Placement> {
+    let unchanged = |before: NodeCapacity| Placement {
         count: 0,
         after: before.clone(),
         before,
     };
-    let mut landings: Vec<Landing> = now.into_iter().map(unchanged).collect();
+    let mut placements: Vec<Placement> = now.into_iter().map(unchanged).collect();
     let arrived = simulation
         .placed()
         .iter()
         .map(|(new, node)| (new.pod, *node, 1));
     let left = preempted
         .iter()
-        .filter(|one| !one.was_new)
-        .map(|one| (one.victim.pod, one.node, -1));
+        .filter(|preemption| !preemption.was_new)
+        .map(|preemption| (preemption.victim.pod, preemption.node, -1));
     for (pod, node, count) in arrived.chain(left) {
-        let landing = &mut landings[node];
-        landing.count += usize::from(std::ptr::eq(pod, replica));
-        landing.after = landing.after.with(count, &Asked::of(pod), thresholds);
+        let placement = &mut placements[node];
+        placement.count += usize::from(std::ptr::eq(pod, replica));
+        placement.after = placement
+            .after
+            .with(count, &RequestTotals::of(pod), thresholds);
     }
-    landings
+    placements
 }
 
 fn has_kubevirt(inventory: &Inventory) -> bool {
@@ -290,17 +305,17 @@ fn needs_kvm(inventory: &Inventory) -> bool {
 }
 
 /// Builds one replica as the scheduler would see it.
-fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
-    let size = &wish.size;
+fn replica_pod(inventory: &Inventory, request: &WorkloadRequest) -> Pod {
+    let size = &request.size;
     let [cpu, memory] = if size.machine {
-        machine_asks(inventory, size)
+        vm_requests(inventory, size)
     } else {
         [size.cpu, size.memory]
     };
     let list =
         |cpu, memory| ResourceList::new(vec![("cpu".into(), cpu), ("memory".into(), memory)]);
     let mut requests = vec![("cpu".into(), cpu), ("memory".into(), memory)];
-    let labels = wish
+    let labels = request
         .selector
         .iter()
         .map(|(key, value)| (key.clone(), value.clone()));
@@ -323,14 +338,14 @@ fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
     let spec = PodSpec {
         containers: std::iter::once(container.into()).collect(),
         node_selector: Labels::new(selector),
-        tolerations: wish.tolerations.iter().cloned().collect(),
+        tolerations: request.tolerations.iter().cloned().collect(),
         ..PodSpec::default()
     };
     let mut pod = Pod {
         spec: spec.into(),
         ..Pod::default()
     };
-    pod.meta.key = Key::new(&wish.namespace, "replica");
+    pod.meta.key = Key::new(&request.namespace, "replica");
     pod
 }
 
@@ -338,21 +353,24 @@ fn pod_of(inventory: &Inventory, wish: &Wish) -> Pod {
 ///
 /// The CPU request per vCPU is a cluster setting, so it is taken from the running VMs and defaults
 /// to a tenth of a core. Memory is the guest's plus KubeVirt's overhead.
-fn machine_asks(inventory: &Inventory, size: &Footprint) -> [Quantity; 2] {
+fn vm_requests(inventory: &Inventory, size: &Footprint) -> [Quantity; 2] {
     let running = |vmi: &Arc<Vmi>| {
         let pod = inventory.launchers(vmi).next()?;
         Some(pod.request("cpu").milli() / i64::from(vmi.spec.vcpus()))
     };
-    let mut worth: Vec<i64> = (inventory.vmis.iter())
+    let mut milli_per_vcpu: Vec<i64> = (inventory.vmis.iter())
         .filter_map(running)
         .filter(|milli| *milli > 0)
-        .take(MACHINES)
+        .take(MAX_SAMPLED_VMS)
         .collect();
-    worth.sort_unstable();
-    let milli = worth.get(worth.len() / 2).copied().unwrap_or(100);
+    milli_per_vcpu.sort_unstable();
+    let milli = milli_per_vcpu
+        .get(milli_per_vcpu.len() / 2)
+        .copied()
+        .unwrap_or(100);
     let vcpus = size.cpu.value();
     let mebi = |count: i64| Quantity::whole(count << 20);
     let pages = Quantity::whole(size.memory.value() / 500);
-    let beside = mebi(218 + 16 + 8 * vcpus) + pages;
-    [Quantity::from_milli(milli * vcpus), size.memory + beside]
+    let overhead = mebi(218 + 16 + 8 * vcpus) + pages;
+    [Quantity::from_milli(milli * vcpus), size.memory + overhead]
 }

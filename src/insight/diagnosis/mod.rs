@@ -28,17 +28,17 @@ pub(crate) use engine::{
     memo::Memo,
 };
 pub use rules::scheduling::message::unplaced;
-pub use runbook::lazy_regex::{Late, Topics};
+pub use runbook::lazy_regex::{LazyRegex, Topics};
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
 pub use runbook::{Facts, Hit, LOG_TOPICS, Pattern, Runbook, Runbooks, fill, fill_title};
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
 
 /// Causes that are reported even without a fault, because the state may be intentional.
-const ON_PURPOSE: [&str; 3] = ["wait-for-first-consumer", "unbound-pvc", "node-cordoned"];
+const INTENTIONAL: [&str; 3] = ["wait-for-first-consumer", "unbound-pvc", "node-cordoned"];
 
 /// The input of a diagnosis.
 #[derive(Clone, Copy, Debug)]
-pub struct Case<'a> {
+pub struct DiagnosisInput<'a> {
     /// The known objects.
     pub inventory: &'a Inventory,
     /// The logs that were fetched.
@@ -65,13 +65,13 @@ fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
 
 /// Runs `examine` on a cluster that contains only these objects.
 #[cfg(test)]
-fn among<T>(objects: Vec<Object>, cx: impl FnOnce(&mut Context<'_>) -> T) -> T {
+fn with_objects<T>(objects: Vec<Object>, examine: impl FnOnce(&mut Context<'_>) -> T) -> T {
     use crate::inventory::{Change, Update};
     let mut inventory = Inventory::new();
     let changes = objects.into_iter().map(Change::Put).collect();
     inventory.apply(Update::Changes(changes));
-    cx(&mut Context::new(
-        Case {
+    examine(&mut Context::new(
+        DiagnosisInput {
             inventory: &inventory,
             logs: &LogBook::new(),
             runbooks: &Runbooks::new(Vec::new()),
@@ -98,21 +98,21 @@ const NAMESPACE_LOCAL: [&str; 10] = [
 
 /// Diagnoses one object. Returns `None` if the object is unknown.
 #[must_use]
-pub fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
+pub fn diagnose(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     diagnose_sharing(case, subject, &Arc::default()).0
 }
 
 /// Like [`diagnose`], but shares caches with other diagnoses of the same inventory. Also returns
 /// the inputs that were read.
 pub(crate) fn diagnose_sharing(
-    case: &Case<'_>,
+    case: &DiagnosisInput<'_>,
     subject: &ObjectRef,
     memo: &Arc<Memo>,
 ) -> (Option<Diagnosis>, Inputs) {
     let mut cx = Context::new(*case, memo);
     cx.depends_on(&subject.key.namespace);
     let diagnosis = match find(case.inventory, subject) {
-        Some(object) => Some(of_object(&mut cx, &object)),
+        Some(object) => Some(diagnose_object(&mut cx, &object)),
         None if subject.is_guest() || case.inventory.has_of_proxmox(subject) => {
             cx.depends_on_cluster();
             guest::diagnose(case, subject)
@@ -122,7 +122,7 @@ pub(crate) fn diagnose_sharing(
     (diagnosis, cx.inputs.into_inner())
 }
 
-fn of_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
+fn diagnose_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
     let subject = object.reference();
     cx.visit(&subject);
     let fault = rules::examine_subject(cx, object);
@@ -132,19 +132,21 @@ fn of_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
         webhook::follow(cx);
         upstream::follow(cx, &subject.key.namespace);
         upstream::storage_cluster(cx);
-        controller_logs::listen(cx);
+        controller_logs::match_mentions(cx);
         upstream::driver(cx);
         fallback::subject(cx, object);
         class_capacity::examine(cx);
-        log_evidence::logs(cx);
+        log_evidence::quote_pod_logs(cx);
         counter_evidence::weigh(cx);
     } else if let Object::Pod(pod) = object {
         pod::waits_for(cx, pod);
     }
-    let is_typed = |one: &ObjectRef| !matches!(cx.inventory().object(one), Some(Object::Custom(_)));
+    let is_typed = |reference: &ObjectRef| {
+        !matches!(cx.inventory().object(reference), Some(Object::Custom(_)))
+    };
     if cx
         .seen()
-        .any(|one| !NAMESPACE_LOCAL.contains(&&*one.kind) && is_typed(one))
+        .any(|reference| !NAMESPACE_LOCAL.contains(&&*reference.kind) && is_typed(reference))
     {
         cx.depends_on_cluster();
     }
@@ -152,9 +154,9 @@ fn of_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
     if !fault
         && !findings
             .iter()
-            .any(|found| ON_PURPOSE.contains(&&*found.cause))
+            .any(|finding| INTENTIONAL.contains(&&*finding.cause))
     {
-        findings.retain(|found| found.is_note);
+        findings.retain(|finding| finding.is_note);
     }
     let mut causes = rank::causes(&cx.case, &subject, findings);
     if fault && let Some(first) = causes.first_mut() {
@@ -164,9 +166,9 @@ fn of_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
     wanted.sort();
     wanted.dedup();
     Diagnosis {
-        state: summary::words(&cx.case, object),
+        state: summary::describe(&cx.case, object),
         on_its_way: !fault
-            && matches!(object, Object::Workload(one) if workload::is_on_its_way(cx, one)),
+            && matches!(object, Object::Workload(subject_workload) if workload::is_starting(cx, subject_workload)),
         subject,
         fault,
         causes,

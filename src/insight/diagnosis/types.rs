@@ -95,7 +95,11 @@ impl Evidence {
     /// evidence.
     #[must_use]
     pub const fn side(&self) -> &'static str {
-        if self.supports { "" } else { "counter-evidence: " }
+        if self.supports {
+            ""
+        } else {
+            "counter-evidence: "
+        }
     }
 
     /// Returns the quote for display on its own. A bare `true` or `0` is prefixed with its field,
@@ -180,9 +184,9 @@ impl Cause {
     #[must_use]
     pub fn telling(&self) -> String {
         let mut text = format!("{} {} {}", self.id, self.title, self.object);
-        for one in self.evidence.iter().take(2) {
+        for evidence in self.evidence.iter().take(2) {
             text.push(' ');
-            text.push_str(&one.quote);
+            text.push_str(&evidence.quote);
         }
         text
     }

@@ -8,40 +8,44 @@ use super::sweep;
 use crate::{
     domain::{LogBook, ObjectRef, Text, Time},
     insight::{
-        capacity::{Loss, survey_losses},
-        diagnosis::{Case, Diagnosis, Inputs, Memo, Stamp, diagnose_sharing},
+        capacity::{Loss, scan_losses},
+        diagnosis::{Diagnosis, DiagnosisInput, Inputs, Memo, Stamp, diagnose_sharing},
     },
 };
 
 /// Seconds to cache the node loss simulations while only pods change. They are costly because they
 /// reschedule every pod.
-const LOSSES_KEPT: i64 = 60;
+const LOSSES_TTL_SECS: i64 = 60;
 /// Bytes of a digested log that are kept as text.
-const KEPT_AS_TEXT: usize = 2048;
+const RETAINED_LOG_BYTES: usize = 2048;
 
 /// State shared by consecutive scans of one inventory.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
     memo: Arc<Memo>,
-    subjects: FxHashMap<ObjectRef, Kept>,
+    subjects: FxHashMap<ObjectRef, CachedDiagnosis>,
     sweeps: FxHashMap<Text, Sweep>,
-    losses: Option<KeptLosses>,
+    losses: Option<CachedLosses>,
     /// Number of diagnoses computed across all scans.
-    pub(super) made: usize,
+    pub(super) computed: usize,
 }
 
 #[derive(Debug)]
-struct Kept {
+struct CachedDiagnosis {
     diagnosis: Option<Arc<Diagnosis>>,
     stamp: Stamp,
     /// Whether the current scan has used this entry.
     used: bool,
 }
 
-impl Kept {
-    fn is_current(&self, case: &Case<'_>) -> bool {
-        self.stamp
-            .is_current(case, self.diagnosis.as_ref().is_some_and(|one| one.fault))
+impl CachedDiagnosis {
+    fn is_current(&self, case: &DiagnosisInput<'_>) -> bool {
+        self.stamp.is_current(
+            case,
+            self.diagnosis
+                .as_ref()
+                .is_some_and(|diagnosis| diagnosis.fault),
+        )
     }
 }
 
@@ -56,7 +60,7 @@ struct Sweep {
 }
 
 #[derive(Debug)]
-struct KeptLosses {
+struct CachedLosses {
     losses: Vec<Loss>,
     /// The inventory's change counters: for all facts, and for cluster-scoped ones.
     versions: (u64, u64),
@@ -75,130 +79,131 @@ impl Cache {
     /// Returns the diagnosis of an object, or `None` if the object is unknown.
     pub(super) fn diagnosis(
         &mut self,
-        case: &Case<'_>,
+        case: &DiagnosisInput<'_>,
         subject: &ObjectRef,
     ) -> Option<Arc<Diagnosis>> {
-        if let Some(kept) = self
+        if let Some(cached) = self
             .subjects
             .get_mut(subject)
-            .filter(|kept| kept.used || kept.is_current(case))
+            .filter(|cached| cached.used || cached.is_current(case))
         {
-            kept.used = true;
-            return kept.diagnosis.clone();
+            cached.used = true;
+            return cached.diagnosis.clone();
         }
-        let (diagnosis, inputs) = self.fresh(case, subject);
-        self.keep(case, subject, diagnosis, inputs)
+        let (diagnosis, inputs) = self.compute(case, subject);
+        self.store(case, subject, diagnosis, inputs)
     }
 
     /// Computes a diagnosis, bypassing the cache.
-    pub(super) fn fresh(
+    pub(super) fn compute(
         &mut self,
-        case: &Case<'_>,
+        case: &DiagnosisInput<'_>,
         subject: &ObjectRef,
     ) -> (Option<Diagnosis>, Inputs) {
-        self.made += 1;
+        self.computed += 1;
         diagnose_sharing(case, subject, &self.memo)
     }
 
-    fn keep(
+    fn store(
         &mut self,
-        case: &Case<'_>,
+        case: &DiagnosisInput<'_>,
         subject: &ObjectRef,
         diagnosis: Option<Diagnosis>,
         inputs: Inputs,
     ) -> Option<Arc<Diagnosis>> {
         let diagnosis = diagnosis.map(Arc::new);
-        let kept = Kept {
+        let cached = CachedDiagnosis {
             diagnosis: diagnosis.clone(),
             stamp: inputs.stamp(case),
             used: true,
         };
-        self.subjects.insert(subject.clone(), kept);
+        self.subjects.insert(subject.clone(), cached);
         diagnosis
     }
 
     /// Checks every object in the namespaces that changed. Returns the objects that need their own
     /// diagnosis.
-    pub(super) fn sweep(&mut self, case: &Case<'_>) -> Vec<ObjectRef> {
+    pub(super) fn sweep(&mut self, case: &DiagnosisInput<'_>) -> Vec<ObjectRef> {
         let mut notable = Vec::new();
         for namespace in sweep::namespaces(case.inventory) {
-            let kept = self
+            let cached = self
                 .sweeps
                 .remove(&namespace)
                 .filter(|sweep| sweep.stamp.is_current(case, false));
-            let sweep = kept.unwrap_or_else(|| self.sweep_namespace(case, &namespace));
+            let sweep = cached.unwrap_or_else(|| self.sweep_namespace(case, &namespace));
             notable.extend(sweep.notable.iter().cloned());
             self.sweeps.insert(namespace, sweep);
         }
         notable
     }
 
-    fn sweep_namespace(&mut self, case: &Case<'_>, namespace: &str) -> Sweep {
-        let (mut notable, mut of_others) = (Vec::new(), Inputs::default());
-        of_others.add_namespace(namespace);
+    fn sweep_namespace(&mut self, case: &DiagnosisInput<'_>, namespace: &str) -> Sweep {
+        let (mut notable, mut other_inputs) = (Vec::new(), Inputs::default());
+        other_inputs.add_namespace(namespace);
         for subject in sweep::subjects(case.inventory, namespace) {
             if self
                 .subjects
                 .get(&subject)
-                .is_some_and(|kept| kept.used || kept.is_current(case))
+                .is_some_and(|cached| cached.used || cached.is_current(case))
             {
                 notable.push(subject);
                 continue;
             }
-            let (diagnosis, inputs) = self.fresh(case, &subject);
+            let (diagnosis, inputs) = self.compute(case, &subject);
             if inputs.is_cluster_wide() || diagnosis.as_ref().is_some_and(is_notable) {
-                self.keep(case, &subject, diagnosis, inputs);
+                self.store(case, &subject, diagnosis, inputs);
                 notable.push(subject);
             } else {
-                of_others.add(&inputs);
+                other_inputs.add(&inputs);
             }
         }
         Sweep {
             notable,
-            stamp: of_others.stamp(case),
+            stamp: other_inputs.stamp(case),
         }
     }
 
     /// Returns the simulated effect of losing each node.
-    pub(super) fn losses(&mut self, case: &Case<'_>) -> Vec<Loss> {
+    pub(super) fn losses(&mut self, case: &DiagnosisInput<'_>) -> Vec<Loss> {
         let versions = (case.inventory.facts(), case.inventory.shared_changes());
-        let holds = |kept: &KeptLosses| {
-            let recent = (0..LOSSES_KEPT).contains(&case.now.duration_since(kept.at).as_secs());
+        let is_valid = |cached: &CachedLosses| {
+            let recent =
+                (0..LOSSES_TTL_SECS).contains(&case.now.duration_since(cached.at).as_secs());
             let is_large = case.inventory.pods.len() > 1000;
-            kept.versions == versions || is_large && recent && kept.versions.1 == versions.1
+            cached.versions == versions || is_large && recent && cached.versions.1 == versions.1
         };
-        let kept = self.losses.take().filter(holds);
-        let kept = kept.unwrap_or_else(|| KeptLosses {
-            losses: survey_losses(case.inventory),
+        let cached = self.losses.take().filter(is_valid);
+        let cached = cached.unwrap_or_else(|| CachedLosses {
+            losses: scan_losses(case.inventory),
             versions,
             at: case.now,
         });
-        self.losses.insert(kept).losses.clone()
+        self.losses.insert(cached).losses.clone()
     }
 
     /// Digests the logs of containers that are not ready, and keeps only their last lines as text. Rules search
     /// the whole text only of the logs of running controllers.
-    pub(crate) fn compact_logs(&self, case: &Case<'_>) -> LogBook {
+    pub(crate) fn compact_logs(&self, case: &DiagnosisInput<'_>) -> LogBook {
         let mut logs = case.logs.clone();
         for (key, _) in case.logs.iter() {
             let pod = case.inventory.pods.find(&key.namespace, &key.pod);
             if key.previous
                 || pod
                     .and_then(|pod| pod.status_of(&key.container))
-                    .is_some_and(|one| !one.ready)
+                    .is_some_and(|status| !status.ready)
             {
                 self.memo.digest(case, key);
-                logs.shorten(key, KEPT_AS_TEXT);
+                logs.shorten(key, RETAINED_LOG_BYTES);
             }
         }
         logs
     }
 
     /// Ends a scan and evicts the entries that it did not use.
-    pub(super) fn finish(&mut self, case: &Case<'_>) {
+    pub(super) fn finish(&mut self, case: &DiagnosisInput<'_>) {
         self.subjects
-            .retain(|_, kept| std::mem::take(&mut kept.used));
-        self.memo.next_survey(case.logs);
+            .retain(|_, cached| std::mem::take(&mut cached.used));
+        self.memo.next_scan(case.logs);
     }
 }
 
@@ -226,8 +231,8 @@ mod tests {
         )
     }
 
-    fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> Case<'a> {
-        Case {
+    fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> DiagnosisInput<'a> {
+        DiagnosisInput {
             inventory: &dump.inventory,
             logs: &dump.logs,
             runbooks,
@@ -239,24 +244,24 @@ mod tests {
     #[test]
     fn nothing_is_diagnosed_again_until_its_inputs_change() {
         let (mut lab, mut cache) = (lab(), Cache::default());
-        cache.survey(&case(&lab), &[]);
-        let all = cache.made;
-        cache.survey(&case(&lab), &[]);
-        assert_eq!(cache.made, all);
+        cache.scan(&case(&lab), &[]);
+        let all = cache.computed;
+        cache.scan(&case(&lab), &[]);
+        assert_eq!(cache.computed, all);
         let pod = lab.0.inventory.pods.iter().next().unwrap().clone();
         lab.0
             .inventory
             .apply(Update::Changes(vec![Change::Put(Object::Pod(pod))]));
-        cache.survey(&case(&lab), &[]);
+        cache.scan(&case(&lab), &[]);
         assert!(
-            (all + 1..all * 3 / 2).contains(&cache.made),
+            (all + 1..all * 3 / 2).contains(&cache.computed),
             "{} after {all}",
-            cache.made
+            cache.computed
         );
     }
 
     #[test]
-    fn a_survey_from_the_cache_equals_a_fresh_one_after_random_deletions() {
+    fn cached_scan_equals_a_fresh_one_after_random_deletions() {
         let (mut lab, mut cache) = (lab(), Cache::default());
         let mut random = fastrand::Rng::with_seed(19);
         let kinds = [
@@ -271,12 +276,12 @@ mod tests {
         for _ in 0..40 {
             let kind = random.choice(kinds).unwrap();
             let key = random.choice(lab.0.inventory.keys_of(kind));
-            let gone = key.map(|key| Change::Gone(kind, key));
+            let deletion = key.map(|key| Change::Gone(kind, key));
             lab.0
                 .inventory
-                .apply(Update::Changes(gone.into_iter().collect()));
+                .apply(Update::Changes(deletion.into_iter().collect()));
             assert_eq!(
-                cache.survey(&case(&lab), &[]).incidents,
+                cache.scan(&case(&lab), &[]).incidents,
                 survey(&case(&lab)).incidents
             );
         }

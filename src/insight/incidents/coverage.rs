@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Survey;
+use super::Scan;
 use crate::{
     domain::{Freshness, Kind, ObjectRef, Time, counted},
     insight::diagnosis::{Cause, CheckResult, Diagnosis},
@@ -45,7 +45,7 @@ fn checked_by_rules(inventory: &Inventory) -> usize {
     tables.into_iter().chain(proxmox).sum()
 }
 
-impl Survey {
+impl Scan {
     /// Returns an entry for the unchecked list that counts pods that are not ready but have no
     /// fault yet.
     pub(crate) fn starting(&self, inventory: &Inventory) -> Option<(String, String)> {
@@ -58,7 +58,7 @@ impl Survey {
             let is_fault = self
                 .diagnoses
                 .get(&pod.reference())
-                .is_some_and(|one| one.fault);
+                .is_some_and(|diagnosis| diagnosis.fault);
             !is_fault && !pod.is_finished() && pod.meta.deleting.time().is_none()
         });
         let count = starting.count();
@@ -68,9 +68,14 @@ impl Survey {
     /// Findings that are not incidents, each with its subject: the causes of diagnoses without a fault.
     pub(crate) fn notes(&self) -> Vec<(&ObjectRef, &Cause)> {
         let mut seen = BTreeSet::new();
-        let diagnoses = self.diagnoses.iter().filter(|(_, found)| !found.fault);
+        let diagnoses = self
+            .diagnoses
+            .iter()
+            .filter(|(_, diagnosis)| !diagnosis.fault);
         diagnoses
-            .flat_map(|(subject, found)| found.causes.iter().map(move |cause| (subject, cause)))
+            .flat_map(|(subject, diagnosis)| {
+                diagnosis.causes.iter().map(move |cause| (subject, cause))
+            })
             .filter(|(_, cause)| seen.insert((&cause.object, &cause.id)))
             .collect()
     }
@@ -121,7 +126,9 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     }
     let unread = inventory.unread_kinds().into_iter();
     let plural = |kind: &str| Kind::parse(kind).map_or_else(|| kind.to_owned(), Kind::plural_group);
-    let mut unchecked: Vec<_> = unread.map(|(kind, why)| (plural(&kind), why)).collect();
+    let mut unchecked: Vec<_> = unread
+        .map(|(kind, reason)| (plural(&kind), reason))
+        .collect();
     // an add-on that is absent from a dump is probably not installed
     let left_out = Kind::ALL.iter().filter(|kind| {
         kind.resource().builtin
@@ -130,19 +137,19 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     });
     unchecked.extend(left_out.map(|kind| (kind.plural_group(), "not collected".to_owned())));
     let mut checked = checked_by_rules(inventory);
-    let mut silent = BTreeSet::new();
+    let mut uncovered_kinds = BTreeSet::new();
     for object in inventory.custom_objects() {
-        if status::of(inventory, object, now) != Status::Silent {
+        if status::of(inventory, object, now) != Status::Unreported {
             checked += 1;
         } else if object.at("status").is_some() {
-            silent.insert(&object.kind);
+            uncovered_kinds.insert(&object.kind);
         }
     }
-    let why = "no rule covers their status";
+    let reason = "no rule covers their status";
     unchecked.extend(
-        silent
+        uncovered_kinds
             .into_iter()
-            .map(|kind| (plural(kind), why.to_owned())),
+            .map(|kind| (plural(kind), reason.to_owned())),
     );
     Coverage { checked, unchecked }
 }

@@ -9,6 +9,6 @@ mod types;
 
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
-pub use survey::{Survey, incident_of, survey, survey_with};
+pub use survey::{Scan, incident_of, survey, survey_with};
 pub(crate) use types::is_known_cause;
 pub use types::{Consequence, Incident, Severity};

@@ -8,20 +8,20 @@ use crate::{
     insight::{
         Level,
         diagnosis::{Diagnosis, Evidence},
-        troubles::Trouble,
+        symptoms::Symptom,
     },
     inventory::Inventory,
 };
 
 /// The cause of a PVC whose first pod cannot be scheduled.
-const FOR_ITS_POD: &str = "wait-for-first-consumer-consumer-unschedulable";
+const CONSUMER_UNSCHEDULABLE: &str = "wait-for-first-consumer-consumer-unschedulable";
 /// Below this confidence a cause is a guess, and no other objects are grouped under it.
-const SURE: f64 = 0.5;
+const MIN_ROOT_CONFIDENCE: f64 = 0.5;
 /// Incidents with at least this confidence are listed before those whose cause is a guess.
 const LIKELY: f64 = 0.6;
 
 /// Builds incidents from symptoms and their diagnoses.
-pub(super) struct Roots<'a> {
+pub(super) struct IncidentBuilder<'a> {
     inventory: &'a Inventory,
     /// The objects that fail, and their workloads.
     failing: BTreeSet<ObjectRef>,
@@ -35,7 +35,7 @@ struct Group {
     affected: Vec<ObjectRef>,
 }
 
-impl<'a> Roots<'a> {
+impl<'a> IncidentBuilder<'a> {
     pub(super) fn new<'s>(
         inventory: &'a Inventory,
         failing: impl Iterator<Item = &'s ObjectRef>,
@@ -49,7 +49,7 @@ impl<'a> Roots<'a> {
     }
 
     /// Creates an incident for a symptom whose cause is unknown.
-    pub(super) fn stand_alone(&mut self, symptom: &Trouble) {
+    pub(super) fn add_unexplained(&mut self, symptom: &Symptom) {
         let (object, cause) = (&symptom.object, Text::from("trouble"));
         let incident = Incident {
             id: format!("{}:{}", object.short(), symptom.what).into(),
@@ -70,25 +70,26 @@ impl<'a> Roots<'a> {
     }
 
     /// Adds a symptom to the incident of the root cause that its diagnosis found.
-    pub(super) fn place(&mut self, symptom: &Trouble, found: &Diagnosis) {
+    pub(super) fn add(&mut self, symptom: &Symptom, diagnosis: &Diagnosis) {
         let object = &symptom.object;
-        let Some(first) = found.first() else {
-            return self.stand_alone(symptom);
+        let Some(first) = diagnosis.first() else {
+            return self.add_unexplained(symptom);
         };
         // a PVC that waits for its pod is blocked by whatever blocks the pod
-        let mut of_pod = found.causes[1..]
+        let mut pod_causes = diagnosis.causes[1..]
             .iter()
-            .filter(|one| one.object == first.object || one.object.kind == "Node");
-        let first = of_pod
+            .filter(|cause| cause.object == first.object || cause.object.kind == "Node");
+        let first = pod_causes
             .next()
-            .filter(|_| first.id == FOR_ITS_POD)
+            .filter(|_| first.id == CONSUMER_UNSCHEDULABLE)
             .unwrap_or(first);
         // the reason a pod fails may be a guess, but the fact that this pod fails is not
-        let is_root = first.confidence >= SURE || self.failing.contains(&first.object);
+        let is_root =
+            first.confidence >= MIN_ROOT_CONFIDENCE || self.failing.contains(&first.object);
         let root = if is_root { &first.object } else { object };
         // replicas with the same failure form one incident, which continues when one of them is
         // replaced
-        let whole = self.inventory.workload_of(root);
+        let workload = self.inventory.workload_of(root);
         let evidence = || {
             first
                 .evidence
@@ -97,10 +98,10 @@ impl<'a> Roots<'a> {
         };
         let group = self
             .groups
-            .entry((whole.clone(), first.id.clone()))
+            .entry((workload.clone(), first.id.clone()))
             .or_insert_with(|| Group {
                 incident: Incident {
-                    id: format!("{}:{}", whole.short(), first.id).into(),
+                    id: format!("{}:{}", workload.short(), first.id).into(),
                     severity: severity(symptom),
                     title: first.title.clone(),
                     root: root.clone(),
@@ -117,9 +118,10 @@ impl<'a> Roots<'a> {
         incident.severity = incident.severity.max(severity(symptom));
         incident.since = incident.since.into_iter().chain(symptom.since).min();
         // an application's diagnosis lists the failures of all its resources, also those of other incidents
-        let merit =
+        let preference =
             |subject: &ObjectRef, confidence: f64| (subject.kind != "Application", confidence);
-        if merit(object, first.confidence) > merit(&incident.subject, incident.confidence) {
+        if preference(object, first.confidence) > preference(&incident.subject, incident.confidence)
+        {
             incident.confidence = first.confidence;
             incident.title.clone_from(&first.title);
             incident.evidence = evidence();
@@ -128,10 +130,12 @@ impl<'a> Roots<'a> {
         group.affected.push(object.clone());
         // several cordoned nodes that keep one pod out are one incident
         if root.kind == "Node" && object.kind == "Pod" && first.id == "node-cordoned" {
-            let nodes = first.evidence.iter().map(|one| &one.object);
-            group
-                .affected
-                .extend(nodes.filter(|one| one.kind == "Node").cloned());
+            let nodes = first.evidence.iter().map(|item| &item.object);
+            group.affected.extend(
+                nodes
+                    .filter(|object_ref| object_ref.kind == "Node")
+                    .cloned(),
+            );
         }
     }
 
@@ -142,7 +146,7 @@ impl<'a> Roots<'a> {
         groups.sort_by(|a, b| rank(&b.incident).total_cmp(&rank(&a.incident)));
         let mut merged: Vec<Group> = Vec::new();
         let mut explained: BTreeMap<ObjectRef, usize> = BTreeMap::new();
-        let mut of_namespace: BTreeMap<Text, usize> = BTreeMap::new();
+        let mut by_namespace: BTreeMap<Text, usize> = BTreeMap::new();
         for group in groups {
             let incident = &group.incident;
             let is_other = |at: &usize| {
@@ -155,15 +159,15 @@ impl<'a> Roots<'a> {
             };
             let at = match explained.get(&incident.root).copied().filter(is_other) {
                 Some(at) => {
-                    let above = &mut merged[at];
-                    above.incident.severity = above.incident.severity.max(incident.severity);
-                    above.affected.extend(group.affected.iter().cloned());
+                    let parent = &mut merged[at];
+                    parent.incident.severity = parent.incident.severity.max(incident.severity);
+                    parent.affected.extend(group.affected.iter().cloned());
                     at
                 }
                 // errors in a ready pod's log usually come from another failure in the same
                 // namespace
                 None if incident.cause == "recurring-error"
-                    && of_namespace.contains_key(&incident.root.key.namespace) =>
+                    && by_namespace.contains_key(&incident.root.key.namespace) =>
                 {
                     continue;
                 }
@@ -176,7 +180,7 @@ impl<'a> Roots<'a> {
                 }
             };
             if incident.cause != "recurring-error" {
-                of_namespace
+                by_namespace
                     .entry(incident.root.key.namespace.clone())
                     .or_insert(at);
             }
@@ -186,13 +190,17 @@ impl<'a> Roots<'a> {
             }
         }
         let mut incidents: Vec<Incident> = merged.into_iter().map(Group::finish).collect();
-        incidents.sort_by_cached_key(|one| {
-            let weight = (one.severity, one.confidence >= LIKELY, one.blocked());
+        incidents.sort_by_cached_key(|incident| {
+            let weight = (
+                incident.severity,
+                incident.confidence >= LIKELY,
+                incident.blocked(),
+            );
             (
                 std::cmp::Reverse(weight),
-                std::cmp::Reverse(one.confidence.to_bits()),
-                one.since,
-                one.id.clone(),
+                std::cmp::Reverse(incident.confidence.to_bits()),
+                incident.since,
+                incident.id.clone(),
             )
         });
         incidents
@@ -236,7 +244,7 @@ fn is_workload(object: &ObjectRef) -> bool {
     )
 }
 
-fn severity(symptom: &Trouble) -> Severity {
+fn severity(symptom: &Symptom) -> Severity {
     if symptom.level == Level::Critical {
         Severity::Critical
     } else {
@@ -246,10 +254,10 @@ fn severity(symptom: &Trouble) -> Severity {
 
 /// The name of an object at the start of a title.
 fn label(object: &ObjectRef) -> String {
-    let (place, name) = (&object.key.namespace, &object.key.name);
+    let (location, name) = (&object.key.namespace, &object.key.name);
     match &*object.kind {
         "Node" => format!("node {name}:"),
-        "storage" => format!("storage {name} on {place}:"),
+        "storage" => format!("storage {name} on {location}:"),
         "pve-node" => format!("host {name}:"),
         _ if object.is_guest() => format!("{} {name}", object.kind),
         _ => object.short(),

@@ -6,25 +6,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{
     Incident,
     cache::{Cache, is_notable},
-    roots::Roots,
+    roots::IncidentBuilder,
 };
 use crate::{
     domain::{LogKey, ObjectRef, Time, WorkloadKind},
     insight::{
         Level,
         capacity::Loss,
-        diagnosis::{Case, Diagnosis},
-        troubles::{Trouble, troubles},
+        diagnosis::{Diagnosis, DiagnosisInput},
+        symptoms::{Symptom, symptoms},
     },
 };
 
 /// Kinds whose rules recognize normal startup and waiting, so that a symptom without a diagnosed
 /// fault is not an incident.
-const FULLY_JUDGED: [&str; 4] = ["Application", "Certificate", "PersistentVolumeClaim", "Pod"];
+const FULLY_COVERED_KINDS: [&str; 4] =
+    ["Application", "Certificate", "PersistentVolumeClaim", "Pod"];
 
 /// The result of a scan.
 #[derive(Clone, Debug, Default)]
-pub struct Survey {
+pub struct Scan {
     /// Incidents, worst first.
     pub incidents: Vec<Incident>,
     /// The diagnosis of each object that has a symptom, a fault or a note, or that was explicitly
@@ -36,7 +37,7 @@ pub struct Survey {
     pub unknown: Vec<ObjectRef>,
 }
 
-impl Survey {
+impl Scan {
     /// Returns the logs worth fetching: one for each container of a failing workload, worst
     /// incident first.
     #[must_use]
@@ -44,18 +45,18 @@ impl Survey {
         let leading = self
             .incidents
             .iter()
-            .filter_map(|one| self.diagnoses.get(&one.subject));
+            .filter_map(|incident| self.diagnoses.get(&incident.subject));
         let affected: BTreeSet<&ObjectRef> =
             self.incidents.iter().flat_map(Incident::held_up).collect();
         let others = self
             .diagnoses
             .values()
-            .filter(|one| !affected.contains(&one.subject));
+            .filter(|diagnosis| !affected.contains(&diagnosis.subject));
         let mut seen = BTreeSet::new();
-        let all = leading.chain(others).flat_map(|one| {
+        let all = leading.chain(others).flat_map(|diagnosis| {
             let mut containers = BTreeSet::new();
             // replicas fail the same way, and their names differ only after the last dash
-            one.wanted.iter().filter(move |key| {
+            diagnosis.wanted.iter().filter(move |key| {
                 let workload = key.pod.rsplit_once('-').map_or(&*key.pod, |(stem, _)| stem);
                 containers.insert((&key.namespace, workload, &key.container, key.previous))
             })
@@ -74,64 +75,69 @@ impl Survey {
 #[must_use]
 pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<&'a Incident> {
     let mut all = incidents.iter();
-    let is_root = |one: &&Incident| one.subject == *object || one.root == *object;
+    let is_root = |incident: &&Incident| incident.subject == *object || incident.root == *object;
     all.clone()
         .find(is_root)
-        .or_else(|| all.find(|one| one.held_up().any(|other| other == object)))
+        .or_else(|| all.find(|incident| incident.held_up().any(|other| other == object)))
 }
 
 /// Scans the whole inventory.
 #[must_use]
-pub fn survey(case: &Case<'_>) -> Survey {
+pub fn survey(case: &DiagnosisInput<'_>) -> Scan {
     survey_with(case, &[])
 }
 
 /// Scans the whole inventory and also diagnoses the objects in `also`, which create no incidents of
 /// their own.
 #[must_use]
-pub fn survey_with(case: &Case<'_>, also: &[ObjectRef]) -> Survey {
-    Cache::default().survey(case, also)
+pub fn survey_with(case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
+    Cache::default().scan(case, also)
 }
 
 impl Cache {
     /// Runs a scan that diagnoses only what changed since the previous one.
-    pub(crate) fn survey(&mut self, case: &Case<'_>, also: &[ObjectRef]) -> Survey {
-        let mut examined: Vec<_> = symptoms(case)
+    pub(crate) fn scan(&mut self, case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
+        let mut examined: Vec<_> = symptom_subjects(case)
             .into_iter()
-            .map(|one| (self.diagnosis(case, &one.object), one))
+            .map(|symptom| (self.diagnosis(case, &symptom.object), symptom))
             .collect();
-        let known: BTreeSet<ObjectRef> =
-            examined.iter().map(|(_, one)| one.object.clone()).collect();
+        let symptomatic: BTreeSet<ObjectRef> = examined
+            .iter()
+            .map(|(_, symptom)| symptom.object.clone())
+            .collect();
         for object in self
             .sweep(case)
             .into_iter()
-            .filter(|object| !known.contains(object))
+            .filter(|object| !symptomatic.contains(object))
         {
             if let Some(found) = self
                 .diagnosis(case, &object)
                 .filter(|found| is_notable(found))
             {
-                examined.push((Some(found.clone()), silent_symptom(object, &found)));
+                examined.push((Some(found.clone()), symptom_from_diagnosis(object, &found)));
             }
         }
-        let mut out = Survey::default();
-        let mut roots = Roots::new(case.inventory, examined.iter().map(|(_, one)| &one.object));
+        let mut out = Scan::default();
+        let mut builder = IncidentBuilder::new(
+            case.inventory,
+            examined.iter().map(|(_, symptom)| &symptom.object),
+        );
         for (found, symptom) in examined {
             match &found {
-                Some(found) if found.fault => roots.place(&symptom, found),
+                Some(found) if found.fault => builder.add(&symptom, found),
                 Some(found)
                     if found.on_its_way
                         || symptom.what.is_empty()
-                        || FULLY_JUDGED.contains(&&*symptom.object.kind) => {}
-                _ => roots.stand_alone(&symptom),
+                        || FULLY_COVERED_KINDS.contains(&&*symptom.object.kind) => {}
+                _ => builder.add_unexplained(&symptom),
             }
             out.diagnoses
                 .extend(found.map(|found| (symptom.object, (*found).clone())));
         }
-        out.incidents = roots.finish();
+        out.incidents = builder.finish();
         out.losses = self.losses(case);
         for object in also {
-            match self.fresh(case, object).0 {
+            match self.compute(case, object).0 {
                 Some(found) => drop(out.diagnoses.insert(object.clone(), found)),
                 None => out.unknown.push(object.clone()),
             }
@@ -141,57 +147,59 @@ impl Cache {
     }
 }
 
-fn warning(object: ObjectRef, what: String, since: Option<Time>) -> Trouble {
-    Trouble {
+fn warning(object: ObjectRef, summary: String, since: Option<Time>) -> Symptom {
+    Symptom {
         level: Level::Warning,
         object,
-        what,
+        what: summary,
         why: String::new(),
         since,
     }
 }
 
 /// Objects whose own state shows that something is wrong.
-fn symptoms(case: &Case<'_>) -> Vec<Trouble> {
+fn symptom_subjects(case: &DiagnosisInput<'_>) -> Vec<Symptom> {
     let inventory = case.inventory;
-    let mut all = troubles(inventory, case.profile, case.now);
+    let mut all = symptoms(inventory, case.profile, case.now);
     for kind in [
         WorkloadKind::Deployment,
         WorkloadKind::StatefulSet,
         WorkloadKind::DaemonSet,
     ] {
-        let short = inventory
+        let degraded = inventory
             .workloads(kind)
             .iter()
-            .filter(|one| one.ready < one.desired || one.is_refused());
-        all.extend(short.map(|one| warning(one.reference(), one.ready_words(), None)));
+            .filter(|workload| workload.ready < workload.desired || workload.is_refused());
+        all.extend(
+            degraded.map(|workload| warning(workload.reference(), workload.ready_words(), None)),
+        );
     }
     let unfinished = inventory
         .data_volumes
         .iter()
-        .filter(|one| one.phase != "Succeeded");
-    all.extend(unfinished.map(|one| {
+        .filter(|volume| volume.phase != "Succeeded");
+    all.extend(unfinished.map(|volume| {
         warning(
-            one.reference(),
-            one.phase.to_string(),
-            one.meta.created.time(),
+            volume.reference(),
+            volume.phase.to_string(),
+            volume.meta.created.time(),
         )
     }));
     // the worst symptom of an object comes first
     let mut seen = BTreeSet::new();
-    all.retain(|one| seen.insert(one.object.clone()));
+    all.retain(|symptom| seen.insert(symptom.object.clone()));
     all
 }
 
 /// Builds the symptom of an object whose fault only its diagnosis reveals. It is critical if
 /// traffic is lost.
-fn silent_symptom(object: ObjectRef, found: &Diagnosis) -> Trouble {
-    let confidence = found.first().map_or(0.0, |cause| cause.confidence);
+fn symptom_from_diagnosis(object: ObjectRef, diagnosis: &Diagnosis) -> Symptom {
+    let confidence = diagnosis.first().map_or(0.0, |cause| cause.confidence);
     let carries_traffic = matches!(&*object.kind, "Service" | "Ingress" | "Gateway")
         || object.kind.ends_with("Route");
     let is_workload = matches!(&*object.kind, "Deployment" | "StatefulSet" | "DaemonSet");
     let is_critical = carries_traffic && confidence >= 0.7 || is_workload && confidence >= 0.9;
-    Trouble {
+    Symptom {
         level: if is_critical {
             Level::Critical
         } else {

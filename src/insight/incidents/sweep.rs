@@ -26,32 +26,32 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
             inventory
                 .workloads(kind)
                 .in_namespace(namespace)
-                .map(|one| one.reference()),
+                .map(|workload| workload.reference()),
         );
     }
     all.extend(
         inventory
             .services
             .in_namespace(namespace)
-            .map(|one| one.reference()),
+            .map(|service| service.reference()),
     );
     all.extend(
         inventory
             .ingresses
             .in_namespace(namespace)
-            .map(|one| Kind::Ingress.at(&one.meta.key)),
+            .map(|ingress| Kind::Ingress.at(&ingress.meta.key)),
     );
     all.extend(
         inventory
             .cron_jobs
             .in_namespace(namespace)
-            .map(|one| Kind::CronJob.at(&one.meta.key)),
+            .map(|job| Kind::CronJob.at(&job.meta.key)),
     );
     all.extend(
         inventory
             .vmis
             .in_namespace(namespace)
-            .map(|one| one.reference()),
+            .map(|vmi| vmi.reference()),
     );
     let pods = inventory.pods.in_namespace(namespace);
     all.extend(
@@ -60,29 +60,29 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
     );
     let jobs = inventory.jobs.in_namespace(namespace);
     all.extend(
-        jobs.filter(|one| !one.suspended && one.succeeded < one.completions.max(1))
-            .map(|one| one.reference()),
+        jobs.filter(|job| !job.suspended && job.succeeded < job.completions.max(1))
+            .map(|job| job.reference()),
     );
     let claims = inventory.claims.in_namespace(namespace);
-    let growing = claims.filter(|one| !one.capacity.is_zero() && one.requested > one.capacity);
-    all.extend(growing.map(|one| one.reference()));
+    let growing = claims.filter(|pvc| !pvc.capacity.is_zero() && pvc.requested > pvc.capacity);
+    all.extend(growing.map(|pvc| pvc.reference()));
     let volumes = inventory.volumes.in_namespace(namespace);
     all.extend(
         volumes
-            .filter(|one| one.phase == "Failed")
-            .map(|one| one.reference()),
+            .filter(|volume| volume.phase == "Failed")
+            .map(|volume| volume.reference()),
     );
     let namespaces = inventory.namespaces.in_namespace(namespace);
     all.extend(
         namespaces
-            .filter(|one| one.meta.deleting.is_some())
-            .map(|one| one.reference()),
+            .filter(|namespace| namespace.meta.deleting.is_some())
+            .map(|namespace| namespace.reference()),
     );
     let customs = inventory.custom_objects_in(namespace);
     all.extend(
         customs
-            .filter(|one| one.kind != "ServiceAccount")
-            .map(|one| one.reference()),
+            .filter(|custom| custom.kind != "ServiceAccount")
+            .map(|custom| custom.reference()),
     );
     // events about objects without a namespace are kept in `default`
     let kept_in = if namespace.is_empty() {

@@ -43,12 +43,17 @@ impl Incident {
     /// Number of objects that it blocks.
     #[must_use]
     pub fn blocked(&self) -> usize {
-        self.holds_up.iter().map(|held| held.objects.len()).sum()
+        self.holds_up
+            .iter()
+            .map(|consequence| consequence.objects.len())
+            .sum()
     }
 
     /// The objects that it blocks.
     pub fn held_up(&self) -> impl Iterator<Item = &ObjectRef> {
-        self.holds_up.iter().flat_map(|held| &held.objects)
+        self.holds_up
+            .iter()
+            .flat_map(|consequence| &consequence.objects)
     }
 
     /// The id of its cause, if one was found.
@@ -60,8 +65,8 @@ impl Incident {
     /// Summarizes the blocked objects, as in `3 PVCs · 4 pods · 2 apps`; may be empty.
     #[must_use]
     pub fn holds_up_words(&self) -> String {
-        let words: Vec<String> = self.holds_up.iter().map(Consequence::words).collect();
-        words.join(" · ")
+        let parts: Vec<String> = self.holds_up.iter().map(Consequence::describe).collect();
+        parts.join(" · ")
     }
 }
 
@@ -90,9 +95,9 @@ pub struct Consequence {
 impl Consequence {
     /// Returns the count and kind, as in `3 PVCs`.
     #[must_use]
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         let count = self.objects.len();
-        let (one, many) = match &*self.kind {
+        let (singular, plural) = match &*self.kind {
             "PersistentVolumeClaim" => ("PVC", "PVCs"),
             "Pod" => ("pod", "pods"),
             "Application" => ("app", "apps"),
@@ -108,6 +113,6 @@ impl Consequence {
             "Node" => ("node", "nodes"),
             other => return format!("{count} {other}"),
         };
-        format!("{count} {}", if count == 1 { one } else { many })
+        format!("{count} {}", if count == 1 { singular } else { plural })
     }
 }

@@ -1,22 +1,29 @@
 //! Helpers that rules use to build findings.
 
-use super::{Evidence, Finding, Fix, Place, Severity, estate::Estate, load::Load};
+use super::{
+    Evidence, Finding, Fix, Place, Severity, context::PolicyContext, workload::PolicyWorkload,
+};
 use crate::domain::{Container, Kind, Meta, ObjectRef};
 
-impl Estate<'_> {
+impl PolicyContext<'_> {
     /// Creates a finding about an object. The rationale and the fix are filled in from the
     /// catalogue.
     pub(super) fn finding(&self, id: &str, severity: Severity, kind: &str, meta: &Meta) -> Finding {
         let object = ObjectRef::at(kind, &meta.key);
         Finding {
             owner: self.owner(kind, meta),
-            ..bare(id, severity, object)
+            ..ownerless_finding(id, severity, object)
         }
     }
 
     /// Creates a finding about a workload.
-    pub(super) fn load_finding(&self, id: &str, severity: Severity, load: &Load<'_>) -> Finding {
-        self.finding(id, severity, load.kind.as_str(), load.meta)
+    pub(super) fn workload_finding(
+        &self,
+        id: &str,
+        severity: Severity,
+        workload: &PolicyWorkload<'_>,
+    ) -> Finding {
+        self.finding(id, severity, workload.kind.as_str(), workload.meta)
     }
 
     /// Creates a finding about a namespace, whose Namespace object may not be in the inventory.
@@ -24,13 +31,13 @@ impl Estate<'_> {
         let kind = Kind::Namespace.as_str();
         match self.inventory.namespaces.find("", name) {
             Some(namespace) => self.finding(id, severity, kind, &namespace.meta),
-            None => bare(id, severity, ObjectRef::new(kind, "", name)),
+            None => ownerless_finding(id, severity, ObjectRef::new(kind, "", name)),
         }
     }
 }
 
 /// Creates a finding without an owner, for an object whose manifest is not available.
-pub(super) fn bare(id: &str, severity: Severity, object: ObjectRef) -> Finding {
+pub(super) fn ownerless_finding(id: &str, severity: Severity, object: ObjectRef) -> Finding {
     Finding {
         id: id.into(),
         title: Default::default(),
@@ -46,13 +53,13 @@ pub(super) fn bare(id: &str, severity: Severity, object: ObjectRef) -> Finding {
 
 impl Finding {
     /// Sets the container that the finding is about.
-    pub(super) fn within(mut self, container: &Container) -> Self {
+    pub(super) fn in_container(mut self, container: &Container) -> Self {
         self.object.container = Some(container.name.clone());
         self
     }
 
     /// Adds a piece of evidence.
-    pub(super) fn saw(mut self, at: impl Into<String>, quote: impl Into<String>) -> Self {
+    pub(super) fn with_evidence(mut self, at: impl Into<String>, quote: impl Into<String>) -> Self {
         self.evidence.push(Evidence {
             at: at.into(),
             quote: quote.into(),
@@ -61,7 +68,7 @@ impl Finding {
     }
 
     /// Adds a patch that fixes the finding.
-    pub(super) fn patched(mut self, patch: String) -> Self {
+    pub(super) fn with_patch(mut self, patch: String) -> Self {
         self.fix.patch = Some(patch);
         self
     }

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_rule_says_what_is_wrong_why_and_what_to_do() {
+    fn every_rule_has_a_title_a_rationale_and_a_fix() {
         let catalogue = Catalogue::new();
         assert!(catalogue.iter().count() > 50);
         for (id, rule) in catalogue.iter() {

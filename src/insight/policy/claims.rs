@@ -1,15 +1,15 @@
 //! Maps PVCs to the containers that use them.
 
 use super::{
-    estate::Estate,
-    load::{Load, tcp_port},
+    context::PolicyContext,
     software::{is_database_image, is_database_port},
+    workload::{PolicyWorkload, tcp_port},
 };
 use crate::domain::{Claim, Container, Key, Kind, Text, VolumeSource};
 
 /// Keywords in a volume's name or mount path that indicate copies of a database rather than its
 /// live data.
-const COPIES: [&str; 5] = ["backup", "dump", "archive", "restore", "export"];
+const BACKUP_KEYWORDS: [&str; 5] = ["backup", "dump", "archive", "restore", "export"];
 
 /// Whether a container is a database, judging by its image or the port that its probes check.
 fn is_database(container: &Container) -> bool {
@@ -27,17 +27,22 @@ fn is_database(container: &Container) -> bool {
 }
 
 /// Returns the PVCs in which databases store their data, sorted by namespace and name.
-pub(super) fn of_databases(of: &Estate<'_>) -> Vec<Key> {
+pub(super) fn used_by_databases(cx: &PolicyContext<'_>) -> Vec<Key> {
     let mut found = Vec::new();
-    for load in &of.loads {
-        for container in load.spec.containers.iter().filter(|one| is_database(one)) {
+    for workload in &cx.workloads {
+        for container in workload
+            .spec
+            .containers
+            .iter()
+            .filter(|container| is_database(container))
+        {
             for mount in &container.mounts {
-                let words = [&mount.volume, &mount.path].map(|text| text.to_lowercase());
-                if !COPIES
+                let texts = [&mount.volume, &mount.path].map(|text| text.to_lowercase());
+                if !BACKUP_KEYWORDS
                     .iter()
-                    .any(|copy| words.iter().any(|word| word.contains(copy)))
+                    .any(|keyword| texts.iter().any(|text| text.contains(keyword)))
                 {
-                    found.extend(behind(of, load, &mount.volume));
+                    found.extend(backing_claims(cx, workload, &mount.volume));
                 }
             }
         }
@@ -49,17 +54,21 @@ pub(super) fn of_databases(of: &Estate<'_>) -> Vec<Key> {
 
 /// Returns the PVCs that back a workload's volume; several if a StatefulSet creates one for each
 /// pod.
-fn behind(of: &Estate<'_>, load: &Load<'_>, volume: &str) -> Vec<Key> {
-    let namespace = &load.meta.key.namespace;
-    let known = load.spec.volumes.iter().find(|one| *one.name == *volume);
-    if let Some(VolumeSource::Claim { name, .. }) = known.map(|one| &one.source) {
+fn backing_claims(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>, volume: &str) -> Vec<Key> {
+    let namespace = &workload.meta.key.namespace;
+    let declared = workload
+        .spec
+        .volumes
+        .iter()
+        .find(|entry| *entry.name == *volume);
+    if let Some(VolumeSource::Claim { name, .. }) = declared.map(|entry| &entry.source) {
         return vec![Key::new(namespace, name)];
     }
-    if load.kind != Kind::StatefulSet {
+    if workload.kind != Kind::StatefulSet {
         return Vec::new();
     }
-    let stem = format!("{volume}-{}-", load.meta.key.name);
-    let claims = of.inventory.claims.in_namespace(namespace);
+    let stem = format!("{volume}-{}-", workload.meta.key.name);
+    let claims = cx.inventory.claims.in_namespace(namespace);
     claims
         .map(|claim| &claim.meta.key)
         .filter(|key| key.name.strip_prefix(&*stem).is_some_and(is_number))
@@ -73,12 +82,12 @@ fn is_number(text: &str) -> bool {
 
 /// Whether a PVC is or would be used: by a pod, by a VM (even a stopped one), or by a workload
 /// whose pods are not known.
-pub(super) fn is_used(of: &Estate<'_>, claim: &Claim) -> bool {
+pub(super) fn is_used(cx: &PolicyContext<'_>, claim: &Claim) -> bool {
     let key = &claim.meta.key;
     let names = |name: &Text| *name == key.name;
-    let machines = of.inventory.vms.in_namespace(&key.namespace);
-    of.inventory.pods_of_claim(key).next().is_some()
-        || machines
+    let vms = cx.inventory.vms.in_namespace(&key.namespace);
+    cx.inventory.pods_of_claim(key).next().is_some()
+        || vms
             .flat_map(|vm| {
                 vm.spec
                     .disks
@@ -87,23 +96,23 @@ pub(super) fn is_used(of: &Estate<'_>, claim: &Claim) -> bool {
                     .chain(&vm.data_volumes)
             })
             .any(names)
-        || of
-            .loads_in(&key.namespace)
-            .filter(|load| load.pods.is_empty() && load.replicas > 0)
-            .any(|load| wants(load, &key.name))
+        || cx
+            .workloads_in(&key.namespace)
+            .filter(|workload| workload.pods.is_empty() && workload.replicas > 0)
+            .any(|workload| mounts_claim(workload, &key.name))
 }
 
 /// Whether the pods of a workload mount a PVC.
-pub(super) fn wants(load: &Load<'_>, claim: &str) -> bool {
+pub(super) fn mounts_claim(workload: &PolicyWorkload<'_>, claim: &str) -> bool {
     let is_own = || {
-        let stem = format!("-{}-", load.meta.key.name);
+        let stem = format!("-{}-", workload.meta.key.name);
         let parts = claim.rsplit_once(&*stem);
-        load.kind == Kind::StatefulSet
+        workload.kind == Kind::StatefulSet
             && parts.is_some_and(|(_, number)| {
                 number
                     .parse::<i32>()
-                    .is_ok_and(|number| number < load.replicas)
+                    .is_ok_and(|number| number < workload.replicas)
             })
     };
-    load.spec.claims().any(|name| **name == *claim) || is_own()
+    workload.spec.claims().any(|name| **name == *claim) || is_own()
 }

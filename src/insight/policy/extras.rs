@@ -11,8 +11,8 @@ use serde::{Deserialize, de::IgnoredAny};
 use serde_json::Value;
 
 use super::{
-    rights::{Left, Unread},
-    words,
+    read_gaps::{ReadGap, Reliable},
+    secret_patterns,
 };
 use crate::{
     domain::{Key, Text},
@@ -27,18 +27,18 @@ pub struct Extras {
     /// Registries that the global pull secret has credentials for; `None` if it could not be read.
     pub(super) logins: Option<Vec<Text>>,
     /// CustomResourceDefinitions by name.
-    pub(super) definitions: BTreeMap<Text, Definition>,
+    pub(super) definitions: BTreeMap<Text, CrdFacts>,
     /// Facts about each VirtualMachine.
-    pub(super) machines: BTreeMap<Key, Machine>,
+    pub(super) vms: BTreeMap<Key, VmFacts>,
     /// Secrets of type `Opaque`, for when the inventory has only their metadata.
     pub(super) opaque: Option<BTreeSet<Key>>,
     /// Read failures by kind.
-    pub(super) gaps: BTreeMap<Text, Unread>,
+    pub(super) gaps: BTreeMap<Text, ReadGap>,
 }
 
 /// Facts about a CustomResourceDefinition.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Definition {
+pub(super) struct CrdFacts {
     /// Size in bytes of the compact manifest, as it would be stored in Git.
     pub bytes: usize,
     /// Whether its own sync options enable server-side apply.
@@ -49,7 +49,7 @@ pub(super) struct Definition {
 
 /// The disks and operating system declared in a VM's manifest.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Machine {
+pub(super) struct VmFacts {
     /// Its DataVolume templates: name, StorageClass, access modes.
     pub volumes: Vec<(Text, Text, Vec<Text>)>,
     /// Operating systems named by its labels and annotations.
@@ -57,13 +57,13 @@ pub(super) struct Machine {
 }
 
 #[derive(Deserialize)]
-struct Head<'a> {
+struct ManifestHead<'a> {
     #[serde(borrow, default)]
-    metadata: Name<'a>,
+    metadata: ManifestName<'a>,
 }
 
 #[derive(Default, Deserialize)]
-struct Name<'a> {
+struct ManifestName<'a> {
     #[serde(borrow, default)]
     namespace: Cow<'a, str>,
     #[serde(borrow, default)]
@@ -101,17 +101,17 @@ impl Extras {
 
     /// Extracts the needed facts from an object's JSON manifest. Other kinds are ignored. A
     /// malformed manifest is recorded as a read failure.
-    pub fn take(&mut self, kind: &str, manifest: &str, known: &Inventory) {
-        let read = match kind {
-            "ConfigMap" => self.config_map(manifest, known),
+    pub fn take(&mut self, kind: &str, manifest: &str, inventory: &Inventory) {
+        let result = match kind {
+            "ConfigMap" => self.config_map(manifest, inventory),
             "Secret" => self.secret(manifest),
             "CustomResourceDefinition" => {
                 serde_json::from_str(manifest).map(|object| self.definition(object))
             }
-            "VirtualMachine" => serde_json::from_str(manifest).map(|object| self.machine(&object)),
+            "VirtualMachine" => serde_json::from_str(manifest).map(|object| self.add_vm(&object)),
             _ => Ok(()),
         };
-        if read.is_err() {
+        if result.is_err() {
             // the parser's error message may quote a secret value
             let name =
                 key_of(manifest).map_or_else(|_| "without a name".into(), |key| key.to_string());
@@ -125,20 +125,33 @@ impl Extras {
     }
 
     /// Records that a kind could not be read.
-    pub fn could_not_read(&mut self, kind: &str, why: String) {
-        let left = Left::Nothing;
-        self.gaps.insert(kind.into(), Unread { why, left });
+    pub fn could_not_read(&mut self, kind: &str, reason: String) {
+        let left = Reliable::Nothing;
+        self.gaps.insert(
+            kind.into(),
+            ReadGap {
+                reason,
+                reliable: left,
+            },
+        );
     }
 
     /// Records that one object of a kind could not be read, while others could. The first reason is
     /// kept.
-    pub fn could_not_read_one(&mut self, kind: &str, why: String) {
-        let left = Left::All;
+    pub fn could_not_read_one(&mut self, kind: &str, reason: String) {
+        let left = Reliable::All;
         let gaps = self.gaps.entry(kind.into());
-        gaps.or_insert(Unread { why, left });
+        gaps.or_insert(ReadGap {
+            reason,
+            reliable: left,
+        });
     }
 
-    fn config_map(&mut self, manifest: &str, known: &Inventory) -> Result<(), serde_json::Error> {
+    fn config_map(
+        &mut self,
+        manifest: &str,
+        inventory: &Inventory,
+    ) -> Result<(), serde_json::Error> {
         let key = key_of(manifest)?;
         let data = serde_json::from_str::<ConfigMap>(manifest)?
             .data
@@ -147,12 +160,13 @@ impl Extras {
             .iter()
             .filter_map(|(name, value)| {
                 let by_name = || {
-                    words::names_secret(name)
-                        && words::may_be_secret(value)
-                        && !names_object(known, &key.namespace, value)
+                    secret_patterns::is_secret_name(name)
+                        && secret_patterns::may_be_secret(value)
+                        && !names_object(inventory, &key.namespace, value)
                 };
-                let what = words::looks_like(value).or_else(|| by_name().then_some("a secret"))?;
-                Some((Text::from(name.as_str()), what))
+                let secret_type = secret_patterns::looks_like(value)
+                    .or_else(|| by_name().then_some("a secret"))?;
+                Some((Text::from(name.as_str()), secret_type))
             })
             .collect();
         if !suspects.is_empty() {
@@ -185,11 +199,11 @@ impl Extras {
 
     fn definition(&mut self, mut object: Value) {
         let name: Text = text(&object["metadata"]["name"]).into();
-        let marks = &object["metadata"]["annotations"];
-        let server_side = text(&marks["argocd.argoproj.io/sync-options"])
+        let annotations = &object["metadata"]["annotations"];
+        let server_side = text(&annotations["argocd.argoproj.io/sync-options"])
             .split(',')
             .any(|option| option.trim() == "ServerSideApply=true");
-        let tracked = text(&marks["argocd.argoproj.io/tracking-id"]);
+        let tracked = text(&annotations["argocd.argoproj.io/tracking-id"]);
         let app = match tracked.split(':').next() {
             Some("") | None => text(&object["metadata"]["labels"]["argocd.argoproj.io/instance"]),
             Some(app) => app,
@@ -202,7 +216,7 @@ impl Extras {
             fields.remove("managedFields");
         }
         let bytes = object.to_string().len();
-        let definition = Definition {
+        let definition = CrdFacts {
             bytes,
             server_side,
             app,
@@ -210,25 +224,25 @@ impl Extras {
         self.definitions.insert(name, definition);
     }
 
-    fn machine(&mut self, object: &Value) {
+    fn add_vm(&mut self, object: &Value) {
         let metadata = &object["metadata"];
         let key = Key::new(text(&metadata["namespace"]), text(&metadata["name"]));
-        let machine = Machine {
+        let facts = VmFacts {
             volumes: list(&object["spec"]["dataVolumeTemplates"])
                 .map(volume)
                 .collect(),
             systems: [metadata, &object["spec"]["template"]["metadata"]]
                 .into_iter()
-                .flat_map(|one| [&one["labels"], &one["annotations"]])
+                .flat_map(|meta| [&meta["labels"], &meta["annotations"]])
                 .flat_map(systems)
                 .collect(),
         };
-        self.machines.insert(key, machine);
+        self.vms.insert(key, facts);
     }
 }
 
 fn key_of(manifest: &str) -> Result<Key, serde_json::Error> {
-    let head: Head<'_> = serde_json::from_str(manifest)?;
+    let head: ManifestHead<'_> = serde_json::from_str(manifest)?;
     Ok(Key::new(&head.metadata.namespace, &head.metadata.name))
 }
 
@@ -258,8 +272,8 @@ fn volume(template: &Value) -> (Text, Text, Vec<Text>) {
 }
 
 /// Operating systems that labels or annotations name: `vm.kubevirt.io/os`, or a template's own label.
-fn systems(marks: &Value) -> Vec<Text> {
-    let fields = marks.as_object().into_iter().flatten();
+fn systems(labels: &Value) -> Vec<Text> {
+    let fields = labels.as_object().into_iter().flatten();
     fields
         .filter_map(|(name, value)| {
             if name == "vm.kubevirt.io/os" {
@@ -273,17 +287,17 @@ fn systems(marks: &Value) -> Vec<Text> {
 }
 
 /// Whether a value is the name of an object that a setting could refer to.
-pub(super) fn names_object(known: &Inventory, namespace: &str, value: &str) -> bool {
+pub(super) fn names_object(inventory: &Inventory, namespace: &str, value: &str) -> bool {
     let customs = [
         "ServiceAccount",
         "SealedSecret",
         "ExternalSecret",
         "Certificate",
     ];
-    known.secrets.find(namespace, value).is_some()
-        || known.config_maps.find(namespace, value).is_some()
+    inventory.secrets.find(namespace, value).is_some()
+        || inventory.config_maps.find(namespace, value).is_some()
         || customs
             .iter()
-            .filter_map(|kind| known.custom(kind))
+            .filter_map(|kind| inventory.custom(kind))
             .any(|table| table.find(namespace, value).is_some())
 }

@@ -1,30 +1,30 @@
 //! Detects sidecars that mount remote storage for the other containers of their pod.
 
-use super::estate::Estate;
+use super::context::PolicyContext;
 use crate::domain::{Container, Mount, PodSpec, VolumeSource};
 
 /// Whether a container is a privileged mount sidecar: either the profile names it, or it propagates
 /// mounts into an emptyDir that another container of the pod also mounts.
-pub(super) fn is_fuse(of: &Estate<'_>, spec: &PodSpec, container: &Container) -> bool {
+pub(super) fn is_fuse(cx: &PolicyContext<'_>, spec: &PodSpec, container: &Container) -> bool {
     container.security.privileged == Some(true)
-        && (is_named(of, container)
+        && (is_listed_sidecar(cx, container)
             || container.mounts.iter().any(|mount| {
                 &*mount.propagation == "Bidirectional"
-                    && is_scratch(spec, mount)
-                    && is_elsewhere(spec, container, mount)
+                    && is_empty_dir(spec, mount)
+                    && is_shared_mount(spec, container, mount)
             }))
 }
 
 /// Whether the profile names a container as a mount sidecar.
-pub(super) fn is_named(of: &Estate<'_>, container: &Container) -> bool {
-    of.profile
+pub(super) fn is_listed_sidecar(cx: &PolicyContext<'_>, container: &Container) -> bool {
+    cx.profile
         .media
         .sidecars
         .iter()
         .any(|name| **name == *container.name)
 }
 
-fn is_scratch(spec: &PodSpec, mount: &Mount) -> bool {
+fn is_empty_dir(spec: &PodSpec, mount: &Mount) -> bool {
     let volume = spec
         .volumes
         .iter()
@@ -32,7 +32,7 @@ fn is_scratch(spec: &PodSpec, mount: &Mount) -> bool {
     volume.is_some_and(|volume| matches!(volume.source, VolumeSource::EmptyDir { .. }))
 }
 
-fn is_elsewhere(spec: &PodSpec, container: &Container, mount: &Mount) -> bool {
+fn is_shared_mount(spec: &PodSpec, container: &Container, mount: &Mount) -> bool {
     let others = spec
         .all_containers()
         .filter(|other| other.name != container.name);

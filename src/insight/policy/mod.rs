@@ -6,20 +6,20 @@
 mod build;
 mod catalogue;
 mod claims;
-mod estate;
+mod context;
 mod extras;
 mod finding;
 mod fuse;
-mod load;
 mod patch;
 mod platform;
-mod rights;
+mod read_gaps;
 mod rules;
 mod score;
+mod secret_patterns;
 mod software;
 mod suppress;
 mod wildcard;
-mod words;
+mod workload;
 
 use std::collections::BTreeMap;
 
@@ -70,36 +70,38 @@ impl Judgement {
     /// Returns the worst severity among the findings that are not suppressed.
     #[must_use]
     pub fn worst(&self) -> Option<Severity> {
-        self.open().map(|one| one.severity).min()
+        self.open().map(|finding| finding.severity).min()
     }
 
     /// Returns one line for each reason that rules were not checked, and one for the kinds assumed
     /// absent.
     #[must_use]
     pub fn gaps(&self) -> Vec<String> {
-        let of_rights = self
+        let unchecked = self
             .not_judged
             .iter()
-            .map(|one| match one.rules.is_empty() {
-                true => format!("not checked: {}", one.why),
-                false => format!("not checked: {} ({})", one.why, one.rules.join(", ")),
+            .map(|gap| match gap.rules.is_empty() {
+                true => format!("not checked: {}", gap.why),
+                false => format!("not checked: {} ({})", gap.why, gap.rules.join(", ")),
             });
         let absent = (!self.absent.is_empty()).then(|| {
             let kinds = self.absent.join(", ");
             format!("assumed absent, as the dump has none: {kinds}")
         });
-        of_rights.chain(absent).collect()
+        unchecked.chain(absent).collect()
     }
 
     /// Returns the findings that are not suppressed.
     pub fn open(&self) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().filter(|one| one.suppressed.is_none())
+        self.findings
+            .iter()
+            .filter(|finding| finding.suppressed.is_none())
     }
 }
 
 /// Evaluates all rules.
 #[must_use]
-pub fn judge(question: &Question<'_>) -> Judgement {
+pub fn judge(input: &Question<'_>) -> Judgement {
     let Question {
         inventory,
         extras,
@@ -107,36 +109,36 @@ pub fn judge(question: &Question<'_>) -> Judgement {
         suppressions,
         namespace,
         now,
-    } = *question;
+    } = *input;
     let catalogue = Catalogue::new();
-    let estate = estate::Estate::new(inventory, extras, profile, now, namespace);
-    let rights = rights::Rights::of(inventory, extras, &catalogue);
-    let mut findings = rules::all(&estate);
+    let cx = context::PolicyContext::new(inventory, extras, profile, now, namespace);
+    let read_gaps = read_gaps::ReadGaps::of(inventory, extras, &catalogue);
+    let mut findings = rules::all(&cx);
     findings.extend(suppress::expired(suppressions, now));
-    findings.retain(|one| rights.allow(&one.id, &one.object));
+    findings.retain(|finding| read_gaps.is_reliable(&finding.id, &finding.object));
     // these do not depend on what can be read in the cluster
-    findings.extend(rules::guests::find(&estate));
-    findings.retain(|one| !profile.policy.off.iter().any(|id| **id == *one.id));
-    for one in &mut findings {
-        if let Some((id, rule)) = catalogue.get(&one.id) {
-            one.id = id.clone();
-            one.title = rule.title.clone();
+    findings.extend(rules::guests::find(&cx));
+    findings.retain(|finding| !profile.policy.off.iter().any(|id| **id == *finding.id));
+    for finding in &mut findings {
+        if let Some((id, rule)) = catalogue.get(&finding.id) {
+            finding.id = id.clone();
+            finding.title = rule.title.clone();
             // a finding about a guest has its own text
-            if one.why.is_empty() {
-                one.why = rule.why.clone();
-                one.fix.summary = rule.fix.clone();
+            if finding.why.is_empty() {
+                finding.why = rule.why.clone();
+                finding.fix.summary = rule.fix.clone();
             }
         }
-        one.suppressed = suppress::accepted(suppressions, one, now);
+        finding.suppressed = suppress::accepted(suppressions, finding, now);
     }
     let findings = merged(findings);
-    let mut not_judged = rights.not_judged(&profile.policy.off);
-    not_judged.extend(rules::guests::not_checked(&estate));
+    let mut not_judged = read_gaps.not_checked(&profile.policy.off);
+    not_judged.extend(rules::guests::not_checked(&cx));
     Judgement {
-        score: score::scores(&estate, &findings),
+        score: score::scores(&cx, &findings),
         findings,
         not_judged,
-        absent: rights.absent,
+        absent: read_gaps.absent,
     }
 }
 

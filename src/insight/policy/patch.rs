@@ -34,13 +34,13 @@ pub(super) fn manifest(
             metadata[field] = value;
         }
     }
-    let mut whole = json!({"apiVersion": version, "kind": kind, "metadata": metadata});
+    let mut document = json!({"apiVersion": version, "kind": kind, "metadata": metadata});
     if let Value::Object(fields) = change {
         for (field, value) in fields.into_iter().filter(|(field, _)| field != "metadata") {
-            whole[field] = value;
+            document[field] = value;
         }
     }
-    serde_yaml::to_string(&whole).unwrap_or_default()
+    serde_yaml::to_string(&document).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
 //! Recognizes objects that the platform or its controllers create without an owner reference.
 
-use super::{estate::Estate, words::has_word};
+use super::{context::PolicyContext, secret_patterns::has_word};
 use crate::domain::{Meta, Object};
 
 /// Kinds that are records or one-off requests rather than desired state.
-const PASSING: &str = "Event Endpoints EndpointSlice CSIStorageCapacity ControllerRevision Lease PodMetrics \
+const TRANSIENT_KINDS: &str = "Event Endpoints EndpointSlice CSIStorageCapacity ControllerRevision Lease PodMetrics \
     CertificateRequest VirtualMachineInstanceMigration Backup Restore DeleteBackupRequest \
     BackupRepository PodVolumeBackup DataUpload PipelineRun TaskRun";
 /// ServiceAccounts that OpenShift and Kubernetes create in every namespace.
@@ -13,16 +13,16 @@ const CONFIG_MAPS: [&str; 2] = ["kube-root-ca.crt", "openshift-service-ca.crt"];
 
 /// Whether an object without an owner was created by the platform, or by a controller on behalf of
 /// another object.
-pub(super) fn is_made_by_platform(of: &Estate<'_>, object: &Object) -> bool {
+pub(super) fn is_created_by_platform(cx: &PolicyContext<'_>, object: &Object) -> bool {
     let meta = object.meta();
     let (namespace, name) = (&*meta.key.namespace, &*meta.key.name);
-    if has_word(PASSING, object.kind()) || meta.carries_machine() {
+    if has_word(TRANSIENT_KINDS, object.kind()) || meta.carries_machine() {
         return true;
     }
     match object {
         Object::ConfigMap(_) => CONFIG_MAPS.contains(&name),
-        Object::Secret(_) => is_made_secret(of, meta),
-        Object::Claim(_) => of
+        Object::Secret(_) => is_generated_secret(cx, meta),
+        Object::Claim(_) => cx
             .inventory
             .stateful_sets
             .in_namespace(namespace)
@@ -33,7 +33,10 @@ pub(super) fn is_made_by_platform(of: &Estate<'_>, object: &Object) -> bool {
             }),
         Object::Service(_) => namespace == "default" && ["kubernetes", "openshift"].contains(&name),
         // the root of an app of apps cannot be managed by another Application
-        Object::App(app) => app.resources.iter().any(|one| &*one.kind == "Application"),
+        Object::App(app) => app
+            .resources
+            .iter()
+            .any(|resource| &*resource.kind == "Application"),
         Object::Custom(custom) => match &*custom.kind {
             "ServiceAccount" => ACCOUNTS.contains(&name),
             "RoleBinding" => name.starts_with("system:"),
@@ -50,32 +53,32 @@ fn is_numbered(name: &str, stem: &str) -> bool {
         .is_some_and(|number| !number.is_empty() && number.chars().all(|c| c.is_ascii_digit()))
 }
 
-fn is_made_secret(of: &Estate<'_>, meta: &Meta) -> bool {
-    let kind = secret_type(of, meta);
-    let made = [
+fn is_generated_secret(cx: &PolicyContext<'_>, meta: &Meta) -> bool {
+    let kind = secret_type(cx, meta);
+    let generated_types = [
         "kubernetes.io/dockercfg",
         "kubernetes.io/service-account-token",
         "helm.sh/release.v1",
         // not `Opaque`, but the exact type is unknown
         "",
     ];
-    made.contains(&kind)
+    generated_types.contains(&kind)
         || meta.key.name.contains("-dockercfg-")
-        || is_of_cert_manager(of, meta)
-        || is_target(of, meta)
+        || is_cert_manager_secret(cx, meta)
+        || is_external_secret_target(cx, meta)
 }
 
 /// Returns the type of a Secret, `Opaque` by default. Empty if it is not `Opaque` and the exact
 /// type is unknown.
-pub(super) fn secret_type<'a>(of: &'a Estate<'_>, meta: &Meta) -> &'a str {
-    let known = of
+pub(super) fn secret_type<'a>(cx: &'a PolicyContext<'_>, meta: &Meta) -> &'a str {
+    let recorded = cx
         .inventory
         .secrets
         .get(&meta.key)
         .map(|secret| &*secret.kind);
-    match known.filter(|kind| !kind.is_empty()) {
+    match recorded.filter(|kind| !kind.is_empty()) {
         Some(kind) => kind,
-        None if of
+        None if cx
             .extras
             .opaque
             .as_ref()
@@ -88,32 +91,34 @@ pub(super) fn secret_type<'a>(of: &'a Estate<'_>, meta: &Meta) -> &'a str {
 }
 
 /// Whether cert-manager created a Secret, for a certificate or for an issuer's ACME account.
-pub(super) fn is_of_cert_manager(of: &Estate<'_>, meta: &Meta) -> bool {
-    let marks = meta.labels.iter().chain(meta.annotations.iter());
-    marks
+pub(super) fn is_cert_manager_secret(cx: &PolicyContext<'_>, meta: &Meta) -> bool {
+    let metadata = meta.labels.iter().chain(meta.annotations.iter());
+    metadata
         .into_iter()
         .any(|(key, _)| key.contains("cert-manager.io/"))
         || ["Issuer", "ClusterIssuer"].iter().any(|kind| {
-            let issuers = of
+            let issuers = cx
                 .inventory
                 .custom(kind)
                 .into_iter()
                 .flat_map(|table| table.iter());
             let mut accounts =
-                issuers.filter_map(|one| one.text("spec.acme.privateKeySecretRef.name"));
+                issuers.filter_map(|issuer| issuer.text("spec.acme.privateKeySecretRef.name"));
             accounts.any(|name| *name == *meta.key.name)
         })
 }
 
 /// Whether a Secret is the target of an ExternalSecret, which may not own it.
-pub(super) fn is_target(of: &Estate<'_>, meta: &Meta) -> bool {
-    let of_vault = of.inventory.custom("ExternalSecret");
-    let mut wishes = of_vault
+pub(super) fn is_external_secret_target(cx: &PolicyContext<'_>, meta: &Meta) -> bool {
+    let external_secrets = cx.inventory.custom("ExternalSecret");
+    let mut in_namespace = external_secrets
         .into_iter()
         .flat_map(|table| table.in_namespace(&meta.key.namespace));
-    wishes.any(|one| {
-        let target = one.text("spec.target.name").filter(|name| !name.is_empty());
-        *target.unwrap_or(&one.meta.key.name) == *meta.key.name
-            && one.text("spec.target.creationPolicy") != Some("None")
+    in_namespace.any(|external| {
+        let target = external
+            .text("spec.target.name")
+            .filter(|name| !name.is_empty());
+        *target.unwrap_or(&external.meta.key.name) == *meta.key.name
+            && external.text("spec.target.creationPolicy") != Some("None")
     })
 }

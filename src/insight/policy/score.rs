@@ -6,10 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Finding, Severity, estate::Estate};
+use super::{Finding, Severity, context::PolicyContext};
 use crate::domain::{Kind, Text};
 
-const fn share(severity: Severity) -> f64 {
+const fn penalty(severity: Severity) -> f64 {
     match severity {
         Severity::Critical => 1.0 / 4.0,
         Severity::High => 1.0 / 10.0,
@@ -19,11 +19,14 @@ const fn share(severity: Severity) -> f64 {
 }
 
 /// Returns the score of each namespace in scope.
-pub(super) fn scores(of: &Estate<'_>, findings: &[Finding]) -> BTreeMap<Text, u8> {
-    let judged = of.inventory.namespaces_in_use().into_iter();
-    let judged = judged.filter(|name| !name.is_empty() && of.judges(name));
-    let mut left: BTreeMap<Text, f64> = judged.map(|name| (name, 100.0)).collect();
-    for finding in findings.iter().filter(|one| one.suppressed.is_none()) {
+pub(super) fn scores(cx: &PolicyContext<'_>, findings: &[Finding]) -> BTreeMap<Text, u8> {
+    let namespaces = cx.inventory.namespaces_in_use().into_iter();
+    let namespaces = namespaces.filter(|name| !name.is_empty() && cx.in_scope(name));
+    let mut left: BTreeMap<Text, f64> = namespaces.map(|name| (name, 100.0)).collect();
+    for finding in findings
+        .iter()
+        .filter(|finding| finding.suppressed.is_none())
+    {
         let object = &finding.object;
         let namespace = if &*object.kind == Kind::Namespace.as_str() {
             &object.name
@@ -31,7 +34,7 @@ pub(super) fn scores(of: &Estate<'_>, findings: &[Finding]) -> BTreeMap<Text, u8
             &object.namespace
         };
         if let Some(left) = left.get_mut(namespace) {
-            *left *= 1.0 - share(finding.severity);
+            *left *= 1.0 - penalty(finding.severity);
         }
     }
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)] // between 0 and 100

@@ -1,6 +1,6 @@
 //! Classifies image references: registry, version, and whether the image is a database.
 
-use super::words::has_word;
+use super::secret_patterns::has_word;
 
 /// Database names, matched against the first word of an image's last path segment.
 const DATABASES: &str = "postgres postgresql postgis timescaledb mysql mariadb percona mongo mongodb redis valkey \
@@ -64,7 +64,7 @@ pub(super) fn is_floating(image: &str) -> bool {
 }
 
 /// Whether an image comes from Docker Hub.
-pub(super) fn is_of_docker_hub(image: &str) -> bool {
+pub(super) fn is_docker_hub_image(image: &str) -> bool {
     match image.split_once('/') {
         Some((host, _)) if host.contains(['.', ':']) || host == "localhost" => {
             DOCKER_HUB.contains(&host)
@@ -74,7 +74,7 @@ pub(super) fn is_of_docker_hub(image: &str) -> bool {
 }
 
 /// Whether a registry entry of a pull secret refers to Docker Hub.
-pub(super) fn is_login_of_docker_hub(host: &str) -> bool {
+pub(super) fn is_docker_hub_login(host: &str) -> bool {
     let host = host
         .trim_start_matches("https://")
         .trim_start_matches("http://");
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn databases_are_told_from_what_stands_beside_them() {
+    fn databases_are_distinguished_from_related_tools() {
         for image in [
             "postgres:16",
             "docker.io/library/redis",
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_is_no_tag_and_a_digest_is_a_version() {
+    fn a_port_is_not_a_tag_and_a_digest_pins_the_version() {
         for image in [
             "nginx",
             "nginx:latest",
@@ -145,7 +145,7 @@ mod tests {
             "docker.io/library/redis",
             "index.docker.io/a/b",
         ] {
-            assert!(is_of_docker_hub(image), "{image}");
+            assert!(is_docker_hub_image(image), "{image}");
         }
         for image in [
             "quay.io/a/b",
@@ -153,9 +153,9 @@ mod tests {
             "registry:5000/a",
             "ghcr.io/docker.io/a",
         ] {
-            assert!(!is_of_docker_hub(image), "{image}");
+            assert!(!is_docker_hub_image(image), "{image}");
         }
-        assert!(is_login_of_docker_hub("https://index.docker.io/v1/"));
-        assert!(is_login_of_docker_hub("docker.io") && !is_login_of_docker_hub("quay.io"));
+        assert!(is_docker_hub_login("https://index.docker.io/v1/"));
+        assert!(is_docker_hub_login("docker.io") && !is_docker_hub_login("quay.io"));
     }
 }

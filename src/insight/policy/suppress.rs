@@ -2,7 +2,9 @@
 
 use jiff::{civil::Date, tz::TimeZone};
 
-use super::{Finding, Place, Severity, Suppressed, build::bare, wildcard::globs};
+use super::{
+    Finding, Place, Severity, Suppressed, build::ownerless_finding, wildcard::glob_matches,
+};
 use crate::domain::{Kind, ObjectRef, Time};
 
 /// A configuration entry that accepts matching findings.
@@ -19,18 +21,18 @@ pub struct Suppression {
 }
 
 impl Suppression {
-    fn has_ended(&self, now: Time) -> bool {
+    fn has_expired(&self, now: Time) -> bool {
         now.to_zoned(TimeZone::UTC).date() > self.until
     }
 
     fn covers(&self, finding: &Finding) -> bool {
-        globs(&self.id, &finding.id) && names(&self.object, &finding.object)
+        glob_matches(&self.id, &finding.id) && matches_object(&self.object, &finding.object)
     }
 }
 
 /// Whether a pattern matches an object. The kind may be a short name, and a cluster-scoped object
 /// may be written `kind/name`.
-fn names(pattern: &str, object: &Place) -> bool {
+fn matches_object(pattern: &str, object: &Place) -> bool {
     let mut parts = pattern.splitn(3, '/');
     let kind = parts.next().unwrap_or_default().to_lowercase();
     let (namespace, name) = match (parts.next(), parts.next()) {
@@ -39,35 +41,40 @@ fn names(pattern: &str, object: &Place) -> bool {
         (Some(namespace), Some(name)) => (namespace, name),
     };
     let short = Kind::parse(&object.kind).map_or("", Kind::short);
-    (globs(&kind, &object.kind.to_lowercase()) || kind == short)
-        && globs(namespace, &object.namespace)
-        && globs(name, &object.name)
+    (glob_matches(&kind, &object.kind.to_lowercase()) || kind == short)
+        && glob_matches(namespace, &object.namespace)
+        && glob_matches(name, &object.name)
 }
 
 /// Returns the unexpired suppression that covers a finding.
 pub(super) fn accepted(all: &[Suppression], finding: &Finding, now: Time) -> Option<Suppressed> {
-    let one = all
+    let suppression = all
         .iter()
-        .find(|one| !one.has_ended(now) && one.covers(finding))?;
+        .find(|suppression| !suppression.has_expired(now) && suppression.covers(finding))?;
     Some(Suppressed {
-        reason: one.reason.clone(),
-        until: one.until.to_string(),
+        reason: suppression.reason.clone(),
+        until: suppression.until.to_string(),
     })
 }
 
 /// Returns a finding for each expired suppression.
 pub(super) fn expired(all: &[Suppression], now: Time) -> impl Iterator<Item = Finding> {
-    all.iter().filter(move |one| one.has_ended(now)).map(|one| {
-        bare(
-            "suppression-expired",
-            Severity::Low,
-            ObjectRef::new("Config", "", &one.id),
-        )
-        .saw(
-            "policy.suppress",
-            format!("{} until {}: {}", one.object, one.until, one.reason),
-        )
-    })
+    all.iter()
+        .filter(move |suppression| suppression.has_expired(now))
+        .map(|suppression| {
+            ownerless_finding(
+                "suppression-expired",
+                Severity::Low,
+                ObjectRef::new("Config", "", &suppression.id),
+            )
+            .with_evidence(
+                "policy.suppress",
+                format!(
+                    "{} until {}: {}",
+                    suppression.object, suppression.until, suppression.reason
+                ),
+            )
+        })
 }
 
 #[cfg(test)]
@@ -75,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patterns_name_objects_by_parts() {
+    fn patterns_match_objects_by_parts() {
         let object = |kind, namespace, name| Place::from(ObjectRef::new(kind, namespace, name));
         let plex = object("Deployment", "media", "plex");
         for pattern in [
@@ -85,7 +92,7 @@ mod tests {
             "*",
             "*/*/*",
         ] {
-            assert!(names(pattern, &plex), "{pattern}");
+            assert!(matches_object(pattern, &plex), "{pattern}");
         }
         for pattern in [
             "Deployment/plex",
@@ -93,24 +100,24 @@ mod tests {
             "*/media/sonarr",
             "Deployment/med/plex",
         ] {
-            assert!(!names(pattern, &plex), "{pattern}");
+            assert!(!matches_object(pattern, &plex), "{pattern}");
         }
-        let blade = object("Node", "", "node4");
-        assert!(names("Node/node4", &blade) && names("node//node*", &blade));
+        let node = object("Node", "", "node4");
+        assert!(matches_object("Node/node4", &node) && matches_object("node//node*", &node));
     }
 
     #[test]
-    fn a_decision_holds_on_its_last_day_and_not_on_the_next() {
-        let one = Suppression {
+    fn a_suppression_applies_through_its_last_day() {
+        let suppression = Suppression {
             id: "probe-*".into(),
             object: "*".into(),
             reason: "old".into(),
             until: "2026-01-31".parse().unwrap(),
         };
         let day = |text: &str| text.parse::<Time>().unwrap();
-        assert!(!one.has_ended(day("2026-01-31T23:59:59Z")));
-        assert!(one.has_ended(day("2026-02-01T00:00:00Z")));
-        let found: Vec<_> = expired(&[one], day("2026-02-01T00:00:00Z")).collect();
+        assert!(!suppression.has_expired(day("2026-01-31T23:59:59Z")));
+        assert!(suppression.has_expired(day("2026-02-01T00:00:00Z")));
+        let found: Vec<_> = expired(&[suppression], day("2026-02-01T00:00:00Z")).collect();
         assert_eq!(found[0].object.short(), "config/probe-*");
     }
 }

@@ -1,13 +1,13 @@
 //! Matches the name patterns of profiles and suppressions.
 
 /// Whether `text` matches `pattern`, in which `*` matches any text.
-pub(super) fn globs(pattern: &str, text: &str) -> bool {
+pub(super) fn glob_matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
         Some((head, tail)) => text.strip_prefix(head).is_some_and(|rest| {
             (0..=rest.len())
                 .filter(|at| rest.is_char_boundary(*at))
-                .any(|at| globs(tail, &rest[at..]))
+                .any(|at| glob_matches(tail, &rest[at..]))
         }),
     }
 }

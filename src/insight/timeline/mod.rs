@@ -1,6 +1,6 @@
 //! The timeline of changes, and the change that most closely preceded a problem.
 
-mod family;
+mod related;
 mod rollouts;
 
 use serde::Serialize;
@@ -84,7 +84,7 @@ impl Suspect {
     /// Describes the change, as in `deploy/media/sonarr: image 4 → next, synced 3f2c1ab
     /// automatically`. It may contain text from the cluster: sanitize it before display.
     #[must_use]
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         let by = self
             .brought_by
             .as_ref()
@@ -94,7 +94,7 @@ impl Suspect {
 }
 
 /// Maximum number of seconds between a sync and a rollout that is attributed to it.
-const BRINGS_WITHIN: i64 = 300;
+const SYNC_WINDOW_SECS: i64 = 300;
 
 /// Returns the changes of an object and its related objects, or of everything, oldest first.
 /// `actions` are the entries from the console's own journal.
@@ -102,13 +102,17 @@ const BRINGS_WITHIN: i64 = 300;
 pub fn timeline(
     inventory: &Inventory,
     subject: Option<&ObjectRef>,
-    deeds: &[TimedChange],
+    actions: &[TimedChange],
 ) -> Vec<TimedChange> {
     let mut out = Vec::new();
-    let family = subject.map(|subject| family::family(inventory, subject));
-    let wanted = |object: &ObjectRef| family.as_ref().is_none_or(|family| family.contains(object));
-    rollouts::of_deployments(inventory, &wanted, &mut out);
-    rollouts::of_revisions(inventory, &wanted, &mut out);
+    let related = subject.map(|subject| related::related_objects(inventory, subject));
+    let wanted = |object: &ObjectRef| {
+        related
+            .as_ref()
+            .is_none_or(|related| related.contains(object))
+    };
+    rollouts::from_replica_sets(inventory, &wanted, &mut out);
+    rollouts::from_controller_revisions(inventory, &wanted, &mut out);
     for app in inventory.apps.iter() {
         let object = app.reference();
         if wanted(&object) {
@@ -121,7 +125,7 @@ pub fn timeline(
         if let Some(at) = event.first.or(event.last)
             && wanted(&object)
         {
-            let often = if event.count > 1 {
+            let repeats = if event.count > 1 {
                 format!(" ×{}", event.count)
             } else {
                 String::new()
@@ -130,19 +134,24 @@ pub fn timeline(
                 at,
                 kind: ChangeKind::Event,
                 object,
-                what: format!("{}{often}: {}", event.reason, event.message),
+                what: format!("{}{repeats}: {}", event.reason, event.message),
             });
         }
     }
     for pod in inventory.pods.iter() {
         let object = pod.reference();
         if wanted(&object) {
-            ends(pod, &object, &mut out);
+            terminations(pod, &object, &mut out);
         }
     }
     nodes(inventory, &wanted, &mut out);
     tasks(inventory, subject, &mut out);
-    out.extend(deeds.iter().filter(|one| wanted(&one.object)).cloned());
+    out.extend(
+        actions
+            .iter()
+            .filter(|action| wanted(&action.object))
+            .cloned(),
+    );
     out.sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
     out
 }
@@ -152,12 +161,12 @@ pub fn timeline(
 #[must_use]
 pub fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
     const DAY: i64 = 86_400;
-    let first = changes.iter().find(|one| one.kind.is_symptom())?;
+    let first = changes.iter().find(|entry| entry.kind.is_symptom())?;
     let change = changes
         .iter()
         .rev()
-        .filter(|one| one.at <= first.at)
-        .find(|one| !one.kind.is_symptom())?;
+        .filter(|entry| entry.at <= first.at)
+        .find(|entry| !entry.kind.is_symptom())?;
     let before = first.at.duration_since(change.at).as_secs();
     let confidence = match before {
         ..600 => 0.9,
@@ -166,9 +175,9 @@ pub fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
         21_600..DAY => 0.2,
         _ => return None,
     };
-    let sync = |one: &&TimedChange| {
-        let ahead = change.at.duration_since(one.at).as_secs();
-        one.kind == ChangeKind::Sync && (-60..=BRINGS_WITHIN).contains(&ahead)
+    let sync = |entry: &&TimedChange| {
+        let ahead = change.at.duration_since(entry.at).as_secs();
+        entry.kind == ChangeKind::Sync && (-60..=SYNC_WINDOW_SECS).contains(&ahead)
     };
     let brought_by = (change.kind == ChangeKind::Rollout)
         .then(|| changes.iter().rev().find(sync).cloned())
@@ -182,14 +191,14 @@ pub fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
 }
 
 fn syncs(app: &App, object: &ObjectRef, out: &mut Vec<TimedChange>) {
-    for one in &app.history {
-        let Some(at) = one.at else { continue };
-        let by = if one.by.is_empty() {
+    for entry in &app.history {
+        let Some(at) = entry.at else { continue };
+        let by = if entry.by.is_empty() {
             "automatically".to_owned()
         } else {
-            format!("by {}", one.by)
+            format!("by {}", entry.by)
         };
-        let short = short_revision(&one.revision);
+        let short = short_revision(&entry.revision);
         out.push(TimedChange {
             at,
             kind: ChangeKind::Sync,
@@ -201,35 +210,35 @@ fn syncs(app: &App, object: &ObjectRef, out: &mut Vec<TimedChange>) {
 
 /// Adds an Application's failed operation and its error conditions.
 fn operation(app: &App, object: &ObjectRef, out: &mut Vec<TimedChange>) {
-    if let Some(one) = &app.operation
-        && matches!(one.phase, Phase::Failed | Phase::Error)
-        && let Some(at) = one.finished.or(one.started)
+    if let Some(last_sync) = &app.operation
+        && matches!(last_sync.phase, Phase::Failed | Phase::Error)
+        && let Some(at) = last_sync.finished.or(last_sync.started)
     {
-        let short = short_revision(&one.revision);
+        let short = short_revision(&last_sync.revision);
         out.push(TimedChange {
             at,
             kind: ChangeKind::Condition,
             object: object.clone(),
-            what: format!("sync of {short} failed: {}", one.message),
+            what: format!("sync of {short} failed: {}", last_sync.message),
         });
     }
-    for one in app
+    for condition in app
         .conditions
         .iter()
-        .filter(|one| one.kind.ends_with("Error"))
+        .filter(|condition| condition.kind.ends_with("Error"))
     {
-        if let Some(at) = one.since.time() {
+        if let Some(at) = condition.since.time() {
             out.push(TimedChange {
                 at,
                 kind: ChangeKind::Condition,
                 object: object.clone(),
-                what: format!("{}: {}", one.kind, one.message),
+                what: format!("{}: {}", condition.kind, condition.message),
             });
         }
     }
 }
 
-fn ends(pod: &Pod, object: &ObjectRef, out: &mut Vec<TimedChange>) {
+fn terminations(pod: &Pod, object: &ObjectRef, out: &mut Vec<TimedChange>) {
     for status in pod.all_statuses() {
         let now = match &status.state {
             ContainerState::Terminated(end) => Some(end),
@@ -261,13 +270,18 @@ fn nodes(inventory: &Inventory, wanted: &impl Fn(&ObjectRef) -> bool, out: &mut 
         if !wanted(&object) {
             continue;
         }
-        for one in &node.conditions {
-            if let Some(at) = one.since.time().filter(|_| one.is_bad()) {
+        for condition in &node.conditions {
+            if let Some(at) = condition.since.time().filter(|_| condition.is_bad()) {
                 out.push(TimedChange {
                     at,
                     kind: ChangeKind::Condition,
                     object: object.clone(),
-                    what: format!("{} {}: {}", one.kind, one.status.as_str(), one.message),
+                    what: format!(
+                        "{} {}: {}",
+                        condition.kind,
+                        condition.status.as_str(),
+                        condition.message
+                    ),
                 });
             }
         }
@@ -278,9 +292,9 @@ fn nodes(inventory: &Inventory, wanted: &impl Fn(&ObjectRef) -> bool, out: &mut 
 fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<TimedChange>) {
     for (host, state) in inventory.proxmox.iter() {
         for task in &state.tasks {
-            let object = about(state, host, task);
-            let mine = subject.is_none_or(|subject| *subject == object);
-            let Some(at) = task.started.filter(|_| mine) else {
+            let object = task_subject(state, host, task);
+            let is_relevant = subject.is_none_or(|subject| *subject == object);
+            let Some(at) = task.started.filter(|_| is_relevant) else {
                 continue;
             };
             out.push(TimedChange {
@@ -294,7 +308,7 @@ fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<Timed
 }
 
 /// Returns the guest that a task is about, or else its node.
-fn about(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
+fn task_subject(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
     let guest = state
         .guests
         .iter()
@@ -309,7 +323,7 @@ fn about(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
 mod tests {
     use super::*;
     use crate::{
-        domain::{Condition, Node, Object, Said, Truth},
+        domain::{Condition, ConditionData, ConditionStatus, Node, Object},
         inventory::{Change, Update},
     };
 
@@ -323,23 +337,23 @@ mod tests {
     }
 
     #[test]
-    fn only_conditions_of_a_node_that_are_bad_are_changes() {
-        let said = |kind: &str, status| {
-            let said = Said {
+    fn only_unhealthy_node_conditions_are_changes() {
+        let condition = |kind: &str, status| {
+            let response = ConditionData {
                 kind: kind.into(),
                 status,
-                ..Said::default()
+                ..ConditionData::default()
             };
             Condition {
-                said: said.into(),
+                said: response.into(),
                 since: Time::from_second(1).unwrap().into(),
             }
         };
         let node = Node {
             conditions: vec![
-                said("Ready", Truth::True),
-                said("EtcdIsVoter", Truth::True),
-                said("DiskPressure", Truth::True),
+                condition("Ready", ConditionStatus::True),
+                condition("EtcdIsVoter", ConditionStatus::True),
+                condition("DiskPressure", ConditionStatus::True),
             ]
             .into(),
             ..Node::default()
@@ -347,9 +361,9 @@ mod tests {
         let mut inventory = Inventory::new();
         let put = Change::Put(Object::Node(node.into()));
         inventory.apply(Update::Changes(vec![put]));
-        let told = timeline(&inventory, None, &[]);
-        let told: Vec<&str> = told.iter().map(|one| &*one.what).collect();
-        assert_eq!(told, ["DiskPressure True: "]);
+        let changes = timeline(&inventory, None, &[]);
+        let descriptions: Vec<&str> = changes.iter().map(|entry| &*entry.what).collect();
+        assert_eq!(descriptions, ["DiskPressure True: "]);
     }
 
     #[test]

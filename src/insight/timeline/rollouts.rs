@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// Adds rollouts from the ReplicaSets of each Deployment, in order of revision.
-pub(super) fn of_deployments(
+pub(super) fn from_replica_sets(
     inventory: &Inventory,
     wanted: &impl Fn(&ObjectRef) -> bool,
     out: &mut Vec<TimedChange>,
@@ -50,7 +50,7 @@ pub(super) fn of_deployments(
 }
 
 /// Adds rollouts from the ControllerRevisions of StatefulSets and DaemonSets.
-pub(super) fn of_revisions(
+pub(super) fn from_controller_revisions(
     inventory: &Inventory,
     wanted: &impl Fn(&ObjectRef) -> bool,
     out: &mut Vec<TimedChange>,
@@ -73,7 +73,7 @@ pub(super) fn of_revisions(
         if !wanted(&object) {
             continue;
         }
-        revisions.sort_by_key(|one| one.revision);
+        revisions.sort_by_key(|revision| revision.revision);
         for pair in revisions.windows(2) {
             let [before, after] = pair else { continue };
             if let (Some(at), Some(old), Some(new)) =
@@ -93,81 +93,81 @@ pub(super) fn of_revisions(
 /// Describes the differences between two templates, field by field. Values of environment variables
 /// are never shown.
 fn difference(before: &PodSpec, after: &PodSpec) -> String {
-    let mut words = Vec::new();
+    let mut changes = Vec::new();
     for new in after.all_containers() {
         let Some(old) = before.container(&new.name) else {
-            words.push(format!("container {} added", new.name));
+            changes.push(format!("container {} added", new.name));
             continue;
         };
         let name = &new.name;
         if old.image != new.image {
-            words.push(format!("{name}: image {} → {}", old.image, new.image));
+            changes.push(format!("{name}: image {} → {}", old.image, new.image));
         }
         if old.command != new.command || old.args != new.args {
-            words.push(format!("{name}: command or arguments"));
+            changes.push(format!("{name}: command or arguments"));
         }
         let changed: Vec<&str> = new
             .env
             .iter()
-            .filter(|one| !old.env.contains(one))
-            .map(|one| &*one.name)
+            .filter(|variable| !old.env.contains(variable))
+            .map(|variable| &*variable.name)
             .chain(
                 old.env
                     .iter()
-                    .filter(|one| !new.env.iter().any(|other| other.name == one.name))
-                    .map(|one| &*one.name),
+                    .filter(|variable| !new.env.iter().any(|other| other.name == variable.name))
+                    .map(|variable| &*variable.name),
             )
             .collect();
         if !changed.is_empty() {
-            words.push(format!("{name}: variables {}", changed.join(", ")));
+            changes.push(format!("{name}: variables {}", changed.join(", ")));
         }
-        words.extend(amounts(name, "request", &old.requests, &new.requests));
-        words.extend(amounts(name, "limit", &old.limits, &new.limits));
+        changes.extend(amounts(name, "request", &old.requests, &new.requests));
+        changes.extend(amounts(name, "limit", &old.limits, &new.limits));
         if (&old.liveness, &old.readiness, &old.startup)
             != (&new.liveness, &new.readiness, &new.startup)
         {
-            words.push(format!("{name}: probes"));
+            changes.push(format!("{name}: probes"));
         }
         if old.mounts != new.mounts {
-            words.push(format!("{name}: mounts"));
+            changes.push(format!("{name}: mounts"));
         }
         if old.security != new.security {
-            words.push(format!("{name}: security context"));
+            changes.push(format!("{name}: security context"));
         }
     }
     for old in before
         .all_containers()
         .filter(|old| after.container(&old.name).is_none())
     {
-        words.push(format!("container {} removed", old.name));
+        changes.push(format!("container {} removed", old.name));
     }
     if before.node_selector.iter().ne(after.node_selector.iter())
         || before.affinity != after.affinity
     {
-        words.push("node selector or affinity".into());
+        changes.push("node selector or affinity".into());
     }
     if before.volumes != after.volumes {
-        words.push("volumes".into());
+        changes.push("volumes".into());
     }
     if before.security != after.security {
-        words.push("security context of the pod".into());
+        changes.push("security context of the pod".into());
     }
     if before.service_account != after.service_account {
-        words.push(format!(
+        changes.push(format!(
             "service account {} → {}",
             before.service_account, after.service_account
         ));
     }
-    if words.is_empty() {
+    if changes.is_empty() {
         "restarted, or a label or annotation changed".into()
     } else {
-        words.join("; ")
+        changes.join("; ")
     }
 }
 
 /// Describes the requests or limits of a container that differ, as in `app: memory limit 1Gi →
 /// 512Mi`.
-fn amounts(container: &str, what: &str, old: &ResourceList, new: &ResourceList) -> Vec<String> {
+fn amounts(container: &str, field: &str, old: &ResourceList, new: &ResourceList) -> Vec<String> {
     let dropped = old
         .iter()
         .filter(|(resource, _)| new.get(resource).is_none());
@@ -179,7 +179,7 @@ fn amounts(container: &str, what: &str, old: &ResourceList, new: &ResourceList) 
             list.get(resource)
                 .map_or("none".into(), Quantity::in_manifest)
         });
-        format!("{container}: {resource} {what} {from} → {to}")
+        format!("{container}: {resource} {field} {from} → {to}")
     });
     each.collect()
 }

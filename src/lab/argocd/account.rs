@@ -8,14 +8,14 @@ use axum::{
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use serde_json::{Value, json};
 
-use super::{Refusal, answer};
+use super::{ArgoError, response};
 
 /// The user that can log in with a password. The password is the lab's secret.
 pub const USER: &str = "admin";
 /// Session lifetime in seconds.
-const SESSION: i64 = 86_400;
+const SESSION_SECONDS: i64 = 86_400;
 /// A session with fewer seconds left than this is renewed in the response.
-const RENEWED: i64 = 300;
+const RENEW_BELOW_SECONDS: i64 = 300;
 
 /// An account that sends requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +75,7 @@ impl Account {
 
 /// Returns a token for an account. It has the form of a JWT, with the lab's secret as signature.
 #[must_use]
-pub fn token(secret: &str, account: Account, wear: Wear) -> String {
+pub fn token(secret: &str, account: Account, state: Wear) -> String {
     let head = BASE64.encode(r#"{"alg":"HS256","typ":"JWT"}"#);
     let kind = if account == Account::Admin {
         "login"
@@ -85,15 +85,15 @@ pub fn token(secret: &str, account: Account, wear: Wear) -> String {
     let mut claims =
         json!({"iss": "argocd", "sub": format!("{}:{kind}", account.name()), "jti": "lab"});
     let now = jiff::Timestamp::now().as_second();
-    match wear {
-        Wear::Good if account == Account::Admin => claims["exp"] = json!(now + SESSION),
+    match state {
+        Wear::Good if account == Account::Admin => claims["exp"] = json!(now + SESSION_SECONDS),
         Wear::Good | Wear::Forged => {}
-        Wear::Ending => claims["exp"] = json!(now + RENEWED - 60),
+        Wear::Ending => claims["exp"] = json!(now + RENEW_BELOW_SECONDS - 60),
         Wear::Expired => claims["exp"] = json!(now - 60),
         Wear::Revoked => claims["jti"] = json!("console-gone"),
         Wear::Outdated => claims["iat"] = json!(0),
     }
-    let signature = if wear == Wear::Forged { "x" } else { secret };
+    let signature = if state == Wear::Forged { "x" } else { secret };
     format!("{head}.{}.{signature}", BASE64.encode(claims.to_string()))
 }
 
@@ -102,16 +102,16 @@ pub fn token(secret: &str, account: Account, wear: Wear) -> String {
 pub struct Login {
     pub account: Account,
     /// Whether the token is about to expire, in which case the response carries a new one.
-    pub ends: bool,
+    pub expires_soon: bool,
 }
 
 /// Authenticates a request. Returns the login, or the error message that the real server sends.
-pub fn login(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
+pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let cookie = text(header::COOKIE.as_str())
         .into_iter()
         .flat_map(|all| all.split("; "))
-        .find_map(|one| one.strip_prefix("argocd.token="));
+        .find_map(|cookie| cookie.strip_prefix("argocd.token="));
     let sent = text(header::AUTHORIZATION.as_str())
         .and_then(|value| value.strip_prefix("Bearer "))
         .or(cookie)
@@ -157,26 +157,28 @@ pub fn login(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
     .find(|account| account.name() == name)
     .map(|account| Login {
         account,
-        ends: left.is_some_and(|left| left < RENEWED),
+        expires_soon: left.is_some_and(|left| left < RENEW_BELOW_SECONDS),
     })
     .ok_or_else(|| format!("invalid session: account '{name}' does not exist"))
 }
 
 /// Handles `POST /session`.
 pub fn log_in(secret: &str, body: &[u8]) -> Response {
-    let asked: Value = match serde_json::from_slice(body) {
-        Ok(asked) => asked,
-        Err(why) if why.is_eof() => return Refusal::new(400, 3, "unexpected EOF").answer(),
-        Err(why) => return Refusal::new(400, 3, why.to_string()).answer(),
+    let credentials: Value = match serde_json::from_slice(body) {
+        Ok(credentials) => credentials,
+        Err(err) if err.is_eof() => {
+            return ArgoError::new(400, 3, "unexpected EOF").into_response();
+        }
+        Err(err) => return ArgoError::new(400, 3, err.to_string()).into_response(),
     };
-    if asked["username"].is_null() {
-        return Refusal::new(401, 16, "no credentials supplied").answer();
+    if credentials["username"].is_null() {
+        return ArgoError::new(401, 16, "no credentials supplied").into_response();
     }
-    if asked["username"] != USER || asked["password"] != secret {
-        return Refusal::new(401, 16, "Invalid username or password").answer();
+    if credentials["username"] != USER || credentials["password"] != secret {
+        return ArgoError::new(401, 16, "Invalid username or password").into_response();
     }
     let token = token(secret, Account::Admin, Wear::Good);
-    let mut response = answer(&json!({"token": token}));
+    let mut response = json_response(&json!({"token": token}));
     set_cookie(&mut response, &token);
     response
 }
@@ -190,7 +192,7 @@ fn set_cookie(response: &mut Response<Body>, token: &str) {
 
 /// Adds a new token to the response if the current one is about to expire.
 pub fn renew(mut response: Response, login: Login, secret: &str) -> Response {
-    if login.ends {
+    if login.expires_soon {
         let token = token(secret, login.account, Wear::Good);
         if let Ok(value) = token.parse() {
             response

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::git::{Item, at as entry_at, has_option, holds, place_of, short};
+use super::git::{Item, app_key, at as entry_at, has_option, matches_manifest, qualified_name};
 use crate::lab::{
     kube::{kinds::of_kind, patch},
     objects::put,
@@ -12,7 +12,7 @@ use crate::lab::{
 };
 
 /// The outcome of a sync.
-pub struct End {
+pub struct SyncOutcome {
     /// The final phase of the operation.
     pub phase: &'static str,
     /// The message of the operation.
@@ -21,7 +21,7 @@ pub struct End {
     pub results: Vec<Value>,
 }
 
-impl End {
+impl SyncOutcome {
     /// Returns the outcome of a sync that failed without changing anything.
     pub fn failed(message: &str) -> Self {
         Self {
@@ -33,10 +33,10 @@ impl End {
 }
 
 /// Returns a resource reference as an operation lists it. The core group is omitted.
-pub fn named(entry: &Value) -> Value {
+pub fn resource_ref(entry: &Value) -> Value {
     let mut out = json!({"kind": entry["kind"], "name": entry["name"]});
     for field in ["group", "namespace"] {
-        if entry[field].as_str().is_some_and(|word| !word.is_empty()) {
+        if entry[field].as_str().is_some_and(|value| !value.is_empty()) {
             out[field] = entry[field].clone();
         }
     }
@@ -44,7 +44,7 @@ pub fn named(entry: &Value) -> Value {
 }
 
 /// The options of a sync.
-struct How<'a> {
+struct SyncOptions<'a> {
     dry: bool,
     prune: bool,
     force: bool,
@@ -53,88 +53,95 @@ struct How<'a> {
     now: Timestamp,
 }
 
-impl How<'_> {
-    fn is_meant(&self, entry: &Value) -> bool {
+impl SyncOptions<'_> {
+    fn includes(&self, entry: &Value) -> bool {
         let (kind, namespace, name) = entry_at(entry);
         self.only.is_none_or(|only| {
-            only.iter().any(|one| {
-                let (wanted, at, called) = entry_at(one);
-                (wanted, called) == (kind, name) && (at.is_empty() || at == namespace)
+            only.iter().any(|selected| {
+                let (selected_kind, selected_namespace, selected_name) = entry_at(selected);
+                (selected_kind, selected_name) == (kind, name)
+                    && (selected_namespace.is_empty() || selected_namespace == namespace)
             })
         })
     }
 
-    fn tail(&self) -> &'static str {
+    fn message_suffix(&self) -> &'static str {
         if self.dry { " (dry run)" } else { "" }
     }
 }
 
 /// Performs a sync or its dry run.
-pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> End {
+pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> SyncOutcome {
     let sync = &operation["sync"];
-    let options = |wanted: &str| {
+    let has_sync_option = |wanted: &str| {
         sync["syncOptions"]
             .as_array()
-            .is_some_and(|all| all.iter().any(|one| one == wanted))
+            .is_some_and(|all| all.iter().any(|option| option == wanted))
     };
     let strategy = &sync["syncStrategy"];
-    let how = How {
+    let options = SyncOptions {
         dry: sync["dryRun"] == true,
         prune: sync["prune"] == true,
         // `Force=true` counts only in a resource's annotation
         force: strategy["hook"]["force"] == true || strategy["apply"]["force"] == true,
-        replace: options("Replace=true"),
+        replace: has_sync_option("Replace=true"),
         only: sync["resources"].as_array(),
         now,
     };
     let fault = world.fault(app);
     let fault = fault.as_deref();
-    if fault == Some("crd-too-long") && !options("ServerSideApply=true") {
+    if fault == Some("crd-too-long") && !has_sync_option("ServerSideApply=true") {
         let script = apps::too_long(world.began, app);
         let state = &script["operationState"];
-        let mut end = End::failed(state["message"].as_str().unwrap_or_default());
+        let mut end = SyncOutcome::failed(state["message"].as_str().unwrap_or_default());
         end.results = state["syncResult"]["resources"]
             .as_array()
             .cloned()
             .unwrap_or_default();
         return end;
     }
-    let place = place_of(app);
+    let place = app_key(app);
     let revision = sync["revision"].as_str();
     let pinned = revision.and_then(|revision| world.git.commit(&place, Some(revision)));
     let Some(commit) = pinned.or_else(|| world.git.head(&place)) else {
-        return End::failed("ComparisonError: no manifests");
+        return SyncOutcome::failed("ComparisonError: no manifests");
     };
     let mut results = Vec::new();
-    for item in commit.items.iter().filter(|item| how.is_meant(&item.entry)) {
-        results.push(one(world, item, &how));
+    for item in commit
+        .items
+        .iter()
+        .filter(|item| options.includes(&item.entry))
+    {
+        results.push(apply_item(world, item, &options));
     }
-    let named: Vec<_> = commit.items.iter().map(Item::at).collect();
+    let named: Vec<_> = commit.items.iter().map(Item::key).collect();
     for entry in app["status"]["resources"].as_array().into_iter().flatten() {
-        let there = entry_at(entry);
-        if !named.contains(&there) && how.is_meant(entry) {
-            results.extend(extra(world, entry, &how));
+        let key = entry_at(entry);
+        if !named.contains(&key) && options.includes(entry) {
+            results.extend(prune_resource(world, entry, &options));
         }
     }
-    ended(results, &how)
+    summarize(results, &options)
 }
 
-fn ended(results: Vec<Value>, how: &How<'_>) -> End {
-    let failed = results.iter().find(|one| one["status"] == "SyncFailed");
+fn summarize(results: Vec<Value>, options: &SyncOptions<'_>) -> SyncOutcome {
+    let failed = results
+        .iter()
+        .find(|result| result["status"] == "SyncFailed");
     if let Some(failed) = failed {
-        let why = failed["message"].as_str().unwrap_or_default();
-        return End {
+        let reason = failed["message"].as_str().unwrap_or_default();
+        return SyncOutcome {
             phase: "Failed",
-            message: format!("one or more objects failed to apply, reason: {why}"),
+            message: format!("one or more objects failed to apply, reason: {reason}"),
             results,
         };
     }
-    let rest = if how.dry || results.is_empty() {
+    let rest = if options.dry || results.is_empty() {
         "no more tasks"
     } else {
         "all tasks run"
     };
-    End {
+    SyncOutcome {
         phase: "Succeeded",
         message: format!("successfully synced ({rest})"),
         results,
@@ -146,50 +153,54 @@ fn result(entry: &Value, status: &str, message: String, hook_phase: &str) -> Val
 }
 
 /// Creates or updates one resource to match its manifest in Git.
-fn one(world: &World, item: &Item, how: &How<'_>) -> Value {
-    let (kind, namespace, name) = item.at();
-    let phase = if how.dry { "Succeeded" } else { "Running" };
-    let said = |word: &str| {
-        let message = format!("{} {word}{}", short(kind, name), how.tail());
+fn apply_item(world: &World, item: &Item, options: &SyncOptions<'_>) -> Value {
+    let (kind, namespace, name) = item.key();
+    let phase = if options.dry { "Succeeded" } else { "Running" };
+    let synced = |verb: &str| {
+        let message = format!(
+            "{} {verb}{}",
+            qualified_name(kind, name),
+            options.message_suffix()
+        );
         result(&item.entry, "Synced", message, phase)
     };
     let Some(live) = world.find(kind, namespace, name) else {
-        if !how.dry {
-            put(world, item.manifest.clone(), how.now);
+        if !options.dry {
+            put(world, item.manifest.clone(), options.now);
         }
-        return said("created");
+        return synced("created");
     };
-    let force = how.force || has_option(&item.manifest, "Force=true");
-    let replace = how.replace || has_option(&item.manifest, "Replace=true");
-    if holds(&item.manifest, &live) && !replace {
-        return said("unchanged");
+    let force = options.force || has_option(&item.manifest, "Force=true");
+    let replace = options.replace || has_option(&item.manifest, "Replace=true");
+    if matches_manifest(&item.manifest, &live) && !replace {
+        return synced("unchanged");
     }
-    let remade = force && fixed(&item.manifest, &live).is_some();
+    let recreated = force && immutable_field_error(&item.manifest, &live).is_some();
     // A dry run is client-side only, so it does not detect immutable fields.
-    if let Some(why) = fixed(&item.manifest, &live)
-        && !(remade || replace || how.dry)
+    if let Some(message) = immutable_field_error(&item.manifest, &live)
+        && !(recreated || replace || options.dry)
     {
-        return result(&item.entry, "SyncFailed", why, "Failed");
+        return result(&item.entry, "SyncFailed", message, "Failed");
     }
-    if how.dry {
-        return said(if replace { "replaced" } else { "configured" });
+    if options.dry {
+        return synced(if replace { "replaced" } else { "configured" });
     }
-    if remade || (replace && force) {
-        garbage_collector::remove(world, kind, namespace, name, how.now);
-        put(world, item.manifest.clone(), how.now);
-        return said("replaced");
+    if recreated || (replace && force) {
+        garbage_collector::remove(world, kind, namespace, name, options.now);
+        put(world, item.manifest.clone(), options.now);
+        return synced("replaced");
     }
-    world.edit(kind, namespace, name, |held| {
+    world.edit(kind, namespace, name, |object| {
         if replace {
-            held["spec"] = item.manifest["spec"].clone();
+            object["spec"] = item.manifest["spec"].clone();
         }
-        patch::strategic(held, &item.manifest);
+        patch::strategic(object, &item.manifest);
     });
-    said(if replace { "replaced" } else { "configured" })
+    synced(if replace { "replaced" } else { "configured" })
 }
 
 /// Returns the API server's error message if the manifest changes an immutable field.
-fn fixed(wanted: &Value, live: &Value) -> Option<String> {
+fn immutable_field_error(wanted: &Value, live: &Value) -> Option<String> {
     let kind = wanted["kind"].as_str().unwrap_or_default();
     let name = wanted["metadata"]["name"].as_str().unwrap_or_default();
     let group = of_kind(kind).map_or("", |kind| kind.group);
@@ -210,28 +221,32 @@ fn fixed(wanted: &Value, live: &Value) -> Option<String> {
             "PersistentVolumeClaim \"{name}\" is invalid: spec: Forbidden: spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"
         ));
     }
-    provision::shrinks(wanted, live)
+    provision::shrink_error(wanted, live)
 }
 
 /// Handles a resource that is no longer in Git: deletes it if pruning was requested.
-fn extra(world: &World, entry: &Value, how: &How<'_>) -> Option<Value> {
+fn prune_resource(world: &World, entry: &Value, options: &SyncOptions<'_>) -> Option<Value> {
     let (kind, namespace, name) = entry_at(entry);
     if of_kind(kind).is_none() {
-        let message = format!("{} unchanged{}", short(kind, name), how.tail());
+        let message = format!(
+            "{} unchanged{}",
+            qualified_name(kind, name),
+            options.message_suffix()
+        );
         return Some(result(entry, "Synced", message, "Running"));
     }
     let live = world.find(kind, namespace, name)?;
-    if how.prune && has_option(&live, "Prune=false") {
-        let words = "ignored (no prune)".to_owned();
-        return Some(result(entry, "PruneSkipped", words, "Succeeded"));
+    if options.prune && has_option(&live, "Prune=false") {
+        let message = "ignored (no prune)".to_owned();
+        return Some(result(entry, "PruneSkipped", message, "Succeeded"));
     }
-    if !how.prune {
-        let words = "ignored (requires pruning)".to_owned();
-        return Some(result(entry, "PruneSkipped", words, "Succeeded"));
+    if !options.prune {
+        let message = "ignored (requires pruning)".to_owned();
+        return Some(result(entry, "PruneSkipped", message, "Succeeded"));
     }
-    if !how.dry {
-        garbage_collector::remove(world, kind, namespace, name, how.now);
+    if !options.dry {
+        garbage_collector::remove(world, kind, namespace, name, options.now);
     }
-    let words = format!("pruned{}", how.tail());
-    Some(result(entry, "Pruned", words, "Succeeded"))
+    let message = format!("pruned{}", options.message_suffix());
+    Some(result(entry, "Pruned", message, "Succeeded"))
 }

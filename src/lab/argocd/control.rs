@@ -13,19 +13,19 @@ pub fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool
         // Remove a resource from Git.
         ("POST", ["drop", name, kind, object]) => world.git.push(&app(name), |items| {
             items.retain(|item| {
-                let (held, _, called) = at(&item.entry);
-                (held, called) != (*kind, *object)
+                let (item_kind, _, item_name) = at(&item.entry);
+                (item_kind, item_name) != (*kind, *object)
             });
         }),
         // Change the image of a workload in Git.
         ("POST", ["image", name, object, tag]) => world.git.push(&app(name), |items| {
-            for item in items.iter_mut().filter(|item| item.at().2 == *object) {
+            for item in items.iter_mut().filter(|item| item.key().2 == *object) {
                 retag(&mut item.manifest, tag);
             }
         }),
         // Set a resource's own sync options in Git.
         ("POST", ["options", name, object, options]) => world.git.push(&app(name), |items| {
-            for item in items.iter_mut().filter(|item| item.at().2 == *object) {
+            for item in items.iter_mut().filter(|item| item.key().2 == *object) {
                 item.manifest["metadata"]["annotations"][SYNC_OPTIONS] = (*options).into();
             }
         }),
@@ -39,7 +39,7 @@ pub fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool
             true
         }
         ("POST" | "DELETE", ["hook", name]) => {
-            world.git.hold(name, method == "POST");
+            world.git.set_hook_stuck(name, method == "POST");
             true
         }
         _ => false,

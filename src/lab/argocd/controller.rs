@@ -8,26 +8,26 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    apply, deletion,
-    git::{Commit, REVISION, at as entry_at, differs_from, is_scripted, place_of},
-    kind, tell,
+    apply, deletion, events,
+    git::{Commit, REVISION, app_key, at as entry_at, differs_from, is_scripted},
+    kind,
 };
 use crate::lab::{
     kube::kinds::of_kind,
     objects::{stamp, text},
     sim::apps,
-    world::{Held, Place, World},
+    world::{ObjectKey, StoredObject, World},
 };
 
 /// Number of history entries that the controller keeps.
-const KEPT: usize = 10;
+const HISTORY_LIMIT: usize = 10;
 /// The annotation that requests a refresh; the controller removes it afterwards.
 const REFRESH: &str = "argocd.argoproj.io/refresh";
 
 /// Runs one step of the controller.
 pub fn tick(world: &World, now: Timestamp) {
     for app in due(world) {
-        if deletion::is_asked_for(&app) {
+        if deletion::is_requested(&app) {
             deletion::step(world, &app, now);
             continue;
         }
@@ -36,30 +36,30 @@ pub fn tick(world: &World, now: Timestamp) {
             continue;
         }
         // An application without commits was imported as it is and stays unchanged.
-        if world.git.commit(&place_of(&app), None).is_none() {
+        if world.git.commit(&app_key(&app), None).is_none() {
             continue;
         }
         if app["operation"].is_object() {
             operate(world, &app, now);
         } else {
             compare(world, &app, now);
-            automatic(world, &place_of(&app), now);
+            auto_sync(world, &app_key(&app), now);
         }
     }
 }
 
 /// Fetches the head of the branch and compares with it. Auto-sync acts on the result at once.
 pub fn refresh(world: &World, app: &Value, now: Timestamp) {
-    let place = place_of(app);
+    let place = app_key(app);
     world.git.fetch(&place);
-    let is_idle = !app["operation"].is_object() && !deletion::is_asked_for(app);
+    let is_idle = !app["operation"].is_object() && !deletion::is_requested(app);
     if is_idle && world.git.commit(&place, None).is_some() {
         compare(world, app, now);
-        automatic(world, &place, now);
+        auto_sync(world, &place, now);
     }
-    edit(world, &place, |held| {
-        held["status"]["reconciledAt"] = json!(stamp(now));
-        let annotations = held.pointer_mut("/metadata/annotations");
+    edit(world, &place, |stored| {
+        stored["status"]["reconciledAt"] = json!(stamp(now));
+        let annotations = stored.pointer_mut("/metadata/annotations");
         if let Some(annotations) = annotations.and_then(Value::as_object_mut) {
             annotations.shift_remove(REFRESH);
         }
@@ -72,25 +72,25 @@ fn due(world: &World) -> Vec<Value> {
     let Some(kind) = kind() else {
         return Vec::new();
     };
-    let seen = world.git.see(world.version());
-    let touched: Option<BTreeSet<Place>> = world.touched_since(seen);
+    let seen = world.git.replace_seen_version(world.version());
+    let touched: Option<BTreeSet<ObjectKey>> = world.touched_since(seen);
     let drifting = world.git.drifting();
     let namespaces: Option<BTreeSet<&str>> = touched.as_ref().map(|all| {
         all.iter()
             .map(|(namespace, _)| namespace.as_str())
             .collect()
     });
-    world.look(kind, |all| {
-        all.map(Held::value)
+    world.scan(kind, |all| {
+        all.map(StoredObject::value)
             .filter(|app| {
-                let own = place_of(app);
+                let key = app_key(app);
                 let Some((touched, namespaces)) = touched.as_ref().zip(namespaces.as_ref()) else {
                     return true;
                 };
                 app["operation"].is_object()
-                    || deletion::is_asked_for(app)
-                    || touched.contains(&own)
-                    || drifting.contains(&own)
+                    || deletion::is_requested(app)
+                    || touched.contains(&key)
+                    || drifting.contains(&key)
                     || namespaces.contains(text(app, "/spec/destination/namespace"))
             })
             .map(Cow::into_owned)
@@ -98,62 +98,62 @@ fn due(world: &World) -> Vec<Value> {
     })
 }
 
-fn edit(world: &World, place: &Place, change: impl FnOnce(&mut Value)) {
+fn edit(world: &World, place: &ObjectKey, change: impl FnOnce(&mut Value)) {
     world.edit("Application", &place.0, &place.1, change);
 }
 
 /// Updates the application's status.
 fn compare(world: &World, app: &Value, now: Timestamp) {
-    let place = place_of(app);
+    let place = app_key(app);
     let status = match world.fault(app).as_deref() {
         Some("crd-too-long") => apps::too_long(world.began, app),
         Some("self-heal-fight") => apps::fight(world.began, app),
-        _ => compared(world, app, &place),
+        _ => comparison_status(world, app, &place),
     };
     let changed = status["health"]["status"] != app["status"]["health"]["status"];
-    edit(world, &place, |held| {
-        let before = held["status"].clone();
-        let own = was_asked_for(world, &held["status"]["operationState"]);
+    edit(world, &place, |stored| {
+        let before = stored["status"].clone();
+        let ran_in_lab = started_in_lab(world, &stored["status"]["operationState"]);
         for (field, value) in status.as_object().into_iter().flatten() {
             // Keep the last operation that really ran until the next one replaces it.
-            if field != "operationState" || !own {
-                held["status"][field] = value.clone();
+            if field != "operationState" || !ran_in_lab {
+                stored["status"][field] = value.clone();
             }
         }
         if !status["conditions"].is_array()
-            && let Some(held) = held["status"].as_object_mut()
+            && let Some(fields) = stored["status"].as_object_mut()
         {
-            held.shift_remove("conditions");
+            fields.shift_remove("conditions");
         }
-        held["status"]["health"]["lastTransitionTime"] = if changed {
+        stored["status"]["health"]["lastTransitionTime"] = if changed {
             json!(stamp(now))
         } else {
             app["status"]["health"]["lastTransitionTime"].clone()
         };
-        let finished = text(&held["status"], "/operationState/finishedAt").to_owned();
-        let late = *text(&held["status"], "/reconciledAt") < *finished;
-        if late || held["status"] != before {
-            held["status"]["reconciledAt"] = json!(stamp(now));
+        let finished = text(&stored["status"], "/operationState/finishedAt").to_owned();
+        let is_stale = *text(&stored["status"], "/reconciledAt") < *finished;
+        if is_stale || stored["status"] != before {
+            stored["status"]["reconciledAt"] = json!(stamp(now));
         }
     });
 }
 
 /// Returns whether an operation started while the lab was running. Earlier ones are part of the
 /// scenario.
-fn was_asked_for(world: &World, state: &Value) -> bool {
+fn started_in_lab(world: &World, state: &Value) -> bool {
     let started = text(state, "/startedAt").parse::<Timestamp>();
     // Timestamps have a resolution of one second.
     started.is_ok_and(|started| started.as_second() >= world.began.as_second())
 }
 
 /// Returns the status that results from comparing the application with its branch.
-fn compared(world: &World, app: &Value, place: &Place) -> Value {
+fn comparison_status(world: &World, app: &Value, place: &ObjectKey) -> Value {
     let Some(commit) = world.git.commit(place, None) else {
         return json!({});
     };
     let (mut resources, mut missing) = (Vec::new(), false);
     for item in commit.items.iter() {
-        let (kind, namespace, name) = item.at();
+        let (kind, namespace, name) = item.key();
         let mut entry = item.entry.clone();
         let differs = differs_from(world, item);
         missing |= differs && world.find(kind, namespace, name).is_none();
@@ -161,14 +161,16 @@ fn compared(world: &World, app: &Value, place: &Place) -> Value {
         resources.push(entry);
     }
     resources.extend(left_over(world, app, &commit));
-    let synced = resources.iter().all(|one| one["status"] == "Synced");
+    let synced = resources
+        .iter()
+        .all(|resource| resource["status"] == "Synced");
     let health = if missing {
         "Missing"
     } else {
         apps::health(world, &resources)
     };
-    let word = if synced { "Synced" } else { "OutOfSync" };
-    let mut out = json!({"resources": resources, "health": {"status": health}, "sync": {"status": word, "revision": commit.revision, "comparedTo": {"source": app["spec"]["source"], "destination": app["spec"]["destination"]}}});
+    let sync_status = if synced { "Synced" } else { "OutOfSync" };
+    let mut out = json!({"resources": resources, "health": {"status": health}, "sync": {"status": sync_status, "revision": commit.revision, "comparedTo": {"source": app["spec"]["source"], "destination": app["spec"]["destination"]}}});
     out["operationState"] = apps::past_operation(world.began);
     out
 }
@@ -176,15 +178,15 @@ fn compared(world: &World, app: &Value, place: &Place) -> Value {
 /// Returns the application's resources that are no longer in Git, and those of kinds that the lab
 /// does not simulate.
 fn left_over(world: &World, app: &Value, commit: &Commit) -> Vec<Value> {
-    let named: BTreeSet<_> = commit.items.iter().map(|item| item.at()).collect();
+    let named: BTreeSet<_> = commit.items.iter().map(|item| item.key()).collect();
     app["status"]["resources"]
         .as_array()
         .into_iter()
         .flatten()
         .filter(|entry| {
             let (kind, namespace, name) = entry_at(entry);
-            let there = of_kind(kind).is_none() || world.find(kind, namespace, name).is_some();
-            !named.contains(&(kind, namespace, name)) && there
+            let exists = of_kind(kind).is_none() || world.find(kind, namespace, name).is_some();
+            !named.contains(&(kind, namespace, name)) && exists
         })
         .map(|entry| {
             let mut entry = entry.clone();
@@ -200,7 +202,7 @@ fn left_over(world: &World, app: &Value, commit: &Commit) -> Vec<Value> {
 }
 
 /// Runs auto-sync: at once for a new commit, and after the self-heal delay for drift.
-fn automatic(world: &World, place: &Place, now: Timestamp) {
+fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
     let Some(app) = world.find("Application", &place.0, &place.1) else {
         return;
     };
@@ -221,14 +223,14 @@ fn automatic(world: &World, place: &Place, now: Timestamp) {
     let tried = &app["status"]["operationState"];
     let failed = tried["phase"] == "Failed" && tried["operation"]["sync"]["revision"] == *revision;
     // A dry run counts as an attempt to sync that commit.
-    let asked = &tried["operation"]["sync"];
-    let was_dry_run = asked["dryRun"] == true && asked["revision"] == *revision;
+    let last_sync = &tried["operation"]["sync"];
+    let was_dry_run = last_sync["dryRun"] == true && last_sync["revision"] == *revision;
     if last != revision && !failed && !was_dry_run {
         let mut sync = json!({"revision": revision});
         if auto["prune"] == true {
             sync["prune"] = json!(true);
         }
-        return file(world, &app, sync, now);
+        return start_automated_sync(world, &app, sync, now);
     }
     let heals = auto["selfHeal"] == true && !failed;
     if !world.git.drift(place, heals, now) {
@@ -239,8 +241,8 @@ fn automatic(world: &World, place: &Place, now: Timestamp) {
         .as_array()
         .into_iter()
         .flatten()
-        .filter(|one| one["status"] == "OutOfSync" && one["requiresPruning"] != true)
-        .map(apply::named)
+        .filter(|resource| resource["status"] == "OutOfSync" && resource["requiresPruning"] != true)
+        .map(apply::resource_ref)
         .collect();
     if differing.is_empty() {
         return;
@@ -250,15 +252,15 @@ fn automatic(world: &World, place: &Place, now: Timestamp) {
         .unwrap_or(0);
     let sync =
         json!({"revision": revision, "resources": differing, "autoHealAttemptsCount": before + 1});
-    file(world, &app, sync, now);
+    start_automated_sync(world, &app, sync, now);
 }
 
-fn file(world: &World, app: &Value, sync: Value, now: Timestamp) {
-    tell::begun_by_itself(world, app, text(&sync, "/revision"), now);
-    edit(world, &place_of(app), |held| {
-        held["operation"] =
+fn start_automated_sync(world: &World, app: &Value, sync: Value, now: Timestamp) {
+    events::started_automatically(world, app, text(&sync, "/revision"), now);
+    edit(world, &app_key(app), |stored| {
+        stored["operation"] =
             json!({"sync": sync, "initiatedBy": {"automated": true}, "retry": {"limit": 5}});
-        if let Some(status) = held["status"].as_object_mut() {
+        if let Some(status) = stored["status"].as_object_mut() {
             status.shift_remove("operationState");
         }
     });
@@ -266,85 +268,94 @@ fn file(world: &World, app: &Value, sync: Value, now: Timestamp) {
 
 /// Advances the requested operation: starts it, runs it or terminates it.
 fn operate(world: &World, app: &Value, now: Timestamp) {
-    let place = place_of(app);
+    let place = app_key(app);
     let operation = &app["operation"];
     let state = &app["status"]["operationState"];
     let phase = text(state, "/phase");
-    let taken_up = state["operation"] == *operation && matches!(phase, "Running" | "Terminating");
-    if !taken_up {
+    let started = state["operation"] == *operation && matches!(phase, "Running" | "Terminating");
+    if !started {
         let begun = json!({"operation": operation, "phase": "Running", "startedAt": stamp(now)});
-        return edit(world, &place, |held| {
+        return edit(world, &place, |stored| {
             // Another operation may have been requested in the meantime.
-            if held["operation"] == *operation {
-                held["status"]["operationState"] = begun;
+            if stored["operation"] == *operation {
+                stored["status"]["operationState"] = begun;
             }
         });
     }
     if phase == "Terminating" {
-        let end = apply::End::failed("Operation terminated");
-        return finish(world, &place, operation, &end, now);
+        let outcome = apply::SyncOutcome::failed("Operation terminated");
+        return finish(world, &place, operation, &outcome, now);
     }
-    if let Some(why) = waits(world, app) {
-        return edit(world, &place, |held| {
-            held["status"]["operationState"]["message"] = json!(why);
+    if let Some(reason) = wait_reason(world, app) {
+        return edit(world, &place, |stored| {
+            stored["status"]["operationState"]["message"] = json!(reason);
         });
     }
-    let end = apply::sync(world, app, operation, now);
-    finish(world, &place, operation, &end, now);
+    let outcome = apply::sync(world, app, operation, now);
+    finish(world, &place, operation, &outcome, now);
 }
 
 /// Returns the reason why an operation cannot proceed, if any.
-fn waits(world: &World, app: &Value) -> Option<&'static str> {
-    let by_hand = app["operation"]["initiatedBy"]["username"].is_string();
-    if by_hand && world.git.window(text(app, "/spec/project")) == Some(false) {
+fn wait_reason(world: &World, app: &Value) -> Option<&'static str> {
+    let is_manual = app["operation"]["initiatedBy"]["username"].is_string();
+    if is_manual && world.git.window(text(app, "/spec/project")) == Some(false) {
         return Some("Sync operation blocked by sync window");
     }
     let whole = app["operation"]["sync"]["resources"].is_null()
         && app["operation"]["sync"]["dryRun"] != true;
-    (whole && world.git.is_held(text(app, "/metadata/name")))
+    (whole && world.git.is_hook_stuck(text(app, "/metadata/name")))
         .then_some("waiting for completion of hook batch/Job/long-migrate")
 }
 
 /// Removes the operation and records its outcome in one event. The comparison follows later.
-fn finish(world: &World, place: &Place, operation: &Value, end: &apply::End, now: Timestamp) {
+fn finish(
+    world: &World,
+    place: &ObjectKey,
+    operation: &Value,
+    outcome: &apply::SyncOutcome,
+    now: Timestamp,
+) {
     let sync = &operation["sync"];
     // After a manual sync, the application is compared with the head of the branch.
     if operation["initiatedBy"]["automated"] != true && sync["dryRun"] != true {
         world.git.fetch(place);
     }
-    edit(world, place, |held| {
-        if let Some(fields) = held.as_object_mut() {
+    edit(world, place, |stored| {
+        if let Some(fields) = stored.as_object_mut() {
             fields.shift_remove("operation");
         }
         let revision = sync["revision"].as_str().unwrap_or(REVISION).to_owned();
-        let started = held["status"]["operationState"]["startedAt"].clone();
-        let state = &mut held["status"]["operationState"];
-        state["phase"] = json!(end.phase);
-        state["message"] = json!(end.message);
+        let started = stored["status"]["operationState"]["startedAt"].clone();
+        let state = &mut stored["status"]["operationState"];
+        state["phase"] = json!(outcome.phase);
+        state["message"] = json!(outcome.message);
         state["finishedAt"] = json!(stamp(now));
         state["syncResult"] =
-            json!({"resources": end.results, "revision": revision, "source": sync["source"]});
+            json!({"resources": outcome.results, "revision": revision, "source": sync["source"]});
         let whole = sync["resources"].is_null() && sync["dryRun"] != true;
-        if end.phase != "Succeeded" || !whole {
+        if outcome.phase != "Succeeded" || !whole {
             return;
         }
         let source = if sync["source"].is_object() {
             sync["source"].clone()
         } else {
-            held["spec"]["source"].clone()
+            stored["spec"]["source"].clone()
         };
-        if !held["status"]["history"].is_array() {
-            held["status"]["history"] = json!([]);
+        if !stored["status"]["history"].is_array() {
+            stored["status"]["history"] = json!([]);
         }
-        if let Some(history) = held["status"]["history"].as_array_mut() {
-            let last = history.iter().filter_map(|one| one["id"].as_i64()).max();
+        if let Some(history) = stored["status"]["history"].as_array_mut() {
+            let last = history
+                .iter()
+                .filter_map(|entry| entry["id"].as_i64())
+                .max();
             let id = last.map_or(0, |last| last + 1);
             history.push(json!({"revision": revision, "deployedAt": stamp(now), "id": id, "source": source, "deployStartedAt": started, "initiatedBy": operation["initiatedBy"]}));
-            let extra = history.len().saturating_sub(KEPT);
+            let extra = history.len().saturating_sub(HISTORY_LIMIT);
             history.drain(..extra);
         }
     });
     if let Some(app) = world.find("Application", &place.0, &place.1) {
-        tell::ended(world, &app, operation, now);
+        events::ended(world, &app, operation, now);
     }
 }

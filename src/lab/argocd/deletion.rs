@@ -3,23 +3,27 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::git::{at as entry_at, has_option, place_of};
+use super::git::{app_key, at as entry_at, has_option};
 use crate::lab::{objects::text, sim::garbage_collector, world::World};
 
 /// The finalizer that deletes an application's resources. An optional suffix selects the
 /// propagation policy.
-const CASCADES: &str = "resources-finalizer.argocd.argoproj.io";
+const CASCADE_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
 const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
 
 /// Returns whether deletion of the object was requested.
-pub fn is_asked_for(app: &Value) -> bool {
+pub fn is_requested(app: &Value) -> bool {
     app["metadata"]["deletionTimestamp"].is_string()
 }
 
 /// Runs one step of a deletion. A resource that needs confirmation blocks the whole deletion, and
 /// the application is removed last.
 pub fn step(world: &World, app: &Value, now: Timestamp) {
-    let cascades = |one: &Value| one.as_str().is_some_and(|one| one.starts_with(CASCADES));
+    let cascades = |finalizer: &Value| {
+        finalizer
+            .as_str()
+            .is_some_and(|finalizer| finalizer.starts_with(CASCADE_FINALIZER))
+    };
     let finalizers = app["metadata"]["finalizers"].as_array();
     if !finalizers.is_some_and(|all| all.iter().any(cascades)) {
         return;
@@ -35,7 +39,7 @@ pub fn step(world: &World, app: &Value, now: Timestamp) {
     let waits = live
         .iter()
         .any(|object| has_option(object, "Delete=confirm"));
-    if live.iter().any(is_asked_for) || (waits && !is_approved(app)) {
+    if live.iter().any(is_requested) || (waits && !is_approved(app)) {
         return;
     }
     for object in &live {
@@ -46,10 +50,10 @@ pub fn step(world: &World, app: &Value, now: Timestamp) {
         garbage_collector::remove(world, text(object, "/kind"), namespace, name, now);
     }
     if live.is_empty() {
-        let (namespace, name) = place_of(app);
-        world.edit("Application", &namespace, &name, |held| {
-            if let Some(all) = held["metadata"]["finalizers"].as_array_mut() {
-                all.retain(|one| !cascades(one));
+        let (namespace, name) = app_key(app);
+        world.edit("Application", &namespace, &name, |stored| {
+            if let Some(all) = stored["metadata"]["finalizers"].as_array_mut() {
+                all.retain(|finalizer| !cascades(finalizer));
             }
         });
     }
@@ -59,10 +63,10 @@ pub fn step(world: &World, app: &Value, now: Timestamp) {
 fn is_approved(app: &Value) -> bool {
     let at = |value: &Value| value.as_str()?.parse::<Timestamp>().ok();
     let approved = at(&app["metadata"]["annotations"][APPROVED]);
-    let asked_for = at(&app["metadata"]["deletionTimestamp"]);
+    let requested = at(&app["metadata"]["deletionTimestamp"]);
     approved
-        .zip(asked_for)
-        .is_some_and(|(approved, asked_for)| approved >= asked_for)
+        .zip(requested)
+        .is_some_and(|(approved, requested)| approved >= requested)
 }
 
 #[cfg(test)]
@@ -71,7 +75,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn an_approval_counts_from_the_deletion_on() {
+    fn approval_before_the_deletion_is_ignored() {
         let app = |approved: &str| json!({"metadata": {"deletionTimestamp": "2026-01-01T00:00:05Z", "annotations": {APPROVED: approved}}});
         assert!(is_approved(&app("2026-01-01T00:00:05Z")));
         assert!(!is_approved(&app("2026-01-01T00:00:04Z")));

@@ -31,7 +31,7 @@ const LISTABLE: &[&str] = &[
     "status.operationState.finishedAt",
 ];
 
-pub fn text(app: &Value, field: &str) -> String {
+pub fn metadata_field(app: &Value, field: &str) -> String {
     app["metadata"][field]
         .as_str()
         .unwrap_or_default()
@@ -39,17 +39,17 @@ pub fn text(app: &Value, field: &str) -> String {
 }
 
 /// Filters a response by `fields`, a list of plain paths that also descend into arrays.
-pub fn chosen(answer: &Value, fields: &str) -> Value {
+pub fn select_fields(response: &Value, fields: &str) -> Value {
     if fields.is_empty() {
-        return answer.clone();
+        return response.clone();
     }
     let paths: Vec<Vec<&str>> = fields
         .split(',')
         .map(|path| path.split('.').collect())
         .collect();
-    let strip = if answer["items"].is_array() { 0 } else { 1 };
+    let strip = if response["items"].is_array() { 0 } else { 1 };
     let own: Vec<&[&str]> = paths.iter().filter_map(|path| path.get(strip..)).collect();
-    cut(answer, &own)
+    cut(response, &own)
 }
 
 fn cut(value: &Value, paths: &[&[&str]]) -> Value {
@@ -57,7 +57,7 @@ fn cut(value: &Value, paths: &[&[&str]]) -> Value {
         return value.clone();
     }
     match value {
-        Value::Array(all) => all.iter().map(|one| cut(one, paths)).collect(),
+        Value::Array(all) => all.iter().map(|element| cut(element, paths)).collect(),
         Value::Object(fields) => {
             let mut out = Map::new();
             for (name, inner) in fields {
@@ -96,7 +96,7 @@ pub fn bare(app: &Value) -> Value {
 
 /// Like `bare`, but adds the health of each resource, which lists and Kubernetes objects lack.
 pub fn with_health(world: &World, app: &Value) -> Value {
-    let place = super::git::place_of(app);
+    let place = super::git::app_key(app);
     let mut app = bare(app);
     // The lab has no resources for applications that were imported from another cluster.
     if world.git.commit(&place, None).is_none() {
@@ -108,12 +108,12 @@ pub fn with_health(world: &World, app: &Value) -> Value {
         .into_iter()
         .flatten()
     {
-        let word = |field: &str| resource[field].as_str().unwrap_or_default().to_owned();
-        let found = world.find(&word("kind"), &word("namespace"), &word("name"));
+        let text = |field: &str| resource[field].as_str().unwrap_or_default().to_owned();
+        let found = world.find(&text("kind"), &text("namespace"), &text("name"));
         if let Some(health) = super::tree::health(resource, found.as_ref()) {
             if health["status"] == "Degraded" && caused.is_none() {
-                let group = word("group");
-                let (kind, namespace, name) = (word("kind"), word("namespace"), word("name"));
+                let group = text("group");
+                let (kind, namespace, name) = (text("kind"), text("namespace"), text("name"));
                 caused = Some(format!("Caused by {group}/{kind}:{namespace}/{name}"));
             }
             resource["health"] = health;
@@ -128,24 +128,24 @@ pub fn with_health(world: &World, app: &Value) -> Value {
 }
 
 /// Filters a list element by `fields`. Only exact entries of `LISTABLE` can be selected.
-pub fn listed(app: &Value, fields: &str) -> Value {
+pub fn filter_list_item(app: &Value, fields: &str) -> Value {
     let excludes = fields.starts_with('-');
-    let asked: Vec<&str> = fields
+    let requested: Vec<&str> = fields
         .trim_start_matches('-')
         .split(',')
         .map(|field| field.strip_prefix("items.").unwrap_or(field))
         .collect();
     let mut out = json!({});
     for key in LISTABLE {
-        if asked.contains(key) != excludes {
+        if requested.contains(key) != excludes {
             copy(app, &mut out, key);
         }
     }
-    if asked.contains(&"status.operationState.operation.sync") != excludes {
+    if requested.contains(&"status.operationState.operation.sync") != excludes {
         copy(app, &mut out, "status.operationState.syncResult");
     }
     // The server rebuilds these two parts. The metadata gets sorted keys and an explicit null.
-    if asked.contains(&"metadata.deletionTimestamp") != excludes
+    if requested.contains(&"metadata.deletionTimestamp") != excludes
         && app["metadata"]["deletionTimestamp"].is_null()
     {
         out["metadata"]["deletionTimestamp"] = Value::Null;
@@ -178,7 +178,7 @@ fn copy(from: &Value, to: &mut Value, key: &str) {
 /// Filters a stream message by `fields` and sorts its keys. A field is kept whole if it is named,
 /// and searched if its path is a prefix of a name. The prefix match ignores segment boundaries, so
 /// `metadata.namespace` also keeps `metadata.name`.
-pub fn streamed(message: &Value, fields: &str) -> Value {
+pub fn filter_stream_message(message: &Value, fields: &str) -> Value {
     if fields.is_empty() {
         return message.clone();
     }
@@ -221,10 +221,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_know_keys_and_streams_know_prefixes() {
+    fn lists_filter_by_key_and_streams_by_prefix() {
         let app = json!({"metadata": {"name": "a", "namespace": "n", "uid": "u"}, "status": {"health": {"status": "Healthy"}, "conditions": [1]}});
         assert_eq!(
-            listed(
+            filter_list_item(
                 &app,
                 "items.metadata.name,items.metadata.uid,items.status.conditions"
             ),
@@ -232,11 +232,11 @@ mod tests {
         );
         let message = json!({"result": {"type": "ADDED", "application": app}});
         assert_eq!(
-            streamed(&message, "result.application.metadata.namespace"),
+            filter_stream_message(&message, "result.application.metadata.namespace"),
             json!({"result": {"application": {"metadata": {"name": "a", "namespace": "n"}}}})
         );
         assert_eq!(
-            streamed(&message, "result.type,result.application.metadata.name"),
+            filter_stream_message(&message, "result.type,result.application.metadata.name"),
             json!({"result": {"application": {"metadata": {"name": "a"}}, "type": "ADDED"}})
         );
     }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::lab::{
     kube::kinds::of_kind,
-    world::{Place, World},
+    world::{ObjectKey, World},
 };
 
 /// The head of the branch at startup.
@@ -31,15 +31,15 @@ pub struct Item {
 
 impl Item {
     /// Returns the kind, namespace and name.
-    pub fn at(&self) -> (&str, &str, &str) {
+    pub fn key(&self) -> (&str, &str, &str) {
         at(&self.entry)
     }
 }
 
 /// Returns the kind, namespace and name of a resource listed in an application's status.
 pub fn at(entry: &Value) -> (&str, &str, &str) {
-    let word = |field: &str| entry[field].as_str().unwrap_or_default();
-    (word("kind"), word("namespace"), word("name"))
+    let text = |field: &str| entry[field].as_str().unwrap_or_default();
+    (text("kind"), text("namespace"), text("name"))
 }
 
 /// A commit.
@@ -54,15 +54,15 @@ pub struct Commit {
 #[derive(Debug, Default)]
 struct State {
     /// Commits by application, newest last.
-    commits: BTreeMap<Place, Vec<Commit>>,
+    commits: BTreeMap<ObjectKey, Vec<Commit>>,
     /// Applications without a webhook, and how many of their commits the controller has fetched.
-    fetched: BTreeMap<Place, usize>,
+    fetched: BTreeMap<ObjectKey, usize>,
     /// Projects with an active deny window, and whether that window allows manual syncs.
     denied: BTreeMap<String, bool>,
     /// Applications whose hook never finishes.
-    held: BTreeSet<String>,
+    stuck_hooks: BTreeSet<String>,
     /// The time at which drift was first seen, for each application with self-heal.
-    drifted: BTreeMap<Place, Timestamp>,
+    drifted: BTreeMap<ObjectKey, Timestamp>,
     /// The last version of the world that the controller has seen.
     seen: u64,
     /// Seconds until self-heal acts.
@@ -85,11 +85,11 @@ impl Git {
 
     /// Returns the application's commit at `revision`, or else the newest one that the controller
     /// has fetched.
-    pub fn commit(&self, app: &Place, revision: Option<&str>) -> Option<Commit> {
+    pub fn commit(&self, app: &ObjectKey, revision: Option<&str>) -> Option<Commit> {
         self.with(|state| {
             let all = state.commits.get(app)?;
             match revision {
-                Some(wanted) => all.iter().find(|one| one.revision == wanted).cloned(),
+                Some(wanted) => all.iter().find(|commit| commit.revision == wanted).cloned(),
                 None => {
                     let fetched = state.fetched.get(app).copied().unwrap_or(all.len());
                     all.get(fetched.checked_sub(1)?).cloned()
@@ -99,13 +99,13 @@ impl Git {
     }
 
     /// The head of the branch, whether or not the controller has fetched it.
-    pub fn head(&self, app: &Place) -> Option<Commit> {
+    pub fn head(&self, app: &ObjectKey) -> Option<Commit> {
         self.with(|state| state.commits.get(app)?.last().cloned())
     }
 
     /// Removes the application's webhook, so that the controller sees new commits only when it
     /// fetches.
-    pub fn remove_webhook(&self, app: &Place) -> bool {
+    pub fn remove_webhook(&self, app: &ObjectKey) -> bool {
         self.with(|state| {
             let count = state.commits.get(app).map(Vec::len);
             state
@@ -116,7 +116,7 @@ impl Git {
     }
 
     /// Lets the controller see the head of the branch.
-    pub fn fetch(&self, app: &Place) {
+    pub fn fetch(&self, app: &ObjectKey) {
         self.with(|state| {
             if let Some((fetched, all)) = state.fetched.get_mut(app).zip(state.commits.get(app)) {
                 *fetched = all.len();
@@ -125,7 +125,7 @@ impl Git {
     }
 
     /// Resolves a branch name or a hash to a commit hash.
-    pub fn resolve(&self, app: &Place, target: &str, revision: &str) -> Option<String> {
+    pub fn resolve(&self, app: &ObjectKey, target: &str, revision: &str) -> Option<String> {
         let commit = if revision == target || revision.is_empty() {
             self.head(app)
         } else {
@@ -135,7 +135,7 @@ impl Git {
     }
 
     /// Pushes a new commit, made by applying `change` to the last one.
-    pub fn push(&self, app: &Place, change: impl FnOnce(&mut Vec<Item>)) -> bool {
+    pub fn push(&self, app: &ObjectKey, change: impl FnOnce(&mut Vec<Item>)) -> bool {
         self.with(|state| {
             let Some(all) = state.commits.get_mut(app) else {
                 return false;
@@ -171,23 +171,23 @@ impl Git {
     }
 
     /// Makes the application's next sync wait for a hook, or lets the hook finish.
-    pub fn hold(&self, app: &str, on: bool) {
+    pub fn set_hook_stuck(&self, app: &str, on: bool) {
         self.with(|state| {
             if on {
-                state.held.insert(app.to_owned());
+                state.stuck_hooks.insert(app.to_owned());
             } else {
-                state.held.remove(app);
+                state.stuck_hooks.remove(app);
             }
         });
     }
 
     /// Returns whether the application's hook never finishes.
-    pub fn is_held(&self, app: &str) -> bool {
-        self.with(|state| state.held.contains(app))
+    pub fn is_hook_stuck(&self, app: &str) -> bool {
+        self.with(|state| state.stuck_hooks.contains(app))
     }
 
     /// Records whether an application has drifted. Returns whether self-heal is due now.
-    pub fn drift(&self, app: &Place, differs: bool, now: Timestamp) -> bool {
+    pub fn drift(&self, app: &ObjectKey, differs: bool, now: Timestamp) -> bool {
         self.with(|state| {
             if !differs {
                 state.drifted.remove(app);
@@ -199,25 +199,25 @@ impl Git {
     }
 
     /// Returns the applications that have drifted and are waiting for self-heal.
-    pub fn drifting(&self) -> BTreeSet<Place> {
+    pub fn drifting(&self) -> BTreeSet<ObjectKey> {
         self.with(|state| state.drifted.keys().cloned().collect())
     }
 
     /// Records `version` as seen and returns the version seen before.
-    pub fn see(&self, version: u64) -> u64 {
+    pub fn replace_seen_version(&self, version: u64) -> u64 {
         self.with(|state| std::mem::replace(&mut state.seen, version))
     }
 }
 
 /// Returns the namespace and name of an application.
-pub fn place_of(app: &Value) -> Place {
-    let word = |field: &str| {
+pub fn app_key(app: &Value) -> ObjectKey {
+    let text = |field: &str| {
         app["metadata"][field]
             .as_str()
             .unwrap_or_default()
             .to_owned()
     };
-    (word("namespace"), word("name"))
+    (text("namespace"), text("name"))
 }
 
 /// Returns the manifest that a user would have written to create this object.
@@ -241,7 +241,7 @@ fn manifest(object: &Value) -> Value {
 }
 
 /// Commits the current state of the world for applications that have no commit yet.
-pub fn begin(world: &World) {
+pub fn seed_commits(world: &World) {
     for app in world.all("Application") {
         let items: Vec<Item> = app["status"]["resources"]
             .as_array()
@@ -258,11 +258,11 @@ pub fn begin(world: &World) {
             })
             .collect();
         let items = Arc::new(items);
-        let ran_another = items.iter().any(|item| image_of(&item.manifest).is_some());
+        let has_images = items.iter().any(|item| image_of(&item.manifest).is_some());
         let older = Commit {
             revision: OLDER.into(),
-            items: if ran_another {
-                Arc::new(items.iter().map(before).collect())
+            items: if has_images {
+                Arc::new(items.iter().map(previous_version).collect())
             } else {
                 Arc::clone(&items)
             },
@@ -274,14 +274,14 @@ pub fn begin(world: &World) {
         world.git.with(|state| {
             state
                 .commits
-                .entry(place_of(&app))
+                .entry(app_key(&app))
                 .or_insert_with(|| vec![older, newest]);
         });
     }
 }
 
 /// Returns the resource as of the previous commit, in which workloads ran another image.
-fn before(item: &Item) -> Item {
+fn previous_version(item: &Item) -> Item {
     let mut item = item.clone();
     retag(&mut item.manifest, "previous");
     item
@@ -293,10 +293,10 @@ fn image_of(manifest: &Value) -> Option<&str> {
 
 /// Sets the image tag of a workload's first container.
 pub fn retag(manifest: &mut Value, tag: &str) {
-    let Some(held) = image_of(manifest) else {
+    let Some(current) = image_of(manifest) else {
         return;
     };
-    let bare = held.rsplit_once(':').map_or(held, |(bare, _)| bare);
+    let bare = current.rsplit_once(':').map_or(current, |(bare, _)| bare);
     let image = format!("{bare}:{tag}");
     manifest["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
 }
@@ -306,7 +306,7 @@ pub fn retag(manifest: &mut Value, tag: &str) {
 pub fn with_git(world: &World, work: impl FnOnce()) {
     let apps = world.all("Application");
     let differing = |app: &Value| -> BTreeSet<usize> {
-        let commit = world.git.commit(&place_of(app), None);
+        let commit = world.git.commit(&app_key(app), None);
         let items = commit.map_or_else(Arc::default, |commit| commit.items);
         (0..items.len())
             .filter(|nth| differs_from(world, &items[*nth]))
@@ -317,15 +317,15 @@ pub fn with_git(world: &World, work: impl FnOnce()) {
     for (app, before) in apps.iter().zip(before) {
         let new: Vec<usize> = differing(app).difference(&before).copied().collect();
         world.git.with(|state| {
-            let commits = state.commits.get_mut(&place_of(app));
+            let commits = state.commits.get_mut(&app_key(app));
             let Some(items) = commits
                 .and_then(|all| all.last_mut())
-                .map(|one| Arc::make_mut(&mut one.items))
+                .map(|commit| Arc::make_mut(&mut commit.items))
             else {
                 return;
             };
             for nth in new {
-                let (kind, namespace, name) = items[nth].at();
+                let (kind, namespace, name) = items[nth].key();
                 if let Some(object) = world.find(kind, namespace, name) {
                     items[nth].manifest = manifest(&object);
                 }
@@ -336,17 +336,20 @@ pub fn with_git(world: &World, work: impl FnOnce()) {
 
 /// Returns whether a resource is missing or differs from its manifest in Git.
 pub fn differs_from(world: &World, item: &Item) -> bool {
-    let (kind, namespace, name) = item.at();
+    let (kind, namespace, name) = item.key();
     world
         .find(kind, namespace, name)
-        .is_none_or(|live| !holds(&item.manifest, &live))
+        .is_none_or(|live| !matches_manifest(&item.manifest, &live))
 }
 
 /// Returns whether an object contains everything in a manifest. Fields added by others are ignored.
-pub fn holds(wanted: &Value, live: &Value) -> bool {
+pub fn matches_manifest(wanted: &Value, live: &Value) -> bool {
     match (wanted, live) {
         (Value::Object(wanted), Value::Object(live)) => wanted.iter().all(|(key, value)| {
-            value.is_null() || live.get(key).is_some_and(|held| holds(value, held))
+            value.is_null()
+                || live
+                    .get(key)
+                    .is_some_and(|actual| matches_manifest(value, actual))
         }),
         (Value::Object(wanted), Value::Null) => wanted.is_empty(),
         (Value::Array(wanted), Value::Array(live)) => {
@@ -354,7 +357,7 @@ pub fn holds(wanted: &Value, live: &Value) -> bool {
                 && wanted
                     .iter()
                     .zip(live)
-                    .all(|(wanted, live)| holds(wanted, live))
+                    .all(|(wanted, live)| matches_manifest(wanted, live))
         }
         (wanted, live) => wanted == live,
     }
@@ -366,7 +369,7 @@ pub const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 /// Whether an object or a manifest has a sync option of its own.
 pub fn has_option(object: &Value, option: &str) -> bool {
     let options = object["metadata"]["annotations"][SYNC_OPTIONS].as_str();
-    options.is_some_and(|all| all.split(',').any(|one| one.trim() == option))
+    options.is_some_and(|all| all.split(',').any(|entry| entry.trim() == option))
 }
 
 /// Returns whether a fault writes the application's status.
@@ -375,7 +378,7 @@ pub fn is_scripted(world: &World, app: &Value) -> bool {
 }
 
 /// Returns a resource name as it appears in messages, such as `deployment.apps/homer`.
-pub fn short(kind: &str, name: &str) -> String {
+pub fn qualified_name(kind: &str, name: &str) -> String {
     let group = of_kind(kind).map_or("", |kind| kind.group);
     let kind = kind.to_lowercase();
     if group.is_empty() {
@@ -390,11 +393,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_others_added_is_no_difference() {
+    fn added_fields_are_not_a_difference() {
         let wanted = json!({"spec": {"replicas": 1, "ports": [{"port": 80}]}});
         let live = json!({"spec": {"replicas": 1, "ports": [{"port": 80, "nodePort": 3}], "clusterIP": "x"}, "status": {}});
-        assert!(holds(&wanted, &live));
+        assert!(matches_manifest(&wanted, &live));
         let scaled = json!({"spec": {"replicas": 2, "ports": [{"port": 80}]}});
-        assert!(!holds(&wanted, &scaled));
+        assert!(!matches_manifest(&wanted, &scaled));
     }
 }

@@ -2,17 +2,17 @@
 //! the formats, rules and errors of the real server.
 
 mod account;
-mod answer;
 mod apply;
 pub mod control;
 pub mod controller;
 mod deletion;
+mod events;
 mod form;
 pub mod git;
 mod outage;
 mod project;
+mod response;
 mod stream;
-mod tell;
 mod tree;
 mod write;
 
@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 
 use super::{Lab, kube::kinds::served, outage as outages};
 pub use account::{Account, USER, Wear, token};
-use answer::{Refusal, answer, marked, nothing_is_null, plain, with_type};
+use response::{ArgoError, json_response, null_if_empty, plain, with_grpc_header, with_type};
 
 /// The version that the server reports.
 const VERSION: &str = "v3.6.0+37ee009";
@@ -38,22 +38,22 @@ const SERVED: [&str; 2] = [NAMESPACE, "team-apps"];
 
 /// A parsed request.
 #[derive(Clone)]
-struct Asked {
+struct ArgoRequest {
     lab: Arc<Lab>,
     query: Vec<(String, String)>,
     accept: String,
     account: Account,
 }
 
-impl Asked {
+impl ArgoRequest {
     fn param(&self, name: &str) -> &str {
-        let held = self.query.iter().find(|(held, _)| held == name);
-        held.map_or("", |(_, value)| value.as_str())
+        let key = self.query.iter().find(|(key, _)| key == name);
+        key.map_or("", |(_, value)| value.as_str())
     }
 
     /// Returns all values of a repeatable parameter.
     fn params<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
-        let all = self.query.iter().filter(move |(held, _)| held == name);
+        let all = self.query.iter().filter(move |(key, _)| key == name);
         all.map(|(_, value)| value.as_str())
     }
 
@@ -63,7 +63,7 @@ impl Asked {
             .params("projects")
             .chain(self.params("project"))
             .peekable();
-        wanted.peek().is_none() || wanted.any(|one| app["spec"]["project"] == one)
+        wanted.peek().is_none() || wanted.any(|project| app["spec"]["project"] == project)
     }
 
     /// Returns whether the account may read an application.
@@ -77,29 +77,29 @@ impl Asked {
 
     /// Looks up an application by name, following the real server's rules for what an error may
     /// reveal. A request with a body gives the namespace and project there.
-    fn application_of(&self, name: &str, body: &[u8]) -> Result<Value, Refusal> {
+    fn application_of(&self, name: &str, body: &[u8]) -> Result<Value, ArgoError> {
         let sent: Value = serde_json::from_slice(body).unwrap_or_default();
-        let said = |field: &str| match self.param(field) {
+        let argument = |field: &str| match self.param(field) {
             "" => sent[field].as_str().unwrap_or_default().to_owned(),
             other => other.to_owned(),
         };
-        let namespace = match said("appNamespace") {
+        let namespace = match argument("appNamespace") {
             none if none.is_empty() => NAMESPACE.to_owned(),
             other => other,
         };
         if !SERVED.contains(&namespace.as_str()) {
-            return Err(Refusal::new(403, 7, "permission denied"));
+            return Err(ArgoError::new(403, 7, "permission denied"));
         }
-        let project = said("project");
+        let project = argument("project");
         let found = self.lab.world.find("Application", &namespace, name);
         match found {
             Some(found) if project.is_empty() || found["spec"]["project"] == *project => {
                 if !self.may_read(&found) {
-                    return Err(Refusal::new(403, 7, "permission denied"));
+                    return Err(ArgoError::new(403, 7, "permission denied"));
                 }
                 let own = found["spec"]["project"].as_str().unwrap_or_default();
                 if !project::exists(self, own) {
-                    return Err(Refusal::new(
+                    return Err(ArgoError::new(
                         400,
                         3,
                         format!(
@@ -110,8 +110,8 @@ impl Asked {
                 Ok(found)
             }
             // Without a project, the server does not reveal that an application does not exist.
-            None if project.is_empty() => Err(Refusal::new(403, 7, "permission denied")),
-            _ => Err(Refusal::new(
+            None if project.is_empty() => Err(ArgoError::new(403, 7, "permission denied")),
+            _ => Err(ArgoError::new(
                 404,
                 5,
                 format!("applications.argoproj.io \"{name}\" not found"),
@@ -119,16 +119,16 @@ impl Asked {
         }
     }
 
-    fn may_write(&self, action: &str, app: &Value) -> Result<(), Refusal> {
-        let about = subject(app);
-        if self.account.may("applications", action, &about) {
+    fn may_write(&self, action: &str, app: &Value) -> Result<(), ArgoError> {
+        let rbac_subject = subject(app);
+        if self.account.may("applications", action, &rbac_subject) {
             return Ok(());
         }
-        Err(Refusal::new(
+        Err(ArgoError::new(
             403,
             7,
             format!(
-                "permission denied: applications, {action}, {about}, sub: {}, iat: 2026-01-01T00:00:00Z",
+                "permission denied: applications, {action}, {rbac_subject}, sub: {}, iat: 2026-01-01T00:00:00Z",
                 self.account.name()
             ),
         ))
@@ -139,9 +139,9 @@ impl Asked {
 /// the instance's namespace.
 fn subject(app: &Value) -> String {
     let project = app["spec"]["project"].as_str().unwrap_or_default();
-    match form::text(app, "namespace").as_str() {
-        NAMESPACE => format!("{project}/{}", form::text(app, "name")),
-        other => format!("{project}/{other}/{}", form::text(app, "name")),
+    match form::metadata_field(app, "namespace").as_str() {
+        NAMESPACE => format!("{project}/{}", form::metadata_field(app, "name")),
+        other => format!("{project}/{other}/{}", form::metadata_field(app, "name")),
     }
 }
 
@@ -159,7 +159,7 @@ pub async fn handle(
     {
         return plain(415, "Invalid content type\n");
     }
-    if let Some(failing) = outage::answer(&lab, &uri, &headers).await {
+    if let Some(failing) = outage::outage_response(&lab, &uri, &headers).await {
         return failing;
     }
     let query = url::form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
@@ -170,7 +170,7 @@ pub async fn handle(
         .split('/')
         .filter(|step| !step.is_empty())
         .collect();
-    let login = account::login(&headers, &lab.secret);
+    let login = account::authenticate(&headers, &lab.secret);
     let known = login.as_ref().ok().copied();
     if let Some(open) = without_login(&method, &path, &lab.secret, known, &body) {
         return open;
@@ -182,29 +182,29 @@ pub async fn handle(
         .to_owned();
     let login = match login {
         Ok(login) => login,
-        Err(why) if path.get(2) == Some(&"stream") => {
-            return stream::failure(&accept, 401, 16, &why, "Unauthorized");
+        Err(reason) if path.get(2) == Some(&"stream") => {
+            return stream::failure(&accept, 401, 16, &reason, "Unauthorized");
         }
-        Err(why) => return Refusal::new(401, 16, why).answer(),
+        Err(reason) => return ArgoError::new(401, 16, reason).into_response(),
     };
-    let asked = Asked {
+    let request = ArgoRequest {
         lab,
         query,
         accept,
         account: login.account,
     };
-    let answered = route(&method, &path, &asked, &body).await;
-    let answered = account::renew(answered, login, &asked.lab.secret);
-    let lost = outages::of_argocd(&asked.lab).is_some_and(|(kind, _)| kind == "lost");
+    let response = route(&method, &path, &request, &body).await;
+    let response = account::renew(response, login, &request.lab.secret);
+    let lost = outages::of_argocd(&request.lab).is_some_and(|(kind, _)| kind == "lost");
     // A refresh is requested with a GET.
-    if lost && (method != Method::GET || !asked.param("refresh").is_empty()) {
+    if lost && (method != Method::GET || !request.param("refresh").is_empty()) {
         // The change is applied, but the response is lost.
         let broken = futures::stream::once(async {
             Err::<Bytes, _>(std::io::Error::from(std::io::ErrorKind::ConnectionReset))
         });
         return Response::new(Body::from_stream(broken));
     }
-    answered
+    response
 }
 
 /// Handles the routes that need no login.
@@ -222,133 +222,142 @@ fn without_login(
     Some(match (method.as_str(), path) {
         ("HEAD", _) => plain(405, "Method Not Allowed\n"),
         ("GET", ["healthz"]) => plain(200, "ok\n"),
-        ("GET", ["api", "version"]) if login.is_none() => answer(&json!({"Version": VERSION})),
-        ("GET", ["api", "version"]) => answer(
+        ("GET", ["api", "version"]) if login.is_none() => json_response(&json!({"Version": VERSION})),
+        ("GET", ["api", "version"]) => json_response(
             &json!({"Version": VERSION, "GitTreeState": "clean", "Compiler": "gc", "Platform": "linux/amd64"}),
         ),
-        ("GET", ["api", "v1", "session", "userinfo"]) => renewed(answer(&login.map_or_else(
+        ("GET", ["api", "v1", "session", "userinfo"]) => renewed(json_response(&login.map_or_else(
             || json!({}),
             |login| json!({"loggedIn": true, "username": login.account.name(), "iss": "argocd"}),
         ))),
-        ("GET", ["api", "v1", "settings"]) => answer(
+        ("GET", ["api", "v1", "settings"]) => json_response(
             &json!({"url": "", "appLabelKey": "app.kubernetes.io/instance", "trackingMethod": "annotation", "appsInAnyNamespaceEnabled": true, "syncWithReplaceAllowed": true, "resourceViewEnabled": true}),
         ),
         ("POST", ["api", "v1", "session"]) => account::log_in(secret, body),
-        ("DELETE", ["api", "v1", "session"]) => answer(&json!({})),
+        ("DELETE", ["api", "v1", "session"]) => json_response(&json!({})),
         _ => return None,
     })
 }
 
-async fn route(method: &Method, path: &[&str], asked: &Asked, body: &[u8]) -> Response {
+async fn route(method: &Method, path: &[&str], request: &ArgoRequest, body: &[u8]) -> Response {
     let ["api", "v1", path @ ..] = path else {
         return no_route();
     };
     // The body of a PUT is not used to look up the application.
-    let says: &[u8] = if method == Method::PUT { b"" } else { body };
+    let lookup_body: &[u8] = if method == Method::PUT { b"" } else { body };
     match (method.as_str(), path) {
-        ("GET", ["applications"]) => list(asked),
-        ("GET", ["stream", "applications"]) => stream::applications(asked).await,
+        ("GET", ["applications"]) => list(request),
+        ("GET", ["stream", "applications"]) => stream::applications(request).await,
         ("GET", ["stream", "applications", name, "resource-tree"]) => {
-            match asked.application_of(name, b"") {
-                Ok(_) => stream::silent(asked).await,
-                Err(refused) => stream::refused(&asked.accept, &refused),
+            match request.application_of(name, b"") {
+                Ok(_) => stream::silent(request).await,
+                Err(refused) => stream::refused(&request.accept, &refused),
             }
         }
         ("GET", ["account", "can-i", resource, action, subject @ ..]) => {
-            project::can_i(asked, resource, action, subject)
+            project::can_i(request, resource, action, subject)
         }
-        ("GET", ["projects", rest @ ..]) => project::route(asked, rest),
-        (method, ["applications", name, part]) => match asked.application_of(name, says) {
-            Ok(app) => about_one(asked, method, &app, part, body),
-            Err(refused) => refused.answer(),
+        ("GET", ["projects", rest @ ..]) => project::route(request, rest),
+        (method, ["applications", name, part]) => match request.application_of(name, lookup_body) {
+            Ok(app) => handle_subresource(request, method, &app, part, body),
+            Err(refused) => refused.into_response(),
         },
-        (method, ["applications", name]) => match asked.application_of(name, says) {
-            Ok(app) => the_one(asked, method, app, body),
-            Err(refused) => refused.answer(),
+        (method, ["applications", name]) => match request.application_of(name, lookup_body) {
+            Ok(app) => handle_application(request, method, app, body),
+            Err(refused) => refused.into_response(),
         },
         _ => no_route(),
     }
 }
 
-fn the_one(asked: &Asked, method: &str, app: Value, body: &[u8]) -> Response {
+fn handle_application(request: &ArgoRequest, method: &str, app: Value, body: &[u8]) -> Response {
     let written = match method {
-        "GET" => return get(asked, app),
-        "PATCH" => write::patched(asked, &app, body),
-        "PUT" => write::put(asked, &app, body),
+        "GET" => return get(request, app),
+        "PATCH" => write::patch_application(request, &app, body),
+        "PUT" => write::put(request, &app, body),
         _ => return no_route(),
     };
-    written.unwrap_or_else(Refusal::answer)
+    written.unwrap_or_else(ArgoError::into_response)
 }
 
-fn about_one(asked: &Asked, method: &str, app: &Value, part: &str, body: &[u8]) -> Response {
+fn handle_subresource(
+    request: &ArgoRequest,
+    method: &str,
+    app: &Value,
+    part: &str,
+    body: &[u8],
+) -> Response {
     let written = match (method, part) {
-        ("POST", "sync") => write::sync(asked, app, body),
-        ("POST", "rollback") => write::rollback(asked, app, body),
-        ("DELETE", "operation") => write::terminate(asked, app),
-        ("PUT", "spec") => write::put_spec(asked, app, body),
-        ("GET", "manifests") => tree::manifests(asked, app).map(|all| answer(&all)),
-        ("GET", part) => return part_of(asked, app, part).unwrap_or_else(no_route),
+        ("POST", "sync") => write::sync(request, app, body),
+        ("POST", "rollback") => write::rollback(request, app, body),
+        ("DELETE", "operation") => write::terminate(request, app),
+        ("PUT", "spec") => write::put_spec(request, app, body),
+        ("GET", "manifests") => tree::manifests(request, app).map(|all| json_response(&all)),
+        ("GET", part) => return get_subresource(request, app, part).unwrap_or_else(no_route),
         _ => return no_route(),
     };
-    written.unwrap_or_else(Refusal::answer)
+    written.unwrap_or_else(ArgoError::into_response)
 }
 
 fn no_route() -> Response {
     plain(404, "Not Found\n")
 }
 
-fn part_of(asked: &Asked, app: &Value, part: &str) -> Option<Response> {
-    let world = &asked.lab.world;
-    Some(answer(&match part {
+fn get_subresource(request: &ArgoRequest, app: &Value, part: &str) -> Option<Response> {
+    let world = &request.lab.world;
+    Some(json_response(&match part {
         "resource-tree" => tree::resource_tree(world, app),
-        "managed-resources" => form::chosen(
-            &tree::managed_resources(world, app, asked),
-            asked.param("fields"),
+        "managed-resources" => form::select_fields(
+            &tree::managed_resources(world, app, request),
+            request.param("fields"),
         ),
-        "syncwindows" => project::windows(asked, app),
+        "syncwindows" => project::windows(request, app),
         "links" => json!({}),
         "events" => {
-            let about = world.some("Event", |event| {
+            let events = world.matching("Event", |event| {
                 event["involvedObject"]["kind"] == "Application"
                     && event["involvedObject"]["name"] == app["metadata"]["name"]
             });
-            json!({"metadata": {}, "items": nothing_is_null(about)})
+            json!({"metadata": {}, "items": null_if_empty(events)})
         }
         _ => return None,
     }))
 }
 
-fn get(asked: &Asked, mut app: Value) -> Response {
-    if !asked.param("refresh").is_empty() {
-        let (namespace, name) = (form::text(&app, "namespace"), form::text(&app, "name"));
-        controller::refresh(&asked.lab.world, &app, jiff::Timestamp::now());
-        app = asked
+fn get(request: &ArgoRequest, mut app: Value) -> Response {
+    if !request.param("refresh").is_empty() {
+        let (namespace, name) = (
+            form::metadata_field(&app, "namespace"),
+            form::metadata_field(&app, "name"),
+        );
+        controller::refresh(&request.lab.world, &app, jiff::Timestamp::now());
+        app = request
             .lab
             .world
             .find("Application", &namespace, &name)
             .unwrap_or(app);
     }
-    answer(&form::with_health(&asked.lab.world, &app))
+    json_response(&form::with_health(&request.lab.world, &app))
 }
 
-fn list(asked: &Asked) -> Response {
-    let selector = asked.param("selector");
+fn list(request: &ArgoRequest) -> Response {
+    let selector = request.param("selector");
     if selector.starts_with('=') {
-        let why = format!(
+        let message = format!(
             "error parsing the selector: found '{selector}', expected: !, identifier, or 'end of string'"
         );
-        return Refusal::new(500, 2, why).answer();
+        return ArgoError::new(500, 2, message).into_response();
     }
     let (namespace, name, repo) = (
-        asked.param("appNamespace"),
-        asked.param("name"),
-        asked.param("repo"),
+        request.param("appNamespace"),
+        request.param("name"),
+        request.param("repo"),
     );
-    let fields = asked.param("fields");
-    let items: Vec<Value> = asked
+    let fields = request.param("fields");
+    let items: Vec<Value> = request
         .applications()
         .iter()
-        .filter(|app| asked.may_read(app) && asked.in_projects(app))
+        .filter(|app| request.may_read(app) && request.in_projects(app))
         .filter(|app| namespace.is_empty() || app["metadata"]["namespace"] == namespace)
         .filter(|app| name.is_empty() || app["metadata"]["name"] == name)
         .filter(|app| repo.is_empty() || app["spec"]["source"]["repoURL"] == repo)
@@ -358,11 +367,11 @@ fn list(asked: &Asked) -> Response {
             if fields.is_empty() {
                 app
             } else {
-                form::listed(&app, fields)
+                form::filter_list_item(&app, fields)
             }
         })
         .collect();
-    let version = asked.lab.world.version().to_string();
+    let version = request.lab.world.version().to_string();
     // The real server ends each element with a newline.
     let meta = json!({"resourceVersion": version});
     let text = if items.is_empty() {
@@ -371,10 +380,10 @@ fn list(asked: &Asked) -> Response {
         let rows: Vec<String> = items.iter().map(|item| format!("{item}\n")).collect();
         format!("{{\"metadata\":{meta}\n,\"items\":[{}]}}", rows.join(","))
     };
-    marked(with_type(200, Body::from(text), "application/json"))
+    with_grpc_header(with_type(200, Body::from(text), "application/json"))
 }
 
 /// Returns the Application kind.
-fn kind() -> Option<&'static super::kube::kinds::Served> {
+fn kind() -> Option<&'static super::kube::kinds::ServedKind> {
     served("argoproj.io", "applications")
 }

@@ -8,7 +8,7 @@ use axum::{
     response::Response,
 };
 
-use super::{Refusal, stream, with_type};
+use super::{ArgoError, stream, with_type};
 use crate::lab::{Lab, outage};
 
 /// Streams stay open but report no changes, as when the server drops events it cannot send in time.
@@ -17,26 +17,26 @@ pub const MUTE: &str = "mute";
 /// A proxy buffers streams and then times out.
 const PROXY: &str = "proxy";
 /// The proxy's timeout. Real proxies use 30 or 60 s.
-const GIVEN_UP: Duration = Duration::from_secs(6);
+const PROXY_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Returns the response to send if an outage affects the request.
-pub async fn answer(lab: &Lab, uri: &Uri, headers: &HeaderMap) -> Option<Response> {
+pub async fn outage_response(lab: &Lab, uri: &Uri, headers: &HeaderMap) -> Option<Response> {
     let (kind, left) = outage::of_argocd(lab)?;
     let accept = headers
         .get(header::ACCEPT)
         .and_then(|value| value.to_str().ok())
         .unwrap_or_default();
     let streams = uri.path().contains("/stream/");
-    let failing = |status: u16, code: u16, words: &str, reason: &str| {
+    let failing = |status: u16, code: u16, message: &str, reason: &str| {
         if streams {
-            stream::failure(accept, status, code, words, reason)
+            stream::failure(accept, status, code, message, reason)
         } else {
-            Refusal::new(status, code, words).answer()
+            ArgoError::new(status, code, message).into_response()
         }
     };
     Some(match kind.as_str() {
         PROXY if streams => {
-            tokio::time::sleep(GIVEN_UP.min(left)).await;
+            tokio::time::sleep(PROXY_TIMEOUT.min(left)).await;
             let page = "<html><body><h1>504 Gateway Time-out</h1>\nThe server didn't respond in time.\n</body></html>\n";
             with_type(504, Body::from(page), "text/html")
         }

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 
-use super::{Asked, NAMESPACE, Refusal, answer, form, no_route, nothing_is_null};
+use super::{ArgoError, ArgoRequest, NAMESPACE, form, no_route, null_if_empty, response};
 
 /// Actions that an RBAC rule can name.
 const ACTIONS: &str = "get create update delete sync rollback override action invoke";
@@ -12,46 +12,47 @@ const RESOURCES: &str = "clusters projects applications applicationsets reposito
 
 /// Handles `/account/can-i/RESOURCE/ACTION/SUBJECT`. The subject may contain slashes, escaped or
 /// not.
-pub fn can_i(asked: &Asked, resource: &str, action: &str, subject: &[&str]) -> Response {
-    for (known, said) in [(RESOURCES, resource), (ACTIONS, action)] {
-        if !known.split(' ').any(|one| one == said) {
-            return Refusal::new(400, 3, format!("[{known}] does not contain {said}")).answer();
+pub fn can_i(request: &ArgoRequest, resource: &str, action: &str, subject: &[&str]) -> Response {
+    for (known, given) in [(RESOURCES, resource), (ACTIONS, action)] {
+        if !known.split(' ').any(|name| name == given) {
+            return ArgoError::new(400, 3, format!("[{known}] does not contain {given}"))
+                .into_response();
         }
     }
     let subject = subject.join("/").replace("%2F", "/");
-    let may = asked.account.may(resource, action, &subject);
-    answer(&json!({"value": if may { "yes" } else { "no" }}))
+    let may = request.account.may(resource, action, &subject);
+    json_response(&json!({"value": if may { "yes" } else { "no" }}))
 }
 
 /// Returns whether a project exists. The lab's own applications are in `default`, which has no
 /// AppProject object.
-pub fn exists(asked: &Asked, project: &str) -> bool {
-    let world = &asked.lab.world;
+pub fn exists(request: &ArgoRequest, project: &str) -> bool {
+    let world = &request.lab.world;
     project == "default" || world.find("AppProject", NAMESPACE, project).is_some()
 }
 
 /// Handles `/projects` and the routes below it.
-pub fn route(asked: &Asked, rest: &[&str]) -> Response {
-    let world = &asked.lab.world;
+pub fn route(request: &ArgoRequest, rest: &[&str]) -> Response {
+    let world = &request.lab.world;
     let [name, below @ ..] = rest else {
         let all = world.all("AppProject").into_iter();
-        let items = match asked.param("fields") {
-            "" => all.map(|one| form::bare(&one)).collect(),
+        let items = match request.param("fields") {
+            "" => all.map(|project| form::bare(&project)).collect(),
             fields => all
-                .map(|one| form::chosen(&form::bare(&one), fields))
+                .map(|project| form::select_fields(&form::bare(&project), fields))
                 .collect(),
         };
-        return answer(&json!({"items": nothing_is_null(items)}));
+        return json_response(&json!({"items": null_if_empty(items)}));
     };
     let Some(project) = world.find("AppProject", NAMESPACE, name) else {
-        let why = format!("appprojects.argoproj.io \"{name}\" not found");
-        return Refusal::new(404, 5, why).answer();
+        let message = format!("appprojects.argoproj.io \"{name}\" not found");
+        return ArgoError::new(404, 5, message).into_response();
     };
     match below {
-        [] => answer(&form::bare(&project)),
+        [] => json_response(&form::bare(&project)),
         ["syncwindows"] => match &project["spec"]["syncWindows"] {
-            Value::Null => answer(&json!({})),
-            windows => answer(&json!({"windows": windows})),
+            Value::Null => json_response(&json!({})),
+            windows => json_response(&json!({"windows": windows})),
         },
         _ => no_route(),
     }
@@ -59,9 +60,9 @@ pub fn route(asked: &Asked, rest: &[&str]) -> Response {
 
 /// Returns the sync windows of an application's project. Without any, the response has only
 /// `canSync`.
-pub fn windows(asked: &Asked, app: &Value) -> Value {
+pub fn windows(request: &ArgoRequest, app: &Value) -> Value {
     let project = app["spec"]["project"].as_str().unwrap_or_default();
-    let Some(manual) = asked.lab.world.git.window(project) else {
+    let Some(manual) = request.lab.world.git.window(project) else {
         return json!({"canSync": true});
     };
     let window =

@@ -10,7 +10,7 @@ use futures::StreamExt;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use super::{Asked, form, kind, outage, with_type};
+use super::{ArgoRequest, form, kind, outage, with_type};
 use crate::lab::outage as outages;
 
 /// Interval of the comments that keep an event stream open, counted from its first message.
@@ -38,23 +38,23 @@ fn framed(accept: &str, message: &Value) -> Bytes {
 
 /// Returns an error that occurs before the first message: the real HTTP status, with a body in
 /// stream format.
-pub fn failure(accept: &str, status: u16, code: u16, message: &str, word: &str) -> Response {
-    let error = json!({"error": {"grpc_code": code, "http_code": status, "message": message, "http_status": word}});
+pub fn failure(accept: &str, status: u16, code: u16, message: &str, status_text: &str) -> Response {
+    let error = json!({"error": {"grpc_code": code, "http_code": status, "message": message, "http_status": status_text}});
     with_type(status, Body::from(framed(accept, &error)), content(accept))
 }
 
 /// Like `failure`, for an `ArgoError`.
-pub fn refused(accept: &str, why: &super::Refusal) -> Response {
-    let word = match why.status {
+pub fn refused(accept: &str, err: &super::ArgoError) -> Response {
+    let status_text = match err.status {
         400 => "Bad Request",
         403 => "Forbidden",
         _ => "Not Found",
     };
-    failure(accept, why.status, why.code, &why.message, word)
+    failure(accept, err.status, err.code, &err.message, status_text)
 }
 
 /// Delays the response, including its headers, until there is something to send.
-async fn late(accept: &str, mut rx: mpsc::Receiver<Bytes>) -> Response {
+async fn deferred_response(accept: &str, mut rx: mpsc::Receiver<Bytes>) -> Response {
     let first = rx.recv().await;
     let rest = futures::stream::unfold(rx, |mut rx| async move { Some((rx.recv().await?, rx)) });
     let parts = futures::stream::iter(first)
@@ -65,45 +65,45 @@ async fn late(accept: &str, mut rx: mpsc::Receiver<Bytes>) -> Response {
 
 /// Returns a stream that sends nothing: the real server sends a tree only when it changes, never
 /// initially.
-pub async fn silent(asked: &Asked) -> Response {
-    asked.lab.stopped().await;
-    with_type(200, Body::empty(), content(&asked.accept))
+pub async fn silent(request: &ArgoRequest) -> Response {
+    request.lab.stopped().await;
+    with_type(200, Body::empty(), content(&request.accept))
 }
 
 /// Streams changes to all applications.
-pub async fn applications(asked: &Asked) -> Response {
+pub async fn applications(request: &ArgoRequest) -> Response {
     let (tx, rx) = mpsc::channel(256);
-    let follower = Follower {
-        fields: asked.param("fields").to_owned(),
-        name: asked.param("name").to_owned(),
-        namespace: asked.param("appNamespace").to_owned(),
-        asked: asked.clone(),
+    let watcher = ApplicationWatcher {
+        fields: request.param("fields").to_owned(),
+        name: request.param("name").to_owned(),
+        namespace: request.param("appNamespace").to_owned(),
+        request: request.clone(),
         sent: BTreeMap::new(),
         tx,
     };
-    let replays = asked.param("resourceVersion").is_empty() || !follower.name.is_empty();
-    let lab = asked.lab.clone();
+    let replays = request.param("resourceVersion").is_empty() || !watcher.name.is_empty();
+    let lab = request.lab.clone();
     tokio::spawn(async move {
         tokio::select! {
-            () = follower.follow(&lab, replays) => {}
+            () = watcher.follow(&lab, replays) => {}
             () = lab.stopped() => {}
         }
     });
-    late(&asked.accept, rx).await
+    deferred_response(&request.accept, rx).await
 }
 
-struct Follower {
+struct ApplicationWatcher {
     fields: String,
     name: String,
     /// Used only together with `name`. If empty, the server's own namespace is used.
     namespace: String,
-    asked: Asked,
+    request: ArgoRequest,
     /// The last message sent for each name, so that identical messages are not repeated.
     sent: BTreeMap<String, Bytes>,
     tx: mpsc::Sender<Bytes>,
 }
 
-impl Follower {
+impl ApplicationWatcher {
     async fn follow(mut self, lab: &super::Lab, replays: bool) {
         let Some(kind) = kind() else { return };
         if replays {
@@ -115,13 +115,13 @@ impl Follower {
         }
         // Changes made during the replay are lost, as with the real server.
         let mut at = lab.world.version();
-        let mut news = lab.world.news();
+        let mut updates = lab.world.subscribe();
         let mut alive = tokio::time::interval(KEEPALIVE);
         alive.reset();
         loop {
             tokio::select! {
-                changed = news.changed() => if changed.is_err() { return },
-                _ = alive.tick(), if is_sse(&self.asked.accept) && !self.sent.is_empty() => {
+                changed = updates.changed() => if changed.is_err() { return },
+                _ = alive.tick(), if is_sse(&self.request.accept) && !self.sent.is_empty() => {
                     if self.tx.send(Bytes::from_static(b":\n")).await.is_err() {
                         return;
                     }
@@ -139,7 +139,7 @@ impl Follower {
             }
             for change in &changes {
                 if !self
-                    .send(lab, change.happened.as_str(), &change.object)
+                    .send(lab, change.event_type.as_str(), &change.object)
                     .await
                 {
                     return;
@@ -148,30 +148,34 @@ impl Follower {
         }
     }
 
-    fn is_asked_for(&self, app: &Value) -> bool {
+    fn matches_filters(&self, app: &Value) -> bool {
         let namespace = if self.namespace.is_empty() {
             super::NAMESPACE
         } else {
             &self.namespace
         };
         let named = self.name.is_empty()
-            || (self.name == form::text(app, "name") && namespace == form::text(app, "namespace"));
+            || (self.name == form::metadata_field(app, "name")
+                && namespace == form::metadata_field(app, "namespace"));
         named
-            && self.asked.may_read(app)
-            && self.asked.in_projects(app)
-            && crate::lab::kube::selector::labels(self.asked.param("selector"), app)
+            && self.request.may_read(app)
+            && self.request.in_projects(app)
+            && crate::lab::kube::selector::labels(self.request.param("selector"), app)
     }
 
     /// Sends a message unless it repeats the last one. Returns whether the client is still
     /// connected.
-    async fn send(&mut self, lab: &super::Lab, happened: &str, app: &Value) -> bool {
-        let name = form::text(app, "name");
-        if !self.is_asked_for(app) {
+    async fn send(&mut self, lab: &super::Lab, event_type: &str, app: &Value) -> bool {
+        let name = form::metadata_field(app, "name");
+        if !self.matches_filters(app) {
             return true;
         }
         let app = form::with_health(&lab.world, app);
-        let message = json!({"result": {"type": happened, "application": app}});
-        let part = framed(&self.asked.accept, &form::streamed(&message, &self.fields));
+        let message = json!({"result": {"type": event_type, "application": app}});
+        let part = framed(
+            &self.request.accept,
+            &form::filter_stream_message(&message, &self.fields),
+        );
         if self.sent.get(&name) == Some(&part) {
             return true;
         }

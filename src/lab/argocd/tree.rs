@@ -2,14 +2,14 @@
 
 use serde_json::{Value, json};
 
-use super::git::{at, place_of};
+use super::git::{app_key, at};
 use crate::lab::{
     kube::{kinds::of_kind, patch::strategic},
     sim::apps,
     world::World,
 };
 
-fn word<'v>(value: &'v Value, field: &str) -> &'v str {
+fn str_field<'v>(value: &'v Value, field: &str) -> &'v str {
     value[field].as_str().unwrap_or_default()
 }
 
@@ -21,7 +21,7 @@ fn is_simulated(kind: &str) -> bool {
 /// Returns whether a resource that was not found counts as missing. One of a kind that is not
 /// simulated counts as present unless it is `OutOfSync`.
 fn is_missing(resource: &Value) -> bool {
-    is_simulated(word(resource, "kind")) || word(resource, "status") == "OutOfSync"
+    is_simulated(str_field(resource, "kind")) || str_field(resource, "status") == "OutOfSync"
 }
 
 /// Returns the health of an application's resource, or `Missing` if it does not exist.
@@ -34,10 +34,10 @@ pub fn health(resource: &Value, object: Option<&Value>) -> Option<Value> {
 
 /// Returns the health of an object, or `None` for kinds without a health check.
 fn health_of(object: &Value) -> Option<Value> {
-    let kind = word(object, "kind");
+    let kind = str_field(object, "kind");
     let status = &object["status"];
     let number = |value: &Value| value.as_i64().unwrap_or(0);
-    let (name, word) = (
+    let (name, health) = (
         object["metadata"]["name"].as_str().unwrap_or_default(),
         match kind {
             "Deployment" | "StatefulSet" | "ReplicaSet" => {
@@ -51,7 +51,7 @@ fn health_of(object: &Value) -> Option<Value> {
             "Pod" => {
                 let ready = status["containerStatuses"]
                     .as_array()
-                    .is_some_and(|all| all.iter().all(|one| one["ready"] == true));
+                    .is_some_and(|all| all.iter().all(|container| container["ready"] == true));
                 match (status["phase"].as_str(), ready) {
                     (Some("Succeeded"), _) | (Some("Running"), true) => "Healthy",
                     (Some("Pending"), _) => "Progressing",
@@ -64,8 +64,8 @@ fn health_of(object: &Value) -> Option<Value> {
             _ => return None,
         },
     );
-    let mut out = json!({"status": word});
-    if word == "Degraded" && kind == "Deployment" {
+    let mut out = json!({"status": health});
+    if health == "Degraded" && kind == "Deployment" {
         out["message"] = json!(format!(
             "Deployment \"{name}\" exceeded its progress deadline"
         ));
@@ -74,7 +74,7 @@ fn health_of(object: &Value) -> Option<Value> {
 }
 
 fn node(object: &Value, group: &str, parents: &Value) -> Value {
-    let kind = word(object, "kind");
+    let kind = str_field(object, "kind");
     let meta = &object["metadata"];
     let mut out = json!({"version": version(kind), "kind": kind, "namespace": meta["namespace"], "name": meta["name"], "uid": meta["uid"], "resourceVersion": meta["resourceVersion"], "createdAt": meta["creationTimestamp"]});
     if !group.is_empty() {
@@ -96,12 +96,14 @@ fn pod_info(pod: &Value) -> Value {
     let statuses = pod["status"]["containerStatuses"].as_array();
     let all = statuses.map_or(0, Vec::len);
     let ready = statuses.map_or(0, |list| {
-        list.iter().filter(|one| one["ready"] == true).count()
+        list.iter()
+            .filter(|container| container["ready"] == true)
+            .count()
     });
     let reason = statuses
         .into_iter()
         .flatten()
-        .find_map(|one| one["state"]["waiting"]["reason"].as_str())
+        .find_map(|container| container["state"]["waiting"]["reason"].as_str())
         .or_else(|| pod["status"]["phase"].as_str())
         .unwrap_or("Unknown");
     json!([
@@ -129,18 +131,18 @@ pub fn resource_tree(world: &World, app: &Value) -> Value {
     let mut parents = Vec::new();
     for resource in app["status"]["resources"].as_array().into_iter().flatten() {
         let (kind, namespace, name) = (
-            word(resource, "kind"),
-            word(resource, "namespace"),
-            word(resource, "name"),
+            str_field(resource, "kind"),
+            str_field(resource, "namespace"),
+            str_field(resource, "name"),
         );
         match world.find(kind, namespace, name) {
             Some(object) => {
-                nodes.push(node(&object, word(resource, "group"), &Value::Null));
+                nodes.push(node(&object, str_field(resource, "group"), &Value::Null));
                 parents.push(object);
             }
             None => {
                 let mut node = json!({"version": version(kind), "kind": kind, "namespace": namespace, "name": name});
-                with_group(&mut node, word(resource, "group"));
+                with_group(&mut node, str_field(resource, "group"));
                 if let Some(health) = health(resource, None) {
                     node["health"] = health;
                 }
@@ -151,22 +153,22 @@ pub fn resource_tree(world: &World, app: &Value) -> Value {
     while let Some(parent) = parents.pop() {
         let uid = &parent["metadata"]["uid"];
         for (kind, group) in [("ReplicaSet", "apps"), ("Pod", ""), ("Job", "batch")] {
-            let made = world.some(kind, |one| {
-                one["metadata"]["ownerReferences"][0]["uid"] == *uid
+            let children = world.matching(kind, |object| {
+                object["metadata"]["ownerReferences"][0]["uid"] == *uid
             });
-            for one in made {
+            for child in children {
                 let reference = json!({"kind": parent["kind"], "namespace": parent["metadata"]["namespace"], "name": parent["metadata"]["name"], "uid": uid});
-                nodes.push(node(&one, group, &reference));
-                parents.push(one);
+                nodes.push(node(&child, group, &reference));
+                parents.push(child);
             }
         }
     }
-    listed("nodes", nodes)
+    list_object("nodes", nodes)
 }
 
 /// Returns the live and desired manifests, each as a JSON string.
-pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Value {
-    let commit = world.git.commit(&place_of(app), None);
+pub fn managed_resources(world: &World, app: &Value, request: &super::ArgoRequest) -> Value {
+    let commit = world.git.commit(&app_key(app), None);
     let named = commit.map_or_else(Default::default, |commit| commit.items);
     let fights = world.fault(app).as_deref() == Some("self-heal-fight");
     let items = app["status"]["resources"]
@@ -176,13 +178,13 @@ pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Va
         .filter(|resource| {
             ["group", "kind", "namespace", "name"]
                 .iter()
-                .all(|part| ["", word(resource, part)].contains(&asked.param(part)))
+                .all(|part| ["", str_field(resource, part)].contains(&request.param(part)))
         })
         .map(|resource| {
-            let item = named.iter().find(|item| item.at() == at(resource));
+            let item = named.iter().find(|item| item.key() == at(resource));
             let mut wanted = item.map(|item| item.manifest.clone());
-            if !is_simulated(word(resource, "kind")) {
-                let named = word(resource, "status") == "OutOfSync";
+            if !is_simulated(str_field(resource, "kind")) {
+                let named = str_field(resource, "status") == "OutOfSync";
                 wanted = Some(if named {
                     apps::too_long_manifest()
                 } else {
@@ -190,11 +192,11 @@ pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Va
                 });
             }
             let live = world.find(
-                word(resource, "kind"),
-                word(resource, "namespace"),
-                word(resource, "name"),
+                str_field(resource, "kind"),
+                str_field(resource, "namespace"),
+                str_field(resource, "name"),
             );
-            if fights && word(resource, "kind") == "Deployment" {
+            if fights && str_field(resource, "kind") == "Deployment" {
                 // Git sets one replica count and an autoscaler sets another.
                 let now = live
                     .as_ref()
@@ -206,39 +208,39 @@ pub fn managed_resources(world: &World, app: &Value, asked: &super::Asked) -> Va
             managed(resource, live.as_ref(), wanted.as_ref())
         })
         .collect();
-    listed("items", items)
+    list_object("items", items)
 }
 
 /// Returns the manifests of a revision, each as a JSON string. Without `noCache`, the branch
 /// resolves to the commit that was last fetched.
-pub fn manifests(asked: &super::Asked, app: &Value) -> Result<Value, super::Refusal> {
-    let (git, place) = (&asked.lab.world.git, place_of(app));
+pub fn manifests(request: &super::ArgoRequest, app: &Value) -> Result<Value, super::ArgoError> {
+    let (git, place) = (&request.lab.world.git, app_key(app));
     let Some(head) = git.head(&place) else {
         return Ok(json!({}));
     };
-    let revision = asked.param("revision");
+    let revision = request.param("revision");
     let commit = if !revision.is_empty() && app["spec"]["source"]["targetRevision"] != revision {
         git.commit(&place, Some(revision))
-    } else if asked.param("noCache") == "true" {
+    } else if request.param("noCache") == "true" {
         Some(head)
     } else {
         git.commit(&place, None)
     };
     let commit = commit.ok_or_else(|| {
         let cause = format!("unable to resolve '{revision}' to a commit SHA");
-        super::Refusal::new(500, 2, format!("error generating manifests: {cause}"))
+        super::ArgoError::new(500, 2, format!("error generating manifests: {cause}"))
     })?;
     let all = commit.items.iter().map(|item| {
         let mut manifest = item.manifest.clone();
-        let (group, version) = (word(&item.entry, "group"), version(item.at().0));
+        let (group, version) = (str_field(&item.entry, "group"), version(item.key().0));
         manifest["apiVersion"] = json!(format!("{group}/{version}").trim_start_matches('/'));
         json!(manifest.to_string())
     });
-    Ok(listed("manifests", all.collect()))
+    Ok(list_object("manifests", all.collect()))
 }
 
 /// Returns an object with the list under `name`, or an empty object if the list is empty.
-fn listed(name: &str, all: Vec<Value>) -> Value {
+fn list_object(name: &str, all: Vec<Value>) -> Value {
     if all.is_empty() {
         json!({})
     } else {
@@ -250,12 +252,12 @@ fn listed(name: &str, all: Vec<Value>) -> Value {
 /// for resources that are not in Git.
 fn managed(resource: &Value, live: Option<&Value>, wanted: Option<&Value>) -> Value {
     let mut item = json!({"kind": resource["kind"], "namespace": resource["namespace"], "name": resource["name"]});
-    with_group(&mut item, word(resource, "group"));
+    with_group(&mut item, str_field(resource, "group"));
     let plain = json!({"kind": resource["kind"], "metadata": {"name": resource["name"], "namespace": resource["namespace"]}});
     let (live, target) = match (live, wanted) {
         (live, Some(Value::Null)) => {
-            let there = live.cloned().unwrap_or(plain);
-            (there.clone(), there)
+            let object = live.cloned().unwrap_or(plain);
+            (object.clone(), object)
         }
         (live, wanted) => (
             live.cloned().unwrap_or(Value::Null),

@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 
 use super::{
     discovery,
-    kinds::{Served, served},
+    kinds::{ServedKind, served},
     lists::list,
     openapi,
-    protobuf::{self, Form},
+    protobuf::{self, Encoding},
     response, selector, stream, table, usage, write,
 };
 use crate::lab::Lab;
@@ -29,7 +29,7 @@ pub enum Role {
     /// Can read one namespace.
     NamespaceViewer,
     /// Has no permissions.
-    NoRights,
+    NoPermissions,
     /// Sends no credentials and has no permissions.
     Anonymous,
 }
@@ -39,17 +39,17 @@ pub const OWN_NAMESPACE: &str = "media";
 
 impl Role {
     /// Returns the role for the request's bearer token, or `None` if the token is invalid.
-    fn of(headers: &HeaderMap, secret: &str) -> Option<Self> {
-        let Some(shown) = headers.get(header::AUTHORIZATION) else {
+    fn authenticate(headers: &HeaderMap, secret: &str) -> Option<Self> {
+        let Some(authorization) = headers.get(header::AUTHORIZATION) else {
             return Some(Self::Anonymous);
         };
-        let token = shown.to_str().ok()?.strip_prefix("Bearer ")?;
+        let token = authorization.to_str().ok()?.strip_prefix("Bearer ")?;
         let role = token.strip_suffix(secret)?;
         Some(match role {
             "admin-" => Self::Admin,
             "viewer-" => Self::Viewer,
             "nsviewer-" => Self::NamespaceViewer,
-            "norights-" => Self::NoRights,
+            "norights-" => Self::NoPermissions,
             _ => return None,
         })
     }
@@ -61,7 +61,7 @@ impl Role {
             Self::Admin => "lab-admin",
             Self::Viewer => "lab-viewer",
             Self::NamespaceViewer => "lab-nsviewer",
-            Self::NoRights => "lab-nobody",
+            Self::NoPermissions => "lab-nobody",
             Self::Anonymous => "system:anonymous",
         }
     }
@@ -74,7 +74,7 @@ impl Role {
             Self::Admin => true,
             Self::Viewer => reads && plural != "secrets",
             Self::NamespaceViewer => reads && plural != "secrets" && namespace == OWN_NAMESPACE,
-            Self::NoRights | Self::Anonymous => false,
+            Self::NoPermissions | Self::Anonymous => false,
         }
     }
 }
@@ -95,17 +95,17 @@ impl Role {
             Self::Admin => all(&["*"], &["*"]),
             Self::Viewer => all(&reads, &readable),
             Self::NamespaceViewer if namespace == OWN_NAMESPACE => all(&reads, &readable),
-            Self::NamespaceViewer | Self::NoRights | Self::Anonymous => json!([]),
+            Self::NamespaceViewer | Self::NoPermissions | Self::Anonymous => json!([]),
         }
     }
 }
 
 /// A parsed request.
-pub struct Asked {
+pub struct KubeRequest {
     /// The client's role.
     pub role: Role,
     /// The requested kind.
-    pub kind: &'static Served,
+    pub kind: &'static ServedKind,
     /// Namespace; empty for all or none.
     pub namespace: String,
     /// Name; empty for a collection.
@@ -117,10 +117,10 @@ pub struct Asked {
     /// The media type chosen from the `Accept` header, with its parameters.
     pub accept: String,
     /// The response encoding, or `None` if the kind supports none of the accepted media types.
-    pub form: Option<Form>,
+    pub form: Option<Encoding>,
 }
 
-impl Asked {
+impl KubeRequest {
     /// Returns a query parameter, or an empty string if it is absent.
     #[must_use]
     pub fn param(&self, name: &str) -> &str {
@@ -135,7 +135,7 @@ impl Asked {
 
     /// Returns whether the request filters by name, label selector or field selector.
     #[must_use]
-    pub fn selects(&self) -> bool {
+    pub fn has_filter(&self) -> bool {
         !(self.name.is_empty()
             && self.param("labelSelector").is_empty()
             && self.param("fieldSelector").is_empty())
@@ -143,7 +143,7 @@ impl Asked {
 
     /// Returns whether an object matches the request.
     #[must_use]
-    pub fn wants(&self, object: &Value) -> bool {
+    pub fn matches_object(&self, object: &Value) -> bool {
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
         (self.namespace.is_empty() || namespace == self.namespace)
             && (self.name.is_empty() || object["metadata"]["name"] == self.name.as_str())
@@ -154,9 +154,9 @@ impl Asked {
     /// Returns the object in the requested representation: whole, metadata only, or a one-row
     /// table.
     #[must_use]
-    pub fn formed(&self, object: &Value) -> Value {
+    pub fn represent(&self, object: &Value) -> Value {
         if self.accept.contains("as=Table") {
-            table::of_one(
+            table::single_row(
                 self.kind,
                 object,
                 self.param("includeObject"),
@@ -195,36 +195,36 @@ pub async fn handle(
     }
     let accept = headers
         .get(header::ACCEPT)
-        .and_then(|one| one.to_str().ok())
+        .and_then(|value| value.to_str().ok())
         .unwrap_or_default()
         .to_owned();
-    let Some(role) = Role::of(&headers, &lab.secret) else {
+    let Some(role) = Role::authenticate(&headers, &lab.secret) else {
         let form = if accept.starts_with(protobuf::PROTOBUF) {
-            Form::Protobuf
+            Encoding::Protobuf
         } else {
-            Form::Json
+            Encoding::Json
         };
-        return response::failure_in(form, response::unauthorized()).await;
+        return response::encode_failure(form, response::unauthorized()).await;
     };
-    if let Some(found) = plain_paths(&path, &accept) {
+    if let Some(found) = non_resource_routes(&path, &accept) {
         return found;
     }
     if let Some(found) = reviews(role, &path, &body) {
         return found;
     }
-    if let Some(found) = beside_the_kinds(&lab, role, &method, &path, &body) {
+    if let Some(found) = proxied_routes(&lab, role, &method, &path, &body) {
         return found;
     }
-    let Some((kind, namespace, name, sub)) = place(&path) else {
+    let Some((kind, namespace, name, sub)) = parse_resource_path(&path) else {
         return response::no_path();
     };
     // Protobuf is offered only for reads. Writes are answered in JSON.
     let chosen = if method == Method::GET && sub != "log" {
         protobuf::choose(kind, &accept)
     } else {
-        Some((Form::Json, accept.as_str()))
+        Some((Encoding::Json, accept.as_str()))
     };
-    let asked = Asked {
+    let request = KubeRequest {
         role,
         kind,
         namespace,
@@ -235,18 +235,21 @@ pub async fn handle(
         accept: chosen.map_or_else(String::new, |(_, clause)| clause.to_owned()),
     };
     if method == Method::GET {
-        let answer = dispatch(&lab, &method, &asked, &headers, &body).await;
-        return response::failure_in(asked.form.unwrap_or(Form::Json), answer).await;
+        let reply = dispatch(&lab, &method, &request, &headers, &body).await;
+        return response::encode_failure(request.form.unwrap_or(Encoding::Json), reply).await;
     }
     if let Some(denied) = crate::lab::outage::denied(&lab) {
         return denied;
     }
-    crate::lab::outage::way_back(&lab, dispatch(&lab, &method, &asked, &headers, &body).await)
+    crate::lab::outage::drop_if_lost(
+        &lab,
+        dispatch(&lab, &method, &request, &headers, &body).await,
+    )
 }
 
 /// Handles the routes that the API server proxies: metrics, KubeVirt subresources, projects and
 /// kubelets.
-fn beside_the_kinds(
+fn proxied_routes(
     lab: &Arc<Lab>,
     role: Role,
     method: &Method,
@@ -256,9 +259,9 @@ fn beside_the_kinds(
     match path {
         ["apis", "metrics.k8s.io", "v1beta1", rest @ ..] => Some(usage::metrics(lab, role, rest)),
         ["apis", crate::lab::sim::kubevirt::GROUP, "v1", rest @ ..] => {
-            let answer = || crate::lab::sim::kubevirt::handle(lab, role, method, rest, body);
+            let respond = || crate::lab::sim::kubevirt::handle(lab, role, method, rest, body);
             let denied = crate::lab::outage::denied(lab);
-            Some(denied.unwrap_or_else(|| crate::lab::outage::way_back(lab, answer())))
+            Some(denied.unwrap_or_else(|| crate::lab::outage::drop_if_lost(lab, respond())))
         }
         ["apis", "project.openshift.io", "v1", "projects", name @ ..] => {
             Some(projects(lab, role, name.first().copied()))
@@ -273,12 +276,12 @@ fn beside_the_kinds(
 async fn dispatch(
     lab: &Arc<Lab>,
     method: &Method,
-    asked: &Asked,
+    request: &KubeRequest,
     headers: &HeaderMap,
     body: &Bytes,
 ) -> Response {
-    let watching = asked.flag("watch");
-    let verb = match (method.as_str(), asked.name.is_empty()) {
+    let watching = request.flag("watch");
+    let verb = match (method.as_str(), request.name.is_empty()) {
         ("GET", true) if watching => "watch",
         ("GET", true) => "list",
         ("GET", false) => "get",
@@ -296,33 +299,41 @@ async fn dispatch(
             );
         }
     };
-    if !asked.role.may(verb, asked.kind.plural, &asked.namespace) {
+    if !request
+        .role
+        .may(verb, request.kind.plural, &request.namespace)
+    {
         return response::forbidden(
-            asked.role.user(),
+            request.role.user(),
             verb,
-            asked.kind,
-            &asked.namespace,
-            &asked.name,
+            request.kind,
+            &request.namespace,
+            &request.name,
         );
     }
-    let Some(form) = asked.form else {
+    let Some(form) = request.form else {
         return response::not_acceptable();
     };
     match verb {
-        "watch" => stream::watch(lab, asked, form),
-        "list" => list(lab, asked, form),
-        "get" if asked.sub == "log" => stream::log(lab, asked),
-        "get" if asked.sub == "scale" => write::get_scale(lab, asked),
-        "get" => match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
-            Some(object) => response::object_answer(asked.kind, form, &asked.formed(&object)),
-            None => response::not_found(asked.kind, &asked.name),
+        "watch" => stream::watch(lab, request, form),
+        "list" => list(lab, request, form),
+        "get" if request.sub == "log" => stream::log(lab, request),
+        "get" if request.sub == "scale" => write::get_scale(lab, request),
+        "get" => match lab
+            .world
+            .get(request.kind, &request.namespace, &request.name)
+        {
+            Some(object) => {
+                response::object_response(request.kind, form, &request.represent(&object))
+            }
+            None => response::not_found(request.kind, &request.name),
         },
-        _ => write::write(lab, verb, asked, headers, body),
+        _ => write::write(lab, verb, request, headers, body),
     }
 }
 
 /// Splits a path into kind, namespace, name and subresource.
-fn place(path: &[&str]) -> Option<(&'static Served, String, String, String)> {
+fn parse_resource_path(path: &[&str]) -> Option<(&'static ServedKind, String, String, String)> {
     let (group, rest) = match path {
         ["api", "v1", rest @ ..] => ("", rest),
         ["apis", group, _version, rest @ ..] => (*group, rest),
@@ -353,9 +364,9 @@ fn place(path: &[&str]) -> Option<(&'static Served, String, String, String)> {
 }
 
 /// Handles non-resource paths: version, health, discovery and OpenAPI.
-fn plain_paths(path: &[&str], accept: &str) -> Option<Response> {
+fn non_resource_routes(path: &[&str], accept: &str) -> Option<Response> {
     let aggregated = accept.contains("as=APIGroupDiscoveryList");
-    let ok = |value: &Value| Some(response::json_answer(StatusCode::OK, value));
+    let ok = |value: &Value| Some(response::json_response(StatusCode::OK, value));
     match path {
         ["version"] => ok(
             &json!({"major": "1", "minor": "33", "gitVersion": "v1.33.5", "gitCommit": "", "gitTreeState": "clean", "buildDate": "2025-09-09T18:00:00Z", "goVersion": "go1.24", "compiler": "gc", "platform": "linux/amd64"}),
@@ -370,7 +381,7 @@ fn plain_paths(path: &[&str], accept: &str) -> Option<Response> {
         }
         ["api" | "apis"] if aggregated => {
             let mut response =
-                response::json_answer(StatusCode::OK, &discovery::aggregated(path[0] == "api"));
+                response::json_response(StatusCode::OK, &discovery::aggregated(path[0] == "api"));
             response.headers_mut().insert(
                 header::CONTENT_TYPE,
                 HeaderValue::from_static(
@@ -384,7 +395,7 @@ fn plain_paths(path: &[&str], accept: &str) -> Option<Response> {
         ["api", "v1"] => ok(&discovery::resource_list("", "v1")?),
         ["apis", group, version] => Some(
             discovery::resource_list(group, version).map_or_else(response::no_path, |list| {
-                response::json_answer(StatusCode::OK, &list)
+                response::json_response(StatusCode::OK, &list)
             }),
         ),
         ["openapi", "v2"] if accept.contains(openapi::V2) => {
@@ -406,21 +417,25 @@ fn plain_paths(path: &[&str], accept: &str) -> Option<Response> {
 /// Serves OpenShift projects: the namespaces that the client may read.
 fn projects(lab: &Lab, role: Role, name: Option<&str>) -> Response {
     let mut items = lab.world.all("Namespace");
-    items.retain(|one| {
-        let name = one["metadata"]["name"].as_str().unwrap_or_default();
+    items.retain(|namespace| {
+        let name = namespace["metadata"]["name"].as_str().unwrap_or_default();
         role.may("get", "namespaces", name)
     });
-    for one in &mut items {
-        one["kind"] = json!("Project");
-        one["apiVersion"] = json!("project.openshift.io/v1");
+    for project in &mut items {
+        project["kind"] = json!("Project");
+        project["apiVersion"] = json!("project.openshift.io/v1");
     }
     if let Some(name) = name {
-        let found = items.iter().find(|one| one["metadata"]["name"] == name);
+        let found = items
+            .iter()
+            .find(|project| project["metadata"]["name"] == name);
         let denied = || response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name);
-        return found.map_or_else(denied, |one| response::json_answer(StatusCode::OK, one));
+        return found.map_or_else(denied, |project| {
+            response::json_response(StatusCode::OK, project)
+        });
     }
     let list = json!({"kind": "ProjectList", "apiVersion": "project.openshift.io/v1", "metadata": {"resourceVersion": lab.world.version().to_string()}, "items": items});
-    response::json_answer(StatusCode::OK, &list)
+    response::json_response(StatusCode::OK, &list)
 }
 
 /// Handles self-subject reviews, which return the client's permissions and identity.
@@ -458,5 +473,5 @@ fn reviews(role: Role, path: &[&str], body: &Bytes) -> Option<Response> {
         _ => return Some(response::no_path()),
     }
     review["apiVersion"] = json!(format!("{group}/v1"));
-    Some(response::json_answer(StatusCode::CREATED, &review))
+    Some(response::json_response(StatusCode::CREATED, &review))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::kinds::{KINDS, Served};
+use super::kinds::{KINDS, ServedKind};
 
 const VERBS: [&str; 8] = [
     "create",
@@ -18,7 +18,7 @@ const VERBS: [&str; 8] = [
 ];
 /// OpenShift projects. They are a view of namespaces and are not stored, so they are not in
 /// `KINDS`.
-pub const PROJECTS: Served = Served {
+pub const PROJECTS: ServedKind = ServedKind {
     group: "project.openshift.io",
     version: "v1",
     plural: "projects",
@@ -29,8 +29,8 @@ pub const PROJECTS: Served = Served {
 };
 
 /// Returns the API groups, sorted by name, each with its version and kinds.
-fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static Served>)> {
-    let mut out: BTreeMap<&str, (&str, Vec<&Served>)> = BTreeMap::new();
+fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static ServedKind>)> {
+    let mut out: BTreeMap<&str, (&str, Vec<&ServedKind>)> = BTreeMap::new();
     for kind in KINDS {
         out.entry(kind.group)
             .or_insert_with(|| (kind.version, Vec::new()))
@@ -53,7 +53,7 @@ const ALL: [&str; 9] = [
     "cronjobs",
 ];
 
-fn categories(kind: &Served) -> Value {
+fn categories(kind: &ServedKind) -> Value {
     if ALL.contains(&kind.plural) {
         json!(["all"])
     } else {
@@ -61,11 +61,11 @@ fn categories(kind: &Served) -> Value {
     }
 }
 
-fn resource(kind: &Served) -> Value {
+fn resource(kind: &ServedKind) -> Value {
     json!({"name": kind.plural, "singularName": kind.kind.to_lowercase(), "namespaced": kind.namespaced, "kind": kind.kind, "verbs": VERBS, "shortNames": kind.short, "categories": categories(kind)})
 }
 
-fn subresource(kind: &Served, sub: &str) -> Value {
+fn subresource(kind: &ServedKind, sub: &str) -> Value {
     let (of_kind, group, version, verbs) = match sub {
         "scale" => (
             "Scale",
@@ -113,8 +113,8 @@ const EXTRA: [(&str, &str); 5] = [
 ];
 
 fn api_group(group: &str, version: &str) -> Value {
-    let one = json!({"groupVersion": format!("{group}/{version}"), "version": version});
-    json!({"name": group, "versions": [one], "preferredVersion": one})
+    let group_version = json!({"groupVersion": format!("{group}/{version}"), "version": version});
+    json!({"name": group, "versions": [group_version], "preferredVersion": group_version})
 }
 
 /// Returns the response for `/api/v1` or `/apis/GROUP/VERSION`, or `None` if there is no such
@@ -174,48 +174,52 @@ pub fn aggregated(core: bool) -> Value {
         })
         .collect();
     if !core {
-        items.extend(EXTRA.iter().map(|(group, version)| extra(group, version)));
+        items.extend(
+            EXTRA
+                .iter()
+                .map(|(group, version)| aggregated_extra_group(group, version)),
+        );
     }
     json!({"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "metadata": {}, "items": items})
 }
 
 /// Builds aggregated discovery for a group without stored objects from its legacy list. A name with
 /// a slash is a subresource. If its parent resource is not listed, one is added without verbs.
-fn extra(group: &str, version: &str) -> Value {
+fn aggregated_extra_group(group: &str, version: &str) -> Value {
     let listed = resource_list(group, version).unwrap_or_default();
     let mut resources: Vec<Value> = Vec::new();
-    for one in listed["resources"].as_array().into_iter().flatten() {
-        let kind = json!({"group": group, "version": version, "kind": one["kind"]});
-        let name = one["name"].as_str().unwrap_or_default();
+    for entry in listed["resources"].as_array().into_iter().flatten() {
+        let kind = json!({"group": group, "version": version, "kind": entry["kind"]});
+        let name = entry["name"].as_str().unwrap_or_default();
         let (plural, sub) = name.split_once('/').unwrap_or((name, ""));
         if resources
             .last()
             .is_none_or(|last| last["resource"] != plural)
         {
-            let scope = if one["namespaced"] == true {
+            let scope = if entry["namespaced"] == true {
                 "Namespaced"
             } else {
                 "Cluster"
             };
             let verbs = if sub.is_empty() {
-                one["verbs"].clone()
+                entry["verbs"].clone()
             } else {
                 json!([])
             };
-            resources.push(json!({"resource": plural, "responseKind": kind, "scope": scope, "singularResource": one["singularName"], "verbs": verbs, "subresources": []}));
+            resources.push(json!({"resource": plural, "responseKind": kind, "scope": scope, "singularResource": entry["singularName"], "verbs": verbs, "subresources": []}));
         }
         if let Some(subs) = resources
             .last_mut()
             .and_then(|last| last["subresources"].as_array_mut())
             && !sub.is_empty()
         {
-            subs.push(json!({"subresource": sub, "responseKind": kind, "verbs": one["verbs"]}));
+            subs.push(json!({"subresource": sub, "responseKind": kind, "verbs": entry["verbs"]}));
         }
     }
     json!({"metadata": {"name": group, "creationTimestamp": null}, "versions": [{"version": version, "resources": resources, "freshness": "Current"}]})
 }
 
-fn aggregated_resource(kind: &Served) -> Value {
+fn aggregated_resource(kind: &ServedKind) -> Value {
     let sub: Vec<Value> = kind
         .sub
         .iter()

@@ -2,7 +2,7 @@
 
 /// Discovery information for a kind that the lab serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Served {
+pub struct ServedKind {
     /// API group; empty for core.
     pub group: &'static str,
     /// Version.
@@ -27,8 +27,8 @@ const fn kind(
     short: &'static [&'static str],
     namespaced: bool,
     sub: &'static [&'static str],
-) -> Served {
-    Served {
+) -> ServedKind {
+    ServedKind {
         group,
         version,
         plural,
@@ -42,7 +42,7 @@ const fn kind(
 const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// All kinds.
-pub const KINDS: &[Served] = &[
+pub const KINDS: &[ServedKind] = &[
     kind(
         "",
         "v1",
@@ -499,19 +499,19 @@ pub const KINDS: &[Served] = &[
 
 /// Looks up a kind by API group and plural name.
 #[must_use]
-pub fn served(group: &str, plural: &str) -> Option<&'static Served> {
+pub fn served(group: &str, plural: &str) -> Option<&'static ServedKind> {
     KINDS
         .iter()
-        .find(|one| one.group == group && one.plural == plural)
+        .find(|kind| kind.group == group && kind.plural == plural)
 }
 
 /// Looks up a kind by name.
 #[must_use]
-pub fn of_kind(kind: &str) -> Option<&'static Served> {
-    KINDS.iter().find(|one| one.kind == kind)
+pub fn of_kind(kind: &str) -> Option<&'static ServedKind> {
+    KINDS.iter().find(|served| served.kind == kind)
 }
 
-impl Served {
+impl ServedKind {
     /// Returns `group/version`, or `v1` for the core group.
     #[must_use]
     pub fn api_version(&self) -> String {

@@ -4,26 +4,29 @@ use axum::{http::StatusCode, response::Response};
 use serde_json::{Value, json};
 
 use super::{
-    api::Asked,
-    protobuf::{self, Form},
+    api::KubeRequest,
+    protobuf::{self, Encoding},
     response, table,
 };
 use crate::lab::{
     Lab,
-    world::{Held, Place, place},
+    world::{ObjectKey, StoredObject, object_key},
 };
 
 /// Parses the `continue` token. Returns the version at which the list started and the key to resume
 /// after, or the error response if the list cannot be resumed.
-fn page(lab: &Lab, asked: &Asked) -> Result<(u64, Option<Place>), Box<Response>> {
-    let token = asked.param("continue");
+fn resume_point(
+    lab: &Lab,
+    request: &KubeRequest,
+) -> Result<(u64, Option<ObjectKey>), Box<Response>> {
+    let token = request.param("continue");
     if token.is_empty() {
         return Ok((lab.world.version(), None));
     }
     let mut parts = token.splitn(3, '|');
     let version: Option<u64> = parts.next().and_then(|text| text.parse().ok());
     // A list continues at the version it started with, as long as that version is in the history.
-    let known = version.filter(|version| lab.world.since(asked.kind, *version).is_some());
+    let known = version.filter(|version| lab.world.since(request.kind, *version).is_some());
     match (known, parts.next(), parts.next()) {
         (Some(version), Some(namespace), Some(name)) => {
             Ok((version, Some((namespace.to_owned(), name.to_owned()))))
@@ -39,42 +42,47 @@ fn page(lab: &Lab, asked: &Asked) -> Result<(u64, Option<Place>), Box<Response>>
 
 /// Handles a list request. Objects are serialized in place, because copying ten thousand of them
 /// would take longer than the response itself.
-pub fn list(lab: &Lab, asked: &Asked, form: Form) -> Response {
-    let limit: usize = asked.param("limit").parse().unwrap_or(0);
-    let (version, after) = match page(lab, asked) {
+pub fn list(lab: &Lab, request: &KubeRequest, form: Encoding) -> Response {
+    let limit: usize = request.param("limit").parse().unwrap_or(0);
+    let (version, after) = match resume_point(lab, request) {
         Ok(page) => page,
         Err(failure) => return *failure,
     };
     let body = lab
         .world
-        .look_in(asked.kind, &asked.namespace, after.as_ref(), |all| {
-            let mut objects: Vec<&Held> = all
-                .filter(|held| !asked.selects() || asked.wants(&held.value()))
+        .scan_in(request.kind, &request.namespace, after.as_ref(), |all| {
+            let mut objects: Vec<&StoredObject> = all
+                .filter(|stored| !request.has_filter() || request.matches_object(&stored.value()))
                 .collect();
             let mut meta = json!({"resourceVersion": version.to_string()});
             if limit > 0 && objects.len() > limit {
                 let rest = objects.len() - limit;
                 objects.truncate(limit);
                 if let Some(last) = objects.last() {
-                    let (namespace, name) = place(asked.kind, &last.value());
+                    let (namespace, name) = object_key(request.kind, &last.value());
                     meta["continue"] = json!(format!("{version}|{namespace}|{name}"));
                     meta["remainingItemCount"] = json!(rest);
                 }
             }
-            written(asked, form, &meta, &objects)
+            encode_list(request, form, &meta, &objects)
         });
-    response::formed_answer(StatusCode::OK, form, body)
+    response::encoded_response(StatusCode::OK, form, body)
 }
 
 /// Serializes the body of a list response.
-fn written(asked: &Asked, form: Form, meta: &Value, objects: &[&Held]) -> Vec<u8> {
-    let values = objects.iter().map(|held| held.value());
-    let partial = asked.accept.contains("as=PartialObjectMetadataList");
-    if asked.accept.contains("as=Table") {
-        return table::written(
-            asked.kind,
+fn encode_list(
+    request: &KubeRequest,
+    form: Encoding,
+    meta: &Value,
+    objects: &[&StoredObject],
+) -> Vec<u8> {
+    let values = objects.iter().map(|stored| stored.value());
+    let partial = request.accept.contains("as=PartialObjectMetadataList");
+    if request.accept.contains("as=Table") {
+        return table::encode(
+            request.kind,
             values,
-            asked.param("includeObject"),
+            request.param("includeObject"),
             meta,
             jiff::Timestamp::now().as_second(),
         );
@@ -82,10 +90,10 @@ fn written(asked: &Asked, form: Form, meta: &Value, objects: &[&Held]) -> Vec<u8
     let envelope = if partial {
         json!({"kind": "PartialObjectMetadataList", "apiVersion": "meta.k8s.io/v1", "metadata": meta})
     } else {
-        json!({"kind": format!("{}List", asked.kind.kind), "apiVersion": asked.kind.api_version(), "metadata": meta})
+        json!({"kind": format!("{}List", request.kind.kind), "apiVersion": request.kind.api_version(), "metadata": meta})
     };
-    if form == Form::Protobuf {
-        return protobuf::list(asked.kind, &envelope, values);
+    if form == Encoding::Protobuf {
+        return protobuf::list(request.kind, &envelope, values);
     }
     let mut text = envelope.to_string();
     text.truncate(text.len() - 1);

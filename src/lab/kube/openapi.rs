@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::kinds::{KINDS, Served};
+use super::kinds::{KINDS, ServedKind};
 
 const MESSAGES: &str = include_str!("../../../assets/lab/protobuf.txt");
 
@@ -27,7 +27,7 @@ pub const V2: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf
 
 /// Returns the document for one group and version, such as `api/v1` or `apis/apps/v1`.
 pub fn document(path: &str) -> Option<Value> {
-    let kinds: Vec<&Served> = KINDS
+    let kinds: Vec<&ServedKind> = KINDS
         .iter()
         .filter(|kind| prefix(kind) == path && message(kind).is_some())
         .collect();
@@ -39,11 +39,11 @@ pub fn document(path: &str) -> Option<Value> {
         .collect();
     let mut paths = Map::new();
     for kind in kinds {
-        let it = json!({"group": kind.group, "version": kind.version, "kind": kind.kind});
-        if let Some(held) = message(kind).and_then(|name| schemas.get_mut(name)) {
-            held["x-kubernetes-group-version-kind"] = json!([it]);
-            held["properties"]["apiVersion"] = json!({"type": "string"});
-            held["properties"]["kind"] = json!({"type": "string"});
+        let gvk = json!({"group": kind.group, "version": kind.version, "kind": kind.kind});
+        if let Some(kind_schema) = message(kind).and_then(|name| schemas.get_mut(name)) {
+            kind_schema["x-kubernetes-group-version-kind"] = json!([gvk]);
+            kind_schema["properties"]["apiVersion"] = json!({"type": "string"});
+            kind_schema["properties"]["kind"] = json!({"type": "string"});
         }
         let middle = if kind.namespaced {
             "/namespaces/{namespace}"
@@ -52,14 +52,14 @@ pub fn document(path: &str) -> Option<Value> {
         };
         paths.insert(
             format!("/{path}{middle}/{}", kind.plural),
-            json!({"get": {"x-kubernetes-action": "list", "x-kubernetes-group-version-kind": it, "responses": {}}}),
+            json!({"get": {"x-kubernetes-action": "list", "x-kubernetes-group-version-kind": gvk, "responses": {}}}),
         );
         // This parameter tells kubectl that the server validates fields, so kubectl need not.
         let checked =
             json!([{"name": "fieldValidation", "in": "query", "schema": {"type": "string"}}]);
         paths.insert(
             format!("/{path}{middle}/{}/{{name}}", kind.plural),
-            json!({"patch": {"x-kubernetes-action": "patch", "x-kubernetes-group-version-kind": it, "parameters": checked, "responses": {}}}),
+            json!({"patch": {"x-kubernetes-action": "patch", "x-kubernetes-group-version-kind": gvk, "parameters": checked, "responses": {}}}),
         );
     }
     Some(
@@ -67,7 +67,7 @@ pub fn document(path: &str) -> Option<Value> {
     )
 }
 
-fn prefix(kind: &Served) -> String {
+fn prefix(kind: &ServedKind) -> String {
     if kind.group.is_empty() {
         format!("api/{}", kind.version)
     } else {
@@ -83,9 +83,11 @@ fn lines() -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 /// Returns the name of a kind's message in the table.
-fn message(kind: &Served) -> Option<&'static str> {
+fn message(kind: &ServedKind) -> Option<&'static str> {
     let name = super::protobuf::message_name(kind)?;
-    lines().map(|(held, _)| held).find(|held| **held == *name)
+    lines()
+        .map(|(candidate, _)| candidate)
+        .find(|candidate| **candidate == *name)
 }
 
 /// Returns the schema of a message whose fields are given as `name=number:type`.
@@ -93,16 +95,16 @@ fn schema(fields: &'static str) -> Value {
     let mut properties = Map::new();
     let mut parts = Vec::new();
     for field in fields.split(' ') {
-        let Some((name, of)) = field
+        let Some((name, type_name)) = field
             .split_once('=')
             .and_then(|(name, rest)| Some((name, rest.split_once(':')?.1)))
         else {
             continue;
         };
         if name == "." {
-            parts.push(one(of));
+            parts.push(type_schema(type_name));
         } else {
-            properties.insert(name.to_owned(), many(of));
+            properties.insert(name.to_owned(), field_schema(type_name));
         }
     }
     let own = json!({"type": "object", "properties": properties});
@@ -114,18 +116,18 @@ fn schema(fields: &'static str) -> Value {
     json!({"allOf": parts})
 }
 
-fn many(of: &str) -> Value {
+fn field_schema(of: &str) -> Value {
     if let Some(of) = of.strip_prefix("[]") {
-        json!({"type": "array", "items": one(of)})
+        json!({"type": "array", "items": type_schema(of)})
     } else if let Some(of) = of.strip_prefix("{}") {
-        json!({"type": "object", "additionalProperties": one(of)})
+        json!({"type": "object", "additionalProperties": type_schema(of)})
     } else {
-        one(of)
+        type_schema(of)
     }
 }
 
-fn one(of: &str) -> Value {
-    match of {
+fn type_schema(type_name: &str) -> Value {
+    match type_name {
         "string" | "quantity" => json!({"type": "string"}),
         "int" => json!({"type": "integer"}),
         "bool" => json!({"type": "boolean"}),
@@ -142,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pod_is_explained_down_to_its_containers() {
+    fn pod_schema_includes_containers() {
         let paths = index();
         assert!(paths["paths"]["api/v1"].is_object() && paths["paths"]["apis/apps/v1"].is_object());
         let core = document("api/v1").unwrap();

@@ -54,7 +54,9 @@ fn merge_lists(target: &mut Vec<Value>, patch: &[Value]) {
         return;
     };
     for item in patch {
-        let at = target.iter().position(|held| held[key] == item[key]);
+        let at = target
+            .iter()
+            .position(|existing| existing[key] == item[key]);
         if item["$patch"] == "delete" {
             if let Some(at) = at {
                 target.remove(at);
@@ -148,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_test_for_null_passes_where_nothing_is() {
+    fn test_for_null_passes_on_a_missing_field() {
         let mut app = value!({"metadata": {"name": "a"}});
         let start = value!([{"op": "test", "path": "/operation", "value": null}, {"op": "add", "path": "/operation", "value": {"sync": {}}}]);
         json(&mut app, &start).unwrap();

@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 
 pub use encode::{frame, list, message_name, object, status};
 
-use super::kinds::Served;
+use super::kinds::ServedKind;
 
 /// Media type of protobuf.
 pub const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 
 /// The encoding of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
+pub enum Encoding {
     /// JSON.
     Json,
     /// Protobuf.
@@ -26,17 +26,17 @@ pub enum Form {
 /// Returns the first accepted media type that the kind supports, with its parameters. Custom
 /// resources support protobuf only for metadata, and tables are always JSON.
 #[must_use]
-pub fn choose<'a>(kind: &Served, accept: &'a str) -> Option<(Form, &'a str)> {
+pub fn choose<'a>(kind: &ServedKind, accept: &'a str) -> Option<(Encoding, &'a str)> {
     if accept.trim().is_empty() {
-        return Some((Form::Json, ""));
+        return Some((Encoding::Json, ""));
     }
     accept.split(',').map(str::trim).find_map(|clause| {
         let media = clause.split(';').next().unwrap_or_default().trim();
         let protobuf = clause.contains("as=PartialObjectMetadata")
             || (encode::has_protobuf(kind) && !clause.contains("as=Table"));
         match media {
-            PROTOBUF if protobuf => Some((Form::Protobuf, clause)),
-            "application/json" | "application/*" | "*/*" => Some((Form::Json, clause)),
+            PROTOBUF if protobuf => Some((Encoding::Protobuf, clause)),
+            "application/json" | "application/*" | "*/*" => Some((Encoding::Json, clause)),
             _ => None,
         }
     })
@@ -93,20 +93,20 @@ struct Preconditions {
 }
 
 /// Returns the message inside a protobuf envelope.
-fn enveloped(body: &[u8]) -> Option<Vec<u8>> {
+fn unwrap_envelope(body: &[u8]) -> Option<Vec<u8>> {
     Some(Envelope::decode(body.strip_prefix(b"k8s\0")?).ok()?.raw)
 }
 
 /// Converts an object that was sent in protobuf to JSON.
 #[must_use]
-pub fn sent_object(kind: &Served, body: &[u8]) -> Option<Value> {
-    decode::object(kind, &enveloped(body)?)
+pub fn decode_object(kind: &ServedKind, body: &[u8]) -> Option<Value> {
+    decode::object(kind, &unwrap_envelope(body)?)
 }
 
 /// Parses a request body into JSON. The body is an access review or eviction in protobuf, or JSON.
 #[must_use]
 pub fn body(path: &str, body: &[u8]) -> Option<Value> {
-    let Some(raw) = enveloped(body) else {
+    let Some(raw) = unwrap_envelope(body) else {
         return if body.is_empty() {
             Some(json!({}))
         } else {
@@ -122,7 +122,7 @@ pub fn body(path: &str, body: &[u8]) -> Option<Value> {
     if path.ends_with("/eviction") {
         let options = Eviction::decode(raw.as_slice()).ok()?.options?;
         return Some(
-            json!({"deleteOptions": {"dryRun": options.dry_run, "preconditions": {"uid": options.preconditions.and_then(|one| one.uid)}}}),
+            json!({"deleteOptions": {"dryRun": options.dry_run, "preconditions": {"uid": options.preconditions.and_then(|preconditions| preconditions.uid)}}}),
         );
     }
     path.ends_with("/selfsubjectreviews").then(|| json!({}))

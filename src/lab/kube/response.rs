@@ -8,22 +8,22 @@ use axum::{
 use serde_json::{Value, json};
 
 use super::{
-    kinds::Served,
-    protobuf::{self, Form},
+    kinds::ServedKind,
+    protobuf::{self, Encoding},
 };
 
 /// Returns a JSON response.
-pub fn json_answer(code: StatusCode, value: &Value) -> Response {
-    formed_answer(code, Form::Json, value.to_string().into_bytes())
+pub fn json_response(code: StatusCode, value: &Value) -> Response {
+    encoded_response(code, Encoding::Json, value.to_string().into_bytes())
 }
 
 /// Returns a response with a body that is already encoded.
-pub fn formed_answer(code: StatusCode, form: Form, body: Vec<u8>) -> Response {
+pub fn encoded_response(code: StatusCode, form: Encoding, body: Vec<u8>) -> Response {
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = code;
     let content = match form {
-        Form::Json => "application/json",
-        Form::Protobuf => protobuf::PROTOBUF,
+        Encoding::Json => "application/json",
+        Encoding::Protobuf => protobuf::PROTOBUF,
     };
     response
         .headers_mut()
@@ -32,20 +32,22 @@ pub fn formed_answer(code: StatusCode, form: Form, body: Vec<u8>) -> Response {
 }
 
 /// Returns an object, or its metadata or table, in the requested encoding.
-pub fn object_answer(kind: &Served, form: Form, object: &Value) -> Response {
+pub fn object_response(kind: &ServedKind, form: Encoding, object: &Value) -> Response {
     match form {
-        Form::Json => json_answer(StatusCode::OK, object),
-        Form::Protobuf => formed_answer(StatusCode::OK, form, protobuf::object(kind, object)),
+        Encoding::Json => json_response(StatusCode::OK, object),
+        Encoding::Protobuf => {
+            encoded_response(StatusCode::OK, form, protobuf::object(kind, object))
+        }
     }
 }
 
 /// Converts a JSON error response to the requested encoding.
-pub async fn failure_in(form: Form, answer: Response) -> Response {
-    let is_failure = answer.status().is_client_error() || answer.status().is_server_error();
-    if form == Form::Json || !is_failure {
-        return answer;
+pub async fn encode_failure(form: Encoding, response: Response) -> Response {
+    let is_failure = response.status().is_client_error() || response.status().is_server_error();
+    if form == Encoding::Json || !is_failure {
+        return response;
     }
-    let (mut parts, body) = answer.into_parts();
+    let (mut parts, body) = response.into_parts();
     let body = axum::body::to_bytes(body, usize::MAX)
         .await
         .unwrap_or_default();
@@ -90,10 +92,10 @@ pub fn status(code: u16, reason: &str, message: &str, mut details: Value) -> Val
 /// Returns a response with a failure `Status`.
 pub fn failure(code: u16, reason: &str, message: &str, details: Value) -> Response {
     let status_code = StatusCode::from_u16(code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    json_answer(status_code, &status(code, reason, message, details))
+    json_response(status_code, &status(code, reason, message, details))
 }
 
-fn qualified(kind: &Served) -> String {
+fn qualified(kind: &ServedKind) -> String {
     if kind.group.is_empty() {
         kind.plural.into()
     } else {
@@ -101,7 +103,7 @@ fn qualified(kind: &Served) -> String {
     }
 }
 
-fn details(kind: &Served, name: &str) -> Value {
+fn details(kind: &ServedKind, name: &str) -> Value {
     let mut out = json!({"name": name, "kind": kind.plural});
     if !kind.group.is_empty() {
         out["group"] = json!(kind.group);
@@ -110,7 +112,7 @@ fn details(kind: &Served, name: &str) -> Value {
 }
 
 /// Returns 404 for a missing object.
-pub fn not_found(kind: &Served, name: &str) -> Response {
+pub fn not_found(kind: &ServedKind, name: &str) -> Response {
     failure(
         404,
         "NotFound",
@@ -120,14 +122,14 @@ pub fn not_found(kind: &Served, name: &str) -> Response {
 }
 
 /// Returns 400 for a body that is not JSON.
-pub fn unparsed(kind: &Served, body: &[u8]) -> Response {
-    let why = match serde_json::from_slice::<Value>(body) {
-        Err(why) if why.is_eof() => "unexpected end of JSON input".to_owned(),
-        Err(why) => why.to_string(),
+pub fn invalid_json(kind: &ServedKind, body: &[u8]) -> Response {
+    let cause = match serde_json::from_slice::<Value>(body) {
+        Err(err) if err.is_eof() => "unexpected end of JSON input".to_owned(),
+        Err(err) => err.to_string(),
         Ok(_) => "not an object".to_owned(),
     };
     let message = format!(
-        "the object provided is unrecognized (must be of type {}): couldn't get version/kind; json parse error: {why} ({})",
+        "the object provided is unrecognized (must be of type {}): couldn't get version/kind; json parse error: {cause} ({})",
         kind.kind,
         String::from_utf8_lossy(body)
     );
@@ -135,30 +137,33 @@ pub fn unparsed(kind: &Served, body: &[u8]) -> Response {
 }
 
 /// Returns 422 for an invalid object name, or `None` if the name is valid.
-pub fn bad_name(kind: &Served, name: &str) -> Option<Response> {
-    let good = name.split('.').all(|part| {
+pub fn bad_name(kind: &ServedKind, name: &str) -> Option<Response> {
+    let is_valid = name.split('.').all(|part| {
         let inside = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         !part.is_empty()
             && part.chars().all(inside)
             && !part.starts_with('-')
             && !part.ends_with('-')
     });
-    if good {
+    if is_valid {
         return None;
     }
-    let why = format!(
+    let cause = format!(
         "Invalid value: \"{name}\": a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
     );
     let mut details = details(kind, name);
     details["kind"] = json!(kind.kind);
     details["causes"] =
-        json!([{"reason": "FieldValueInvalid", "message": why, "field": "metadata.name"}]);
-    let message = format!("{} \"{name}\" is invalid: metadata.name: {why}", kind.kind);
+        json!([{"reason": "FieldValueInvalid", "message": cause, "field": "metadata.name"}]);
+    let message = format!(
+        "{} \"{name}\" is invalid: metadata.name: {cause}",
+        kind.kind
+    );
     Some(failure(422, "Invalid", &message, details))
 }
 
 /// Returns 409 for an object that already exists.
-pub fn exists(kind: &Served, name: &str) -> Response {
+pub fn exists(kind: &ServedKind, name: &str) -> Response {
     failure(
         409,
         "AlreadyExists",
@@ -169,14 +174,20 @@ pub fn exists(kind: &Served, name: &str) -> Response {
 
 /// Returns 409 for a delete whose precondition fails. Here the real server names the kind instead
 /// of the plural.
-pub fn precondition(kind: &Served, name: &str, field: &str, wanted: &str, held: &str) -> Response {
-    let (word, meant) = if field == "uid" {
+pub fn precondition(
+    kind: &ServedKind,
+    name: &str,
+    field: &str,
+    wanted: &str,
+    actual: &str,
+) -> Response {
+    let (label, explanation) = if field == "uid" {
         ("UID", "been deleted and then recreated")
     } else {
         ("ResourceVersion", "been modified")
     };
     let message = format!(
-        "Operation cannot be fulfilled on {} \"{name}\": the {word} in the precondition ({wanted}) does not match the {word} in record ({held}). The object might have {meant}",
+        "Operation cannot be fulfilled on {} \"{name}\": the {label} in the precondition ({wanted}) does not match the {label} in record ({actual}). The object might have {explanation}",
         kind.kind
     );
     let mut details = details(kind, name);
@@ -185,12 +196,12 @@ pub fn precondition(kind: &Served, name: &str, field: &str, wanted: &str, held: 
 }
 
 /// Returns 409 for a failed precondition.
-pub fn conflict(kind: &Served, name: &str, why: &str) -> Response {
+pub fn conflict(kind: &ServedKind, name: &str, cause: &str) -> Response {
     failure(
         409,
         "Conflict",
         &format!(
-            "Operation cannot be fulfilled on {} \"{name}\": {why}",
+            "Operation cannot be fulfilled on {} \"{name}\": {cause}",
             qualified(kind)
         ),
         details(kind, name),
@@ -198,8 +209,14 @@ pub fn conflict(kind: &Served, name: &str, why: &str) -> Response {
 }
 
 /// Returns 403 with the message that RBAC uses.
-pub fn forbidden(user: &str, verb: &str, kind: &Served, namespace: &str, name: &str) -> Response {
-    let place = if namespace.is_empty() {
+pub fn forbidden(
+    user: &str,
+    verb: &str,
+    kind: &ServedKind,
+    namespace: &str,
+    name: &str,
+) -> Response {
+    let scope = if namespace.is_empty() {
         "at the cluster scope".to_owned()
     } else {
         format!("in the namespace \"{namespace}\"")
@@ -210,7 +227,7 @@ pub fn forbidden(user: &str, verb: &str, kind: &Served, namespace: &str, name: &
         format!("{} \"{name}\" is forbidden", qualified(kind))
     };
     let message = format!(
-        "{what}: User \"{user}\" cannot {verb} resource \"{}\" in API group \"{}\" {place}",
+        "{what}: User \"{user}\" cannot {verb} resource \"{}\" in API group \"{}\" {scope}",
         kind.plural, kind.group
     );
     failure(403, "Forbidden", &message, details(kind, name))

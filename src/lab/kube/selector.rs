@@ -57,7 +57,7 @@ fn listed(list: &str, value: &str) -> bool {
     list.trim()
         .trim_matches(['(', ')'])
         .split(',')
-        .any(|one| one.trim() == value)
+        .any(|item| item.trim() == value)
 }
 
 /// Returns whether an object's fields match a selector such as
@@ -91,9 +91,9 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn selectors_of_both_kinds() {
+    fn label_and_field_selectors_match() {
         let pod = json!({"metadata": {"name": "a", "labels": {"app": "web", "tier": "x"}}, "spec": {"nodeName": "n1"}});
-        for (selector, holds) in [
+        for (selector, expected) in [
             ("app=web", true),
             ("app!=web", false),
             ("app in (a,web),tier", true),
@@ -101,7 +101,7 @@ mod tests {
             ("app notin (b)", true),
             ("", true),
         ] {
-            assert_eq!(labels(selector, &pod), holds, "{selector}");
+            assert_eq!(labels(selector, &pod), expected, "{selector}");
         }
         assert!(fields("spec.nodeName=n1,metadata.name!=b", &pod));
         assert!(!fields("status.phase=Running", &pod));

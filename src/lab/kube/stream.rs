@@ -11,20 +11,20 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use super::{
-    api::Asked,
-    protobuf::{self, Form},
+    api::KubeRequest,
+    protobuf::{self, Encoding},
     response,
 };
 use crate::lab::{
     Lab,
-    world::{Change, Happened, Place, place},
+    world::{Change, ObjectKey, WatchEventType, object_key},
 };
 
 /// Interval between bookmarks.
 const BOOKMARK: std::time::Duration = std::time::Duration::from_secs(20);
 
 /// Existing objects are sent in chunks of about this many bytes.
-const PART: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 
 /// Number of objects read at a time. All other requests wait while a page is read.
 const PAGE: usize = 5000;
@@ -42,46 +42,53 @@ fn streamed(content: &'static str) -> (Sender, Response) {
 }
 
 /// Encodes one watch event.
-fn event(asked: &Asked, happened: &str, object: &Value) -> Vec<u8> {
-    if asked.form == Some(Form::Protobuf) {
-        protobuf::frame(happened, &protobuf::object(asked.kind, object))
+fn event(request: &KubeRequest, event_type: &str, object: &Value) -> Vec<u8> {
+    if request.form == Some(Encoding::Protobuf) {
+        protobuf::frame(event_type, &protobuf::object(request.kind, object))
     } else {
-        format!("{}\n", json!({"type": happened, "object": object})).into_bytes()
+        format!("{}\n", json!({"type": event_type, "object": object})).into_bytes()
     }
 }
 
-async fn send(tx: &Sender, asked: &Asked, happened: &str, object: &Value) -> bool {
-    let event = event(asked, happened, object);
+async fn send(tx: &Sender, request: &KubeRequest, event_type: &str, object: &Value) -> bool {
+    let event = event(request, event_type, object);
     tx.send(Ok(Bytes::from(event))).await.is_ok()
 }
 
 /// Returns the next page of existing objects as chunks of events, and the key to resume after.
-fn page(lab: &Lab, asked: &Asked, after: Option<&Place>) -> (Vec<Bytes>, Option<Place>) {
-    let namespace = &asked.namespace;
-    lab.world.look_in(asked.kind, namespace, after, |all| {
+fn page(
+    lab: &Lab,
+    request: &KubeRequest,
+    after: Option<&ObjectKey>,
+) -> (Vec<Bytes>, Option<ObjectKey>) {
+    let namespace = &request.namespace;
+    lab.world.scan_in(request.kind, namespace, after, |all| {
         let (mut parts, mut part) = (Vec::new(), Vec::new());
         let mut last = None;
-        for held in (&mut *all).take(PAGE) {
-            let object = held.value();
-            if asked.wants(&object) {
-                part.extend(event(asked, "ADDED", &asked.formed(&object)));
+        for stored in (&mut *all).take(PAGE) {
+            let object = stored.value();
+            if request.matches_object(&object) {
+                part.extend(event(request, "ADDED", &request.represent(&object)));
             }
-            if part.len() >= PART {
+            if part.len() >= CHUNK_BYTES {
                 parts.push(Bytes::from(std::mem::take(&mut part)));
             }
-            last = Some(held);
+            last = Some(stored);
         }
         parts.push(Bytes::from(part));
         let more = all.next().and(last);
-        (parts, more.map(|last| place(asked.kind, &last.value())))
+        (
+            parts,
+            more.map(|last| object_key(request.kind, &last.value())),
+        )
     })
 }
 
 /// Sends all existing objects. Returns whether the client is still connected.
-async fn initial(lab: &Lab, asked: &Asked, tx: &Sender) -> bool {
+async fn send_initial_events(lab: &Lab, request: &KubeRequest, tx: &Sender) -> bool {
     let mut after = None;
     loop {
-        let (parts, more) = page(lab, asked, after.as_ref());
+        let (parts, more) = page(lab, request, after.as_ref());
         for part in parts {
             if tx.send(Ok(part)).await.is_err() {
                 return false;
@@ -95,9 +102,9 @@ async fn initial(lab: &Lab, asked: &Asked, tx: &Sender) -> bool {
 }
 
 /// Handles a watch request.
-pub fn watch(lab: &Arc<Lab>, asked: &Asked, form: Form) -> Response {
-    let initial = asked.flag("sendInitialEvents");
-    let wanted = asked.param("resourceVersion");
+pub fn watch(lab: &Arc<Lab>, request: &KubeRequest, form: Encoding) -> Response {
+    let initial = request.flag("sendInitialEvents");
+    let wanted = request.param("resourceVersion");
     let from: Option<u64> = match wanted {
         "" | "0" => None,
         text => match text.parse() {
@@ -112,7 +119,7 @@ pub fn watch(lab: &Arc<Lab>, asked: &Asked, form: Form) -> Response {
             }
         },
     };
-    if initial && asked.param("resourceVersionMatch") != "NotOlderThan" {
+    if initial && request.param("resourceVersionMatch") != "NotOlderThan" {
         return response::failure(
             422,
             "Invalid",
@@ -121,25 +128,25 @@ pub fn watch(lab: &Arc<Lab>, asked: &Asked, form: Form) -> Response {
         );
     }
     let (tx, response) = streamed(match form {
-        Form::Json => "application/json",
-        Form::Protobuf => "application/vnd.kubernetes.protobuf;stream=watch",
+        Encoding::Json => "application/json",
+        Encoding::Protobuf => "application/vnd.kubernetes.protobuf;stream=watch",
     });
     let lab = lab.clone();
-    let asked = Asked {
-        role: asked.role,
-        kind: asked.kind,
-        namespace: asked.namespace.clone(),
-        name: asked.name.clone(),
-        sub: asked.sub.clone(),
-        query: asked.query.clone(),
-        accept: asked.accept.clone(),
-        form: asked.form,
+    let request = KubeRequest {
+        role: request.role,
+        kind: request.kind,
+        namespace: request.namespace.clone(),
+        name: request.name.clone(),
+        sub: request.sub.clone(),
+        query: request.query.clone(),
+        accept: request.accept.clone(),
+        form: request.form,
     };
-    let seconds: u64 = asked.param("timeoutSeconds").parse().unwrap_or(1800);
+    let seconds: u64 = request.param("timeoutSeconds").parse().unwrap_or(1800);
     tokio::spawn(async move {
         let end = tokio::time::sleep(std::time::Duration::from_secs(seconds));
         tokio::select! {
-            () = follow(&lab, &asked, &tx, from, initial) => {}
+            () = follow(&lab, &request, &tx, from, initial) => {}
             () = end => {}
             () = lab.stopped() => {}
         }
@@ -147,27 +154,27 @@ pub fn watch(lab: &Arc<Lab>, asked: &Asked, form: Form) -> Response {
     response
 }
 
-async fn follow(lab: &Lab, asked: &Asked, tx: &Sender, from: Option<u64>, initial: bool) {
-    let mut news = lab.world.news();
+async fn follow(lab: &Lab, request: &KubeRequest, tx: &Sender, from: Option<u64>, initial: bool) {
+    let mut updates = lab.world.subscribe();
     let mut at = match from {
         Some(version) if !initial => version,
         _ => {
             let version = lab.world.version();
-            if !self::initial(lab, asked, tx).await {
+            if !self::send_initial_events(lab, request, tx).await {
                 return;
             }
-            if initial && !bookmark(tx, asked, version, true).await {
+            if initial && !bookmark(tx, request, version, true).await {
                 return;
             }
             version
         }
     };
     loop {
-        let Some(changes) = lab.world.since(asked.kind, at) else {
+        let Some(changes) = lab.world.since(request.kind, at) else {
             // A client that receives this error lists again.
             send(
                 tx,
-                asked,
+                request,
                 "ERROR",
                 &response::expired(at, lab.world.oldest()),
             )
@@ -176,83 +183,86 @@ async fn follow(lab: &Lab, asked: &Asked, tx: &Sender, from: Option<u64>, initia
         };
         for change in &changes {
             at = at.max(change.version);
-            if !tell(tx, asked, change).await {
+            if !send_change(tx, request, change).await {
                 return;
             }
         }
         tokio::select! {
-            changed = news.changed() => if changed.is_err() { return },
+            changed = updates.changed() => if changed.is_err() { return },
             () = tokio::time::sleep(BOOKMARK) => {
                 at = at.max(lab.world.version());
-                if asked.flag("allowWatchBookmarks") && !bookmark(tx, asked, at, false).await {
+                if request.flag("allowWatchBookmarks") && !bookmark(tx, request, at, false).await {
                     return;
                 }
             }
         }
-        if lab.is_cut() {
+        if lab.should_close_watches() {
             return;
         }
     }
 }
 
-async fn bookmark(tx: &Sender, asked: &Asked, version: u64, end: bool) -> bool {
-    let mut object = json!({"kind": asked.kind.kind, "apiVersion": asked.kind.api_version(), "metadata": {"resourceVersion": version.to_string(), "creationTimestamp": null}});
+async fn bookmark(tx: &Sender, request: &KubeRequest, version: u64, end: bool) -> bool {
+    let mut object = json!({"kind": request.kind.kind, "apiVersion": request.kind.api_version(), "metadata": {"resourceVersion": version.to_string(), "creationTimestamp": null}});
     if end {
         object["metadata"]["annotations"] = json!({"k8s.io/initial-events-end": "true"});
     }
-    send(tx, asked, "BOOKMARK", &object).await
+    send(tx, request, "BOOKMARK", &object).await
 }
 
-async fn tell(tx: &Sender, asked: &Asked, change: &Change) -> bool {
-    if !asked.wants(&change.object) {
+async fn send_change(tx: &Sender, request: &KubeRequest, change: &Change) -> bool {
+    if !request.matches_object(&change.object) {
         // An object that no longer matches the selector is reported as deleted.
-        let narrowed =
-            !asked.param("labelSelector").is_empty() || !asked.param("fieldSelector").is_empty();
-        let mine = asked.namespace.is_empty()
-            || change.object["metadata"]["namespace"] == asked.namespace.as_str();
-        if narrowed && mine && change.happened == Happened::Modified {
-            return send(tx, asked, "DELETED", &asked.formed(&change.object)).await;
+        let narrowed = !request.param("labelSelector").is_empty()
+            || !request.param("fieldSelector").is_empty();
+        let in_namespace = request.namespace.is_empty()
+            || change.object["metadata"]["namespace"] == request.namespace.as_str();
+        if narrowed && in_namespace && change.event_type == WatchEventType::Modified {
+            return send(tx, request, "DELETED", &request.represent(&change.object)).await;
         }
         return true;
     }
     send(
         tx,
-        asked,
-        change.happened.as_str(),
-        &asked.formed(&change.object),
+        request,
+        change.event_type.as_str(),
+        &request.represent(&change.object),
     )
     .await
 }
 
 /// Handles a request for a container's log.
-pub fn log(lab: &Arc<Lab>, asked: &Asked) -> Response {
-    let Some(pod) = lab.world.get(asked.kind, &asked.namespace, &asked.name) else {
-        return response::not_found(asked.kind, &asked.name);
+pub fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
+    let Some(pod) = lab
+        .world
+        .get(request.kind, &request.namespace, &request.name)
+    else {
+        return response::not_found(request.kind, &request.name);
     };
     let refused = |message: &str| response::failure(400, "BadRequest", message, json!({}));
-    let wanted = match container(&pod, asked) {
+    let wanted = match container(&pod, request) {
         Ok(container) => container,
         Err(message) => return refused(&message),
     };
-    let source = Source {
+    let source = LogSource {
         lab: lab.clone(),
-        namespace: asked.namespace.clone(),
-        pod: asked.name.clone(),
+        namespace: request.namespace.clone(),
+        pod: request.name.clone(),
         container: wanted,
-        previous: asked.flag("previous"),
-        stamps: asked.flag("timestamps"),
+        previous: request.flag("previous"),
+        timestamps: request.flag("timestamps"),
     };
     let Some(text) = source.read() else {
         return refused(&source.missing(&pod));
     };
     let (tx, mut response) = streamed("text/plain");
     *response.status_mut() = StatusCode::OK;
-    let tail: Option<usize> = asked.param("tailLines").parse().ok();
-    let follow = asked.flag("follow");
+    let tail: Option<usize> = request.param("tailLines").parse().ok();
+    let follow = request.flag("follow");
     tokio::spawn(async move {
         let lines: Vec<&str> = text.lines().collect();
         let skip = tail.map_or(0, |tail| lines.len().saturating_sub(tail));
-        if source.tell(&tx, lines.into_iter().skip(skip)).await && follow {
+        if source.send_lines(&tx, lines.into_iter().skip(skip)).await && follow {
             source.follow(&tx, text.len()).await;
         }
     });
@@ -260,18 +270,19 @@ pub fn log(lab: &Arc<Lab>, asked: &Asked) -> Response {
 }
 
 /// Returns the container whose log is requested, or the error message.
-fn container(pod: &Value, asked: &Asked) -> Result<String, String> {
+fn container(pod: &Value, request: &KubeRequest) -> Result<String, String> {
     let names = |list: &str| -> Vec<&str> {
         let all = pod["spec"][list].as_array().into_iter().flatten();
-        all.filter_map(|one| one["name"].as_str()).collect()
+        all.filter_map(|container| container["name"].as_str())
+            .collect()
     };
     let choice = names("containers");
-    let wanted = match (asked.param("container"), choice.as_slice()) {
+    let wanted = match (request.param("container"), choice.as_slice()) {
         ("", [first]) => *first,
         ("", _) => {
             return Err(format!(
                 "a container name must be specified for pod {}, choose one of: [{}]",
-                asked.name,
+                request.name,
                 choice.join(" ")
             ));
         }
@@ -280,22 +291,22 @@ fn container(pod: &Value, asked: &Asked) -> Result<String, String> {
     if choice.contains(&wanted) || names("initContainers").contains(&wanted) {
         Ok(wanted.to_owned())
     } else {
-        let pod = &asked.name;
+        let pod = &request.name;
         Err(format!("container {wanted} is not valid for pod {pod}"))
     }
 }
 
 /// The source of a log and its output options.
-struct Source {
+struct LogSource {
     lab: Arc<Lab>,
     namespace: String,
     pod: String,
     container: String,
     previous: bool,
-    stamps: bool,
+    timestamps: bool,
 }
 
-impl Source {
+impl LogSource {
     fn read(&self) -> Option<String> {
         let world = &self.lab.world;
         world.log(&self.namespace, &self.pod, &self.container, self.previous)
@@ -313,23 +324,23 @@ impl Source {
         let status = statuses
             .into_iter()
             .flatten()
-            .find(|one| one["name"] == container.as_str());
-        let reason = status.and_then(|one| one["state"]["waiting"]["reason"].as_str());
-        let why = match reason {
+            .find(|status| status["name"] == container.as_str());
+        let reason = status.and_then(|status| status["state"]["waiting"]["reason"].as_str());
+        let cause = match reason {
             Some("ErrImagePull") => "image can't be pulled",
             Some("ImagePullBackOff") => "trying and failing to pull image",
             reason => reason.unwrap_or("ContainerCreating"),
         };
-        format!("container \"{container}\" in pod \"{name}\" is waiting to start: {why}")
+        format!("container \"{container}\" in pod \"{name}\" is waiting to start: {cause}")
     }
 
     /// Sends lines. Returns whether the client is still connected.
-    async fn tell<'l>(&self, tx: &Sender, lines: impl Iterator<Item = &'l str>) -> bool {
+    async fn send_lines<'l>(&self, tx: &Sender, lines: impl Iterator<Item = &'l str>) -> bool {
         for line in lines {
-            let line = if self.stamps {
+            let line = if self.timestamps {
                 // If a line starts with a timestamp, that is the time it was written.
-                let told = line.split(' ').next().and_then(|word| word.parse().ok());
-                let at: jiff::Timestamp = told.unwrap_or_else(jiff::Timestamp::now);
+                let written_at = line.split(' ').next().and_then(|word| word.parse().ok());
+                let at: jiff::Timestamp = written_at.unwrap_or_else(jiff::Timestamp::now);
                 format!("{at} {line}\n")
             } else {
                 format!("{line}\n")
@@ -344,16 +355,16 @@ impl Source {
     /// Sends what is appended after the first `length` bytes, until the client disconnects or the
     /// lab stops.
     async fn follow(&self, tx: &Sender, mut length: usize) {
-        let mut news = self.lab.world.news();
+        let mut updates = self.lab.world.subscribe();
         while !tx.is_closed() {
             tokio::select! {
-                changed = news.changed() => if changed.is_err() { return },
+                changed = updates.changed() => if changed.is_err() { return },
                 () = tx.closed() => return,
                 () = self.lab.stopped() => return,
             }
             let now = self.read().unwrap_or_default();
             let added = now.get(length..).unwrap_or_default();
-            if !self.tell(tx, added.lines()).await {
+            if !self.send_lines(tx, added.lines()).await {
                 return;
             }
             length = now.len();

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde_json::{Value, json};
 
-use super::{kinds::Served, response::metadata_only};
+use super::{kinds::ServedKind, response::metadata_only};
 
 /// The source of a cell's value.
 #[derive(Clone, Copy)]
@@ -18,23 +18,23 @@ enum Cell {
     /// The time since a timestamp field.
     Since(&'static str),
     /// A value computed from the object and the current time.
-    Of(fn(&Value, i64) -> String),
+    Computed(fn(&Value, i64) -> String),
 }
 
 /// Title, priority (0 is always shown) and cell.
 type Column = (&'static str, i64, Cell);
 
-use Cell::{Count, Maybe, Of, Since, Text};
+use Cell::{Computed, Count, Maybe, Since, Text};
 
 const NAME: Column = ("Name", 0, Text("/metadata/name"));
 const AGE: Column = ("Age", 0, Since("/metadata/creationTimestamp"));
-const NONE: Column = ("", 1, Of(|_, _| "<none>".into()));
+const NONE: Column = ("", 1, Computed(|_, _| "<none>".into()));
 
 const PODS: &[Column] = &[
     NAME,
-    ("Ready", 0, Of(ready_containers)),
-    ("Status", 0, Of(pod_word)),
-    ("Restarts", 0, Of(restarts)),
+    ("Ready", 0, Computed(ready_containers)),
+    ("Status", 0, Computed(pod_status)),
+    ("Restarts", 0, Computed(restarts)),
     AGE,
     ("IP", 1, Maybe("/status/podIP")),
     ("Node", 1, Maybe("/spec/nodeName")),
@@ -43,11 +43,11 @@ const PODS: &[Column] = &[
 ];
 const NODES: &[Column] = &[
     NAME,
-    ("Status", 0, Of(node_word)),
-    ("Roles", 0, Of(roles)),
+    ("Status", 0, Computed(node_status)),
+    ("Roles", 0, Computed(roles)),
     AGE,
     ("Version", 0, Text("/status/nodeInfo/kubeletVersion")),
-    ("Internal-IP", 1, Of(internal_address)),
+    ("Internal-IP", 1, Computed(internal_address)),
     ("External-IP", 1, NONE.2),
     ("OS-Image", 1, Text("/status/nodeInfo/osImage")),
     ("Kernel-Version", 1, Text("/status/nodeInfo/kernelVersion")),
@@ -58,40 +58,40 @@ const NODES: &[Column] = &[
     ),
 ];
 const NAMESPACES: &[Column] = &[NAME, ("Status", 0, Text("/status/phase")), AGE];
-const CLAIMS: &[Column] = &[
+const PVCS: &[Column] = &[
     NAME,
     ("Status", 0, Text("/status/phase")),
     ("Volume", 0, Text("/spec/volumeName")),
     ("Capacity", 0, Text("/status/capacity/storage")),
-    ("Access Modes", 0, Of(modes)),
+    ("Access Modes", 0, Computed(modes)),
     ("StorageClass", 0, Text("/spec/storageClassName")),
     AGE,
     ("VolumeMode", 1, Text("/spec/volumeMode")),
 ];
-const VOLUMES: &[Column] = &[
+const PVS: &[Column] = &[
     NAME,
     ("Capacity", 0, Text("/spec/capacity/storage")),
-    ("Access Modes", 0, Of(modes)),
+    ("Access Modes", 0, Computed(modes)),
     (
         "Reclaim Policy",
         0,
         Text("/spec/persistentVolumeReclaimPolicy"),
     ),
     ("Status", 0, Text("/status/phase")),
-    ("Claim", 0, Of(claim_of)),
+    ("Claim", 0, Computed(claim_of)),
     ("StorageClass", 0, Text("/spec/storageClassName")),
     AGE,
     ("VolumeMode", 1, Text("/spec/volumeMode")),
 ];
-const CLASSES: &[Column] = &[
-    ("Name", 0, Of(class_name)),
+const STORAGE_CLASSES: &[Column] = &[
+    ("Name", 0, Computed(class_name)),
     ("Provisioner", 0, Text("/provisioner")),
     ("ReclaimPolicy", 0, Text("/reclaimPolicy")),
     ("VolumeBindingMode", 0, Text("/volumeBindingMode")),
     (
         "AllowVolumeExpansion",
         0,
-        Of(|class, _| (class["allowVolumeExpansion"] == true).to_string()),
+        Computed(|class, _| (class["allowVolumeExpansion"] == true).to_string()),
     ),
     AGE,
 ];
@@ -99,18 +99,18 @@ const EVENTS: &[Column] = &[
     ("Last Seen", 0, Since("/lastTimestamp")),
     ("Type", 0, Text("/type")),
     ("Reason", 0, Text("/reason")),
-    ("Object", 0, Of(about)),
+    ("Object", 0, Computed(involved_object)),
     ("Message", 0, Text("/message")),
 ];
 const DEPLOYMENTS: &[Column] = &[
     NAME,
-    ("Ready", 0, Of(ready_replicas)),
+    ("Ready", 0, Computed(ready_replicas)),
     ("Up-to-date", 0, Count("/status/updatedReplicas")),
     ("Available", 0, Count("/status/availableReplicas")),
     AGE,
     ("Images", 1, Text("/spec/template/spec/containers/0/image")),
 ];
-const STATEFUL_SETS: &[Column] = &[NAME, ("Ready", 0, Of(ready_replicas)), AGE];
+const STATEFUL_SETS: &[Column] = &[NAME, ("Ready", 0, Computed(ready_replicas)), AGE];
 const REPLICA_SETS: &[Column] = &[
     NAME,
     ("Desired", 0, Count("/spec/replicas")),
@@ -131,7 +131,7 @@ const SERVICES: &[Column] = &[
     NAME,
     ("Type", 0, Text("/spec/type")),
     ("Cluster-IP", 0, Maybe("/spec/clusterIP")),
-    ("Port(s)", 0, Of(ports)),
+    ("Port(s)", 0, Computed(ports)),
     AGE,
 ];
 const APPLICATIONS: &[Column] = &[
@@ -141,23 +141,31 @@ const APPLICATIONS: &[Column] = &[
     ("Revision", 10, Text("/status/sync/revision")),
     ("Project", 10, Text("/spec/project")),
 ];
-const MACHINES: &[Column] = &[
+const VMS: &[Column] = &[
     NAME,
     AGE,
     ("Status", 0, Text("/status/printableStatus")),
-    ("Ready", 0, Of(|machine, _| condition(machine, "Ready"))),
+    (
+        "Ready",
+        0,
+        Computed(|machine, _| condition(machine, "Ready")),
+    ),
 ];
-const INSTANCES: &[Column] = &[
+const VMIS: &[Column] = &[
     NAME,
     AGE,
     ("Phase", 0, Text("/status/phase")),
     ("IP", 0, Text("/status/interfaces/0/ipAddress")),
     ("NodeName", 0, Text("/status/nodeName")),
-    ("Ready", 0, Of(|machine, _| condition(machine, "Ready"))),
+    (
+        "Ready",
+        0,
+        Computed(|machine, _| condition(machine, "Ready")),
+    ),
     (
         "Live-Migratable",
         1,
-        Of(|machine, _| condition(machine, "LiveMigratable")),
+        Computed(|machine, _| condition(machine, "LiveMigratable")),
     ),
 ];
 const OPERATORS: &[Column] = &[
@@ -166,28 +174,28 @@ const OPERATORS: &[Column] = &[
     (
         "Available",
         0,
-        Of(|operator, _| condition(operator, "Available")),
+        Computed(|operator, _| condition(operator, "Available")),
     ),
     (
         "Progressing",
         0,
-        Of(|operator, _| condition(operator, "Progressing")),
+        Computed(|operator, _| condition(operator, "Progressing")),
     ),
     (
         "Degraded",
         0,
-        Of(|operator, _| condition(operator, "Degraded")),
+        Computed(|operator, _| condition(operator, "Degraded")),
     ),
 ];
 
-fn columns(kind: &Served) -> &'static [Column] {
+fn columns(kind: &ServedKind) -> &'static [Column] {
     match kind.plural {
         "pods" => PODS,
         "nodes" => NODES,
         "namespaces" => NAMESPACES,
-        "persistentvolumeclaims" => CLAIMS,
-        "persistentvolumes" => VOLUMES,
-        "storageclasses" => CLASSES,
+        "persistentvolumeclaims" => PVCS,
+        "persistentvolumes" => PVS,
+        "storageclasses" => STORAGE_CLASSES,
         "events" => EVENTS,
         "deployments" => DEPLOYMENTS,
         "statefulsets" => STATEFUL_SETS,
@@ -195,17 +203,17 @@ fn columns(kind: &Served) -> &'static [Column] {
         "daemonsets" => DAEMON_SETS,
         "services" => SERVICES,
         "applications" => APPLICATIONS,
-        "virtualmachines" => MACHINES,
-        "virtualmachineinstances" => INSTANCES,
+        "virtualmachines" => VMS,
+        "virtualmachineinstances" => VMIS,
         "clusteroperators" => OPERATORS,
         _ => &[NAME, AGE],
     }
 }
 
 /// Returns a table with one object. `include` is `Metadata` (the default), `Object` or `None`.
-pub fn of_one(kind: &Served, object: &Value, include: &str, now: i64) -> Value {
+pub fn single_row(kind: &ServedKind, object: &Value, include: &str, now: i64) -> Value {
     let meta = json!({"resourceVersion": ""});
-    let text = written(
+    let text = encode(
         kind,
         std::iter::once(Cow::Borrowed(object)),
         include,
@@ -217,8 +225,8 @@ pub fn of_one(kind: &Served, object: &Value, include: &str, now: i64) -> Value {
 
 /// Serializes a table of objects directly. Building a JSON tree of ten thousand rows first would
 /// take longer than the response itself.
-pub fn written<'v>(
-    kind: &Served,
+pub fn encode<'v>(
+    kind: &ServedKind,
     objects: impl Iterator<Item = Cow<'v, Value>>,
     include: &str,
     meta: &Value,
@@ -256,11 +264,11 @@ fn write_row(out: &mut Vec<u8>, columns: &[Column], object: &Value, include: &st
             Text(path) => write(out, text(object, path)),
             Maybe(path) => match text(object, path) {
                 "" => write(out, "<none>"),
-                held => write(out, held),
+                value => write(out, value),
             },
             Count(path) => write(out, &at(object, path).and_then(Value::as_i64).unwrap_or(0)),
             Since(path) => write(out, &age(text(object, path), now)),
-            Of(work) => write(out, &work(object, now)),
+            Computed(compute) => write(out, &compute(object, now)),
         }
     }
     out.push(b']');
@@ -307,8 +315,10 @@ fn list<'v>(object: &'v Value, path: &str) -> &'v [Value] {
 fn condition(object: &Value, kind: &str) -> String {
     let found = list(object, "/status/conditions")
         .iter()
-        .find(|one| one["type"] == kind);
-    found.map_or_else(String::new, |one| text(one, "/status").to_owned())
+        .find(|condition| condition["type"] == kind);
+    found.map_or_else(String::new, |condition| {
+        text(condition, "/status").to_owned()
+    })
 }
 
 fn modes(object: &Value, _: i64) -> String {
@@ -326,16 +336,16 @@ fn modes(object: &Value, _: i64) -> String {
         .join(",")
 }
 
-fn node_word(node: &Value, _: i64) -> String {
-    let mut word = if condition(node, "Ready") == "True" {
+fn node_status(node: &Value, _: i64) -> String {
+    let mut status = if condition(node, "Ready") == "True" {
         "Ready".to_owned()
     } else {
         "NotReady".to_owned()
     };
     if node["spec"]["unschedulable"] == true {
-        word.push_str(",SchedulingDisabled");
+        status.push_str(",SchedulingDisabled");
     }
-    word
+    status
 }
 
 fn roles(node: &Value, _: i64) -> String {
@@ -355,8 +365,8 @@ fn roles(node: &Value, _: i64) -> String {
 fn internal_address(node: &Value, _: i64) -> String {
     let found = list(node, "/status/addresses")
         .iter()
-        .find(|one| one["type"] == "InternalIP");
-    found.map_or_else(String::new, |one| text(one, "/address").to_owned())
+        .find(|address| address["type"] == "InternalIP");
+    found.map_or_else(String::new, |address| text(address, "/address").to_owned())
 }
 
 fn claim_of(volume: &Value, _: i64) -> String {
@@ -369,20 +379,20 @@ fn claim_of(volume: &Value, _: i64) -> String {
 
 fn class_name(class: &Value, _: i64) -> String {
     let name = text(class, "/metadata/name");
-    let marks = &class["metadata"]["annotations"];
-    if marks["storageclass.kubernetes.io/is-default-class"] == "true" {
+    let annotations = &class["metadata"]["annotations"];
+    if annotations["storageclass.kubernetes.io/is-default-class"] == "true" {
         format!("{name} (default)")
     } else {
         name.to_owned()
     }
 }
 
-fn about(event: &Value, _: i64) -> String {
-    let about = &event["involvedObject"];
+fn involved_object(event: &Value, _: i64) -> String {
+    let involved = &event["involvedObject"];
     format!(
         "{}/{}",
-        text(about, "/kind").to_lowercase(),
-        text(about, "/name")
+        text(involved, "/kind").to_lowercase(),
+        text(involved, "/name")
     )
 }
 
@@ -398,14 +408,17 @@ fn ready_replicas(workload: &Value, _: i64) -> String {
 fn ports(service: &Value, _: i64) -> String {
     list(service, "/spec/ports")
         .iter()
-        .map(|one| format!("{}/{}", one["port"], text(one, "/protocol")))
+        .map(|port| format!("{}/{}", port["port"], text(port, "/protocol")))
         .collect::<Vec<_>>()
         .join(",")
 }
 
 fn ready_containers(pod: &Value, _: i64) -> String {
     let statuses = list(pod, "/status/containerStatuses");
-    let ready = statuses.iter().filter(|one| one["ready"] == true).count();
+    let ready = statuses
+        .iter()
+        .filter(|status| status["ready"] == true)
+        .count();
     format!("{ready}/{}", list(pod, "/spec/containers").len())
 }
 
@@ -414,11 +427,11 @@ fn restarts(pod: &Value, now: i64) -> String {
     let statuses = list(pod, "/status/containerStatuses");
     let count: i64 = statuses
         .iter()
-        .filter_map(|one| one["restartCount"].as_i64())
+        .filter_map(|status| status["restartCount"].as_i64())
         .sum();
     let last = statuses
         .iter()
-        .map(|one| text(one, "/lastState/terminated/finishedAt"))
+        .map(|status| text(status, "/lastState/terminated/finishedAt"))
         .max()
         .filter(|last| count > 0 && !last.is_empty());
     match last {
@@ -427,15 +440,15 @@ fn restarts(pod: &Value, now: i64) -> String {
     }
 }
 
-fn pod_word(pod: &Value, _: i64) -> String {
+fn pod_status(pod: &Value, _: i64) -> String {
     if !pod["metadata"]["deletionTimestamp"].is_null() {
         return "Terminating".into();
     }
     let of_container = list(pod, "/status/containerStatuses")
         .iter()
         .rev()
-        .find_map(|one| {
-            let state = &one["state"];
+        .find_map(|status| {
+            let state = &status["state"];
             state["waiting"]["reason"]
                 .as_str()
                 .or_else(|| state["terminated"]["reason"].as_str())
@@ -475,11 +488,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_column_may_be_of_the_first_in_a_list() {
+    fn column_path_can_index_an_array() {
         let kind =
             crate::lab::kube::kinds::served("config.openshift.io", "clusteroperators").unwrap();
         let operator = json!({"metadata": {"name": "dns"}, "status": {"versions": [{"name": "operator", "version": "4.20.6"}]}});
-        let table = of_one(kind, &operator, "None", 0);
+        let table = single_row(kind, &operator, "None", 0);
         assert_eq!(table["rows"][0]["cells"][1], "4.20.6", "{table}");
     }
 }

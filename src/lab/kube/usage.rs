@@ -10,7 +10,7 @@ use crate::lab::{
     Lab, objects,
     scenario::workloads,
     sim::schedule,
-    world::{Held, World, digest},
+    world::{StoredObject, World, digest},
 };
 
 /// Returns the percentage of a PVC that is used. The seed lab defines it for its own PVCs. For
@@ -25,21 +25,24 @@ fn fill(namespace: &str, name: &str) -> u64 {
 /// Returns a container's current CPU use in millicores and memory use in MiB. Each is a share of
 /// the request that is fixed per workload and fluctuates slightly.
 fn used(pod: &Value, container: &Value) -> (u64, u64) {
-    let asked = schedule::wanted(container);
+    let requested = schedule::container_requests(container);
     let name = container["name"].as_str().unwrap_or_default();
     let app = pod["metadata"]["labels"]["app"].as_str().unwrap_or(name);
-    let own = digest(app);
+    let app_hash = digest(app);
     let minute = jiff::Timestamp::now().as_second().unsigned_abs() / 15;
     let wave = 94 + digest(&format!("{app}{name}{minute}")) % 13;
     let share = |amount: i64, percent: u64| amount.max(0).unsigned_abs() * percent * wave / 10_000;
-    (share(asked.0, 12 + own % 75), share(asked.1, 45 + own % 48))
+    (
+        share(requested.0, 12 + app_hash % 75),
+        share(requested.1, 45 + app_hash % 48),
+    )
 }
 
 /// Returns the CPU and memory use of all containers of a pod.
 fn used_by(pod: &Value) -> (u64, u64) {
     let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
     containers
-        .map(|one| used(pod, one))
+        .map(|container| used(pod, container))
         .fold((0, 0), |a, b| (a.0 + b.0, a.1 + b.1))
 }
 
@@ -63,9 +66,9 @@ pub fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
     }
     let items: Vec<Value> = if plural == "nodes" {
         let used = used_by_node(lab);
-        lab.world.look(kind, |nodes| {
+        lab.world.scan(kind, |nodes| {
             nodes
-                .map(Held::value)
+                .map(StoredObject::value)
                 .filter(|node| path.get(1).is_none_or(|name| node["metadata"]["name"] == *name))
                 .map(|node| {
                     let name = &node["metadata"]["name"];
@@ -75,8 +78,8 @@ pub fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
                 .collect()
         })
     } else {
-        lab.world.look_in(kind, namespace, None, |pods| {
-            pods.map(Held::value)
+        lab.world.scan_in(kind, namespace, None, |pods| {
+            pods.map(StoredObject::value)
                 .filter(|pod| is_running(pod))
                 .map(|pod| pod_metrics(&pod))
                 .collect()
@@ -87,7 +90,7 @@ pub fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
     } else {
         "PodMetricsList"
     };
-    response::json_answer(
+    response::json_response(
         StatusCode::OK,
         &json!({"kind": kind, "apiVersion": "metrics.k8s.io/v1beta1", "metadata": {}, "items": items}),
     )
@@ -101,8 +104,8 @@ fn is_running(pod: &Value) -> bool {
 fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
     let mut used: BTreeMap<String, (u64, u64)> = BTreeMap::new();
     if let Some(kind) = served("", "pods") {
-        lab.world.look(kind, |pods| {
-            for pod in pods.map(Held::value).filter(|pod| is_running(pod)) {
+        lab.world.scan(kind, |pods| {
+            for pod in pods.map(StoredObject::value).filter(|pod| is_running(pod)) {
                 let node = pod["spec"]["nodeName"].as_str().unwrap_or_default();
                 let sum = used.entry(node.to_owned()).or_default();
                 let (cpu, memory) = used_by(&pod);
@@ -117,9 +120,9 @@ fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
 fn pod_metrics(pod: &Value) -> Value {
     let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
     let used: Vec<Value> = containers
-        .map(|one| {
-            let (cpu, memory) = used(pod, one);
-            json!({"name": one["name"], "usage": {"cpu": format!("{cpu}m"), "memory": format!("{}Ki", memory * 1024)}})
+        .map(|container| {
+            let (cpu, memory) = used(pod, container);
+            json!({"name": container["name"], "usage": {"cpu": format!("{cpu}m"), "memory": format!("{}Ki", memory * 1024)}})
         })
         .collect();
     json!({"metadata": {"name": pod["metadata"]["name"], "namespace": pod["metadata"]["namespace"]}, "timestamp": stamp(), "window": "15s", "containers": used})
@@ -146,7 +149,7 @@ pub fn summary(lab: &Lab, role: Role, node: &str) -> Response {
     let disk = 480_u64 << 30;
     let used = disk / 100 * (31 + digest(node) % 20);
     let fs = json!({"time": stamp(), "availableBytes": disk - used, "capacityBytes": disk, "usedBytes": used, "inodes": 30_000_000, "inodesFree": 29_000_000});
-    response::json_answer(
+    response::json_response(
         StatusCode::OK,
         &json!({"node": {"nodeName": node, "startTime": stamp(), "fs": fs, "runtime": {"imageFs": fs}}, "pods": pods}),
     )
@@ -165,9 +168,9 @@ fn volumes(pod: &Value, world: &World) -> Vec<Value> {
             // If the pod is ready, its volume cannot be full any more.
             let runs = pod["status"]["containerStatuses"]
                 .as_array()
-                .is_some_and(|all| all.iter().all(|one| one["ready"] == true));
-            let told = fill(namespace, name).clamp(3, 100);
-            let share = if runs && told == 100 { 62 } else { told };
+                .is_some_and(|all| all.iter().all(|status| status["ready"] == true));
+            let configured = fill(namespace, name).clamp(3, 100);
+            let share = if runs && configured == 100 { 62 } else { configured };
             let used = size / 100 * share;
             Some(json!({"time": stamp(), "name": volume["name"], "capacityBytes": size, "usedBytes": used, "availableBytes": size - used, "inodes": 1_000_000, "inodesFree": 900_000, "inodesUsed": 100_000, "pvcRef": {"name": name, "namespace": pod["metadata"]["namespace"]}}))
         })

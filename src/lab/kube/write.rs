@@ -9,30 +9,30 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::{api::Asked, patch, response};
+use super::{api::KubeRequest, patch, response};
 use crate::lab::{
     Lab,
     objects::stamp,
     sim::{garbage_collector, provision},
-    world::Refused,
+    world::WriteError,
 };
 
 /// Handles a write request.
 pub fn write(
     lab: &Arc<Lab>,
     verb: &str,
-    asked: &Asked,
+    request: &KubeRequest,
     headers: &HeaderMap,
     body: &Bytes,
 ) -> Response {
     let read = || {
-        let whole = asked.sub.is_empty();
-        whole.then(|| super::protobuf::sent_object(asked.kind, body))?
+        let whole = request.sub.is_empty();
+        whole.then(|| super::protobuf::decode_object(request.kind, body))?
     };
-    let sent = super::protobuf::body(&format!("/{}", asked.sub), body);
+    let sent = super::protobuf::body(&format!("/{}", request.sub), body);
     let Some(sent) = sent.or_else(read) else {
         if !body.starts_with(b"k8s\0") {
-            return response::unparsed(asked.kind, body);
+            return response::invalid_json(request.kind, body);
         }
         return response::failure(
             415,
@@ -41,97 +41,97 @@ pub fn write(
             json!({}),
         );
     };
-    let dry = is_dry(verb, asked, &sent);
-    match (verb, asked.sub.as_str()) {
-        ("create", "eviction") => evict(lab, asked, &sent, dry),
-        ("create", "") => create(lab, asked, sent, dry),
-        ("update" | "patch", "scale") => scale(lab, asked, headers, &sent, dry),
-        ("update" | "patch", _) => change(lab, verb, asked, headers, &sent, dry),
-        ("delete", _) => delete(lab, asked, &sent, dry),
+    let dry = is_dry(verb, request, &sent);
+    match (verb, request.sub.as_str()) {
+        ("create", "eviction") => evict(lab, request, &sent, dry),
+        ("create", "") => create(lab, request, sent, dry),
+        ("update" | "patch", "scale") => scale(lab, request, headers, &sent, dry),
+        ("update" | "patch", _) => change(lab, verb, request, headers, &sent, dry),
+        ("delete", _) => delete(lab, request, &sent, dry),
         ("deletecollection", _) => {
             for object in lab
                 .world
-                .list(asked.kind)
+                .list(request.kind)
                 .iter()
-                .filter(|object| asked.wants(object))
+                .filter(|object| request.matches_object(object))
             {
                 if !dry {
-                    remove(lab, asked, object);
+                    remove(lab, request, object);
                 }
             }
-            response::json_answer(
+            response::json_response(
                 StatusCode::OK,
                 &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success"}),
             )
         }
-        _ => virtctl(lab, asked),
+        _ => unsupported_subresource(lab, request),
     }
 }
 
 /// Returns whether a request is a dry run. If a delete has a body, its options are read from there
 /// and the query is ignored.
-fn is_dry(verb: &str, asked: &Asked, sent: &Value) -> bool {
+fn is_dry(verb: &str, request: &KubeRequest, sent: &Value) -> bool {
     let listed = |options: &Value| {
         options["dryRun"]
             .as_array()
-            .is_some_and(|list| list.iter().any(|one| one == "All"))
+            .is_some_and(|list| list.iter().any(|value| value == "All"))
     };
     if verb.starts_with("delete") && !sent.is_null() {
         return listed(sent);
     }
-    asked.param("dryRun") == "All" || listed(&sent["deleteOptions"])
+    request.param("dryRun") == "All" || listed(&sent["deleteOptions"])
 }
 
-fn create(lab: &Lab, asked: &Asked, mut object: Value, dry: bool) -> Response {
-    object["kind"] = json!(asked.kind.kind);
-    if asked.kind.namespaced {
-        object["metadata"]["namespace"] = json!(asked.namespace);
+fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Response {
+    object["kind"] = json!(request.kind.kind);
+    if request.kind.namespaced {
+        object["metadata"]["namespace"] = json!(request.namespace);
     }
     let name = object["metadata"]["name"]
         .as_str()
         .unwrap_or_default()
         .to_owned();
     // Every kind is checked, although the real server is less strict for some, such as RBAC kinds.
-    if let Some(why) = response::bad_name(asked.kind, &name).filter(|_| !name.is_empty()) {
-        return why;
+    if let Some(rejection) = response::bad_name(request.kind, &name).filter(|_| !name.is_empty()) {
+        return rejection;
     }
-    if asked.kind.kind == "VirtualMachineInstanceMigration"
-        && let Some(why) = crate::lab::sim::migrate::objection(&lab.world, &object)
+    if request.kind.kind == "VirtualMachineInstanceMigration"
+        && let Some(rejection) = crate::lab::sim::migrate::admission_denial(&lab.world, &object)
     {
-        return why;
+        return rejection;
     }
     if dry {
-        return match lab.world.get(asked.kind, &asked.namespace, &name) {
-            Some(_) => response::exists(asked.kind, &name),
-            None => response::json_answer(StatusCode::CREATED, &object),
+        return match lab.world.get(request.kind, &request.namespace, &name) {
+            Some(_) => response::exists(request.kind, &name),
+            None => response::json_response(StatusCode::CREATED, &object),
         };
     }
     match lab.world.create(object, &stamp(jiff::Timestamp::now())) {
-        Ok(made) => response::json_answer(StatusCode::CREATED, &made),
-        Err(_) => response::exists(asked.kind, &name),
+        Ok(created) => response::json_response(StatusCode::CREATED, &created),
+        Err(_) => response::exists(request.kind, &name),
     }
 }
 
-fn refused(asked: &Asked, why: &Refused) -> Response {
-    match why {
-        Refused::NotFound => response::not_found(asked.kind, &asked.name),
-        Refused::Exists => response::exists(asked.kind, &asked.name),
-        Refused::Unfit => response::failure(
+fn refused(request: &KubeRequest, err: &WriteError) -> Response {
+    match err {
+        WriteError::NotFound => response::not_found(request.kind, &request.name),
+        WriteError::Exists => response::exists(request.kind, &request.name),
+        WriteError::BadPatch => response::failure(
             422,
             "Invalid",
             "the server rejected our request due to an error in our request",
             json!({}),
         ),
-        Refused::Conflict(why) => response::conflict(asked.kind, &asked.name, why),
-        Refused::Invalid(why) => response::failure(422, "Invalid", why, json!({})),
-        Refused::Forbidden(why) => response::failure(403, "Forbidden", why, json!({})),
+        WriteError::Conflict(message) => response::conflict(request.kind, &request.name, message),
+        WriteError::Invalid(message) => response::failure(422, "Invalid", message, json!({})),
+        WriteError::Forbidden(message) => response::failure(403, "Forbidden", message, json!({})),
     }
 }
 
 /// Checks that the resource version and UID sent by the client still match.
-fn preconditions(held: &Value, sent: &Value) -> Result<(), Refused> {
+fn preconditions(stored: &Value, sent: &Value) -> Result<(), WriteError> {
     let meta = &sent["metadata"];
-    for (field, word) in [
+    for (field, message) in [
         (
             "resourceVersion",
             "the object has been modified; please apply your changes to the latest version and try again",
@@ -142,28 +142,28 @@ fn preconditions(held: &Value, sent: &Value) -> Result<(), Refused> {
         ),
     ] {
         if let Some(wanted) = meta[field].as_str().filter(|wanted| !wanted.is_empty())
-            && held["metadata"][field] != wanted
+            && stored["metadata"][field] != wanted
         {
-            return Err(Refused::Conflict(word.into()));
+            return Err(WriteError::Conflict(message.into()));
         }
     }
     Ok(())
 }
 
 /// Validates a change to the size of a PVC.
-fn resized(before: &Value, after: &Value, grows: bool) -> Result<(), Refused> {
+fn validate_resize(before: &Value, after: &Value, can_expand: bool) -> Result<(), WriteError> {
     let size = |claim: &Value| claim["spec"]["resources"]["requests"]["storage"].clone();
     if before["kind"] != "PersistentVolumeClaim" || size(before) == size(after) {
         return Ok(());
     }
-    if let Some(why) = provision::shrinks(after, before) {
-        return Err(Refused::Invalid(why));
+    if let Some(message) = provision::shrink_error(after, before) {
+        return Err(WriteError::Invalid(message));
     }
-    if grows {
+    if can_expand {
         return Ok(());
     }
     let name = before["metadata"]["name"].as_str().unwrap_or_default();
-    Err(Refused::Forbidden(format!(
+    Err(WriteError::Forbidden(format!(
         "persistentvolumeclaims \"{name}\" is forbidden: only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize"
     )))
 }
@@ -171,30 +171,32 @@ fn resized(before: &Value, after: &Value, grows: bool) -> Result<(), Refused> {
 fn change(
     lab: &Lab,
     verb: &str,
-    asked: &Asked,
+    request: &KubeRequest,
     headers: &HeaderMap,
     sent: &Value,
     dry: bool,
 ) -> Response {
     let content = headers
         .get(header::CONTENT_TYPE)
-        .and_then(|one| one.to_str().ok())
+        .and_then(|value| value.to_str().ok())
         .unwrap_or_default()
         .to_owned();
     // Server-side apply creates a missing object.
     if content == "application/apply-patch+yaml"
-        && asked.sub.is_empty()
+        && request.sub.is_empty()
         && lab
             .world
-            .get(asked.kind, &asked.namespace, &asked.name)
+            .get(request.kind, &request.namespace, &request.name)
             .is_none()
     {
-        return create(lab, asked, sent.clone(), dry);
+        return create(lab, request, sent.clone(), dry);
     }
     // Look up the StorageClass first, because the world is locked while an object changes.
-    let live = lab.world.get(asked.kind, &asked.namespace, &asked.name);
-    let grows = live.is_some_and(|live| provision::may_grow(&lab.world, &live));
-    let work = |object: &mut Value| -> Result<(), Refused> {
+    let live = lab
+        .world
+        .get(request.kind, &request.namespace, &request.name);
+    let can_expand = live.is_some_and(|live| provision::may_grow(&lab.world, &live));
+    let work = |object: &mut Value| -> Result<(), WriteError> {
         let before = object.clone();
         let (kept_version, kept_uid) = (
             object["metadata"]["resourceVersion"].clone(),
@@ -203,7 +205,7 @@ fn change(
         match (verb, content.as_str()) {
             ("update", _) => *object = sent.clone(),
             (_, "application/json-patch+json") => {
-                patch::json(object, sent).map_err(|_| Refused::Unfit)?
+                patch::json(object, sent).map_err(|_| WriteError::BadPatch)?
             }
             (_, "application/strategic-merge-patch+json") => patch::strategic(object, sent),
             _ => patch::merge(object, sent),
@@ -212,49 +214,58 @@ fn change(
         preconditions(&before, object)?;
         object["metadata"]["resourceVersion"] = kept_version;
         object["metadata"]["uid"] = kept_uid;
-        resized(&before, object, grows)
+        validate_resize(&before, object, can_expand)
     };
     if dry {
-        return match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
+        return match lab
+            .world
+            .get(request.kind, &request.namespace, &request.name)
+        {
             Some(mut object) => match work(&mut object) {
-                Ok(()) => response::json_answer(StatusCode::OK, &object),
-                Err(why) => refused(asked, &why),
+                Ok(()) => response::json_response(StatusCode::OK, &object),
+                Err(err) => refused(request, &err),
             },
-            None => response::not_found(asked.kind, &asked.name),
+            None => response::not_found(request.kind, &request.name),
         };
     }
     match lab
         .world
-        .change(asked.kind, &asked.namespace, &asked.name, work)
+        .change(request.kind, &request.namespace, &request.name, work)
     {
-        Ok(object) => response::json_answer(StatusCode::OK, &object),
-        Err(why) => refused(asked, &why),
+        Ok(object) => response::json_response(StatusCode::OK, &object),
+        Err(err) => refused(request, &err),
     }
 }
 
-fn delete(lab: &Lab, asked: &Asked, options: &Value, dry: bool) -> Response {
-    let Some(object) = lab.world.get(asked.kind, &asked.namespace, &asked.name) else {
-        return response::not_found(asked.kind, &asked.name);
+fn delete(lab: &Lab, request: &KubeRequest, options: &Value, dry: bool) -> Response {
+    let Some(object) = lab
+        .world
+        .get(request.kind, &request.namespace, &request.name)
+    else {
+        return response::not_found(request.kind, &request.name);
     };
     for field in ["uid", "resourceVersion"] {
-        let query = asked.query.get(&format!("preconditions.{field}"));
+        let query = request.query.get(&format!("preconditions.{field}"));
         let wanted = options["preconditions"][field]
             .as_str()
             .or_else(|| query.map(String::as_str));
-        let held = object["metadata"][field].as_str().unwrap_or_default();
-        if let Some(wanted) = wanted.filter(|wanted| *wanted != held) {
-            return response::precondition(asked.kind, &asked.name, field, wanted, held);
+        let actual = object["metadata"][field].as_str().unwrap_or_default();
+        if let Some(wanted) = wanted.filter(|wanted| *wanted != actual) {
+            return response::precondition(request.kind, &request.name, field, wanted, actual);
         }
     }
     if dry {
-        return response::json_answer(StatusCode::OK, &object);
+        return response::json_response(StatusCode::OK, &object);
     }
-    remove(lab, asked, &object);
-    let details = json!({"name": asked.name, "group": asked.kind.group, "kind": asked.kind.plural, "uid": object["metadata"]["uid"]});
-    match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
+    remove(lab, request, &object);
+    let details = json!({"name": request.name, "group": request.kind.group, "kind": request.kind.plural, "uid": object["metadata"]["uid"]});
+    match lab
+        .world
+        .get(request.kind, &request.namespace, &request.name)
+    {
         // The object remains for now, because of finalizers or a pod's grace period.
-        Some(object) => response::json_answer(StatusCode::OK, &object),
-        None => response::json_answer(
+        Some(object) => response::json_response(StatusCode::OK, &object),
+        None => response::json_response(
             StatusCode::OK,
             &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}),
         ),
@@ -262,29 +273,32 @@ fn delete(lab: &Lab, asked: &Asked, options: &Value, dry: bool) -> Response {
 }
 
 /// Deletes an object, or marks it for deletion if it has to wait. The simulation does the rest.
-fn remove(lab: &Lab, asked: &Asked, object: &Value) {
+fn remove(lab: &Lab, request: &KubeRequest, object: &Value) {
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let now = jiff::Timestamp::now();
-    garbage_collector::remove(&lab.world, asked.kind.kind, namespace, name, now);
+    garbage_collector::remove(&lab.world, request.kind.kind, namespace, name, now);
 }
 
-fn evict(lab: &Lab, asked: &Asked, sent: &Value, dry: bool) -> Response {
-    let Some(pod) = lab.world.get(asked.kind, &asked.namespace, &asked.name) else {
-        return response::not_found(asked.kind, &asked.name);
+fn evict(lab: &Lab, request: &KubeRequest, sent: &Value, dry: bool) -> Response {
+    let Some(pod) = lab
+        .world
+        .get(request.kind, &request.namespace, &request.name)
+    else {
+        return response::not_found(request.kind, &request.name);
     };
-    for (field, word) in [("uid", "UID"), ("resourceVersion", "ResourceVersion")] {
-        let held = pod["metadata"][field].as_str().unwrap_or_default();
+    for (field, label) in [("uid", "UID"), ("resourceVersion", "ResourceVersion")] {
+        let actual = pod["metadata"][field].as_str().unwrap_or_default();
         let wanted = sent["deleteOptions"]["preconditions"][field].as_str();
-        if let Some(wanted) = wanted.filter(|wanted| *wanted != held) {
-            let why = format!(
-                "Precondition failed: {word} in precondition: {wanted}, {word} in object meta: {held}"
+        if let Some(wanted) = wanted.filter(|wanted| *wanted != actual) {
+            let cause = format!(
+                "Precondition failed: {label} in precondition: {wanted}, {label} in object meta: {actual}"
             );
-            return response::conflict(asked.kind, &asked.name, &why);
+            return response::conflict(request.kind, &request.name, &cause);
         }
     }
-    if let Some(answer) = crate::lab::sim::launcher::intercept(&lab.world, &pod, dry) {
-        return answer;
+    if let Some(reply) = crate::lab::sim::launcher::intercept(&lab.world, &pod, dry) {
+        return reply;
     }
     let budgets = lab.world.all("PodDisruptionBudget");
     let blocking = budgets.iter().find(|budget| {
@@ -306,9 +320,9 @@ fn evict(lab: &Lab, asked: &Asked, sent: &Value, dry: bool) -> Response {
         return response::failure(429, "TooManyRequests", message, causes);
     }
     if !dry {
-        remove(lab, asked, &pod);
+        remove(lab, request, &pod);
     }
-    response::json_answer(
+    response::json_response(
         StatusCode::CREATED,
         &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}),
     )
@@ -327,24 +341,33 @@ fn scale_of(object: &Value) -> Value {
 }
 
 /// Returns the `scale` subresource of a workload.
-pub fn get_scale(lab: &Lab, asked: &Asked) -> Response {
-    match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
-        Some(object) => response::json_answer(StatusCode::OK, &scale_of(&object)),
-        None => response::not_found(asked.kind, &asked.name),
+pub fn get_scale(lab: &Lab, request: &KubeRequest) -> Response {
+    match lab
+        .world
+        .get(request.kind, &request.namespace, &request.name)
+    {
+        Some(object) => response::json_response(StatusCode::OK, &scale_of(&object)),
+        None => response::not_found(request.kind, &request.name),
     }
 }
 
-fn scale(lab: &Lab, asked: &Asked, headers: &HeaderMap, sent: &Value, dry: bool) -> Response {
+fn scale(
+    lab: &Lab,
+    request: &KubeRequest,
+    headers: &HeaderMap,
+    sent: &Value,
+    dry: bool,
+) -> Response {
     let content = headers
         .get(header::CONTENT_TYPE)
-        .and_then(|one| one.to_str().ok())
+        .and_then(|value| value.to_str().ok())
         .unwrap_or_default()
         .to_owned();
-    let work = |object: &mut Value| -> Result<(), Refused> {
+    let work = |object: &mut Value| -> Result<(), WriteError> {
         preconditions(object, sent)?;
         let mut scale = scale_of(object);
         if content == "application/json-patch+json" {
-            patch::json(&mut scale, sent).map_err(Refused::Conflict)?;
+            patch::json(&mut scale, sent).map_err(WriteError::Conflict)?;
         } else {
             patch::merge(&mut scale, sent);
         }
@@ -353,31 +376,34 @@ fn scale(lab: &Lab, asked: &Asked, headers: &HeaderMap, sent: &Value, dry: bool)
     };
     let result = if dry {
         lab.world
-            .get(asked.kind, &asked.namespace, &asked.name)
-            .ok_or(Refused::NotFound)
+            .get(request.kind, &request.namespace, &request.name)
+            .ok_or(WriteError::NotFound)
             .and_then(|mut object| {
                 work(&mut object)?;
                 Ok(object)
             })
     } else {
         lab.world
-            .change(asked.kind, &asked.namespace, &asked.name, work)
+            .change(request.kind, &request.namespace, &request.name, work)
     };
     match result {
-        Ok(object) => response::json_answer(StatusCode::OK, &scale_of(&object)),
-        Err(why) => refused(asked, &why),
+        Ok(object) => response::json_response(StatusCode::OK, &scale_of(&object)),
+        Err(err) => refused(request, &err),
     }
 }
 
 /// Rejects other subresources. Those of KubeVirt are served under its own API group.
-fn virtctl(lab: &Lab, asked: &Asked) -> Response {
-    match lab.world.get(asked.kind, &asked.namespace, &asked.name) {
+fn unsupported_subresource(lab: &Lab, request: &KubeRequest) -> Response {
+    match lab
+        .world
+        .get(request.kind, &request.namespace, &request.name)
+    {
         Some(_) => response::failure(
             405,
             "MethodNotAllowed",
             "the server does not allow this method on the requested resource",
             json!({}),
         ),
-        None => response::not_found(asked.kind, &asked.name),
+        None => response::not_found(request.kind, &request.name),
     }
 }

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use axum::http::{HeaderMap, header};
 use serde_json::{Map, Value, json};
 
-use super::{answer::Failure, release::Release};
+use super::{release::Release, response::PveError};
 
 /// The user that all tokens belong to.
 pub const USER: &str = "sre-bot@pve";
 /// The guests that the narrow token may see.
-const HALF: [&str; 6] = [
+const NARROW_GUESTS: [&str; 6] = [
     "/vms/210", "/vms/211", "/vms/212", "/vms/213", "/vms/215", "/vms/216",
 ];
 
@@ -48,10 +48,10 @@ impl Account {
 
     /// Returns the ACL paths, each with the privileges granted on it and below it.
     fn grants(self, release: Release) -> Vec<(&'static str, Vec<&'static str>)> {
-        let sees = vec!["VM.Audit", "Datastore.Audit", "Sys.Audit"];
+        let read_privileges = vec!["VM.Audit", "Datastore.Audit", "Sys.Audit"];
         match self {
             Self::Console => {
-                let acts = [
+                let write_privileges = [
                     "VM.PowerMgmt",
                     "VM.Snapshot",
                     "VM.Snapshot.Rollback",
@@ -62,14 +62,17 @@ impl Account {
                     "Datastore.AllocateSpace",
                     release.agent_privilege(),
                 ];
-                vec![("/", [sees, acts.to_vec()].concat())]
+                vec![("/", [read_privileges, write_privileges.to_vec()].concat())]
             }
             // The auditor role can query the guest agent only since version 9.
             Self::Auditor if release.is_nine() => {
-                vec![("/", [sees, vec![release.agent_privilege()]].concat())]
+                vec![(
+                    "/",
+                    [read_privileges, vec![release.agent_privilege()]].concat(),
+                )]
             }
-            Self::Auditor => vec![("/", sees)],
-            Self::Narrow => HALF
+            Self::Auditor => vec![("/", read_privileges)],
+            Self::Narrow => NARROW_GUESTS
                 .into_iter()
                 .map(|path| (path, vec!["VM.Audit"]))
                 .chain([("/storage", vec!["Datastore.Audit"])])
@@ -79,8 +82,9 @@ impl Account {
     }
 
     pub(super) fn may(self, release: Release, path: &str, privilege: &str) -> bool {
-        self.grants(release).iter().any(|(held, privileges)| {
-            let covers = *held == "/" || *held == path || path.starts_with(&format!("{held}/"));
+        self.grants(release).iter().any(|(acl_path, privileges)| {
+            let covers =
+                *acl_path == "/" || *acl_path == path || path.starts_with(&format!("{acl_path}/"));
             covers && privileges.contains(&privilege)
         })
     }
@@ -100,16 +104,16 @@ impl Account {
         let own = self.grants(release).into_iter().map(|(path, _)| path);
         let mut out = Map::new();
         for path in always.into_iter().chain(own) {
-            let held = self.held(release, path);
-            if !held.is_empty() {
-                out.insert(path.to_owned(), Value::Object(held));
+            let privileges = self.privileges_on(release, path);
+            if !privileges.is_empty() {
+                out.insert(path.to_owned(), Value::Object(privileges));
             }
         }
         Value::Object(out)
     }
 
     /// Returns the account's privileges on a path.
-    pub(super) fn held(self, release: Release, path: &str) -> Map<String, Value> {
+    pub(super) fn privileges_on(self, release: Release, path: &str) -> Map<String, Value> {
         self.grants(release)
             .into_iter()
             .flat_map(|(_, privileges)| privileges)
@@ -121,65 +125,65 @@ impl Account {
 
 /// The inputs of a ticket: the secret, and the number of times all tickets were invalidated.
 #[derive(Clone, Copy)]
-pub(super) struct Seal<'a> {
+pub(super) struct TicketKey<'a> {
     pub secret: &'a str,
-    pub turn: u32,
+    pub generation: u32,
 }
 
-impl Seal<'_> {
+impl TicketKey<'_> {
     fn ticket(self) -> String {
         format!(
             "PVE:{USER}:{:08X}::{}",
-            0x6B00_3594 + self.turn,
+            0x6B00_3594 + self.generation,
             self.secret
         )
     }
 
     /// Returns the CSRF prevention token that goes with the ticket.
     fn csrf(self) -> String {
-        format!("{:08X}:{}", 0x6B00_3594 + self.turn, self.secret)
+        format!("{:08X}:{}", 0x6B00_3594 + self.generation, self.secret)
     }
 }
 
 /// Handles `POST /access/ticket`.
 pub(super) fn log_in(
-    seal: Seal<'_>,
+    key: TicketKey<'_>,
     parameters: &BTreeMap<String, String>,
-) -> Result<Value, Failure> {
+) -> Result<Value, PveError> {
     let text = |name: &str| parameters.get(name).map_or("", String::as_str);
     let user = match text("realm") {
         "" => text("username").to_owned(),
         realm => format!("{}@{realm}", text("username")),
     };
-    let known =
-        user == USER && (text("password") == seal.secret || text("password") == seal.ticket());
-    if !known {
-        return Err(Failure::new(401, "authentication failure"));
+    let is_valid =
+        user == USER && (text("password") == key.secret || text("password") == key.ticket());
+    if !is_valid {
+        return Err(PveError::new(401, "authentication failure"));
     }
     Ok(
-        json!({"username": USER, "ticket": seal.ticket(), "CSRFPreventionToken": seal.csrf(), "cap": {"vms": {"VM.Audit": 1}, "nodes": {}, "dc": {}, "storage": {}, "access": {}, "sdn": {}, "mapping": {}}}),
+        json!({"username": USER, "ticket": key.ticket(), "CSRFPreventionToken": key.csrf(), "cap": {"vms": {"VM.Audit": 1}, "nodes": {}, "dc": {}, "storage": {}, "access": {}, "sdn": {}, "mapping": {}}}),
     )
 }
 
 /// Authenticates a request by ticket or token. A ticket takes precedence, and needs its CSRF token
 /// for writes.
-pub(super) fn login(headers: &HeaderMap, seal: Seal<'_>, writes: bool) -> Option<Login> {
+pub(super) fn authenticate(headers: &HeaderMap, key: TicketKey<'_>, writes: bool) -> Option<Login> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let cookie = text(header::COOKIE.as_str())
         .into_iter()
         .flat_map(|all| all.split("; "))
-        .find_map(|one| one.strip_prefix("PVEAuthCookie="));
+        .find_map(|cookie| cookie.strip_prefix("PVEAuthCookie="));
     if let Some(sent) = cookie {
-        let sent = percent(sent);
+        let sent = percent_decode(sent);
         let csrf = text("csrfpreventiontoken").unwrap_or_default();
-        let good = sent == seal.ticket() && (!writes || csrf == seal.csrf());
-        return good.then(|| Login {
+        let is_valid = sent == key.ticket() && (!writes || csrf == key.csrf());
+        return is_valid.then(|| Login {
             account: Account::Console,
             user: USER.into(),
         });
     }
     let sent = text(header::AUTHORIZATION.as_str())?.strip_prefix("PVEAPIToken=")?;
-    let sent = percent(sent);
+    let sent = percent_decode(sent);
     [
         Account::Console,
         Account::Auditor,
@@ -187,7 +191,7 @@ pub(super) fn login(headers: &HeaderMap, seal: Seal<'_>, writes: bool) -> Option
         Account::Nobody,
     ]
     .into_iter()
-    .find(|account| sent == format!("{}={}", account.token_id(), seal.secret))
+    .find(|account| sent == format!("{}={}", account.token_id(), key.secret))
     .map(|account| Login {
         account,
         user: account.token_id().into(),
@@ -196,7 +200,7 @@ pub(super) fn login(headers: &HeaderMap, seal: Seal<'_>, writes: bool) -> Option
 
 /// Returns the reason why authentication failed, as versions before 9.1.5 put it in the status
 /// line.
-pub(super) fn refusal(headers: &HeaderMap) -> &'static str {
+pub(super) fn auth_failure_reason(headers: &HeaderMap) -> &'static str {
     let cookie = headers
         .get(header::COOKIE)
         .is_some_and(|value| value.as_bytes().starts_with(b"PVEAuthCookie="));
@@ -210,7 +214,7 @@ pub(super) fn refusal(headers: &HeaderMap) -> &'static str {
 }
 
 /// Percent-decodes credentials. A plus sign is left as it is.
-fn percent(text: &str) -> String {
+fn percent_decode(text: &str) -> String {
     let kept = text.replace('+', "%2B");
     url::form_urlencoded::parse(format!("v={kept}").as_bytes())
         .next()

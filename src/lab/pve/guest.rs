@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::{
-    node::{HERE, OFF},
+    node::{LOCAL_NODE, OFFLINE_NODE},
     release::Release,
 };
 
@@ -42,8 +42,8 @@ pub(super) struct Snapshot {
 impl Guest {
     /// Returns a label such as `CT 210` or `VM 215`.
     pub(super) fn title(&self) -> String {
-        let word = if self.kind == "lxc" { "CT" } else { "VM" };
-        format!("{word} {}", self.id)
+        let prefix = if self.kind == "lxc" { "CT" } else { "VM" };
+        format!("{prefix} {}", self.id)
     }
 
     /// Returns whether the guest's memory is saved to disk.
@@ -51,7 +51,7 @@ impl Guest {
         self.lock == Some("suspended")
     }
 
-    fn word(&self) -> &'static str {
+    fn status(&self) -> &'static str {
         if self.since.is_some() {
             "running"
         } else {
@@ -63,12 +63,12 @@ impl Guest {
     /// is known.
     pub(super) fn row(&self, release: Release, now: i64) -> Value {
         let mut row = json!({"id": format!("{}/{}", self.kind, self.id), "type": self.kind, "vmid": self.id, "node": self.node, "status": "unknown", "tags": "infra"});
-        if self.node == OFF {
+        if self.node == OFFLINE_NODE {
             return row;
         }
         for (name, value) in [
             ("name", json!(self.name)),
-            ("status", json!(self.frozen.unwrap_or(self.word()))),
+            ("status", json!(self.frozen.unwrap_or(self.status()))),
             ("template", json!(0)),
             ("maxcpu", json!(self.cores)),
             ("maxmem", json!(self.memory << 20)),
@@ -117,7 +117,7 @@ impl Guest {
     }
 
     /// Returns the guest's row in `/nodes/N/lxc` or `/nodes/N/qemu`.
-    pub(super) fn listed(&self, release: Release, now: i64) -> Value {
+    pub(super) fn list_row(&self, release: Release, now: i64) -> Value {
         let mut row = self.current(release, now);
         if let Some(fields) = row.as_object_mut() {
             fields.remove("ha");
@@ -135,14 +135,14 @@ impl Guest {
         let Some(fields) = row.as_object_mut() else {
             return row;
         };
-        for strange in ["id", "node", "template", "maxcpu"] {
-            fields.remove(strange);
+        for omitted in ["id", "node", "template", "maxcpu"] {
+            fields.remove(omitted);
         }
         if self.kind == "qemu" {
             fields.remove("type");
             // Here `status` only indicates whether a process exists.
             fields.insert("qmpstatus".into(), fields["status"].clone());
-            fields.insert("status".into(), json!(self.word()));
+            fields.insert("status".into(), json!(self.status()));
             fields.insert("agent".into(), json!(1));
         } else {
             fields.remove("memhost");
@@ -170,12 +170,12 @@ impl Guest {
 
     /// Returns the guest's disk entry. Most disks are on shared storage, and two fill the host's
     /// local pool.
-    fn disk(&self, form: &str, size: u32) -> String {
+    fn disk(&self, extension: &str, size: u32) -> String {
         let id = self.id;
         let volume = match (id, self.kind) {
             (219 | 221, "lxc") => format!("local-zfs:subvol-{id}-disk-0"),
             (219 | 221, _) => format!("local-zfs:vm-{id}-disk-0"),
-            _ => format!("truenas-nfs:{id}/vm-{id}-disk-0.{form}"),
+            _ => format!("truenas-nfs:{id}/vm-{id}-disk-0.{extension}"),
         };
         format!("{volume},size={size}G")
     }
@@ -195,7 +195,11 @@ impl Guest {
             config["lock"] = json!(lock);
         }
         // The config file includes the snapshots. Use 20 bytes, like the SHA-1 of a real host.
-        let snapshots: Vec<_> = self.snapshots.iter().map(|one| &one.name).collect();
+        let snapshots: Vec<_> = self
+            .snapshots
+            .iter()
+            .map(|snapshot| &snapshot.name)
+            .collect();
         let digest = Sha256::digest(json!([config, snapshots]).to_string());
         config["digest"] = json!(hex::encode(&digest[..20]));
         config
@@ -206,7 +210,7 @@ impl Guest {
         if self.since.is_none() {
             return Value::Null;
         }
-        let one = |name: &str, hardware: &str, address: &str, prefix: u32| {
+        let interface = |name: &str, hardware: &str, address: &str, prefix: u32| {
             let mut row =
                 json!({"name": name, "hwaddr": hardware, "inet": format!("{address}/{prefix}")});
             if release.is_nine() {
@@ -217,8 +221,8 @@ impl Guest {
             row
         };
         json!([
-            one("lo", "00:00:00:00:00:00", "127.0.0.1", 8),
-            one("eth0", "bc:24:11:2e:c5:7e", self.address, 24),
+            interface("lo", "00:00:00:00:00:00", "127.0.0.1", 8),
+            interface("eth0", "bc:24:11:2e:c5:7e", self.address, 24),
         ])
     }
 
@@ -234,11 +238,11 @@ impl Guest {
     pub(super) fn snapshot_rows(&self) -> Value {
         let mut parent = "";
         let mut rows = Vec::new();
-        for one in &self.snapshots {
+        for snapshot in &self.snapshots {
             rows.push(
-                json!({"name": one.name, "snaptime": one.at, "description": "", "parent": parent, "vmstate": i32::from(one.vmstate)}),
+                json!({"name": snapshot.name, "snaptime": snapshot.at, "description": "", "parent": parent, "vmstate": i32::from(snapshot.vmstate)}),
             );
-            parent = &one.name;
+            parent = &snapshot.name;
         }
         rows.push(json!({"name": "current", "digest": self.config()["digest"], "running": i32::from(self.since.is_some()), "description": "You are here!", "parent": parent}));
         json!(rows)
@@ -251,7 +255,7 @@ pub(super) fn all(now: i64, cluster: bool) -> Vec<Guest> {
     const DAY: i64 = 86_400;
     let guest = |id, kind, name, cores, memory, address, days: i64| Guest {
         id,
-        node: if id < 300 { HERE } else { OFF },
+        node: if id < 300 { LOCAL_NODE } else { OFFLINE_NODE },
         kind,
         name,
         cores,

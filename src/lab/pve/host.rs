@@ -3,17 +3,17 @@
 use serde_json::{Value, json};
 
 use super::{
-    Asked, Setup,
-    answer::{Answered, Failure},
+    PveRequest, Setup,
     fault::{self, Faults},
     guest::{self, Guest},
-    node::{self, HERE, Node},
+    node::{self, LOCAL_NODE, Node},
+    response::{PveError, PveResult},
     storage,
-    task::{Deed, Task},
+    task::{GuestAction, Task},
 };
 
 /// Maximum age in seconds of the data in `/cluster/resources`.
-const REPORT: i64 = 10;
+const REPORT_INTERVAL_SECONDS: i64 = 10;
 /// Number of finished tasks that `/cluster/tasks` lists for a node.
 const RECENT_TASKS: usize = 25;
 
@@ -28,12 +28,12 @@ pub struct Host {
     report: (i64, Vec<Value>),
     pid: u32,
     /// The number of times all tickets were invalidated.
-    pub(super) turn: u32,
+    pub(super) ticket_generation: u32,
     pub(super) faults: Faults,
 }
 
 /// Returns the task history, which has a stop that explains the stopped guest and a failed backup.
-fn past(now: i64) -> Vec<Task> {
+fn past_tasks(now: i64) -> Vec<Task> {
     let night = [
         "INFO: starting new backup job: vzdump --storage truenas-nfs --mode snapshot --all 1",
         "INFO: Starting Backup of VM 210 (lxc)",
@@ -69,29 +69,35 @@ impl Host {
             setup,
             began: now,
             guests: guest::all(now, setup.cluster),
-            tasks: past(now),
+            tasks: past_tasks(now),
             report: (0, Vec::new()),
             pid: 1_221_904,
-            turn: 0,
+            ticket_generation: 0,
             faults: Faults::default(),
         }
     }
 
     /// Invalidates all tickets issued so far, as when the signing key changes.
     pub fn void_tickets(&mut self) {
-        self.turn += 1;
+        self.ticket_generation += 1;
     }
 
     /// Simulates another user adding a core to a guest. Returns whether the guest exists.
     pub fn reconfigure(&mut self, id: &str) -> bool {
-        let guest = self.guests.iter_mut().find(|one| one.id.to_string() == id);
-        guest.map(|one| one.cores += 1).is_some()
+        let guest = self
+            .guests
+            .iter_mut()
+            .find(|guest| guest.id.to_string() == id);
+        guest.map(|guest| guest.cores += 1).is_some()
     }
 
     /// Simulates another user destroying a guest. Returns whether the guest existed.
     pub fn destroy(&mut self, id: &str) -> bool {
-        let place = self.guests.iter().position(|one| one.id.to_string() == id);
-        place.map(|at| self.guests.remove(at)).is_some()
+        let index = self
+            .guests
+            .iter()
+            .position(|guest| guest.id.to_string() == id);
+        index.map(|at| self.guests.remove(at)).is_some()
     }
 
     /// Injects a fault, named by the path below `/lab/proxmox`. Returns whether there is such a fault.
@@ -143,25 +149,31 @@ impl Host {
     }
 
     /// Applies the effects of tasks that have finished.
-    pub(super) fn settle(&mut self, now: i64) {
+    pub(super) fn finish_due_tasks(&mut self, now: i64) {
         for task in &mut self.tasks {
-            task.settle(&mut self.guests, now);
+            task.finish_if_due(&mut self.guests, now);
         }
     }
 
     pub(super) fn guest(&self, node: &str, kind: &str, id: &str) -> Option<&Guest> {
         self.guests
             .iter()
-            .find(|one| one.node == node && one.kind == kind && one.id.to_string() == id)
+            .find(|guest| guest.node == node && guest.kind == kind && guest.id.to_string() == id)
     }
 
     /// Starts a task and returns its UPID.
-    pub(super) fn begin(&mut self, id: u32, deed: Deed, user: &str, now: i64) -> String {
+    pub(super) fn start_task(
+        &mut self,
+        id: u32,
+        action: GuestAction,
+        user: &str,
+        now: i64,
+    ) -> String {
         self.pid += 1;
-        let Some(guest) = self.guests.iter_mut().find(|one| one.id == id) else {
+        let Some(guest) = self.guests.iter_mut().find(|guest| guest.id == id) else {
             return String::new();
         };
-        let task = Task::begin(guest, deed, user, self.pid, now);
+        let task = Task::begin(guest, action, user, self.pid, now);
         let upid = task.upid.clone();
         self.tasks.push(task);
         upid
@@ -182,34 +194,34 @@ impl Host {
     }
 
     /// Returns `/cluster/resources` as last reported, except that locks are current.
-    pub(super) fn resources(&mut self, asked: &Asked<'_>) -> Answered {
-        if asked.now - self.report.0 >= REPORT {
+    pub(super) fn resources(&mut self, request: &PveRequest<'_>) -> PveResult {
+        if request.now - self.report.0 >= REPORT_INTERVAL_SECONDS {
             let rows = self
                 .guests
                 .iter()
-                .map(|one| one.row(self.setup.release, asked.now));
-            self.report = (asked.now, rows.collect());
+                .map(|guest| guest.row(self.setup.release, request.now));
+            self.report = (request.now, rows.collect());
         }
-        let wanted = asked.parameter("type");
-        if let Some(other) = wanted.filter(|word| !["vm", "storage", "node", "sdn"].contains(word))
+        let wanted = request.parameter("type");
+        if let Some(other) = wanted.filter(|kind| !["vm", "storage", "node", "sdn"].contains(kind))
         {
-            return Err(Failure::parameter(
+            return Err(PveError::parameter(
                 "type",
                 &format!(
                     "value '{other}' does not have a value in the enumeration 'vm, storage, node, sdn'"
                 ),
             ));
         }
-        let asks = |kind: &str| wanted.is_none_or(|wanted| wanted == kind);
+        let includes = |kind: &str| wanted.is_none_or(|wanted| wanted == kind);
         let mut rows = Vec::new();
-        if asks("vm") {
-            rows.extend(self.reported(asked));
+        if includes("vm") {
+            rows.extend(self.reported(request));
         }
-        if asks("node") {
-            rows.extend(self.nodes().iter().map(|node| node.row(asked)));
+        if includes("node") {
+            rows.extend(self.nodes().iter().map(|node| node.row(request)));
         }
-        if asks("storage") {
-            rows.extend(storage::rows(asked, self.nodes()));
+        if includes("storage") {
+            rows.extend(storage::rows(request, self.nodes()));
         }
         // The real server does not sort them either.
         fastrand::shuffle(&mut rows);
@@ -217,9 +229,9 @@ impl Host {
     }
 
     /// Returns the guests that the client may see, as last reported.
-    fn reported(&self, asked: &Asked<'_>) -> Vec<Value> {
+    fn reported(&self, request: &PveRequest<'_>) -> Vec<Value> {
         let all = self.report.1.iter().zip(&self.guests);
-        all.filter(|(_, guest)| asked.may(&format!("/vms/{}", guest.id), "VM.Audit"))
+        all.filter(|(_, guest)| request.may(&format!("/vms/{}", guest.id), "VM.Audit"))
             .map(|(row, guest)| {
                 let mut row = row.clone();
                 if let Some(fields) = row.as_object_mut() {
@@ -235,50 +247,54 @@ impl Host {
 
     /// Returns `/cluster/tasks`. A client without `Sys.Audit` on `/` sees only tasks with its own
     /// user name, which never matches a token.
-    pub(super) fn recent_tasks(&self, asked: &Asked<'_>) -> Value {
-        let all = asked.may("/", "Sys.Audit");
+    pub(super) fn recent_tasks(&self, request: &PveRequest<'_>) -> Value {
+        let all = request.may("/", "Sys.Audit");
         let first_recent = self.tasks.len().saturating_sub(RECENT_TASKS);
         let rows: Vec<Value> = self
             .tasks
             .iter()
             .enumerate()
-            .filter(|(nth, task)| *nth >= first_recent || !task.is_over(asked.now))
-            .map(|(_, task)| task.row(asked.now))
-            .filter(|row| all || row["user"] == asked.login.user.as_str())
+            .filter(|(nth, task)| *nth >= first_recent || !task.is_over(request.now))
+            .map(|(_, task)| task.row(request.now))
+            .filter(|row| all || row["user"] == request.login.user.as_str())
             .collect();
         json!(rows)
     }
 
     /// Returns `/nodes/N/tasks`. A client without `Sys.Audit` on the node sees only its own tasks.
-    pub(super) fn tasks(&self, asked: &Asked<'_>) -> (Value, Option<usize>) {
-        let all = asked.may(&format!("/nodes/{HERE}"), "Sys.Audit");
-        let source = asked.parameter("source").unwrap_or("archive");
+    pub(super) fn tasks(&self, request: &PveRequest<'_>) -> (Value, Option<usize>) {
+        let all = request.may(&format!("/nodes/{LOCAL_NODE}"), "Sys.Audit");
+        let source = request.parameter("source").unwrap_or("archive");
         let rows: Vec<Value> = self
             .tasks
             .iter()
             .rev()
-            .filter(|task| all || task.user == asked.login.user)
-            .filter(|task| source == "all" || task.is_over(asked.now) == (source == "archive"))
-            .filter(|task| asked.parameter("vmid").is_none_or(|id| task.about == id))
+            .filter(|task| all || task.user == request.login.user)
+            .filter(|task| source == "all" || task.is_over(request.now) == (source == "archive"))
             .filter(|task| {
-                asked
+                request
+                    .parameter("vmid")
+                    .is_none_or(|id| task.guest_id == id)
+            })
+            .filter(|task| {
+                request
                     .parameter("typefilter")
                     .is_none_or(|kind| task.kind == kind)
             })
-            .filter(|task| asked.parameter("errors") != Some("1") || task.exit != "OK")
+            .filter(|task| request.parameter("errors") != Some("1") || task.exit != "OK")
             .map(|task| {
                 if source == "archive" {
-                    task.row(asked.now)
+                    task.row(request.now)
                 } else {
-                    task.active_row(asked.now)
+                    task.active_row(request.now)
                 }
             })
             .collect();
         let total = rows.len();
         let page = rows
             .into_iter()
-            .skip(asked.number("start", 0))
-            .take(asked.number("limit", 50))
+            .skip(request.number("start", 0))
+            .take(request.number("limit", 50))
             .collect();
         (page, Some(total))
     }
@@ -286,44 +302,44 @@ impl Host {
     /// Handles `/nodes/N/tasks/UPID` and the routes below it.
     pub(super) fn task(
         &self,
-        asked: &Asked<'_>,
+        request: &PveRequest<'_>,
         upid: &str,
         leaf: &str,
-    ) -> Result<(Value, Option<usize>), Failure> {
+    ) -> Result<(Value, Option<usize>), PveError> {
         let Some(task) = self.tasks.iter().find(|task| task.upid == upid) else {
             return match leaf {
                 "log" => Ok((
                     json!([{"n": 1, "t": "unable to open file - No such file or directory"}]),
                     Some(1),
                 )),
-                _ => Err(Failure::parameter("upid", "no such task")),
+                _ => Err(PveError::parameter("upid", "no such task")),
             };
         };
-        if task.user != asked.login.user {
-            asked.needs(&format!("/nodes/{HERE}"), "Sys.Audit")?;
+        if task.user != request.login.user {
+            request.require(&format!("/nodes/{LOCAL_NODE}"), "Sys.Audit")?;
         }
         match leaf {
-            "status" => Ok((task.status(asked.now), None)),
+            "status" => Ok((task.status(request.now), None)),
             "log" => {
-                let (start, limit) = (asked.number("start", 0), asked.number("limit", 50));
-                let (rows, total) = task.log(start, limit, asked.now);
+                let (start, limit) = (request.number("start", 0), request.number("limit", 50));
+                let (rows, total) = task.log(start, limit, request.now);
                 Ok((rows, Some(total)))
             }
-            _ => Err(Failure::not_implemented(
-                asked.method,
+            _ => Err(PveError::not_implemented(
+                request.method,
                 &["tasks", upid, leaf],
             )),
         }
     }
 
     /// Returns `/nodes/N/lxc` or `/nodes/N/qemu`.
-    pub(super) fn list(&self, asked: &Asked<'_>, node: &str, kind: &str) -> Value {
+    pub(super) fn list(&self, request: &PveRequest<'_>, node: &str, kind: &str) -> Value {
         let mut rows: Vec<Value> = self
             .guests
             .iter()
-            .filter(|one| one.kind == kind && one.node == node)
-            .filter(|one| asked.may(&format!("/vms/{}", one.id), "VM.Audit"))
-            .map(|one| one.listed(self.setup.release, asked.now))
+            .filter(|guest| guest.kind == kind && guest.node == node)
+            .filter(|guest| request.may(&format!("/vms/{}", guest.id), "VM.Audit"))
+            .map(|guest| guest.list_row(self.setup.release, request.now))
             .collect();
         fastrand::shuffle(&mut rows);
         json!(rows)

@@ -3,13 +3,13 @@
 //! phrase.
 
 mod account;
-mod answer;
 mod fault;
 mod guest;
 mod host;
 mod node;
 mod outage;
 mod release;
+mod response;
 mod storage;
 mod task;
 
@@ -24,17 +24,17 @@ use serde_json::{Value, json};
 
 use super::Lab;
 pub use account::{Account, USER};
-use account::{Login, Seal};
-use answer::{Answered, Failure, bare, success};
+use account::{Login, TicketKey};
 use fault::Faults;
 use guest::Guest;
 pub use host::Host;
-use node::HERE;
+use node::LOCAL_NODE;
 pub use release::Release;
-use task::Deed;
+use response::{PveError, PveResult, bare, success};
+use task::GuestAction;
 
 /// Delay before the server rejects invalid credentials.
-const REFUSAL: Duration = Duration::from_secs(3);
+const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(3);
 /// Time after which an idle connection is closed.
 pub const IDLE: Duration = Duration::from_secs(5);
 
@@ -48,7 +48,7 @@ pub struct Setup {
 }
 
 /// A parsed request.
-struct Asked<'a> {
+struct PveRequest<'a> {
     method: &'a Method,
     login: Login,
     release: Release,
@@ -61,7 +61,7 @@ struct Asked<'a> {
     faults: Faults,
 }
 
-impl Asked<'_> {
+impl PveRequest<'_> {
     fn parameter(&self, name: &str) -> Option<&str> {
         self.parameters.get(name).map(String::as_str)
     }
@@ -78,25 +78,25 @@ impl Asked<'_> {
     }
 
     /// Fails with 403 unless the client has the privilege.
-    fn needs(&self, path: &str, privilege: &str) -> Result<(), Failure> {
+    fn require(&self, path: &str, privilege: &str) -> Result<(), PveError> {
         if self.may(path, privilege) {
             return Ok(());
         }
-        Err(Failure::new(
+        Err(PveError::new(
             403,
             format!("Permission check failed ({path}, {privilege})"),
         ))
     }
 
     /// Fails with 400 if the request has a parameter that is not in `names`.
-    fn knows(&self, names: &[&str]) -> Result<(), Failure> {
+    fn allow_parameters(&self, names: &[&str]) -> Result<(), PveError> {
         match self
             .parameters
             .keys()
-            .find(|held| !names.contains(&held.as_str()))
+            .find(|name| !names.contains(&name.as_str()))
         {
             None => Ok(()),
-            Some(other) => Err(Failure::parameter(
+            Some(other) => Err(PveError::parameter(
                 other,
                 "property is not defined in schema and the schema does not allow additional properties",
             )),
@@ -111,54 +111,54 @@ pub async fn handle(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    let (release, turn) = {
+    let (release, generation) = {
         let host = lock(lab);
-        (host.setup().release, host.turn)
+        (host.setup().release, host.ticket_generation)
     };
-    let seal = Seal {
+    let key = TicketKey {
         secret: &lab.secret,
-        turn,
+        generation,
     };
     let path: Vec<&str> = uri
         .path()
         .split('/')
         .filter(|step| !step.is_empty())
         .collect();
-    let path = match transport(&method, &headers, &path) {
+    let path = match check_transport(&method, &headers, &path) {
         Ok(path) => path,
         // The real server also sends this text as a plain body. The lab omits it.
-        Err((code, words)) => return bare(code, &words),
+        Err((code, phrase)) => return bare(code, &phrase),
     };
     let outage = super::outage::of_pve(lab);
     if let Some((kind, left)) = &outage
-        && let Some(failing) = outage::answer(kind, *left, release, path).await
+        && let Some(failing) = outage::outage_response(kind, *left, release, path).await
     {
         return failing;
     }
     let parameters = parameters(&uri, &headers, &body);
     if (method == Method::POST, path) == (true, &["access", "ticket"]) {
-        return match account::log_in(seal, &parameters) {
+        return match account::log_in(key, &parameters) {
             Ok(ticket) => success(&ticket, None),
-            Err(why) => {
-                tokio::time::sleep(REFUSAL).await;
-                why.answer(release)
+            Err(err) => {
+                tokio::time::sleep(AUTH_FAILURE_DELAY).await;
+                err.to_response(release)
             }
         };
     }
-    let Some(mut login) = account::login(&headers, seal, method != Method::GET) else {
+    let Some(mut login) = account::authenticate(&headers, key, method != Method::GET) else {
         // This response also closes the connection.
-        tokio::time::sleep(REFUSAL).await;
-        return bare(401, account::refusal(&headers));
+        tokio::time::sleep(AUTH_FAILURE_DELAY).await;
+        return bare(401, account::auth_failure_reason(&headers));
     };
     let is_on = |name: &str| outage.as_ref().is_some_and(|(kind, _)| kind == name);
     if is_on("403") {
         login.account = Account::Nobody;
     }
-    if let Some((code, words)) = content(&method, &headers, &body) {
-        return bare(code, &words);
+    if let Some((code, phrase)) = body_error(&method, &headers, &body) {
+        return bare(code, &phrase);
     }
     let mut host = lock(lab);
-    let asked = Asked {
+    let request = PveRequest {
         method: &method,
         login,
         release,
@@ -167,11 +167,11 @@ pub async fn handle(
         began: host.began(),
         faults: host.faults.clone(),
     };
-    host.settle(asked.now);
-    match route(&mut host, &asked, path) {
-        Ok(_) if is_on("lost") && method != Method::GET => answer::half(),
-        Ok((answer, total)) => success(&answer, total),
-        Err(why) => why.answer(release),
+    host.finish_due_tasks(request.now);
+    match route(&mut host, &request, path) {
+        Ok(_) if is_on("lost") && method != Method::GET => response::truncated(),
+        Ok((data, total)) => success(&data, total),
+        Err(err) => err.to_response(release),
     }
 }
 
@@ -183,7 +183,7 @@ pub(super) fn lock(lab: &Lab) -> std::sync::MutexGuard<'_, Host> {
 }
 
 /// Runs the checks that precede authentication. Returns the path below `/api2/json`.
-fn transport<'p>(
+fn check_transport<'p>(
     method: &Method,
     headers: &HeaderMap,
     path: &'p [&'p str],
@@ -202,7 +202,7 @@ fn transport<'p>(
 }
 
 /// Returns the status and message if the request body is rejected.
-fn content(method: &Method, headers: &HeaderMap, body: &Bytes) -> Option<(u16, String)> {
+fn body_error(method: &Method, headers: &HeaderMap, body: &Bytes) -> Option<(u16, String)> {
     if body.is_empty() {
         return None;
     }
@@ -244,160 +244,174 @@ fn parameters(uri: &Uri, headers: &HeaderMap, body: &Bytes) -> BTreeMap<String, 
 /// Routes a request. Returns the data and, for paged lists, the total count.
 fn route(
     host: &mut Host,
-    asked: &Asked<'_>,
+    request: &PveRequest<'_>,
     path: &[&str],
-) -> Result<(Value, Option<usize>), Failure> {
-    let plain = |answer: Value| Ok((answer, None));
-    if asked.method == Method::GET {
+) -> Result<(Value, Option<usize>), PveError> {
+    let plain = |data: Value| Ok((data, None));
+    if request.method == Method::GET {
         match path {
-            ["version"] => return plain(asked.release.version()),
-            ["access", "permissions"] => return plain(permissions(asked)),
+            ["version"] => return plain(request.release.version()),
+            ["access", "permissions"] => return plain(permissions(request)),
             ["nodes"] => {
-                return plain(host.nodes().iter().map(|node| node.row(asked)).collect());
+                return plain(host.nodes().iter().map(|node| node.row(request)).collect());
             }
             ["cluster", "status"] => {
-                asked.needs("/", "Sys.Audit")?;
+                request.require("/", "Sys.Audit")?;
                 return plain(host.members());
             }
-            ["cluster", "resources"] => return plain(host.resources(asked)?),
-            ["cluster", "tasks"] => return plain(host.recent_tasks(asked)),
+            ["cluster", "resources"] => return plain(host.resources(request)?),
+            ["cluster", "tasks"] => return plain(host.recent_tasks(request)),
             _ => {}
         }
     }
     match path {
         ["nodes", name, rest @ ..] if !rest.is_empty() => {
-            let Some(node) = host.nodes().iter().find(|one| one.name == *name) else {
-                return Err(Failure::new(
+            let Some(node) = host.nodes().iter().find(|node| node.name == *name) else {
+                return Err(PveError::new(
                     500,
                     format!(
                         "hostname lookup '{name}' failed - failed to get address info for: {name}: Name or service not known"
                     ),
                 ));
             };
-            below_node(host, asked, node, rest)
+            route_node(host, request, node, rest)
         }
-        other => Err(Failure::not_implemented(asked.method, other)),
+        other => Err(PveError::not_implemented(request.method, other)),
     }
 }
 
-fn permissions(asked: &Asked<'_>) -> Value {
-    let mut paths = match asked.parameter("path") {
-        None => asked.login.account.permissions(asked.release),
-        Some(one) => json!({one: asked.login.account.held(asked.release, one)}),
+fn permissions(request: &PveRequest<'_>) -> Value {
+    let mut paths = match request.parameter("path") {
+        None => request.login.account.permissions(request.release),
+        Some(path) => json!({path: request.login.account.privileges_on(request.release, path)}),
     };
-    let held = paths
+    let per_path = paths
         .as_object_mut()
         .into_iter()
         .flat_map(|paths| paths.values_mut());
-    for privileges in held.filter_map(Value::as_object_mut) {
-        privileges.retain(|privilege, _| !asked.faults.revoked.contains(privilege));
+    for privileges in per_path.filter_map(Value::as_object_mut) {
+        privileges.retain(|privilege, _| !request.faults.revoked.contains(privilege));
     }
     paths
 }
 
-fn below_node(
+fn route_node(
     host: &mut Host,
-    asked: &Asked<'_>,
+    request: &PveRequest<'_>,
     node: &node::Node,
     rest: &[&str],
-) -> Result<(Value, Option<usize>), Failure> {
-    let reads = asked.method == Method::GET;
-    let plain = |answer: Value| Ok((answer, None));
+) -> Result<(Value, Option<usize>), PveError> {
+    let reads = request.method == Method::GET;
+    let plain = |data: Value| Ok((data, None));
     // Privileges are checked before the node's reachability.
     match rest {
-        ["status"] => asked.needs(&format!("/nodes/{}", node.name), "Sys.Audit")?,
-        ["lxc" | "qemu", id, below @ ..] => allowed(asked, id, below)?,
+        ["status"] => request.require(&format!("/nodes/{}", node.name), "Sys.Audit")?,
+        ["lxc" | "qemu", id, below @ ..] => authorize_guest(request, id, below)?,
         _ => {}
     }
     if !node.online {
-        return Err(Failure::hop(595, "No route to host"));
+        return Err(PveError::proxy_failed(595, "No route to host"));
     }
     match rest {
-        ["status"] if reads => plain(node::status(asked.release)),
-        ["tasks"] if reads => Ok(host.tasks(asked)),
-        ["tasks", upid, leaf] if reads => host.task(asked, upid, leaf),
-        ["storage", below @ ..] if reads => plain(storage::route(asked, below)?),
-        [kind @ ("lxc" | "qemu")] if reads => plain(host.list(asked, node.name, kind)),
+        ["status"] if reads => plain(node::status(request.release)),
+        ["tasks"] if reads => Ok(host.tasks(request)),
+        ["tasks", upid, leaf] if reads => host.task(request, upid, leaf),
+        ["storage", below @ ..] if reads => plain(storage::route(request, below)?),
+        [kind @ ("lxc" | "qemu")] if reads => plain(host.list(request, node.name, kind)),
         [kind @ ("lxc" | "qemu"), id, below @ ..] => {
-            plain(one_guest(host, asked, kind, id, below)?)
+            plain(route_guest(host, request, kind, id, below)?)
         }
-        other => Err(Failure::not_implemented(asked.method, other)),
+        other => Err(PveError::not_implemented(request.method, other)),
     }
 }
 
 /// Checks the privilege first, so that a client without it cannot learn whether the guest exists.
-fn allowed(asked: &Asked<'_>, id: &str, rest: &[&str]) -> Result<(), Failure> {
-    let privilege = match deed(asked, rest)? {
-        Some(deed) => deed.privilege(),
-        None if rest.first() == Some(&"agent") => asked.release.agent_privilege(),
+fn authorize_guest(request: &PveRequest<'_>, id: &str, rest: &[&str]) -> Result<(), PveError> {
+    let privilege = match parse_action(request, rest)? {
+        Some(action) => action.privilege(),
+        None if rest.first() == Some(&"agent") => request.release.agent_privilege(),
         None => "VM.Audit",
     };
-    asked.needs(&format!("/vms/{id}"), privilege)
+    request.require(&format!("/vms/{id}"), privilege)
 }
 
-fn one_guest(host: &mut Host, asked: &Asked<'_>, kind: &str, id: &str, rest: &[&str]) -> Answered {
+fn route_guest(
+    host: &mut Host,
+    request: &PveRequest<'_>,
+    kind: &str,
+    id: &str,
+    rest: &[&str],
+) -> PveResult {
     if !matches!(id.parse(), Ok(100..=999_999_999_u32)) {
-        return Err(Failure::parameter(
+        return Err(PveError::parameter(
             "vmid",
             "invalid format - value does not look like a valid VM ID\n",
         ));
     }
-    let Some(guest) = host.guest(HERE, kind, id) else {
+    let Some(guest) = host.guest(LOCAL_NODE, kind, id) else {
         let folder = if kind == "lxc" { "lxc" } else { "qemu-server" };
-        return Err(Failure::new(
+        return Err(PveError::new(
             500,
-            format!("Configuration file 'nodes/{HERE}/{folder}/{id}.conf' does not exist"),
+            format!("Configuration file 'nodes/{LOCAL_NODE}/{folder}/{id}.conf' does not exist"),
         ));
     };
-    let Some(deed) = deed(asked, rest)? else {
-        return read_guest(guest, asked, rest);
+    let Some(deed) = parse_action(request, rest)? else {
+        return read_guest(guest, request, rest);
     };
-    deed.check(asked)?;
-    if guest.kind == "qemu" && matches!(deed, Deed::Rollback { start: true, .. }) {
-        asked.needs(&format!("/vms/{id}"), "VM.PowerMgmt")?;
+    deed.check(request)?;
+    if guest.kind == "qemu" && matches!(deed, GuestAction::Rollback { start: true, .. }) {
+        request.require(&format!("/vms/{id}"), "VM.PowerMgmt")?;
     }
-    if let Some(why) = deed.refused(guest) {
-        return Err(Failure::new(500, why));
+    if let Some(message) = deed.immediate_error(guest) {
+        return Err(PveError::new(500, message));
     }
     let id = guest.id;
-    Ok(json!(host.begin(id, deed, &asked.login.user, asked.now)))
+    Ok(json!(host.start_task(
+        id,
+        deed,
+        &request.login.user,
+        request.now
+    )))
 }
 
 /// Returns the action that the request asks for, or `None` for a read.
-fn deed(asked: &Asked<'_>, rest: &[&str]) -> Result<Option<Deed>, Failure> {
-    if asked.method == Method::GET {
+fn parse_action(request: &PveRequest<'_>, rest: &[&str]) -> Result<Option<GuestAction>, PveError> {
+    if request.method == Method::GET {
         return Ok(None);
     }
-    Ok(Some(match (asked.method.as_str(), rest) {
-        ("POST", ["status", "start"]) => Deed::Start,
-        ("POST", ["status", "shutdown"]) => Deed::Shutdown,
-        ("POST", ["status", "stop"]) => Deed::Stop,
-        ("POST", ["status", "reboot"]) => Deed::Reboot,
-        ("POST", ["status", "resume"]) => Deed::Resume,
+    Ok(Some(match (request.method.as_str(), rest) {
+        ("POST", ["status", "start"]) => GuestAction::Start,
+        ("POST", ["status", "shutdown"]) => GuestAction::Shutdown,
+        ("POST", ["status", "stop"]) => GuestAction::Stop,
+        ("POST", ["status", "reboot"]) => GuestAction::Reboot,
+        ("POST", ["status", "resume"]) => GuestAction::Resume,
         ("POST", ["snapshot"]) => {
-            Deed::Snapshot(asked.parameter("snapname").unwrap_or_default().to_owned())
+            GuestAction::Snapshot(request.parameter("snapname").unwrap_or_default().to_owned())
         }
-        ("POST", ["snapshot", name, "rollback"]) => Deed::Rollback {
+        ("POST", ["snapshot", name, "rollback"]) => GuestAction::Rollback {
             name: (*name).to_owned(),
-            start: asked.parameter("start") == Some("1"),
+            start: request.parameter("start") == Some("1"),
         },
-        ("DELETE", ["snapshot", name]) => Deed::DeleteSnapshot((*name).to_owned()),
-        _ => return Err(Failure::not_implemented(asked.method, rest)),
+        ("DELETE", ["snapshot", name]) => GuestAction::DeleteSnapshot((*name).to_owned()),
+        _ => return Err(PveError::not_implemented(request.method, rest)),
     }))
 }
 
-fn read_guest(guest: &Guest, asked: &Asked<'_>, rest: &[&str]) -> Answered {
+fn read_guest(guest: &Guest, request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
     match rest {
-        ["status", "current"] => Ok(guest.current(asked.release, asked.now)),
+        ["status", "current"] => Ok(guest.current(request.release, request.now)),
         ["config"] => Ok(guest.config()),
-        ["interfaces"] if guest.kind == "lxc" => Ok(guest.interfaces(asked.release)),
+        ["interfaces"] if guest.kind == "lxc" => Ok(guest.interfaces(request.release)),
         ["agent", "network-get-interfaces"] if guest.kind == "qemu" => {
             if guest.since.is_none() {
-                return Err(Failure::new(500, format!("VM {} is not running", guest.id)));
+                return Err(PveError::new(
+                    500,
+                    format!("VM {} is not running", guest.id),
+                ));
             }
             Ok(guest.agent_interfaces())
         }
         ["snapshot"] => Ok(guest.snapshot_rows()),
-        _ => Err(Failure::not_implemented(asked.method, rest)),
+        _ => Err(PveError::not_implemented(request.method, rest)),
     }
 }

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::{Asked, release::Release};
+use super::{PveRequest, release::Release};
 
 /// The name of the host that serves the API.
-pub(super) const HERE: &str = "wow-prox1";
+pub(super) const LOCAL_NODE: &str = "wow-prox1";
 /// The name of a cluster's second host, which is offline.
-pub(super) const OFF: &str = "wow-prox2";
+pub(super) const OFFLINE_NODE: &str = "wow-prox2";
 
 /// A host.
 #[derive(Clone, Copy, Debug)]
@@ -20,12 +20,12 @@ pub(super) struct Node {
 /// All hosts. A standalone setup uses only the first.
 pub(super) const ALL: [Node; 2] = [
     Node {
-        name: HERE,
+        name: LOCAL_NODE,
         address: "172.16.110.101",
         online: true,
     },
     Node {
-        name: OFF,
+        name: OFFLINE_NODE,
         address: "172.16.110.102",
         online: false,
     },
@@ -34,9 +34,9 @@ pub(super) const ALL: [Node; 2] = [
 impl Node {
     /// Returns the host's row. Load is included only if the host is online and the client may see
     /// it.
-    pub(super) fn row(&self, asked: &Asked<'_>) -> Value {
+    pub(super) fn row(&self, request: &PveRequest<'_>) -> Value {
         let mut row = json!({"id": format!("node/{}", self.name), "node": self.name, "type": "node", "status": if self.online { "online" } else { "offline" }, "level": ""});
-        if self.online && asked.may(&format!("/nodes/{}", self.name), "Sys.Audit") {
+        if self.online && request.may(&format!("/nodes/{}", self.name), "Sys.Audit") {
             for (name, value) in [
                 ("cpu", json!(0.0421)),
                 ("maxcpu", json!(64)),
@@ -54,7 +54,7 @@ impl Node {
 
     /// Returns the host's row in `/cluster/status`.
     pub(super) fn member(&self, number: usize) -> Value {
-        json!({"type": "node", "id": format!("node/{}", self.name), "name": self.name, "nodeid": number, "ip": self.address, "online": i32::from(self.online), "local": i32::from(self.name == HERE), "level": ""})
+        json!({"type": "node", "id": format!("node/{}", self.name), "name": self.name, "nodeid": number, "ip": self.address, "online": i32::from(self.online), "local": i32::from(self.name == LOCAL_NODE), "level": ""})
     }
 }
 

@@ -5,45 +5,45 @@ use std::time::Duration;
 use axum::response::Response;
 
 use super::{
-    REFUSAL,
-    answer::{self, Failure},
+    AUTH_FAILURE_DELAY,
     release::Release,
+    response::{self, PveError},
 };
 
 /// Time that a call waits for an unresponsive daemon. The real timeout is 30 s.
-const HELD: Duration = Duration::from_secs(2);
+const DAEMON_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns the response during an outage, or `None` if the outage does not affect this call.
-pub(super) async fn answer(
+pub(super) async fn outage_response(
     kind: &str,
     left: Duration,
     release: Release,
     path: &[&str],
 ) -> Option<Response> {
-    let said = |code: u16, words: &str| Some(Failure::new(code, words).answer(release));
+    let fail = |code: u16, message: &str| Some(PveError::new(code, message).to_response(release));
     match kind {
         "401" => {
-            tokio::time::sleep(REFUSAL).await;
-            Some(answer::bare(401, "invalid token value!"))
+            tokio::time::sleep(AUTH_FAILURE_DELAY).await;
+            Some(response::bare(401, "invalid token value!"))
         }
-        "500" => said(500, "cluster not ready - no quorum?"),
-        "595" if is_behind_the_hop(path) => said(595, "Connection refused"),
-        "596" if is_behind_the_hop(path) => {
-            tokio::time::sleep(HELD).await;
-            said(596, "Connection timed out")
+        "500" => fail(500, "cluster not ready - no quorum?"),
+        "595" if is_proxied(path) => fail(595, "Connection refused"),
+        "596" if is_proxied(path) => {
+            tokio::time::sleep(DAEMON_TIMEOUT).await;
+            fail(596, "Connection timed out")
         }
         "hang" => {
             tokio::time::sleep(left).await;
-            said(596, "Connection timed out")
+            fail(596, "Connection timed out")
         }
-        "half" => Some(answer::half()),
+        "half" => Some(response::truncated()),
         _ => None,
     }
 }
 
 /// Returns whether a call is proxied to the daemon that runs as root. Other calls are served from
 /// memory and keep working when that daemon is down.
-fn is_behind_the_hop(path: &[&str]) -> bool {
+fn is_proxied(path: &[&str]) -> bool {
     match path {
         ["cluster", "status"] | ["access", "ticket"] => true,
         ["nodes", _, "status"] | ["nodes", _, "tasks"] => false,

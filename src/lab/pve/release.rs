@@ -19,7 +19,9 @@ impl std::str::FromStr for Release {
         match text {
             "8" => Ok(Self::Eight),
             "9" => Ok(Self::Nine),
-            other => Err(format!("Proxmox VE `{other}` is not simulated: expected 8 or 9")),
+            other => Err(format!(
+                "Proxmox VE `{other}` is not simulated: expected 8 or 9"
+            )),
         }
     }
 }

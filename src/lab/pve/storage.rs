@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::{
-    Asked,
-    answer::{Answered, Failure},
+    PveRequest,
     node::Node,
+    response::{PveError, PveResult},
 };
 
 /// A storage. Sizes are in GiB.
@@ -51,8 +51,8 @@ const PBS: Storage = Storage {
     total: 4096,
 };
 
-fn storages(asked: &Asked<'_>) -> impl Iterator<Item = &'static Storage> {
-    let has_pbs = !asked.faults.bad_backups.is_empty();
+fn storages(request: &PveRequest<'_>) -> impl Iterator<Item = &'static Storage> {
+    let has_pbs = !request.faults.bad_backups.is_empty();
     STORAGES.iter().chain(has_pbs.then_some(&PBS))
 }
 
@@ -74,84 +74,85 @@ impl Storage {
     }
 
     #[allow(clippy::cast_precision_loss)] // only a ratio
-    fn listed(&self) -> Value {
+    fn list_row(&self) -> Value {
         json!({"storage": self.name, "type": self.kind, "content": self.content, "enabled": 1, "active": 1, "shared": i32::from(self.is_shared()), "total": self.total << 30, "used": self.used << 30, "avail": (self.total - self.used) << 30, "used_fraction": self.used as f64 / self.total as f64})
     }
 
-    fn is_seen(&self, asked: &Asked<'_>) -> bool {
-        let place = format!("/storage/{}", self.name);
-        asked.may(&place, "Datastore.Audit") || asked.may(&place, "Datastore.AllocateSpace")
+    fn is_visible(&self, request: &PveRequest<'_>) -> bool {
+        let acl_path = format!("/storage/{}", self.name);
+        request.may(&acl_path, "Datastore.Audit")
+            || request.may(&acl_path, "Datastore.AllocateSpace")
     }
 }
 
 /// Returns the storage rows of `/cluster/resources`.
-pub(super) fn rows(asked: &Asked<'_>, nodes: &[Node]) -> Vec<Value> {
+pub(super) fn rows(request: &PveRequest<'_>, nodes: &[Node]) -> Vec<Value> {
     nodes
         .iter()
         .flat_map(|node| {
-            let seen = storages(asked).filter(|one| one.is_seen(asked));
-            seen.map(|one| one.row(node))
+            let visible = storages(request).filter(|storage| storage.is_visible(request));
+            visible.map(|storage| storage.row(node))
         })
         .collect()
 }
 
 /// Handles `/nodes/N/storage` and the routes below it.
-pub(super) fn route(asked: &Asked<'_>, rest: &[&str]) -> Answered {
+pub(super) fn route(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
     match rest {
         [] => {
-            let seen = storages(asked).filter(|one| one.is_seen(asked));
-            Ok(seen
-                .map(Storage::listed)
+            let visible = storages(request).filter(|storage| storage.is_visible(request));
+            Ok(visible
+                .map(Storage::list_row)
                 .filter(|row| {
                     let kinds = row["content"].as_str().unwrap_or_default();
-                    let wanted = asked.parameter("content").unwrap_or_default();
+                    let wanted = request.parameter("content").unwrap_or_default();
                     wanted.is_empty() || kinds.split(',').any(|kind| kind == wanted)
                 })
                 .collect())
         }
         [name, "status"] => {
-            asked.needs(&format!("/storage/{name}"), "Datastore.Audit")?;
-            let mut row = find(asked, name)
-                .ok_or_else(|| Failure::parameter("storage", "No such storage."))?
-                .listed();
+            request.require(&format!("/storage/{name}"), "Datastore.Audit")?;
+            let mut row = find(request, name)
+                .ok_or_else(|| PveError::parameter("storage", "No such storage."))?
+                .list_row();
             if let Some(fields) = row.as_object_mut() {
                 fields.remove("storage");
                 fields.remove("used_fraction");
             }
             Ok(row)
         }
-        [name, "content"] => content(asked, name),
-        _ => Err(Failure::not_implemented(asked.method, rest)),
+        [name, "content"] => content(request, name),
+        _ => Err(PveError::not_implemented(request.method, rest)),
     }
 }
 
-fn find(asked: &Asked<'_>, name: &str) -> Option<&'static Storage> {
-    storages(asked).find(|one| one.name == name)
+fn find(request: &PveRequest<'_>, name: &str) -> Option<&'static Storage> {
+    storages(request).find(|storage| storage.name == name)
 }
 
 /// Lists a storage's content. Rows that the client may not see are silently omitted.
-fn content(asked: &Asked<'_>, name: &str) -> Answered {
-    let place = format!("/storage/{name}");
-    asked.needs(&place, "Datastore.Audit")?;
-    if find(asked, name).is_none() {
-        let why = format!("storage '{name}' does not exist");
-        return Err(Failure::new(500, why));
+fn content(request: &PveRequest<'_>, name: &str) -> PveResult {
+    let acl_path = format!("/storage/{name}");
+    request.require(&acl_path, "Datastore.Audit")?;
+    if find(request, name).is_none() {
+        let message = format!("storage '{name}' does not exist");
+        return Err(PveError::new(500, message));
     }
-    let all = asked.may(&place, "Datastore.Allocate");
+    let all = request.may(&acl_path, "Datastore.Allocate");
     let wanted = |row: &Value| {
-        let kind = asked
+        let kind = request
             .parameter("content")
             .is_none_or(|kind| kind == "backup");
-        kind && asked
+        kind && request
             .parameter("vmid")
             .is_none_or(|id| id.parse::<u32>().is_ok_and(|id| row["vmid"] == id))
     };
-    Ok(backups(name, asked)
+    Ok(backups(name, request)
         .into_iter()
         .filter(|(_, row)| wanted(row))
         .filter(|(id, _)| {
-            all || (asked.may(&place, "Datastore.AllocateSpace")
-                && asked.may(&format!("/vms/{id}"), "VM.Backup"))
+            all || (request.may(&acl_path, "Datastore.AllocateSpace")
+                && request.may(&format!("/vms/{id}"), "VM.Backup"))
         })
         .map(|(_, row)| row)
         .collect())
@@ -159,9 +160,9 @@ fn content(asked: &Asked<'_>, name: &str) -> Answered {
 
 /// Returns a storage's backups with their guest IDs. Most guests have one from last night, one has
 /// an old one, and another has none. A guest with a backup fault has only its bad backup.
-fn backups(storage: &str, asked: &Asked<'_>) -> Vec<(u32, Value)> {
-    let night = asked.began - 10_800;
-    let bad = &asked.faults.bad_backups;
+fn backups(storage: &str, request: &PveRequest<'_>) -> Vec<(u32, Value)> {
+    let night = request.began - 10_800;
+    let bad = &request.faults.bad_backups;
     if storage == PBS.name {
         let rows = bad.iter().map(|(id, backup)| (*id, backup.row(*id, night)));
         return rows.collect();
@@ -187,8 +188,8 @@ fn backups(storage: &str, asked: &Asked<'_>) -> Vec<(u32, Value)> {
             .unwrap_or_default()
             .strftime("%Y_%m_%d-%H_%M_%S")
             .to_string();
-        let form = if kind == "lxc" { "tar.zst" } else { "vma.zst" };
-        (id, json!({"volid": format!("{storage}:backup/vzdump-{kind}-{id}-{name}.{form}"), "content": "backup", "format": form, "subtype": kind, "vmid": id, "size": 812_345_678, "ctime": at}))
+        let extension = if kind == "lxc" { "tar.zst" } else { "vma.zst" };
+        (id, json!({"volid": format!("{storage}:backup/vzdump-{kind}-{id}-{name}.{extension}"), "content": "backup", "format": extension, "subtype": kind, "vmid": id, "size": 812_345_678, "ctime": at}))
     })
     .collect()
 }

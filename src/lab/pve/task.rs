@@ -3,15 +3,15 @@
 use serde_json::{Value, json};
 
 use super::{
-    Asked,
-    answer::Failure,
+    PveRequest,
     guest::{Guest, Snapshot},
-    node::HERE,
+    node::LOCAL_NODE,
+    response::PveError,
 };
 
 /// An action on a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Deed {
+pub(super) enum GuestAction {
     Start,
     Shutdown,
     Stop,
@@ -22,7 +22,7 @@ pub(super) enum Deed {
     DeleteSnapshot(String),
 }
 
-impl Deed {
+impl GuestAction {
     /// Returns the privilege that the action needs on the guest.
     pub(super) const fn privilege(&self) -> &'static str {
         match self {
@@ -34,7 +34,7 @@ impl Deed {
     }
 
     /// Returns the task type without the `vz` or `qm` prefix.
-    const fn word(&self) -> &'static str {
+    const fn task_type(&self) -> &'static str {
         match self {
             Self::Start => "start",
             Self::Shutdown => "shutdown",
@@ -48,7 +48,7 @@ impl Deed {
     }
 
     /// Returns the duration in seconds.
-    const fn takes(&self) -> i64 {
+    const fn duration_seconds(&self) -> i64 {
         match self {
             Self::Reboot | Self::Rollback { .. } => 3,
             _ => 2,
@@ -66,35 +66,35 @@ impl Deed {
     }
 
     /// Validates the parameters, as the API schema does.
-    pub(super) fn check(&self, asked: &Asked<'_>) -> Result<(), Failure> {
+    pub(super) fn check(&self, request: &PveRequest<'_>) -> Result<(), PveError> {
         match self {
-            Self::Start => asked.knows(&["debug", "timeout"]),
-            Self::Stop => asked.knows(&["overrule-shutdown", "timeout"]),
-            Self::Shutdown => asked.knows(&["timeout", "forceStop"]),
-            Self::Reboot => asked.knows(&["timeout"]),
-            Self::Resume => asked.knows(&[]),
-            Self::Rollback { .. } => asked.knows(&["start"]),
-            Self::DeleteSnapshot(_) => asked.knows(&["force"]),
+            Self::Start => request.allow_parameters(&["debug", "timeout"]),
+            Self::Stop => request.allow_parameters(&["overrule-shutdown", "timeout"]),
+            Self::Shutdown => request.allow_parameters(&["timeout", "forceStop"]),
+            Self::Reboot => request.allow_parameters(&["timeout"]),
+            Self::Resume => request.allow_parameters(&[]),
+            Self::Rollback { .. } => request.allow_parameters(&["start"]),
+            Self::DeleteSnapshot(_) => request.allow_parameters(&["force"]),
             Self::Snapshot(name) => {
-                asked.knows(&["snapname", "description", "vmstate"])?;
-                if asked.parameter("snapname").is_none() {
-                    return Err(Failure::parameter(
+                request.allow_parameters(&["snapname", "description", "vmstate"])?;
+                if request.parameter("snapname").is_none() {
+                    return Err(PveError::parameter(
                         "snapname",
                         "property is missing and it is not optional",
                     ));
                 }
                 let mut letters = name.chars();
-                let good = letters.next().is_some_and(|c| c.is_ascii_alphabetic())
+                let is_valid = letters.next().is_some_and(|c| c.is_ascii_alphabetic())
                     && name.len() > 1
                     && letters.all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'));
-                if !good {
-                    return Err(Failure::parameter(
+                if !is_valid {
+                    return Err(PveError::parameter(
                         "snapname",
                         &format!("invalid format - invalid configuration ID '{name}'\n"),
                     ));
                 }
                 if name.len() > 40 {
-                    return Err(Failure::parameter(
+                    return Err(PveError::parameter(
                         "snapname",
                         "value may only be 40 characters long",
                     ));
@@ -106,7 +106,7 @@ impl Deed {
 
     /// Returns the error if the action is rejected at once. A lock is not checked here: it fails
     /// the task.
-    pub(super) fn refused(&self, guest: &Guest) -> Option<String> {
+    pub(super) fn immediate_error(&self, guest: &Guest) -> Option<String> {
         let (running, id) = (guest.since.is_some(), guest.id);
         let container = guest.kind == "lxc";
         match self {
@@ -127,12 +127,13 @@ impl Deed {
     }
 
     /// Returns the error with which the task will fail, if any.
-    fn fails(&self, guest: &Guest) -> Option<String> {
-        let known = |name: &str| guest.snapshots.iter().any(|one| one.name == name);
+    fn task_error(&self, guest: &Guest) -> Option<String> {
+        let has_snapshot =
+            |name: &str| guest.snapshots.iter().any(|snapshot| snapshot.name == name);
         let wakes = guest.is_hibernated() && matches!(self, Self::Start | Self::Resume);
         if let Some(lock) = guest.lock.filter(|_| !wakes) {
-            let word = if guest.kind == "lxc" { "CT" } else { "VM" };
-            return Some(format!("{word} is locked ({lock})"));
+            let prefix = if guest.kind == "lxc" { "CT" } else { "VM" };
+            return Some(format!("{prefix} is locked ({lock})"));
         }
         match self {
             Self::Start if guest.since.is_some() => {
@@ -141,10 +142,10 @@ impl Deed {
             Self::Shutdown | Self::Reboot if guest.frozen.is_some() => {
                 Some("VM quit/powerdown failed - got timeout".into())
             }
-            Self::Snapshot(name) if known(name) => {
+            Self::Snapshot(name) if has_snapshot(name) => {
                 Some(format!("snapshot name '{name}' already used"))
             }
-            Self::Rollback { name, .. } | Self::DeleteSnapshot(name) if !known(name) => {
+            Self::Rollback { name, .. } | Self::DeleteSnapshot(name) if !has_snapshot(name) => {
                 Some(format!("snapshot '{name}' does not exist"))
             }
             _ => None,
@@ -168,7 +169,7 @@ impl Deed {
                 at: now,
                 vmstate: false,
             }),
-            Self::DeleteSnapshot(name) => guest.snapshots.retain(|one| one.name != *name),
+            Self::DeleteSnapshot(name) => guest.snapshots.retain(|snapshot| snapshot.name != *name),
             // The guest is stopped first, and stays stopped unless the snapshot includes memory or
             // `start` is set.
             Self::Rollback { name, start } => {
@@ -188,7 +189,7 @@ pub(super) struct Task {
     /// The task type, such as `vzstart`.
     pub kind: String,
     /// The guest ID, or empty if the task covers several guests.
-    pub about: String,
+    pub guest_id: String,
     /// The user, including the token if one was used.
     pub user: String,
     pub started: i64,
@@ -197,7 +198,7 @@ pub(super) struct Task {
     pub exit: String,
     pub log: Vec<String>,
     /// The action to apply when the task finishes, if it has not been applied yet.
-    pub deed: Option<(u32, Deed)>,
+    pub pending_action: Option<(u32, GuestAction)>,
 }
 
 impl Task {
@@ -205,7 +206,7 @@ impl Task {
     pub(super) fn past(
         number: u32,
         kind: &str,
-        about: &str,
+        guest_id: &str,
         (ago, takes, now): (i64, i64, i64),
         (exit, log): (&str, &[&str]),
     ) -> Self {
@@ -213,41 +214,47 @@ impl Task {
         let pid = 1_200_000 + number;
         let user = "root@pam";
         Self {
-            upid: upid(pid, started, kind, about, user),
+            upid: upid(pid, started, kind, guest_id, user),
             pid,
             kind: kind.into(),
-            about: about.into(),
+            guest_id: guest_id.into(),
             user: user.into(),
             started,
             due: started + takes,
             exit: exit.into(),
             log: log.iter().map(|line| (*line).to_owned()).collect(),
-            deed: None,
+            pending_action: None,
         }
     }
 
     /// Starts a task.
-    pub(super) fn begin(guest: &mut Guest, deed: Deed, user: &str, pid: u32, now: i64) -> Self {
+    pub(super) fn begin(
+        guest: &mut Guest,
+        action: GuestAction,
+        user: &str,
+        pid: u32,
+        now: i64,
+    ) -> Self {
         let family = if guest.kind == "lxc" { "vz" } else { "qm" };
-        let kind = format!("{family}{}", deed.word());
-        let about = guest.id.to_string();
-        let failure = deed.fails(guest);
+        let kind = format!("{family}{}", action.task_type());
+        let guest_id = guest.id.to_string();
+        let failure = action.task_error(guest);
         let failed = failure.is_some();
-        if !failed && let Some(lock) = deed.lock() {
+        if !failed && let Some(lock) = action.lock() {
             guest.lock = Some(lock);
         }
-        let takes = if failed { 1 } else { deed.takes() };
+        let takes = if failed { 1 } else { action.duration_seconds() };
         Self {
-            upid: upid(pid, now, &kind, &about, user),
+            upid: upid(pid, now, &kind, &guest_id, user),
             pid,
-            log: vec![format!("{} {}", deed.word(), guest.title())],
+            log: vec![format!("{} {}", action.task_type(), guest.title())],
             kind,
-            about,
+            guest_id,
             user: user.into(),
             started: now,
             due: now + takes,
             exit: failure.unwrap_or_else(|| "OK".into()),
-            deed: (!failed).then_some((guest.id, deed)),
+            pending_action: (!failed).then_some((guest.id, action)),
         }
     }
 
@@ -256,25 +263,25 @@ impl Task {
     }
 
     /// Applies the task's action if the task has finished.
-    pub(super) fn settle(&mut self, guests: &mut [Guest], now: i64) {
+    pub(super) fn finish_if_due(&mut self, guests: &mut [Guest], now: i64) {
         if !self.is_over(now) {
             return;
         }
-        let Some((id, deed)) = self.deed.take() else {
+        let Some((id, action)) = self.pending_action.take() else {
             return;
         };
-        if let Some(guest) = guests.iter_mut().find(|one| one.id == id) {
-            if deed.lock().is_some() {
+        if let Some(guest) = guests.iter_mut().find(|guest| guest.id == id) {
+            if action.lock().is_some() {
                 guest.lock = None;
             }
-            deed.apply(guest, self.due);
+            action.apply(guest, self.due);
         }
     }
 
     /// Returns the task's row in task lists.
     pub(super) fn row(&self, now: i64) -> Value {
         let (user, token) = self.user.split_once('!').unwrap_or((&self.user, ""));
-        let mut row = json!({"upid": self.upid, "node": HERE, "pid": self.pid, "pstart": 188_486_098, "starttime": self.started, "type": self.kind, "id": self.about, "user": user});
+        let mut row = json!({"upid": self.upid, "node": LOCAL_NODE, "pid": self.pid, "pstart": 188_486_098, "starttime": self.started, "type": self.kind, "id": self.guest_id, "user": user});
         if !token.is_empty() {
             row["tokenid"] = json!(token);
         }
@@ -322,22 +329,22 @@ impl Task {
         if self.is_over(now) {
             lines.push(match self.exit.as_str() {
                 "OK" => "TASK OK".into(),
-                why => format!("TASK ERROR: {why}"),
+                error => format!("TASK ERROR: {error}"),
             });
         }
         let total = lines.len();
-        let most = if limit == 0 { total } else { limit };
+        let max_lines = if limit == 0 { total } else { limit };
         let rows: Vec<Value> = lines
             .iter()
             .enumerate()
             .skip(start)
-            .take(most)
+            .take(max_lines)
             .map(|(n, text)| json!({"n": n + 1, "t": text}))
             .collect();
         (json!(rows), total)
     }
 }
 
-fn upid(pid: u32, started: i64, kind: &str, about: &str, user: &str) -> String {
-    format!("UPID:{HERE}:{pid:08X}:0B3C11D2:{started:08X}:{kind}:{about}:{user}:")
+fn upid(pid: u32, started: i64, kind: &str, guest_id: &str, user: &str) -> String {
+    format!("UPID:{LOCAL_NODE}:{pid:08X}:0B3C11D2:{started:08X}:{kind}:{guest_id}:{user}:")
 }

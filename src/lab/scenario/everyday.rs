@@ -28,7 +28,7 @@ const DAILY: [(&str, &str, i8, &str, &str); 2] = [
 ];
 
 /// PDBs of replicated workloads: namespace, name, replicas.
-const GUARDED: [(&str, &str, i64); 2] = [
+const PDBS: [(&str, &str, i64); 2] = [
     ("openshift-etcd", "etcd", 3),
     ("cloudflared", "cloudflared", 2),
 ];
@@ -42,16 +42,16 @@ fn autoscaler(name: &str) -> Value {
 }
 
 /// Creates all of these objects. `now` determines when each CronJob last ran.
-pub(super) fn build(world: &World, long: Timestamp, now: Timestamp) {
+pub(super) fn build(world: &World, long_ago: Timestamp, now: Timestamp) {
     for (namespace, name, hour, image, command) in DAILY {
-        let ran = last_strike(hour, now);
+        let ran = last_occurrence(hour, now);
         let job = format!("{name}-{}", ran.as_second() / 60);
         let template = json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": name, "image": image, "command": ["/bin/sh", "-c", command], "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"memory": "512Mi"}}}], "restartPolicy": "Never"}});
         let ended = ran.checked_add(Span::new().seconds(48)).unwrap_or(ran);
         put(
             world,
             json!({"kind": "CronJob", "metadata": {"namespace": namespace, "name": name, "labels": {"app": name}}, "spec": {"schedule": format!("0 {hour} * * *"), "timeZone": "Etc/UTC", "suspend": false, "concurrencyPolicy": "Forbid", "successfulJobsHistoryLimit": 1, "failedJobsHistoryLimit": 1, "jobTemplate": {"spec": {"backoffLimit": 2, "template": template}}}, "status": {"lastScheduleTime": stamp(ran), "lastSuccessfulTime": stamp(ended)}}),
-            long,
+            long_ago,
         );
         let owner = world.find("CronJob", namespace, name).unwrap_or_default();
         let owners = json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": name, "uid": owner["metadata"]["uid"], "controller": true, "blockOwnerDeletion": true}]);
@@ -61,19 +61,19 @@ pub(super) fn build(world: &World, long: Timestamp, now: Timestamp) {
             ran,
         );
     }
-    for (namespace, name, replicas) in GUARDED {
+    for (namespace, name, replicas) in PDBS {
         let healthy = json!({"currentHealthy": replicas, "desiredHealthy": replicas - 1, "disruptionsAllowed": 1, "expectedPods": replicas});
         put(
             world,
             json!({"kind": "PodDisruptionBudget", "metadata": {"namespace": namespace, "name": name}, "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app": name}}}, "status": healthy}),
-            long,
+            long_ago,
         );
     }
-    put(world, autoscaler("homer"), long);
+    put(world, autoscaler("homer"), long_ago);
     put(
         world,
         json!({"kind": "ResourceQuota", "metadata": {"namespace": "aap", "name": "aap"}, "spec": {"hard": quota("8", "24Gi", "20")}, "status": {"hard": quota("8", "24Gi", "20"), "used": quota("4500m", "17Gi", "3")}}),
-        long,
+        long_ago,
     );
     for (namespace, from) in [
         (
@@ -90,13 +90,13 @@ pub(super) fn build(world: &World, long: Timestamp, now: Timestamp) {
         put(
             world,
             json!({"kind": "NetworkPolicy", "metadata": {"namespace": namespace, "name": "only-what-is-needed"}, "spec": {"podSelector": {}, "policyTypes": ["Ingress"], "ingress": ingress}}),
-            long,
+            long_ago,
         );
     }
 }
 
 /// Returns the most recent time at which this hour began.
-fn last_strike(hour: i8, now: Timestamp) -> Timestamp {
+fn last_occurrence(hour: i8, now: Timestamp) -> Timestamp {
     const DAY: i64 = 24 * 3600;
     let today = now.as_second() - now.as_second().rem_euclid(DAY) + i64::from(hour) * 3600;
     let last = if today <= now.as_second() {

@@ -190,17 +190,17 @@ pub fn set(world: &World, name: &str, on: bool, at: Timestamp) -> bool {
     let Some(fault) = FAULTS.iter().find(|fault| fault.name == name) else {
         return false;
     };
-    with_git(world, || turn(world, fault, on, at));
+    with_git(world, || toggle(world, fault, on, at));
     true
 }
 
-fn turn(world: &World, fault: &Fault, on: bool, at: Timestamp) {
+fn toggle(world: &World, fault: &Fault, on: bool, at: Timestamp) {
     let name = fault.name;
-    let place = (fault.namespace.to_owned(), fault.object.to_owned());
-    world.set_fault(fault.kind, place, on.then_some(name));
+    let key = (fault.namespace.to_owned(), fault.object.to_owned());
+    world.set_fault(fault.kind, key, on.then_some(name));
     // Make Argo CD compare all applications again.
-    world.git.see(0);
-    effects::of(world, name, on, at);
+    world.git.replace_seen_version(0);
+    effects::apply(world, name, on, at);
     if !on && let Some(Crash::Exit { .. } | Crash::Wait { .. }) = &fault.crash {
         effects::restart(world, fault);
     }

@@ -3,8 +3,8 @@
 
 mod everyday;
 pub(super) mod faults;
-mod house;
 mod platform;
+mod policy_fixtures;
 pub(super) mod scale;
 mod velero;
 pub(super) mod workloads;
@@ -20,22 +20,22 @@ use super::{
 };
 
 /// Minutes since the faults began.
-const ONSET: i64 = 42;
+const ONSET_MINUTES: i64 = 42;
 
 /// Builds the scenario as it is some time after the faults began, with the chosen faults on.
 pub fn build(world: &World, wanted: &[String]) {
     let now = Timestamp::now();
     let ago = |span: Span| now.checked_sub(span).unwrap_or(now);
-    let long = ago(Span::new().hours(47 * 24));
-    calm(world, long);
-    everyday::build(world, long, now);
-    house::build(world, long, now);
-    age(world, now);
-    velero::build(world, long, now);
-    let onset = ago(Span::new().minutes(ONSET));
-    latecomers(world, onset);
-    git(world, long);
-    argocd::git::begin(world);
+    let long_ago = ago(Span::new().hours(47 * 24));
+    build_healthy(world, long_ago);
+    everyday::build(world, long_ago, now);
+    policy_fixtures::build(world, long_ago, now);
+    vary_ages(world, now);
+    velero::build(world, long_ago, now);
+    let onset = ago(Span::new().minutes(ONSET_MINUTES));
+    add_late_objects(world, onset);
+    add_applications(world, long_ago);
+    argocd::git::seed_commits(world);
     for name in wanted {
         faults::set(world, name, true, onset);
     }
@@ -48,60 +48,60 @@ pub fn build(world: &World, wanted: &[String]) {
 }
 
 /// Builds the healthy state that the lab was in for weeks.
-fn calm(world: &World, long: Timestamp) {
-    platform::build(world, long);
+fn build_healthy(world: &World, long_ago: Timestamp) {
+    platform::build(world, long_ago);
     let names: std::collections::BTreeSet<&str> = workloads::workloads()
         .iter()
         .map(|load| load.namespace)
         .chain(["default", "kube-node-lease", "kube-system", "vms"])
         .collect();
     for name in names {
-        put(world, namespace(name), long);
+        put(world, namespace(name), long_ago);
     }
     for store in workloads::claims().iter().filter(|store| !store.is_late()) {
-        put(world, claim(store), long);
-        provision::bind_by_class(world, store.namespace, store.name, long);
+        put(world, claim(store), long_ago);
+        provision::bind_by_class(world, store.namespace, store.name, long_ago);
     }
     for load in workloads::workloads().iter().filter(|load| !load.is_late()) {
-        put(world, workload(load), long);
+        put(world, workload(load), long_ago);
     }
-    makers(world);
-    machines(world, long);
-    put(world, service("keycloak", "keycloak-db", 5432), long);
+    configure_csi_drivers(world);
+    add_vms(world, long_ago);
+    put(world, service("keycloak", "keycloak-db", 5432), long_ago);
     for step in 0..4 {
-        let at = long.checked_add(Span::new().minutes(step));
-        controllers::tick(world, at.unwrap_or(long));
+        let at = long_ago.checked_add(Span::new().minutes(step));
+        controllers::tick(world, at.unwrap_or(long_ago));
     }
 }
 
 /// Gives pods and VMIs varied ages and removes the events from weeks ago.
-fn age(world: &World, now: Timestamp) {
+fn vary_ages(world: &World, now: Timestamp) {
     if let Some(events) = super::kube::kinds::of_kind("Event") {
         for event in world.list(events) {
-            let word = |field: &str| event["metadata"][field].as_str().unwrap_or_default();
-            world.remove(events, word("namespace"), word("name"));
+            let text = |field: &str| event["metadata"][field].as_str().unwrap_or_default();
+            world.remove(events, text("namespace"), text("name"));
         }
     }
     for kind in ["Pod", "VirtualMachineInstance"] {
         for object in world.all(kind) {
-            let word = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
+            let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
             // A namespace is deployed as a whole, so its pods start minutes apart.
-            let hours = 30 + super::world::digest(word("namespace")) % 900;
-            let minutes = super::world::digest(word("name")) % 55;
+            let hours = 30 + super::world::digest(text("namespace")) % 900;
+            let minutes = super::world::digest(text("name")) % 55;
             let span = Span::new()
                 .hours(hours.cast_signed())
                 .minutes(minutes.cast_signed());
             let since = stamp(now.checked_sub(span).unwrap_or(now));
-            world.edit(kind, word("namespace"), word("name"), |held| {
-                held["metadata"]["creationTimestamp"] = json!(since);
-                begun(&mut held["status"], &since);
+            world.edit(kind, text("namespace"), text("name"), |stored| {
+                stored["metadata"]["creationTimestamp"] = json!(since);
+                set_start_times(&mut stored["status"], &since);
             });
         }
     }
 }
 
 /// Sets all start and transition times in a status to `since`.
-fn begun(status: &mut Value, since: &str) {
+fn set_start_times(status: &mut Value, since: &str) {
     match status {
         Value::Object(fields) => {
             for (name, value) in fields.iter_mut() {
@@ -111,17 +111,19 @@ fn begun(status: &mut Value, since: &str) {
                 ) {
                     *value = json!(since);
                 } else {
-                    begun(value, since);
+                    set_start_times(value, since);
                 }
             }
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| begun(item, since)),
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| set_start_times(item, since)),
         _ => {}
     }
 }
 
 /// Creates the objects that were added just before the faults began.
-fn latecomers(world: &World, onset: Timestamp) {
+fn add_late_objects(world: &World, onset: Timestamp) {
     for store in workloads::claims().iter().filter(|store| store.is_late()) {
         put(world, claim(store), onset);
     }
@@ -131,7 +133,7 @@ fn latecomers(world: &World, onset: Timestamp) {
 }
 
 /// Gives the CSI driver containers the names and arguments of real ones.
-fn makers(world: &World) {
+fn configure_csi_drivers(world: &World) {
     for (name, driver) in [
         ("truenas-nfs", "org.democratic-csi.truenas-nfs"),
         ("truenas-iscsi", "org.democratic-csi.truenas-iscsi"),
@@ -160,7 +162,7 @@ fn makers(world: &World) {
     );
 }
 
-fn machines(world: &World, at: Timestamp) {
+fn add_vms(world: &World, at: Timestamp) {
     for (name, cores, cpu, memory, links, os) in [
         ("win2022", 6, "4", "32Gi", "10g", "Windows Server 2022"),
         (
@@ -193,7 +195,7 @@ fn machines(world: &World, at: Timestamp) {
     }
 }
 
-fn git(world: &World, at: Timestamp) {
+fn add_applications(world: &World, at: Timestamp) {
     for app in workloads::apps() {
         let mut object = application(
             world.began,

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::workloads::Store;
+use super::workloads::PvcRow;
 use crate::lab::{
     objects::{claim, class, node, put, stamp},
     sim::provision::PROTECTION,
@@ -11,7 +11,7 @@ use crate::lab::{
 };
 
 /// Name, address and network speed of each node.
-const BLADES: [(&str, &str, &str); 3] = [
+const NODES: [(&str, &str, &str); 3] = [
     ("wow-ocp-node2", "172.16.100.102", "10g"),
     ("wow-ocp-node3", "172.16.100.103", "10g"),
     ("wow-ocp-node4", "172.16.100.104", "1g"),
@@ -19,15 +19,15 @@ const BLADES: [(&str, &str, &str); 3] = [
 
 /// Creates all platform objects.
 pub(super) fn build(world: &World, at: Timestamp) {
-    blades(world, at);
+    nodes(world, at);
     openshift(world, at);
     classes(world, at);
     local_storage(world, at);
     library(world, at);
 }
 
-fn blades(world: &World, at: Timestamp) {
-    for (name, address, links) in BLADES {
+fn nodes(world: &World, at: Timestamp) {
+    for (name, address, links) in NODES {
         put(world, node(name, address, links), at);
         put(
             world,
@@ -68,9 +68,9 @@ const OPERATORS: [&str; 20] = [
 ];
 
 /// Builds conditions. OpenShift's kinds require `lastTransitionTime` on each.
-fn conditions(at: Timestamp, held: &[(&str, bool)]) -> Value {
-    held.iter()
-        .map(|(kind, holds)| json!({"type": kind, "status": if *holds { "True" } else { "False" }, "lastTransitionTime": stamp(at)}))
+fn conditions(at: Timestamp, states: &[(&str, bool)]) -> Value {
+    states.iter()
+        .map(|(kind, is_true)| json!({"type": kind, "status": if *is_true { "True" } else { "False" }, "lastTransitionTime": stamp(at)}))
         .collect()
 }
 
@@ -153,7 +153,7 @@ fn local_storage(world: &World, at: Timestamp) {
         json!({"kind": "LVMCluster", "metadata": {"namespace": "openshift-storage", "name": "lvmcluster"}, "spec": {"storage": {"deviceClasses": [{"name": "vg1", "thinPoolConfig": {"name": "thin-pool-1", "sizePercent": 90, "overprovisionRatio": 10}}]}}, "status": {"state": "Ready", "ready": true, "conditions": conditions(at, &[("ResourcesAvailable", true), ("VolumeGroupsReady", true)])}}),
         at,
     );
-    for name in BLADES.map(|(name, ..)| name) {
+    for name in NODES.map(|(name, ..)| name) {
         put(
             world,
             json!({"kind": "LVMVolumeGroupNodeStatus", "metadata": {"namespace": "openshift-storage", "name": name}, "spec": {"nodeStatus": [{"name": "vg1", "status": "Ready"}]}, "status": {}}),
@@ -169,7 +169,7 @@ fn library(world: &World, at: Timestamp) {
         json!({"kind": "PersistentVolume", "metadata": {"name": "media-library", "finalizers": [PROTECTION]}, "spec": {"accessModes": ["ReadWriteMany"], "capacity": {"storage": "11Ti"}, "nfs": {"server": "172.16.160.100", "path": "/mnt/tank/media"}, "persistentVolumeReclaimPolicy": "Retain", "storageClassName": "", "volumeMode": "Filesystem", "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "media", "name": "media-library"}}, "status": {"phase": "Bound"}}),
         at,
     );
-    let mut library = claim(&Store::of_share("media", "media-library", "11Ti"));
+    let mut library = claim(&PvcRow::of_share("media", "media-library", "11Ti"));
     library["spec"]["volumeName"] = json!("media-library");
     // Eleven terabytes of films are too much for a nightly backup.
     library["metadata"]["labels"] = json!({"velero.io/exclude-from-backup": "true"});

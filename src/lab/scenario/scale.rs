@@ -8,18 +8,18 @@ use serde_json::{Value, json};
 
 use crate::lab::{
     Lab,
-    kube::kinds::{Served, of_kind},
+    kube::kinds::{ServedKind, of_kind},
     objects::{event, namespace, node, put, stamp},
-    world::{World, place},
+    world::{World, object_key},
 };
 use objects::{App, REPLICAS};
 
 /// Interval between batches of changes. Each batch makes its share of the changes per second.
-const BEAT: Duration = Duration::from_millis(50);
+const CHURN_INTERVAL: Duration = Duration::from_millis(50);
 /// Interval between checks for deleted pods.
-const REAP: Duration = Duration::from_secs(2);
+const REAP_INTERVAL: Duration = Duration::from_secs(2);
 /// Above this number of pods, objects are stored as text. A parsed pod takes about 100 kB.
-const OPEN: usize = 30_000;
+const MAX_UNPACKED_PODS: usize = 30_000;
 /// Distance in the pod list from one changed pod to the next.
 const STRIDE: usize = 97;
 
@@ -70,10 +70,10 @@ impl std::str::FromStr for Scale {
 /// Builds the cluster. The controllers are not simulated, because with so many objects they would
 /// dominate the load.
 pub fn build(world: &World, scale: &Scale, seed: u64) {
-    if scale.pods > OPEN {
+    if scale.pods > MAX_UNPACKED_PODS {
         world.pack();
     }
-    let mut chance = fastrand::Rng::with_seed(seed);
+    let mut rng = fastrand::Rng::with_seed(seed);
     let now = jiff::Timestamp::now();
     for nth in 0..scale.nodes {
         put(
@@ -96,18 +96,18 @@ pub fn build(world: &World, scale: &Scale, seed: u64) {
         let first = nth * REPLICAS;
         let pods: Vec<Value> = (first..scale.pods.min(first + REPLICAS))
             .map(|number| {
-                let node = format!("node-{:05}", chance.usize(..scale.nodes));
-                app.pod(number, &node, chance.u8(..) > 3)
+                let node = format!("node-{:05}", rng.usize(..scale.nodes));
+                app.pod(number, &node, rng.u8(..) > 3)
             })
             .collect();
-        for object in app.surroundings(pods.len()) {
+        for object in app.supporting_objects(pods.len()) {
             put(world, object, now);
         }
         put(world, app.endpoints(&pods), now);
         for pod in pods {
-            let sick = pod["status"]["conditions"][2]["status"] != "True";
+            let unhealthy = pod["status"]["conditions"][2]["status"] != "True";
             put(world, pod.clone(), now);
-            if sick {
+            if unhealthy {
                 event(
                     world,
                     &pod,
@@ -124,15 +124,15 @@ pub fn build(world: &World, scale: &Scale, seed: u64) {
 /// Generates churn until the lab stops: restarts containers one after another and removes deleted
 /// pods.
 pub async fn keep_busy(lab: &Lab, scale: &Scale) {
-    let mut beat = tokio::time::interval(BEAT);
+    let mut ticker = tokio::time::interval(CHURN_INTERVAL);
     let Some(kind) = of_kind("Pod") else { return };
-    let pods = lab.world.places(kind);
+    let pods = lab.world.keys(kind);
     let began = std::time::Instant::now();
     let (mut made, mut next) = (0, 0);
     let (mut reaped, mut version) = (began, lab.world.version());
     loop {
         tokio::select! {
-            _ = beat.tick() => {}
+            _ = ticker.tick() => {}
             () = lab.stopped() => return,
         }
         let due = began.elapsed().as_millis() * scale.churn as u128 / 1000;
@@ -143,7 +143,7 @@ pub async fn keep_busy(lab: &Lab, scale: &Scale) {
             let (namespace, name) = &pods[next];
             lab.world.edit("Pod", namespace, name, restart);
         }
-        if reaped.elapsed() >= REAP {
+        if reaped.elapsed() >= REAP_INTERVAL {
             reaped = std::time::Instant::now();
             version = reap(lab, kind, version);
         }
@@ -151,15 +151,19 @@ pub async fn keep_busy(lab: &Lab, scale: &Scale) {
 }
 
 /// Removes the pods that were marked for deletion since a version. Returns the current version.
-fn reap(lab: &Lab, kind: &Served, since: u64) -> u64 {
+fn reap(lab: &Lab, kind: &ServedKind, since: u64) -> u64 {
     let now = lab.world.version();
     let pods: Vec<Value> = match lab.world.since(kind, since) {
         Some(changes) => changes.into_iter().map(|change| change.object).collect(),
         // The history no longer reaches back that far.
         None => lab.world.list(kind),
     };
-    let told = |pod: &&Value| pod["metadata"]["deletionTimestamp"].is_string();
-    for (namespace, name) in pods.iter().filter(told).map(|pod| place(kind, pod)) {
+    let is_terminating = |pod: &&Value| pod["metadata"]["deletionTimestamp"].is_string();
+    for (namespace, name) in pods
+        .iter()
+        .filter(is_terminating)
+        .map(|pod| object_key(kind, pod))
+    {
         lab.world.remove(kind, &namespace, &name);
     }
     now
@@ -180,17 +184,17 @@ fn restart(pod: &mut Value) {
 /// name.
 const RESOURCES: usize = 40;
 /// Number of entries in each application's history.
-const PAST: i64 = 10;
+const HISTORY_ENTRIES: i64 = 10;
 
 /// Creates applications of realistic size: forty resources and ten history entries each.
 fn applications(world: &World, count: usize, now: jiff::Timestamp) {
     for nth in 0..count {
-        let (name, place) = (format!("app-{nth:05}"), format!("scale-{nth:05}"));
-        put(world, namespace(&place), now);
+        let (name, app_namespace) = (format!("app-{nth:05}"), format!("scale-{nth:05}"));
+        put(world, namespace(&app_namespace), now);
         let config = format!("{name}-config");
         put(
             world,
-            json!({"kind": "ConfigMap", "metadata": {"namespace": place, "name": config}, "data": {"mode": "production", "level": "info"}}),
+            json!({"kind": "ConfigMap", "metadata": {"namespace": app_namespace, "name": config}, "data": {"mode": "production", "level": "info"}}),
             now,
         );
         let rest: Vec<String> = (1..RESOURCES).map(|at| format!("{name}-{at:02}")).collect();
@@ -198,13 +202,18 @@ fn applications(world: &World, count: usize, now: jiff::Timestamp) {
         resources.extend(
             rest.iter()
                 // The lab does not simulate this kind, so these resources cost nothing.
-                .map(|one| ("monitoring.coreos.com", "PrometheusRule", one.as_str())),
+                .map(|resource| ("monitoring.coreos.com", "PrometheusRule", resource.as_str())),
         );
         let path = format!("apps/{name}");
-        let mut app =
-            crate::lab::sim::apps::application(world.began, &name, &place, &path, &resources);
+        let mut app = crate::lab::sim::apps::application(
+            world.began,
+            &name,
+            &app_namespace,
+            &path,
+            &resources,
+        );
         let newest = app["status"]["history"][1].clone();
-        app["status"]["history"] = (0..PAST)
+        app["status"]["history"] = (0..HISTORY_ENTRIES)
             .map(|id| {
                 let mut past = newest.clone();
                 past["id"] = json!(id);
@@ -214,7 +223,7 @@ fn applications(world: &World, count: usize, now: jiff::Timestamp) {
         app["status"]["operationState"] = crate::lab::sim::apps::past_operation(world.began);
         put(world, app, now);
     }
-    crate::lab::argocd::git::begin(world);
+    crate::lab::argocd::git::seed_commits(world);
     // Compare once so that the applications are stable, then drop the change history of the setup.
     crate::lab::argocd::controller::tick(world, now);
     world.compact();

@@ -50,7 +50,7 @@ pub(super) fn build(world: &World, installed: Timestamp, now: Timestamp) {
 
 /// Returns one record for each PVC that a running pod uses, unless a label excludes the PVC.
 fn pod_volume_backups(world: &World, backup: &str, namespace: &str) -> Vec<Value> {
-    let pods = world.some("Pod", |pod| {
+    let pods = world.matching("Pod", |pod| {
         pod["metadata"]["namespace"] == namespace && pod["status"]["phase"] == "Running"
     });
     let mut copied = BTreeSet::new();

@@ -2,7 +2,7 @@
 
 /// A workload.
 #[derive(Clone, Copy, Debug)]
-pub struct Load {
+pub struct WorkloadRow {
     /// Namespace.
     pub namespace: &'static str,
     /// Name.
@@ -21,12 +21,12 @@ pub struct Load {
     pub limit: u32,
     /// The PVC that the workload mounts, and the mount path.
     pub claim: Option<(&'static str, &'static str)>,
-    words: &'static str,
+    flags: &'static str,
 }
 
 /// A PVC.
 #[derive(Clone, Copy, Debug)]
-pub struct Store {
+pub struct PvcRow {
     /// Namespace.
     pub namespace: &'static str,
     /// Name.
@@ -39,12 +39,12 @@ pub struct Store {
     pub size: &'static str,
     /// Used, in percent.
     pub fill: u32,
-    words: &'static str,
+    flags: &'static str,
 }
 
 /// An Argo CD application.
 #[derive(Clone, Debug)]
-pub struct Managed {
+pub struct ApplicationRow {
     /// Name.
     pub name: &'static str,
     /// The namespace of its resources.
@@ -53,38 +53,38 @@ pub struct Managed {
     pub path: &'static str,
     /// Group, kind and name of each resource.
     pub resources: Vec<(&'static str, &'static str, &'static str)>,
-    words: &'static str,
+    flags: &'static str,
 }
 
-fn says(words: &str, wanted: &str) -> bool {
-    words.split(',').any(|word| word == wanted)
+fn has_flag(flags: &str, wanted: &str) -> bool {
+    flags.split(',').any(|flag| flag == wanted)
 }
 
-impl Load {
+impl WorkloadRow {
     /// Returns whether the workload was created just before the faults began.
     pub fn is_late(&self) -> bool {
-        says(self.words, "late")
+        has_flag(self.flags, "late")
     }
 
     /// Returns whether sidecar containers mount cloud storage for the workload.
     pub fn has_mounts(&self) -> bool {
-        says(self.words, "rclone")
+        has_flag(self.flags, "rclone")
     }
 
     /// Returns the network speed that the workload's node must have.
     pub fn links(&self) -> Option<&'static str> {
         ["10g", "1g"]
             .into_iter()
-            .find(|links| says(self.words, links))
+            .find(|links| has_flag(self.flags, links))
     }
 
     /// Returns whether the workload consists of static pods, which are named after their node.
     pub fn is_static(&self) -> bool {
-        says(self.words, "static")
+        has_flag(self.flags, "static")
     }
 }
 
-impl Store {
+impl PvcRow {
     /// Returns a PVC for a share that no StorageClass provisioned.
     pub const fn of_share(namespace: &'static str, name: &'static str, size: &'static str) -> Self {
         Self {
@@ -94,20 +94,20 @@ impl Store {
             mode: "ReadWriteMany",
             size,
             fill: 0,
-            words: "",
+            flags: "",
         }
     }
 
     /// Returns whether the PVC was created just before the faults began.
     pub fn is_late(&self) -> bool {
-        says(self.words, "late")
+        has_flag(self.flags, "late")
     }
 }
 
-impl Managed {
+impl ApplicationRow {
     /// Returns whether the application is synced only manually.
     pub fn is_manual(&self) -> bool {
-        says(self.words, "manual")
+        has_flag(self.flags, "manual")
     }
 }
 
@@ -122,7 +122,7 @@ fn rows(table: &'static str) -> impl Iterator<Item = Vec<&'static str>> {
         .map(|line| line.split_whitespace().collect())
 }
 
-fn load(row: &[&'static str]) -> Option<Load> {
+fn parse_workload(row: &[&'static str]) -> Option<WorkloadRow> {
     let [
         namespace,
         name,
@@ -133,12 +133,12 @@ fn load(row: &[&'static str]) -> Option<Load> {
         memory,
         limit,
         claim,
-        words,
+        flags,
     ] = row
     else {
         return None;
     };
-    Some(Load {
+    Some(WorkloadRow {
         namespace,
         name,
         kind,
@@ -148,59 +148,63 @@ fn load(row: &[&'static str]) -> Option<Load> {
         memory: memory.parse().ok()?,
         limit: limit.parse().ok()?,
         claim: claim.split_once(':'),
-        words,
+        flags,
     })
 }
 
-fn store(row: &[&'static str]) -> Option<Store> {
-    let [namespace, name, class, mode, size, fill, words] = row else {
+fn parse_pvc(row: &[&'static str]) -> Option<PvcRow> {
+    let [namespace, name, class, mode, size, fill, flags] = row else {
         return None;
     };
-    Some(Store {
+    Some(PvcRow {
         namespace,
         name,
         class,
         mode,
         size,
         fill: fill.parse().ok()?,
-        words,
+        flags,
     })
 }
 
-fn managed(row: &[&'static str]) -> Option<Managed> {
-    let [name, namespace, path, words, resources @ ..] = row else {
+fn parse_application(row: &[&'static str]) -> Option<ApplicationRow> {
+    let [name, namespace, path, flags, resources @ ..] = row else {
         return None;
     };
     let resources = resources
         .iter()
-        .map(|one| {
-            let (group, rest) = one.split_once('/')?;
+        .map(|resource| {
+            let (group, rest) = resource.split_once('/')?;
             let (kind, name) = rest.split_once('/')?;
             Some((group, kind, name))
         })
         .collect::<Option<_>>()?;
-    Some(Managed {
+    Some(ApplicationRow {
         name,
         namespace,
         path,
         resources,
-        words,
+        flags,
     })
 }
 
 /// Returns all workloads.
-pub fn workloads() -> Vec<Load> {
-    rows(WORKLOADS).filter_map(|row| load(&row)).collect()
+pub fn workloads() -> Vec<WorkloadRow> {
+    rows(WORKLOADS)
+        .filter_map(|row| parse_workload(&row))
+        .collect()
 }
 
 /// Returns all PVCs.
-pub fn claims() -> Vec<Store> {
-    rows(CLAIMS).filter_map(|row| store(&row)).collect()
+pub fn claims() -> Vec<PvcRow> {
+    rows(CLAIMS).filter_map(|row| parse_pvc(&row)).collect()
 }
 
 /// Returns all applications.
-pub fn apps() -> Vec<Managed> {
-    rows(APPS).filter_map(|row| managed(&row)).collect()
+pub fn apps() -> Vec<ApplicationRow> {
+    rows(APPS)
+        .filter_map(|row| parse_application(&row))
+        .collect()
 }
 
 #[cfg(test)]
@@ -208,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_line_of_the_tables_is_read_and_what_it_names_is_there() {
+    fn all_rows_parse_and_their_references_exist() {
         let (loads, claims, apps) = (workloads(), claims(), apps());
         assert_eq!(loads.len(), rows(WORKLOADS).count());
         assert_eq!(claims.len(), rows(CLAIMS).count());
@@ -222,7 +226,7 @@ mod tests {
             assert!(claimed, "{load:?}");
         }
         for app in &apps {
-            for (group, _, name) in app.resources.iter().filter(|one| one.0 == "apps") {
+            for (group, _, name) in app.resources.iter().filter(|resource| resource.0 == "apps") {
                 let runs = loads
                     .iter()
                     .any(|load| load.namespace == app.namespace && load.name == *name);

@@ -15,7 +15,7 @@ fn before(began: Timestamp, minutes: i64) -> String {
 }
 
 /// Minutes between the last successful sync and the start of the lab: twelve days.
-const SYNCED: i64 = 12 * 24 * 60;
+const LAST_SYNC_MINUTES: i64 = 12 * 24 * 60;
 
 /// Builds an Application for a list of resources.
 pub fn application(
@@ -29,7 +29,7 @@ pub fn application(
         .iter()
         .map(|(group, kind, object)| json!({"group": group, "kind": kind, "namespace": namespace, "name": object, "version": "v1", "status": "Synced"}))
         .collect();
-    json!({"kind": "Application", "metadata": {"namespace": "openshift-gitops", "name": name, "annotations": {}}, "spec": {"project": "default", "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path, "targetRevision": "main"}, "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace}, "syncPolicy": {"automated": {"prune": true, "selfHeal": true}, "syncOptions": ["CreateNamespace=true"]}}, "status": {"resources": managed, "sync": {"status": "Synced", "revision": REVISION}, "health": {"status": "Healthy"}, "summary": {}, "controllerNamespace": "openshift-gitops", "history": [{"id": 6, "revision": OLDER, "deployedAt": before(began, SYNCED + 9000), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}, {"id": 7, "revision": REVISION, "deployedAt": before(began, SYNCED), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}]}})
+    json!({"kind": "Application", "metadata": {"namespace": "openshift-gitops", "name": name, "annotations": {}}, "spec": {"project": "default", "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path, "targetRevision": "main"}, "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace}, "syncPolicy": {"automated": {"prune": true, "selfHeal": true}, "syncOptions": ["CreateNamespace=true"]}}, "status": {"resources": managed, "sync": {"status": "Synced", "revision": REVISION}, "health": {"status": "Healthy"}, "summary": {}, "controllerNamespace": "openshift-gitops", "history": [{"id": 6, "revision": OLDER, "deployedAt": before(began, LAST_SYNC_MINUTES + 9000), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}, {"id": 7, "revision": REVISION, "deployedAt": before(began, LAST_SYNC_MINUTES), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}]}})
 }
 
 /// Computes the health of an application from its resources.
@@ -57,7 +57,7 @@ pub fn health(world: &World, resources: &[Value]) -> &'static str {
 
 /// Returns the last operation that an application has at startup.
 pub fn past_operation(began: Timestamp) -> Value {
-    json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, SYNCED + 1), "finishedAt": before(began, SYNCED), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION}}, "syncResult": {"revision": REVISION, "resources": []}})
+    json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION}}, "syncResult": {"revision": REVISION, "resources": []}})
 }
 
 /// The kind name of CRDs. The lab stores no CRD objects.
@@ -76,16 +76,17 @@ pub fn too_long_manifest() -> Value {
 
 /// Returns the status of an application whose CRD is too long for an annotation.
 pub fn too_long(began: Timestamp, app: &Value) -> Value {
-    let why = format!(
+    let cause = format!(
         "{CRD}.apiextensions.k8s.io \"{TOO_LONG}\" is invalid: metadata.annotations: Too long: may not be more than 262144 bytes"
     );
-    let message = format!("one or more objects failed to apply, reason: {why} (retried 5 times).");
-    let failed = json!({"group": "apiextensions.k8s.io", "kind": CRD, "name": TOO_LONG, "namespace": "", "version": "v1", "status": "SyncFailed", "syncPhase": "Sync", "message": why});
+    let message =
+        format!("one or more objects failed to apply, reason: {cause} (retried 5 times).");
+    let failed = json!({"group": "apiextensions.k8s.io", "kind": CRD, "name": TOO_LONG, "namespace": "", "version": "v1", "status": "SyncFailed", "syncPhase": "Sync", "message": cause});
     let mut resources: Vec<Value> = app["status"]["resources"]
         .as_array()
         .into_iter()
         .flatten()
-        .filter(|one| one["kind"] != CRD)
+        .filter(|resource| resource["kind"] != CRD)
         .cloned()
         .collect();
     resources.push(json!({"group": "apiextensions.k8s.io", "version": "v1", "kind": CRD, "name": TOO_LONG, "status": "OutOfSync"}));
@@ -98,12 +99,12 @@ pub fn fight(began: Timestamp, app: &Value) -> Value {
         .as_array()
         .into_iter()
         .flatten()
-        .map(|one| {
-            let mut one = one.clone();
-            if one["kind"] == "Deployment" {
-                one["status"] = json!("OutOfSync");
+        .map(|resource| {
+            let mut resource = resource.clone();
+            if resource["kind"] == "Deployment" {
+                resource["status"] = json!("OutOfSync");
             }
-            one
+            resource
         })
         .collect();
     json!({"resources": resources, "health": {"status": "Healthy"}, "sync": {"status": "OutOfSync", "revision": REVISION}, "operationState": {"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, 3), "finishedAt": before(began, 2), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION, "autoHealAttemptsCount": 14}}, "syncResult": {"revision": REVISION, "resources": []}}})

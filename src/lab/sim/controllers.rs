@@ -22,13 +22,13 @@ pub fn tick(world: &World, at: Timestamp) {
     super::migrate::tick(world, at);
     super::jobs::tick(world, at);
     for kind in ["Deployment", "StatefulSet", "DaemonSet"] {
-        for one in world.all(kind) {
-            reconcile(world, kind, &one, at);
+        for workload in world.all(kind) {
+            reconcile(world, kind, &workload, at);
         }
     }
     // Run after the workloads are updated, because a crashing provisioner creates no volumes.
-    provision::claims(world, at);
-    provision::volumes(world);
+    provision::reconcile_pvcs(world, at);
+    provision::reconcile_pvs(world);
     argocd::controller::tick(world, at);
 }
 
@@ -46,10 +46,10 @@ fn reconcile(world: &World, kind: &str, workload: &Value, at: Timestamp) {
         workload.clone()
     };
     let uid = &owner["metadata"]["uid"];
-    let mine = world.some("Pod", |pod| {
+    let owned = world.matching("Pod", |pod| {
         pod["metadata"]["ownerReferences"][0]["uid"] == *uid
     });
-    let living: Vec<&Value> = mine
+    let living: Vec<&Value> = owned
         .iter()
         .filter(|pod| pod["metadata"]["deletionTimestamp"].is_null())
         .collect();
@@ -66,9 +66,9 @@ fn reconcile(world: &World, kind: &str, workload: &Value, at: Timestamp) {
         .take(wanted)
         .filter(|pod| kubelet::is_ready(pod))
         .count();
-    let count = Count {
+    let count = PodCounts {
         wanted,
-        there: living.len(),
+        current: living.len(),
         ready,
     };
     write_status(world, kind, workload, &owner, &count, at);
@@ -80,28 +80,28 @@ fn write_status(
     kind: &str,
     workload: &Value,
     owner: &Value,
-    count: &Count,
+    count: &PodCounts,
     at: Timestamp,
 ) {
     let (namespace, name) = (
         text(workload, "/metadata/namespace"),
         text(workload, "/metadata/name"),
     );
-    let Count {
+    let PodCounts {
         wanted,
-        there,
+        current: there,
         ready,
     } = *count;
-    world.edit(kind, namespace, name, |held| {
-        let generation = held["metadata"]["generation"].clone();
-        held["status"] = match kind {
+    world.edit(kind, namespace, name, |stored| {
+        let generation = stored["metadata"]["generation"].clone();
+        stored["status"] = match kind {
             "DaemonSet" => {
                 json!({"desiredNumberScheduled": wanted, "currentNumberScheduled": there, "numberReady": ready, "numberAvailable": ready, "updatedNumberScheduled": there, "numberMisscheduled": 0, "observedGeneration": generation})
             }
             _ => {
                 let mut status = json!({"replicas": there, "readyReplicas": ready, "availableReplicas": ready, "updatedReplicas": there, "unavailableReplicas": wanted.saturating_sub(ready), "observedGeneration": generation});
                 if kind == "Deployment" {
-                    status["conditions"] = rollout(&held["status"]["conditions"], owner, count, at);
+                    status["conditions"] = rollout(&stored["status"]["conditions"], owner, count, at);
                 }
                 status
             }
@@ -112,9 +112,9 @@ fn write_status(
             "ReplicaSet",
             namespace,
             text(owner, "/metadata/name"),
-            |held| {
-                held["spec"]["replicas"] = json!(wanted);
-                held["status"] =
+            |stored| {
+                stored["spec"]["replicas"] = json!(wanted);
+                stored["status"] =
                     json!({"replicas": there, "readyReplicas": ready, "availableReplicas": ready});
             },
         );
@@ -122,24 +122,24 @@ fn write_status(
 }
 
 /// The pod counts of a workload.
-struct Count {
+struct PodCounts {
     wanted: usize,
-    there: usize,
+    current: usize,
     ready: usize,
 }
 
 /// Returns the `Available` and `Progressing` conditions of a Deployment.
-fn rollout(before: &Value, set: &Value, count: &Count, at: Timestamp) -> Value {
+fn rollout(before: &Value, set: &Value, count: &PodCounts, at: Timestamp) -> Value {
     let name = text(set, "/metadata/name");
     let before = |kind: &str| {
         before
             .as_array()
             .into_iter()
             .flatten()
-            .find(|one| one["type"] == kind)
+            .find(|condition| condition["type"] == kind)
     };
-    let has = count.ready >= count.wanted;
-    let available = if has {
+    let is_available = count.ready >= count.wanted;
+    let available = if is_available {
         (
             "True",
             "MinimumReplicasAvailable",
@@ -153,12 +153,12 @@ fn rollout(before: &Value, set: &Value, count: &Count, at: Timestamp) -> Value {
         )
     };
     let done = format!("ReplicaSet \"{name}\" has successfully progressed.");
-    let once = before("Progressing").is_some_and(|held| held["message"] == done);
+    let was_complete = before("Progressing").is_some_and(|previous| previous["message"] == done);
     let begun: Option<Timestamp> = text(set, "/metadata/creationTimestamp").parse().ok();
-    let late = begun.is_some_and(|begun| at.as_second() - begun.as_second() > DEADLINE);
-    let progressing = if has || once {
+    let past_deadline = begun.is_some_and(|begun| at.as_second() - begun.as_second() > DEADLINE);
+    let progressing = if is_available || was_complete {
         ("True", "NewReplicaSetAvailable", done)
-    } else if late {
+    } else if past_deadline {
         (
             "False",
             "ProgressDeadlineExceeded",
@@ -172,10 +172,10 @@ fn rollout(before: &Value, set: &Value, count: &Count, at: Timestamp) -> Value {
         )
     };
     let condition = |kind: &str, (status, reason, message): (&str, &str, String)| {
-        let held = before(kind).filter(|held| held["status"] == status);
-        let since = held.map_or_else(
+        let previous = before(kind).filter(|previous| previous["status"] == status);
+        let since = previous.map_or_else(
             || json!(stamp(at)),
-            |held| held["lastTransitionTime"].clone(),
+            |previous| previous["lastTransitionTime"].clone(),
         );
         json!({"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": since, "lastUpdateTime": since})
     };
@@ -193,21 +193,21 @@ fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) 
     );
     let template = &deployment["spec"]["template"];
     let hash = template_hash(&template.to_string());
-    let own = format!("{name}-{hash}");
-    let (mine, others): (Vec<_>, Vec<_>) = world
-        .some("ReplicaSet", |set| {
+    let set_name = format!("{name}-{hash}");
+    let (current, others): (Vec<_>, Vec<_>) = world
+        .matching("ReplicaSet", |set| {
             text(set, "/metadata/namespace") == namespace
                 && text(set, "/metadata/ownerReferences/0/name") == name
         })
         .into_iter()
-        .partition(|set| text(set, "/metadata/name") == own);
+        .partition(|set| text(set, "/metadata/name") == set_name);
     retire(world, &others, at);
     let revision = others.iter().map(revision_of).max().unwrap_or(0) + 1;
-    if let Some(found) = mine.into_iter().next() {
+    if let Some(found) = current.into_iter().next() {
         // After a rollback, this ReplicaSet becomes the newest revision.
         if revision_of(&found) < revision {
-            number(world, "ReplicaSet", namespace, &own, revision);
-            number(world, "Deployment", namespace, name, revision);
+            set_revision(world, "ReplicaSet", namespace, &set_name, revision);
+            set_revision(world, "Deployment", namespace, name, revision);
         }
         return found;
     }
@@ -216,19 +216,19 @@ fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) 
     let mut template = template.clone();
     template["metadata"]["labels"] = labels.clone();
     let selector = json!({"matchLabels": labels});
-    let set = json!({"kind": "ReplicaSet", "metadata": {"namespace": namespace, "name": own, "labels": labels, "annotations": {REVISION: revision.to_string()}, "ownerReferences": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": deployment["metadata"]["uid"], "controller": true, "blockOwnerDeletion": true}]}, "spec": {"replicas": wanted, "selector": selector, "template": template}, "status": {}});
+    let set = json!({"kind": "ReplicaSet", "metadata": {"namespace": namespace, "name": set_name, "labels": labels, "annotations": {REVISION: revision.to_string()}, "ownerReferences": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": deployment["metadata"]["uid"], "controller": true, "blockOwnerDeletion": true}]}, "spec": {"replicas": wanted, "selector": selector, "template": template}, "status": {}});
     put(world, set, at);
-    number(world, "Deployment", namespace, name, revision);
+    set_revision(world, "Deployment", namespace, name, revision);
     event(
         world,
         deployment,
         false,
         "ScalingReplicaSet",
-        &format!("Scaled up replica set {own} from 0 to {wanted}"),
+        &format!("Scaled up replica set {set_name} from 0 to {wanted}"),
         at,
     );
     world
-        .find("ReplicaSet", namespace, &own)
+        .find("ReplicaSet", namespace, &set_name)
         .unwrap_or_default()
 }
 
@@ -236,14 +236,16 @@ fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) 
 const REVISION: &str = "deployment.kubernetes.io/revision";
 
 fn revision_of(set: &Value) -> i64 {
-    let held = set["metadata"]["annotations"][REVISION].as_str();
-    held.and_then(|held| held.parse().ok()).unwrap_or(0)
+    let annotation = set["metadata"]["annotations"][REVISION].as_str();
+    annotation
+        .and_then(|annotation| annotation.parse().ok())
+        .unwrap_or(0)
 }
 
 /// Sets an object's revision annotation.
-fn number(world: &World, kind: &str, namespace: &str, name: &str, revision: i64) {
-    world.edit(kind, namespace, name, |held| {
-        held["metadata"]["annotations"][REVISION] = json!(revision.to_string());
+fn set_revision(world: &World, kind: &str, namespace: &str, name: &str, revision: i64) {
+    world.edit(kind, namespace, name, |stored| {
+        stored["metadata"]["annotations"][REVISION] = json!(revision.to_string());
     });
 }
 
@@ -254,10 +256,10 @@ fn retire(world: &World, others: &[Value], at: Timestamp) {
             text(old, "/metadata/namespace"),
             text(old, "/metadata/name"),
         );
-        world.edit("ReplicaSet", namespace, old_name, |held| {
-            held["spec"]["replicas"] = json!(0);
+        world.edit("ReplicaSet", namespace, old_name, |stored| {
+            stored["spec"]["replicas"] = json!(0);
         });
-        let pods = world.some("Pod", |pod| {
+        let pods = world.matching("Pod", |pod| {
             pod["metadata"]["ownerReferences"][0]["uid"] == old["metadata"]["uid"]
         });
         for pod in pods {
@@ -320,8 +322,8 @@ fn new_pod(world: &World, kind: &str, workload: &Value, owner: &Value, nth: usiz
 /// Returns the SCC under which OpenShift admits a pod.
 fn constraint(spec: &Value) -> &'static str {
     let containers = spec["containers"].as_array().into_iter().flatten();
-    let mut contexts = containers.map(|one| &one["securityContext"]);
-    if contexts.any(|one| one["privileged"] == true) {
+    let mut contexts = containers.map(|container| &container["securityContext"]);
+    if contexts.any(|context| context["privileged"] == true) {
         "privileged"
     } else if spec["securityContext"]["runAsUser"] == 0 {
         "anyuid"

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::lab::{kube::kinds::of_kind, objects::stamp, world::World};
 
 /// Kinds that can have an owner.
-const MADE: [&str; 4] = ["ReplicaSet", "Job", "VirtualMachineInstance", "Pod"];
+const DEPENDENT_KINDS: [&str; 4] = ["ReplicaSet", "Job", "VirtualMachineInstance", "Pod"];
 
 /// Deletes an object and its dependents. A pod or an object with finalizers is only marked for
 /// deletion, and the rest of the simulation completes it.
@@ -14,26 +14,26 @@ pub fn remove(world: &World, kind: &str, namespace: &str, name: &str, now: Times
     let (Some(served), Some(object)) = (of_kind(kind), world.find(kind, namespace, name)) else {
         return;
     };
-    let held = object["metadata"]["finalizers"]
+    let has_finalizers = object["metadata"]["finalizers"]
         .as_array()
         .is_some_and(|all| !all.is_empty());
-    if held || kind == "Pod" {
-        return world.edit(kind, namespace, name, |held| {
-            if held["metadata"]["deletionTimestamp"].is_null() {
-                held["metadata"]["deletionTimestamp"] = json!(stamp(now));
-                held["metadata"]["deletionGracePeriodSeconds"] = json!(30);
+    if has_finalizers || kind == "Pod" {
+        return world.edit(kind, namespace, name, |stored| {
+            if stored["metadata"]["deletionTimestamp"].is_null() {
+                stored["metadata"]["deletionTimestamp"] = json!(stamp(now));
+                stored["metadata"]["deletionGracePeriodSeconds"] = json!(30);
             }
         });
     }
     world.remove(served, namespace, name);
     let uid = &object["metadata"]["uid"];
-    for below in MADE {
-        let made: Vec<Value> = world.some(below, |one| {
-            one["metadata"]["ownerReferences"][0]["uid"] == *uid
+    for dependent_kind in DEPENDENT_KINDS {
+        let dependents: Vec<Value> = world.matching(dependent_kind, |candidate| {
+            candidate["metadata"]["ownerReferences"][0]["uid"] == *uid
         });
-        for one in made {
-            let name = one["metadata"]["name"].as_str().unwrap_or_default();
-            remove(world, below, namespace, name, now);
+        for dependent in dependents {
+            let name = dependent["metadata"]["name"].as_str().unwrap_or_default();
+            remove(world, dependent_kind, namespace, name, now);
         }
     }
 }

@@ -10,35 +10,35 @@ use crate::lab::{
 };
 
 /// Seconds that a job's pod runs.
-const RUNS: i64 = 3;
+const RUN_SECONDS: i64 = 3;
 
 /// Runs one step for each unfinished Job.
 pub fn tick(world: &World, at: Timestamp) {
     let is_open = |job: &Value| {
         let conditions = job["status"]["conditions"].as_array();
         let mut ends = conditions.into_iter().flatten();
-        !ends.any(|one| matches!(text(one, "/type"), "Complete" | "Failed"))
+        !ends.any(|condition| matches!(text(condition, "/type"), "Complete" | "Failed"))
             && job["metadata"]["deletionTimestamp"].is_null()
             && job["spec"]["suspend"] != true
     };
-    for job in world.some("Job", is_open) {
+    for job in world.matching("Job", is_open) {
         step(world, &job, at);
     }
 }
 
 fn step(world: &World, job: &Value, at: Timestamp) {
     let uid = &job["metadata"]["uid"];
-    let pods = world.some("Pod", |pod| {
+    let pods = world.matching("Pod", |pod| {
         pod["metadata"]["ownerReferences"][0]["uid"] == *uid
     });
     let Some(pod) = pods.first() else {
         put(world, new_pod(job), at);
-        return tell(world, job, json!({"active": 1, "startTime": stamp(at)}));
+        return set_status(world, job, json!({"active": 1, "startTime": stamp(at)}));
     };
     let begun = text(pod, "/status/startTime").parse::<Timestamp>();
     match text(pod, "/status/phase") {
-        "Succeeded" => tell(world, job, done(text(job, "/status/startTime"), &stamp(at))),
-        "Running" if begun.is_ok_and(|begun| at.as_second() - begun.as_second() >= RUNS) => {
+        "Succeeded" => set_status(world, job, done(text(job, "/status/startTime"), &stamp(at))),
+        "Running" if begun.is_ok_and(|begun| at.as_second() - begun.as_second() >= RUN_SECONDS) => {
             launcher::complete(world, pod, at);
         }
         _ => {}
@@ -63,10 +63,10 @@ pub fn done(began: &str, ended: &str) -> Value {
     json!({"startTime": began, "completionTime": ended, "succeeded": 1, "ready": 0, "conditions": conditions})
 }
 
-fn tell(world: &World, job: &Value, status: Value) {
+fn set_status(world: &World, job: &Value, status: Value) {
     let (namespace, name) = (
         text(job, "/metadata/namespace"),
         text(job, "/metadata/name"),
     );
-    world.edit("Job", namespace, name, |held| held["status"] = status);
+    world.edit("Job", namespace, name, |stored| stored["status"] = status);
 }

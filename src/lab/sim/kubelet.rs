@@ -12,28 +12,28 @@ use crate::lab::{
 /// The initial and maximum restart back-off in seconds. It doubles after each crash.
 const BACK_OFF: [i64; 2] = [10, 300];
 /// Seconds that a pod takes to terminate.
-const GOING: i64 = 2;
+const TERMINATION_SECONDS: i64 = 2;
 /// Seconds that a failing container runs before it exits.
-const LASTS: i64 = 4;
+const CRASH_AFTER_SECONDS: i64 = 4;
 /// Seconds after which a kubelet renews its lease.
 const RENEW: i64 = 10;
 
 /// Runs one step of all kubelets.
 pub fn tick(world: &World, at: Timestamp) {
-    for pod in world.some("Pod", has_work) {
+    for pod in world.matching("Pod", has_work) {
         kubelet(world, &pod, at);
     }
     let due = |lease: &Value| {
         let last: Option<Timestamp> = text(lease, "/spec/renewTime").parse().ok();
         last.is_none_or(|last| at.as_second() - last.as_second() >= RENEW)
     };
-    for lease in world.some("Lease", due) {
+    for lease in world.matching("Lease", due) {
         let (namespace, name) = (
             text(&lease, "/metadata/namespace"),
             text(&lease, "/metadata/name"),
         );
-        world.edit("Lease", namespace, name, |held| {
-            held["spec"]["renewTime"] = json!(at.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string());
+        world.edit("Lease", namespace, name, |stored| {
+            stored["spec"]["renewTime"] = json!(at.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string());
         });
     }
 }
@@ -44,7 +44,7 @@ pub fn is_ready(pod: &Value) -> bool {
         .as_array()
         .into_iter()
         .flatten()
-        .any(|one| one["type"] == "Ready" && one["status"] == "True")
+        .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
 }
 
 /// Returns the fault that affects a pod's controller.
@@ -75,7 +75,7 @@ fn kubelet(world: &World, pod: &Value, at: Timestamp) {
         text(pod, "/metadata/name"),
     );
     if let Ok(since) = text(pod, "/metadata/deletionTimestamp").parse::<Timestamp>() {
-        if at.as_second() - since.as_second() >= GOING
+        if at.as_second() - since.as_second() >= TERMINATION_SECONDS
             && let Some(kind) = crate::lab::kube::kinds::of_kind("Pod")
         {
             world.remove(kind, namespace, name);
@@ -101,19 +101,19 @@ fn first_container(pod: &Value) -> (&str, &str) {
 }
 
 fn conditions(ready: bool, at: &str) -> Value {
-    let word = if ready { "True" } else { "False" };
-    let mut ready_condition = json!({"type": "Ready", "status": word, "lastTransitionTime": at});
+    let status = if ready { "True" } else { "False" };
+    let mut ready_condition = json!({"type": "Ready", "status": status, "lastTransitionTime": at});
     if !ready {
         ready_condition["reason"] = json!("ContainersNotReady");
         ready_condition["message"] = json!("containers with unready status");
     }
-    json!([{"type": "PodScheduled", "status": "True", "lastTransitionTime": at}, {"type": "Initialized", "status": "True", "lastTransitionTime": at}, {"type": "ContainersReady", "status": word, "lastTransitionTime": at}, ready_condition])
+    json!([{"type": "PodScheduled", "status": "True", "lastTransitionTime": at}, {"type": "Initialized", "status": "True", "lastTransitionTime": at}, {"type": "ContainersReady", "status": status, "lastTransitionTime": at}, ready_condition])
 }
 
 /// Returns a pod IP that depends only on the name.
 fn address(name: &str) -> String {
-    let own = crate::lab::world::digest(name);
-    format!("10.128.{}.{}", own % 4, 10 + own / 4 % 240)
+    let hash = crate::lab::world::digest(name);
+    format!("10.128.{}.{}", hash % 4, 10 + hash / 4 % 240)
 }
 
 fn run(world: &World, pod: &Value, at: Timestamp) {
@@ -135,7 +135,7 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
     });
     world.edit("Pod", namespace, name, |pod| {
         let last = pod["status"]["containerStatuses"][0]["lastState"].clone();
-        let statuses: Vec<Value> = pod["spec"]["containers"].as_array().into_iter().flatten().map(|one| json!({"name": one["name"], "image": one["image"], "imageID": one["image"], "ready": true, "started": true, "restartCount": restarts, "state": {"running": {"startedAt": time}}, "lastState": if last.is_null() { json!({}) } else { last.clone() }})).collect();
+        let statuses: Vec<Value> = pod["spec"]["containers"].as_array().into_iter().flatten().map(|container| json!({"name": container["name"], "image": container["image"], "imageID": container["image"], "ready": true, "started": true, "restartCount": restarts, "state": {"running": {"startedAt": time}}, "lastState": if last.is_null() { json!({}) } else { last.clone() }})).collect();
         pod["status"] = json!({"phase": "Running", "qosClass": "Burstable", "podIP": address, "podIPs": [{"ip": address}], "hostIP": host, "startTime": time, "conditions": conditions(true, &time), "containerStatuses": statuses});
     });
     let (container, image) = first_container(pod);
@@ -155,22 +155,22 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
         &format!("Started container {container}"),
         at,
     );
-    for one in pod["spec"]["containers"].as_array().into_iter().flatten() {
-        let container = text(one, "/name");
-        let said = format!("{time} {container} starting\n{time} {container} is ready to serve\n");
-        world.set_log(namespace, name, container, false, &said);
+    for spec in pod["spec"]["containers"].as_array().into_iter().flatten() {
+        let container = text(spec, "/name");
+        let log = format!("{time} {container} starting\n{time} {container} is ready to serve\n");
+        world.set_log(namespace, name, container, false, &log);
     }
 }
 
 /// Returns a pod's container statuses when the first container fails and the others run.
-fn beside(pod: &Value, failing: Value, since: &str) -> Value {
+fn statuses_with_failure(pod: &Value, failing: Value, since: &str) -> Value {
     let others = pod["spec"]["containers"]
         .as_array()
         .into_iter()
         .flatten()
         .skip(1);
     let mut statuses = vec![failing];
-    statuses.extend(others.map(|one| json!({"name": one["name"], "image": one["image"], "imageID": one["image"], "ready": true, "started": true, "restartCount": 0, "state": {"running": {"startedAt": since}}, "lastState": {}})));
+    statuses.extend(others.map(|container| json!({"name": container["name"], "image": container["image"], "imageID": container["image"], "ready": true, "started": true, "restartCount": 0, "state": {"running": {"startedAt": since}}, "lastState": {}})));
     json!(statuses)
 }
 
@@ -205,7 +205,10 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
         return;
     }
     let ended = stamp(at);
-    let began = stamp(at.checked_sub(Span::new().seconds(LASTS)).unwrap_or(at));
+    let began = stamp(
+        at.checked_sub(Span::new().seconds(CRASH_AFTER_SECONDS))
+            .unwrap_or(at),
+    );
     let uid = text(pod, "/metadata/uid");
     let since = match text(pod, "/status/startTime") {
         "" => ended.as_str(),
@@ -221,8 +224,8 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
     } else {
         pod["status"]["conditions"].clone()
     };
-    world.edit("Pod", namespace, name, |held| {
-        held["status"] = json!({"phase": "Running", "qosClass": "Burstable", "podIP": address(name), "podIPs": [{"ip": address(name)}], "startTime": since, "conditions": unready, "containerStatuses": beside(pod, failing, since)});
+    world.edit("Pod", namespace, name, |stored| {
+        stored["status"] = json!({"phase": "Running", "qosClass": "Burstable", "podIP": address(name), "podIPs": [{"ip": address(name)}], "startTime": since, "conditions": unready, "containerStatuses": statuses_with_failure(pod, failing, since)});
     });
     world.set_log(namespace, name, container, true, log);
     world.set_log(namespace, name, container, false, log);
@@ -239,7 +242,12 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
 }
 
 /// Keeps the container in the waiting state.
-fn wait(world: &World, pod: &Value, (reason, message, said): (&str, &str, &str), at: Timestamp) {
+fn wait(
+    world: &World,
+    pod: &Value,
+    (reason, message, event_message): (&str, &str, &str),
+    at: Timestamp,
+) {
     let (container, image) = first_container(pod);
     if text(pod, "/status/containerStatuses/0/state/waiting/reason") == reason {
         return;
@@ -252,15 +260,17 @@ fn wait(world: &World, pod: &Value, (reason, message, said): (&str, &str, &str),
         text(pod, "/metadata/namespace"),
         text(pod, "/metadata/name"),
     );
-    world.edit("Pod", namespace, name, |held| {
-        held["status"] = json!({"phase": "Pending", "qosClass": "Burstable", "startTime": time, "conditions": conditions(false, &time), "containerStatuses": beside(pod, failing, &time)});
+    world.edit("Pod", namespace, name, |stored| {
+        stored["status"] = json!({"phase": "Pending", "qosClass": "Burstable", "startTime": time, "conditions": conditions(false, &time), "containerStatuses": statuses_with_failure(pod, failing, &time)});
     });
     event(
         world,
         pod,
         true,
         "Failed",
-        &said.replace("{image}", image).replace("{tag}", tag),
+        &event_message
+            .replace("{image}", image)
+            .replace("{tag}", tag),
         at,
     );
 }

@@ -13,7 +13,7 @@ use crate::lab::{
     Lab,
     kube::{
         api::Role,
-        kinds::{Served, of_kind},
+        kinds::{ServedKind, of_kind},
         response,
     },
     objects::{put, stamp, text},
@@ -40,9 +40,10 @@ fn failure(code: u16, reason: &str, name: &str, message: &str) -> Response {
     response::failure(code, reason, message, json!({"name": name}))
 }
 
-fn refuse(kind: &Served, name: &str, why: &str) -> Response {
-    let word = kind.kind.to_lowercase();
-    let message = format!("Operation cannot be fulfilled on {word}.kubevirt.io \"{name}\": {why}");
+fn refuse(kind: &ServedKind, name: &str, cause: &str) -> Response {
+    let singular = kind.kind.to_lowercase();
+    let message =
+        format!("Operation cannot be fulfilled on {singular}.kubevirt.io \"{name}\": {cause}");
     failure(409, "Conflict", name, &message)
 }
 
@@ -68,18 +69,18 @@ pub fn handle(lab: &Lab, role: Role, method: &Method, path: &[&str], body: &Byte
         return failure(403, "Forbidden", name, &message);
     }
     let Some(object) = lab.world.get(kind, namespace, name) else {
-        let word = kind.kind.to_lowercase();
-        let message = format!("{word}.kubevirt.io \"{name}\" not found");
+        let singular = kind.kind.to_lowercase();
+        let message = format!("{singular}.kubevirt.io \"{name}\" not found");
         return failure(404, "NotFound", name, &message);
     };
     let instance = lab.world.find(VMI, namespace, name);
-    if let Some(why) = objection(verb, &object, instance.as_ref()) {
-        return refuse(kind, name, why);
+    if let Some(cause) = rejection_reason(verb, &object, instance.as_ref()) {
+        return refuse(kind, name, cause);
     }
     let sent: Value = serde_json::from_slice(body).unwrap_or(Value::Null);
     let dry = sent["dryRun"]
         .as_array()
-        .is_some_and(|list| list.iter().any(|one| one == "All"));
+        .is_some_and(|list| list.iter().any(|value| value == "All"));
     if !dry {
         act(&lab.world, verb, namespace, name);
     }
@@ -95,13 +96,13 @@ fn is_paused(instance: &Value) -> bool {
         .as_array()
         .into_iter()
         .flatten()
-        .any(|one| one["type"] == "Paused" && one["status"] == "True")
+        .any(|condition| condition["type"] == "Paused" && condition["status"] == "True")
 }
 
 /// Returns the reason why the verb is not allowed in the VM's current state, if any.
-fn objection(verb: &str, object: &Value, instance: Option<&Value>) -> Option<&'static str> {
+fn rejection_reason(verb: &str, object: &Value, instance: Option<&Value>) -> Option<&'static str> {
     let halted = object["spec"]["runStrategy"] == "Halted";
-    let running = instance.is_some_and(|one| one["status"]["phase"] == "Running");
+    let running = instance.is_some_and(|vmi| vmi["status"]["phase"] == "Running");
     match verb {
         "start" if instance.is_some() || !halted => Some("VM is already running"),
         "stop" if halted => Some("VM is not running"),
@@ -120,13 +121,13 @@ fn act(world: &World, verb: &str, namespace: &str, name: &str) {
             vm["spec"]["runStrategy"] = json!(if verb == "start" { "Always" } else { "Halted" });
         }),
         "restart" => {
-            end(world, namespace, name, Timestamp::now());
+            delete_instance(world, namespace, name, Timestamp::now());
         }
         _ => {
             let pausing = verb == "pause";
             world.edit(VMI, namespace, name, |vmi| {
                 if let Some(list) = vmi["status"]["conditions"].as_array_mut() {
-                    list.retain(|one| one["type"] != "Paused");
+                    list.retain(|condition| condition["type"] != "Paused");
                     if pausing {
                         list.push(json!({"type": "Paused", "status": "True", "reason": "PausedByUser", "message": "VMI was paused by user"}));
                     }
@@ -142,37 +143,37 @@ fn act(world: &World, verb: &str, namespace: &str, name: &str) {
 /// Runs one step of KubeVirt's controllers.
 pub fn tick(world: &World, at: Timestamp) {
     for vm in world.all(VM) {
-        machine(world, &vm, at);
+        reconcile_vm(world, &vm, at);
     }
 }
 
-fn machine(world: &World, vm: &Value, at: Timestamp) {
+fn reconcile_vm(world: &World, vm: &Value, at: Timestamp) {
     let (namespace, name) = (text(vm, "/metadata/namespace"), text(vm, "/metadata/name"));
     let wanted = vm["spec"]["runStrategy"] != "Halted";
-    let pods = launcher::of(world, namespace, name);
+    let pods = launcher::pods_of(world, namespace, name);
     let status = match (wanted, world.find(VMI, namespace, name)) {
         (false, _) if !pods.is_empty() => {
             launcher::stop(world, &pods, at);
             "Stopping"
         }
         (false, _) => {
-            end(world, namespace, name, at);
+            delete_instance(world, namespace, name, at);
             "Stopped"
         }
         (true, None) => {
             put(world, new_instance(vm), at);
             if let Some(instance) = world.find(VMI, namespace, name) {
-                launcher::make(world, &instance, None, at);
+                launcher::create_pod(world, &instance, None, at);
             }
             "Starting"
         }
         // The launcher pod was deleted, so the VMI ends and a new one is created.
-        (true, Some(_)) if !pods.iter().any(launcher::lives) => {
-            end(world, namespace, name, at);
+        (true, Some(_)) if !pods.iter().any(launcher::is_active) => {
+            delete_instance(world, namespace, name, at);
             "Stopped"
         }
-        (true, Some(one)) if one["status"]["phase"] == "Running" => {
-            if is_paused(&one) {
+        (true, Some(vmi)) if vmi["status"]["phase"] == "Running" => {
+            if is_paused(&vmi) {
                 "Paused"
             } else {
                 "Running"
@@ -191,11 +192,11 @@ fn machine(world: &World, vm: &Value, at: Timestamp) {
 }
 
 /// Deletes a VMI and stops its pods.
-fn end(world: &World, namespace: &str, name: &str, at: Timestamp) {
+fn delete_instance(world: &World, namespace: &str, name: &str, at: Timestamp) {
     if let Some(kind) = of_kind(VMI) {
         world.remove(kind, namespace, name);
     }
-    launcher::stop(world, &launcher::of(world, namespace, name), at);
+    launcher::stop(world, &launcher::pods_of(world, namespace, name), at);
 }
 
 fn new_instance(vm: &Value) -> Value {
@@ -207,11 +208,11 @@ fn new_instance(vm: &Value) -> Value {
 /// Marks the VMI as running once its launcher pod runs.
 fn boot(world: &World, vm: &Value, pods: &[Value], at: Timestamp) {
     let (namespace, name) = (text(vm, "/metadata/namespace"), text(vm, "/metadata/name"));
-    let runs = |pod: &&Value| launcher::lives(pod) && pod["status"]["phase"] == "Running";
+    let runs = |pod: &&Value| launcher::is_active(pod) && pod["status"]["phase"] == "Running";
     let Some(pod) = pods.iter().find(runs) else {
         return;
     };
-    let live = match unshared(world, vm) {
+    let live = match first_unshared_pvc(world, vm) {
         None => json!({"type": "LiveMigratable", "status": "True"}),
         Some(claim) => {
             json!({"type": "LiveMigratable", "status": "False", "reason": "DisksNotLiveMigratable", "message": format!("cannot migrate VMI: PVC {claim} is not shared, live migration requires that all PVCs must be shared (using ReadWriteMany access mode)")})
@@ -222,7 +223,7 @@ fn boot(world: &World, vm: &Value, pods: &[Value], at: Timestamp) {
 }
 
 /// Returns the VM's first PVC that is not `ReadWriteMany`.
-fn unshared(world: &World, vm: &Value) -> Option<String> {
+fn first_unshared_pvc(world: &World, vm: &Value) -> Option<String> {
     let namespace = text(vm, "/metadata/namespace");
     let volumes = vm["spec"]["template"]["spec"]["volumes"].as_array()?;
     volumes
@@ -232,8 +233,8 @@ fn unshared(world: &World, vm: &Value) -> Option<String> {
         .find(|claim| {
             world
                 .find("PersistentVolumeClaim", namespace, claim)
-                .is_some_and(|held| {
-                    !held["spec"]["accessModes"]
+                .is_some_and(|pvc| {
+                    !pvc["spec"]["accessModes"]
                         .as_array()
                         .is_some_and(|modes| modes.iter().any(|mode| mode == "ReadWriteMany"))
                 })

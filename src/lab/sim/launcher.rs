@@ -13,36 +13,36 @@ use crate::lab::{
 
 const VMI: &str = "VirtualMachineInstance";
 /// The label that holds the VM's name.
-const MACHINE: &str = "vm.kubevirt.io/name";
+const VM_NAME_LABEL: &str = "vm.kubevirt.io/name";
 /// Memory in MiB for KubeVirt's own processes in the pod.
-const OWN: i64 = 260;
+const OVERHEAD_MIB: i64 = 260;
 /// MiB for each virtual CPU.
 const PER_CPU: i64 = 8;
 
 /// Returns a VM's launcher pods, including those that are terminating or have finished.
-pub fn of(world: &World, namespace: &str, machine: &str) -> Vec<Value> {
-    world.some("Pod", |pod| {
+pub fn pods_of(world: &World, namespace: &str, vm_name: &str) -> Vec<Value> {
+    world.matching("Pod", |pod| {
         text(pod, "/metadata/namespace") == namespace
-            && pod["metadata"]["labels"][MACHINE] == machine
+            && pod["metadata"]["labels"][VM_NAME_LABEL] == vm_name
     })
 }
 
 /// Returns whether a pod is neither terminating nor finished.
-pub fn lives(pod: &Value) -> bool {
+pub fn is_active(pod: &Value) -> bool {
     pod["metadata"]["deletionTimestamp"].is_null()
         && !matches!(text(pod, "/status/phase"), "Succeeded" | "Failed")
 }
 
 /// Creates the pod that a VMI runs in, or the target pod of a migration.
-pub fn make(world: &World, instance: &Value, migration: Option<&Value>, at: Timestamp) {
+pub fn create_pod(world: &World, instance: &Value, migration: Option<&Value>, at: Timestamp) {
     let meta = &instance["metadata"];
     let name = text(instance, "/metadata/name");
-    let mut labels = json!({"kubevirt.io": "virt-launcher", "kubevirt.io/created-by": meta["uid"], MACHINE: name});
+    let mut labels = json!({"kubevirt.io": "virt-launcher", "kubevirt.io/created-by": meta["uid"], VM_NAME_LABEL: name});
     let mut spec = spec(instance);
     if let Some(migration) = migration {
         labels["kubevirt.io/migrationJobUID"] = migration["metadata"]["uid"].clone();
-        let own = json!({"matchLabels": {"kubevirt.io/created-by": meta["uid"]}});
-        spec["affinity"] = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"labelSelector": own, "topologyKey": "kubernetes.io/hostname"}]}});
+        let same_vmi = json!({"matchLabels": {"kubevirt.io/created-by": meta["uid"]}});
+        spec["affinity"] = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"labelSelector": same_vmi, "topologyKey": "kubernetes.io/hostname"}]}});
     }
     let owner = json!({"apiVersion": "kubevirt.io/v1", "kind": VMI, "name": name, "uid": meta["uid"], "controller": true, "blockOwnerDeletion": true});
     let pod = json!({"kind": "Pod", "metadata": {"namespace": meta["namespace"], "generateName": format!("virt-launcher-{name}-"), "labels": labels, "annotations": {"kubevirt.io/domain": name, "openshift.io/scc": "kubevirt-controller"}, "ownerReferences": [owner]}, "spec": spec, "status": {"phase": "Pending", "qosClass": "Burstable"}});
@@ -54,10 +54,10 @@ fn spec(instance: &Value) -> Value {
     let cores = domain["cpu"]["cores"].as_i64().unwrap_or(1);
     let guest = schedule::mebi(text(domain, "/memory/guest"));
     // KubeVirt adds the guest's page tables and its own processes to the guest's memory.
-    let memory = guest + guest / 512 + PER_CPU * cores + OWN;
+    let memory = guest + guest / 512 + PER_CPU * cores + OVERHEAD_MIB;
     let cpu = match &domain["resources"]["requests"]["cpu"] {
         Value::Null => json!(format!("{}m", cores * 100)),
-        asked => asked.clone(),
+        requested => requested.clone(),
     };
     let devices = json!({"devices.kubevirt.io/kvm": "1", "devices.kubevirt.io/tun": "1", "devices.kubevirt.io/vhost-net": "1"});
     let mut requests = devices.clone();
@@ -107,17 +107,17 @@ pub fn complete(world: &World, pod: &Value, at: Timestamp) {
         |pod| {
             let status = &mut pod["status"];
             status["phase"] = json!("Succeeded");
-            for one in status["conditions"].as_array_mut().into_iter().flatten() {
-                if matches!(text(one, "/type"), "Ready" | "ContainersReady") {
-                    one["status"] = json!("False");
-                    one["reason"] = json!("PodCompleted");
-                    one["lastTransitionTime"] = json!(time);
+            for condition in status["conditions"].as_array_mut().into_iter().flatten() {
+                if matches!(text(condition, "/type"), "Ready" | "ContainersReady") {
+                    condition["status"] = json!("False");
+                    condition["reason"] = json!("PodCompleted");
+                    condition["lastTransitionTime"] = json!(time);
                 }
             }
-            for one in status["containerStatuses"].as_array_mut().into_iter().flatten() {
-                let began = one["state"]["running"]["startedAt"].clone();
-                one["ready"] = json!(false);
-                one["state"] = json!({"terminated": {"exitCode": 0, "reason": "Completed", "startedAt": began, "finishedAt": time}});
+            for container in status["containerStatuses"].as_array_mut().into_iter().flatten() {
+                let began = container["state"]["running"]["startedAt"].clone();
+                container["ready"] = json!(false);
+                container["state"] = json!({"terminated": {"exitCode": 0, "reason": "Completed", "startedAt": began, "finishedAt": time}});
             }
         },
     );
@@ -127,20 +127,22 @@ pub fn complete(world: &World, pod: &Value, at: Timestamp) {
 /// migrated instead, or the eviction is denied because the VM is not migratable.
 pub fn intercept(world: &World, pod: &Value, dry: bool) -> Option<Response> {
     let namespace = text(pod, "/metadata/namespace");
-    let name = pod["metadata"]["labels"][MACHINE].as_str()?;
-    let instance = world.find(VMI, namespace, name).filter(|_| lives(pod))?;
+    let name = pod["metadata"]["labels"][VM_NAME_LABEL].as_str()?;
+    let instance = world
+        .find(VMI, namespace, name)
+        .filter(|_| is_active(pod))?;
     if instance["spec"]["evictionStrategy"] != "LiveMigrate" {
         return None;
     }
     let conditions = instance["status"]["conditions"].as_array();
-    let moves = conditions
+    let is_migratable = conditions
         .into_iter()
         .flatten()
-        .any(|one| one["type"] == "LiveMigratable" && one["status"] == "True");
-    let why = if moves {
+        .any(|condition| condition["type"] == "LiveMigratable" && condition["status"] == "True");
+    let cause = if is_migratable {
         if !dry {
-            world.edit(VMI, namespace, name, |held| {
-                held["status"]["evacuationNodeName"] = held["status"]["nodeName"].clone();
+            world.edit(VMI, namespace, name, |stored| {
+                stored["status"]["evacuationNodeName"] = stored["status"]["nodeName"].clone();
             });
         }
         format!("Eviction triggered evacuation of VMI \"{namespace}/{name}\"")
@@ -148,7 +150,7 @@ pub fn intercept(world: &World, pod: &Value, dry: bool) -> Option<Response> {
         format!("VMI {name} is configured with an eviction strategy but is not live-migratable")
     };
     let message = format!(
-        "admission webhook \"virt-launcher-eviction-interceptor.kubevirt.io\" denied the request: {why}"
+        "admission webhook \"virt-launcher-eviction-interceptor.kubevirt.io\" denied the request: {cause}"
     );
     Some(response::failure(429, "", &message, json!({})))
 }

@@ -14,21 +14,21 @@ use crate::lab::{
 const KIND: &str = "VirtualMachineInstanceMigration";
 const VMI: &str = "VirtualMachineInstance";
 /// Seconds after which a migration fails if its target pod cannot be scheduled.
-const PATIENCE: i64 = 300;
+const SCHEDULING_TIMEOUT_SECONDS: i64 = 300;
 
 fn is_over(migration: &Value) -> bool {
     matches!(text(migration, "/status/phase"), "Succeeded" | "Failed")
 }
 
 /// Returns the response of KubeVirt's webhook if it denies the migration.
-pub fn objection(world: &World, migration: &Value) -> Option<Response> {
+pub fn admission_denial(world: &World, migration: &Value) -> Option<Response> {
     let (namespace, name) = (
         text(migration, "/metadata/namespace"),
         text(migration, "/spec/vmiName"),
     );
-    let deny = |why: &str| {
+    let deny = |cause: &str| {
         let message = format!(
-            "admission webhook \"migration-create-validator.kubevirt.io\" denied the request: {why}"
+            "admission webhook \"migration-create-validator.kubevirt.io\" denied the request: {cause}"
         );
         Some(response::failure(403, "Forbidden", &message, json!({})))
     };
@@ -37,16 +37,16 @@ pub fn objection(world: &World, migration: &Value) -> Option<Response> {
             "the VMI \"{name}\" does not exist under the cluster"
         ));
     };
-    let fixed = vmi["status"]["conditions"]
+    let not_migratable = vmi["status"]["conditions"]
         .as_array()
         .into_iter()
         .flatten()
-        .find(|one| one["type"] == "LiveMigratable" && one["status"] == "False");
-    if let Some(fixed) = fixed {
+        .find(|condition| condition["type"] == "LiveMigratable" && condition["status"] == "False");
+    if let Some(condition) = not_migratable {
         return deny(&format!(
             "Cannot migrate VMI, Reason: {}, Message: {}",
-            text(fixed, "/reason"),
-            text(fixed, "/message")
+            text(condition, "/reason"),
+            text(condition, "/message")
         ));
     }
     let busy = world.all(KIND).into_iter().find(|other| {
@@ -74,14 +74,14 @@ pub fn tick(world: &World, at: Timestamp) {
 
 /// Starts migrations for VMs whose pods received an eviction request.
 fn evacuate(world: &World, at: Timestamp) {
-    for instance in world.some(VMI, |one| one["status"]["evacuationNodeName"].is_string()) {
+    for instance in world.matching(VMI, |vmi| vmi["status"]["evacuationNodeName"].is_string()) {
         let (namespace, name) = (
             text(&instance, "/metadata/namespace"),
             text(&instance, "/metadata/name"),
         );
         let node = &instance["status"]["evacuationNodeName"];
         let migration = json!({"kind": KIND, "metadata": {"namespace": namespace, "generateName": "kubevirt-evacuation-", "annotations": {"kubevirt.io/evacuationMigration": node}}, "spec": {"vmiName": name}, "status": {}});
-        if objection(world, &migration).is_none() {
+        if admission_denial(world, &migration).is_none() {
             put(world, migration, at);
         }
     }
@@ -92,20 +92,20 @@ fn step(world: &World, migration: &Value, at: Timestamp) {
         text(migration, "/metadata/namespace"),
         text(migration, "/metadata/name"),
     );
-    let machine = text(migration, "/spec/vmiName");
+    let vmi_name = text(migration, "/spec/vmiName");
     let phase = match (
         text(migration, "/status/phase"),
-        world.find(VMI, namespace, machine),
+        world.find(VMI, namespace, vmi_name),
     ) {
         (_, None) => "Failed",
         ("", _) => "Pending",
         ("Pending", Some(instance)) => {
-            launcher::make(world, &instance, Some(migration), at);
+            launcher::create_pod(world, &instance, Some(migration), at);
             "Scheduling"
         }
         ("Scheduling", _) => match target(world, migration) {
             Some(pod) if pod["status"]["phase"] == "Running" => "TargetReady",
-            Some(pod) if is_late(migration, at) => {
+            Some(pod) if has_timed_out(migration, at) => {
                 launcher::stop(world, &[pod], at);
                 "Failed"
             }
@@ -114,48 +114,53 @@ fn step(world: &World, migration: &Value, at: Timestamp) {
         },
         ("TargetReady", _) => "Running",
         (_, Some(instance)) => match target(world, migration) {
-            Some(pod) => arrive(world, &instance, &pod, at),
+            Some(pod) => complete_migration(world, &instance, &pod, at),
             None => "Failed",
         },
     };
-    world.edit(KIND, namespace, name, |held| {
-        held["status"]["phase"] = json!(phase);
+    world.edit(KIND, namespace, name, |stored| {
+        stored["status"]["phase"] = json!(phase);
     });
 }
 
 /// Returns whether KubeVirt has given up waiting for the target pod to be scheduled.
-fn is_late(migration: &Value, at: Timestamp) -> bool {
-    let made: Option<Timestamp> = text(migration, "/metadata/creationTimestamp").parse().ok();
-    made.is_some_and(|made| at.as_second() - made.as_second() > PATIENCE)
+fn has_timed_out(migration: &Value, at: Timestamp) -> bool {
+    let created: Option<Timestamp> = text(migration, "/metadata/creationTimestamp").parse().ok();
+    created.is_some_and(|created| at.as_second() - created.as_second() > SCHEDULING_TIMEOUT_SECONDS)
 }
 
 /// Returns the target pod of a migration.
 fn target(world: &World, migration: &Value) -> Option<Value> {
-    let pods = launcher::of(
+    let pods = launcher::pods_of(
         world,
         text(migration, "/metadata/namespace"),
         text(migration, "/spec/vmiName"),
     );
     pods.into_iter().find(|pod| {
         pod["metadata"]["labels"]["kubevirt.io/migrationJobUID"] == migration["metadata"]["uid"]
-            && launcher::lives(pod)
+            && launcher::is_active(pod)
     })
 }
 
 /// Switches the guest to the target pod and completes the old pod.
-fn arrive(world: &World, instance: &Value, target: &Value, at: Timestamp) -> &'static str {
+fn complete_migration(
+    world: &World,
+    instance: &Value,
+    target: &Value,
+    at: Timestamp,
+) -> &'static str {
     let (namespace, name) = (
         text(instance, "/metadata/namespace"),
         text(instance, "/metadata/name"),
     );
-    for old in launcher::of(world, namespace, name) {
-        if launcher::lives(&old) && old["metadata"]["uid"] != target["metadata"]["uid"] {
+    for old in launcher::pods_of(world, namespace, name) {
+        if launcher::is_active(&old) && old["metadata"]["uid"] != target["metadata"]["uid"] {
             launcher::complete(world, &old, at);
         }
     }
     let node = &target["spec"]["nodeName"];
-    world.edit(VMI, namespace, name, |held| {
-        let status = &mut held["status"];
+    world.edit(VMI, namespace, name, |stored| {
+        let status = &mut stored["status"];
         status["migrationState"] = json!({"sourceNode": status["nodeName"], "targetNode": node, "targetPod": target["metadata"]["name"], "completed": true, "endTimestamp": stamp(at)});
         status["nodeName"] = node.clone();
         status["activePods"] = json!({text(target, "/metadata/uid"): node});

@@ -18,7 +18,7 @@ pub const PROTECTION: &str = "kubernetes.io/pv-protection";
 
 /// Provisions PVs for PVCs whose driver works, and records an event with the reason for the others.
 /// Releases PVCs that are deleted and no longer in use.
-pub fn claims(world: &World, at: Timestamp) {
+pub fn reconcile_pvcs(world: &World, at: Timestamp) {
     for claim in world.all(CLAIM) {
         let (namespace, name) = (
             text(&claim, "/metadata/namespace"),
@@ -39,24 +39,24 @@ pub fn claims(world: &World, at: Timestamp) {
         let driver = text(&class, "/provisioner");
         let fault = world.fault(&class).unwrap_or_default();
         match fault.as_str() {
-            "" if made(world, driver) => bind(world, &claim, driver, at),
-            "csi-unreachable" => fails(world, &claim, at),
-            _ => waits(world, &claim, driver, at),
+            "" if is_provisioner_ready(world, driver) => bind(world, &claim, driver, at),
+            "csi-unreachable" => record_failure(world, &claim, at),
+            _ => record_waiting(world, &claim, driver, at),
         }
     }
 }
 
 /// Releases PVs that are deleted and no longer bound.
-pub fn volumes(world: &World) {
-    let may_go = |one: &Value| {
-        let meta = &one["metadata"];
+pub fn reconcile_pvs(world: &World) {
+    let is_releasable = |volume: &Value| {
+        let meta = &volume["metadata"];
         meta["deletionTimestamp"].is_string()
             && meta["finalizers"] == json!([PROTECTION])
-            && one["status"]["phase"] != "Bound"
+            && volume["status"]["phase"] != "Bound"
     };
-    for volume in world.some(VOLUME, may_go) {
-        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |held| {
-            held["metadata"]["finalizers"] = json!([])
+    for volume in world.matching(VOLUME, is_releasable) {
+        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |stored| {
+            stored["metadata"]["finalizers"] = json!([])
         });
     }
 }
@@ -83,16 +83,18 @@ pub fn pinned_to(world: &World, pod: &Value) -> Option<String> {
 /// Permanently pins the pod's local volumes to the node of their first pod.
 pub fn pin(world: &World, pod: &Value, node: &str) {
     let rule = json!({"key": "topology.topolvm.io/node", "operator": "In", "values": [node]});
-    for volume in local_volumes(world, pod).filter(|one| one["spec"]["nodeAffinity"].is_null()) {
-        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |held| {
-            held["spec"]["nodeAffinity"] =
+    for volume in
+        local_volumes(world, pod).filter(|volume| volume["spec"]["nodeAffinity"].is_null())
+    {
+        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |stored| {
+            stored["spec"]["nodeAffinity"] =
                 json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [rule]}]}});
         });
     }
 }
 
 /// Records that the driver started provisioning but could not reach its backend.
-fn fails(world: &World, claim: &Value, at: Timestamp) {
+fn record_failure(world: &World, claim: &Value, at: Timestamp) {
     let (namespace, name) = (
         text(claim, "/metadata/namespace"),
         text(claim, "/metadata/name"),
@@ -134,9 +136,9 @@ fn size(text: &Value) -> i64 {
 }
 
 /// Returns the API server's error message if the requested size would shrink a PVC.
-pub fn shrinks(wanted: &Value, live: &Value) -> Option<String> {
-    let asked = size(&wanted["spec"]["resources"]["requests"]["storage"]);
-    let less = asked > 0 && asked < size(&live["status"]["capacity"]["storage"]);
+pub fn shrink_error(wanted: &Value, live: &Value) -> Option<String> {
+    let requested = size(&wanted["spec"]["resources"]["requests"]["storage"]);
+    let less = requested > 0 && requested < size(&live["status"]["capacity"]["storage"]);
     (less && wanted["kind"] == CLAIM).then(|| {
         let name = text(live, "/metadata/name");
         format!(
@@ -160,30 +162,30 @@ fn grow(world: &World, claim: &Value) {
             text(claim, "/metadata/namespace"),
             text(claim, "/metadata/name"),
         );
-        world.edit(VOLUME, "", text(claim, "/spec/volumeName"), |held| {
-            held["spec"]["capacity"]["storage"] = wanted.clone();
+        world.edit(VOLUME, "", text(claim, "/spec/volumeName"), |stored| {
+            stored["spec"]["capacity"]["storage"] = wanted.clone();
         });
-        world.edit(CLAIM, namespace, name, |held| {
-            held["status"]["capacity"]["storage"] = wanted.clone();
+        world.edit(CLAIM, namespace, name, |stored| {
+            stored["status"]["capacity"]["storage"] = wanted.clone();
         });
     }
 }
 
 /// Returns whether the driver's provisioner is ready.
-fn made(world: &World, driver: &str) -> bool {
+fn is_provisioner_ready(world: &World, driver: &str) -> bool {
     let stem = driver.rsplit('.').next().unwrap_or(driver);
-    let maker = if driver == LOCAL {
+    let provisioner = if driver == LOCAL {
         "lvms-operator".to_owned()
     } else {
         format!("{stem}-democratic-csi-controller")
     };
-    world.all("Deployment").iter().any(|one| {
-        text(one, "/metadata/name") == maker
-            && one["status"]["readyReplicas"].as_i64().unwrap_or(0) > 0
+    world.all("Deployment").iter().any(|deployment| {
+        text(deployment, "/metadata/name") == provisioner
+            && deployment["status"]["readyReplicas"].as_i64().unwrap_or(0) > 0
     })
 }
 
-fn waits(world: &World, claim: &Value, driver: &str, at: Timestamp) {
+fn record_waiting(world: &World, claim: &Value, driver: &str, at: Timestamp) {
     event(
         world,
         claim,
@@ -201,7 +203,7 @@ fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
         // An unscheduled pod does not protect the PVC.
         text(pod, "/metadata/namespace") == namespace
             && pod["spec"]["nodeName"].is_string()
-            && claims_of(pod).any(|one| one == name)
+            && claims_of(pod).any(|pvc_name| pvc_name == name)
     });
     if used {
         return;
@@ -212,10 +214,10 @@ fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
     });
     let retained = world
         .find(VOLUME, "", &volume)
-        .is_some_and(|held| held["spec"]["persistentVolumeReclaimPolicy"] == "Retain");
+        .is_some_and(|stored| stored["spec"]["persistentVolumeReclaimPolicy"] == "Retain");
     if retained {
-        world.edit(VOLUME, "", &volume, |held| {
-            held["status"]["phase"] = json!("Released")
+        world.edit(VOLUME, "", &volume, |stored| {
+            stored["status"]["phase"] = json!("Released")
         });
     } else if let Some(kind) = crate::lab::kube::kinds::of_kind(VOLUME) {
         world.remove(kind, "", &volume);

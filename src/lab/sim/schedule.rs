@@ -27,11 +27,11 @@ pub fn mebi(text: &str) -> i64 {
 }
 
 /// Returns a container's CPU request in millicores and memory request in MiB.
-pub fn wanted(container: &Value) -> (i64, i64) {
-    let wanted = &container["resources"]["requests"];
+pub fn container_requests(container: &Value) -> (i64, i64) {
+    let requests = &container["resources"]["requests"];
     (
-        milli(wanted["cpu"].as_str().unwrap_or("0")),
-        mebi(wanted["memory"].as_str().unwrap_or("0")),
+        milli(requests["cpu"].as_str().unwrap_or("0")),
+        mebi(requests["memory"].as_str().unwrap_or("0")),
     )
 }
 
@@ -50,43 +50,45 @@ fn items<'a>(object: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value
 /// Returns a pod's requests: the larger of its pod-level requests and the sum of its containers'
 /// requests.
 fn request(pod: &Value) -> (i64, i64) {
-    let containers = items(pod, "/spec/containers").map(wanted).fold((0, 0), sum);
-    let own = wanted(&pod["spec"]);
-    (own.0.max(containers.0), own.1.max(containers.1))
+    let containers = items(pod, "/spec/containers")
+        .map(container_requests)
+        .fold((0, 0), sum);
+    let pod_level = container_requests(&pod["spec"]);
+    (pod_level.0.max(containers.0), pod_level.1.max(containers.1))
 }
 
 /// Schedules pending pods, or records why they cannot be scheduled.
 pub fn pods(world: &World, at: Timestamp) {
-    let waiting = world.some("Pod", |pod| {
+    let waiting = world.matching("Pod", |pod| {
         pod["spec"]["nodeName"].is_null()
             && pod["metadata"]["deletionTimestamp"].is_null()
             && pod["status"]["phase"] == "Pending"
     });
     for pod in waiting {
-        place(world, &pod, at);
+        schedule_pod(world, &pod, at);
     }
 }
 
-fn place(world: &World, pod: &Value, at: Timestamp) {
+fn schedule_pod(world: &World, pod: &Value, at: Timestamp) {
     let nodes = world.all("Node");
     let all = nodes.len();
-    let nowhere = |why: &str| {
+    let failure_message = |reasons: &str| {
         format!(
-            "0/{all} nodes are available: {why}. preemption: 0/{all} nodes are available: {all} Preemption is not helpful for scheduling."
+            "0/{all} nodes are available: {reasons}. preemption: 0/{all} nodes are available: {all} Preemption is not helpful for scheduling."
         )
     };
     if unbound(world, pod) {
-        let why = "pod has unbound immediate PersistentVolumeClaims";
-        return refuse(world, pod, &nowhere(why), at);
+        let reason = "pod has unbound immediate PersistentVolumeClaims";
+        return mark_unschedulable(world, pod, &failure_message(reason), at);
     }
-    let others = world.some("Pod", |other| {
+    let others = world.matching("Pod", |other| {
         !matches!(text(other, "/status/phase"), "Succeeded" | "Failed")
     });
-    let mut why: Vec<(usize, &str)> = Vec::new();
+    let mut reasons: Vec<(usize, &str)> = Vec::new();
     let mut best: Option<((bool, i64), &str)> = None;
     let pinned = provision::pinned_to(world, pod);
     for node in &nodes {
-        let verdict = room(node, pod, &others, pinned.as_deref()).and_then(|free| {
+        let verdict = check_fit(node, pod, &others, pinned.as_deref()).and_then(|free| {
             keeps_spread(node, pod, &nodes, &others)
                 .then_some(free)
                 .ok_or("node(s) didn't match pod topology spread constraints")
@@ -95,29 +97,29 @@ fn place(world: &World, pod: &Value, at: Timestamp) {
             // Choose a preferred node first, then the one with the most free memory.
             Ok(free) => {
                 let score = (is_preferred(node, pod), free);
-                if best.is_none_or(|(held, _)| score > held) {
+                if best.is_none_or(|(best_score, _)| score > best_score) {
                     best = Some((score, text(node, "/metadata/name")));
                 }
             }
-            Err(reason) => match why.iter_mut().find(|(_, held)| *held == reason) {
+            Err(reason) => match reasons.iter_mut().find(|(_, existing)| *existing == reason) {
                 Some((count, _)) => *count += 1,
-                None => why.push((1, reason)),
+                None => reasons.push((1, reason)),
             },
         }
     }
     if let Some((_, node)) = best {
         return bind(world, pod, node, at);
     }
-    let clauses: Vec<String> = why
+    let clauses: Vec<String> = reasons
         .iter()
         .map(|(count, reason)| format!("{count} {reason}"))
         .collect();
-    refuse(world, pod, &nowhere(&clauses.join(", ")), at);
+    mark_unschedulable(world, pod, &failure_message(&clauses.join(", ")), at);
 }
 
 /// Returns the memory that a node would have left with the pod on it, or the reason why the pod
 /// does not fit.
-fn room(
+fn check_fit(
     node: &Value,
     pod: &Value,
     others: &[Value],
@@ -138,21 +140,21 @@ fn room(
     {
         return Err("node(s) didn't match Pod's node affinity/selector");
     }
-    let own = text(node, "/metadata/name");
+    let node_name = text(node, "/metadata/name");
     let here = || {
         others
             .iter()
-            .filter(|other| text(other, "/spec/nodeName") == own)
+            .filter(|other| text(other, "/spec/nodeName") == node_name)
     };
-    if here().any(|other| keeps_away(pod, other)) {
+    if here().any(|other| has_anti_affinity_to(pod, other)) {
         return Err("node(s) didn't match pod anti-affinity rules");
     }
-    if here().any(|other| keeps_away(other, pod)) {
+    if here().any(|other| has_anti_affinity_to(other, pod)) {
         return Err("node(s) didn't satisfy existing pods anti-affinity rules");
     }
     if text(node, "/status/allocatable/pods")
         .parse()
-        .is_ok_and(|most: usize| here().count() >= most)
+        .is_ok_and(|max_pods: usize| here().count() >= max_pods)
     {
         return Err("Too many pods");
     }
@@ -164,7 +166,7 @@ fn room(
     if left < 0 {
         return Err("Insufficient memory");
     }
-    if pinned.is_some_and(|pinned| pinned != own) {
+    if pinned.is_some_and(|pinned| pinned != node_name) {
         return Err("node(s) didn't match PersistentVolume's node affinity");
     }
     Ok(left)
@@ -190,7 +192,7 @@ fn selects(rule: &Value, pod: &Value, other: &Value) -> bool {
 }
 
 /// Returns whether a pod's anti-affinity forbids sharing a node with `other`.
-fn keeps_away(pod: &Value, other: &Value) -> bool {
+fn has_anti_affinity_to(pod: &Value, other: &Value) -> bool {
     let rules = "/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution";
     items(pod, rules).any(|rule| selects(rule, pod, other))
 }
@@ -272,11 +274,11 @@ fn unbound(world: &World, pod: &Value) -> bool {
     })
 }
 
-fn refuse(world: &World, pod: &Value, message: &str, at: Timestamp) {
-    let known = pod["status"]["conditions"]
+fn mark_unschedulable(world: &World, pod: &Value, message: &str, at: Timestamp) {
+    let already_reported = pod["status"]["conditions"]
         .as_array()
-        .is_some_and(|list| list.iter().any(|one| one["message"] == message));
-    if known {
+        .is_some_and(|list| list.iter().any(|condition| condition["message"] == message));
+    if already_reported {
         return;
     }
     world.edit("Pod", text(pod, "/metadata/namespace"), text(pod, "/metadata/name"), |pod| {
@@ -298,9 +300,9 @@ mod tests {
     }
 
     #[test]
-    fn taints_pod_level_requests_pod_count_and_the_rules_of_running_pods_count() {
+    fn fit_checks_taints_requests_pod_count_and_anti_affinity() {
         let refusal =
-            |node: &Value, spec, others: &[Value]| room(node, &pod(spec), others, None).err();
+            |node: &Value, spec, others: &[Value]| check_fit(node, &pod(spec), others, None).err();
         let mut tainted = node("a");
         tainted["spec"] = json!({"taints": [{"key": "gpu", "effect": "NoSchedule"}]});
         assert_eq!(

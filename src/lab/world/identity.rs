@@ -27,7 +27,7 @@ const SAFE: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
 /// Returns a five-character suffix like those that Kubernetes appends to generated names.
 #[must_use]
-pub fn letters(number: u64) -> String {
+pub fn name_suffix(number: u64) -> String {
     let mut rest = number.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 16;
     (0..5)
         .map(|_| {

@@ -4,7 +4,7 @@ use super::{Judgement, Verdict, to_plan::unplanned};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    redbutton::{Confirmed, Glass, Plan, Shut, Tier, exec::audit},
+    redbutton::{Confirmed, GateError, Glass, Plan, Tier, exec::audit},
 };
 
 /// A command that is cleared to run. Only [`clear`] and a confirmed plan create one, and running it
@@ -94,15 +94,15 @@ impl Cleared {
 
     /// The journal record that is written before the command runs.
     #[must_use]
-    pub fn intent(&self, who: &str, id: &str, at: Time) -> Record {
+    pub fn intent(&self, user: &str, id: &str, at: Time) -> Record {
         match &self.0 {
-            AllowedBy::Plan(confirmed) => audit::intent(confirmed, who, id),
+            AllowedBy::Plan(confirmed) => audit::intent(confirmed, user, id),
             AllowedBy::Glass {
                 judgement,
                 context,
                 reason,
             } => Record {
-                who: who.into(),
+                who: user.into(),
                 context: context.clone(),
                 reason: reason.clone(),
                 command: self.line().into(),
@@ -152,15 +152,15 @@ pub fn objection(
     context: &str,
     typed: &str,
     now: Time,
-) -> Option<Shut> {
+) -> Option<GateError> {
     if runs_freely(judgement) {
         return None;
     }
     if glass.open_for(context, now).is_none() {
-        return Some(Shut::Glass);
+        return Some(GateError::Glass);
     }
     let wanted = typed_for(judgement);
-    (typed != wanted).then_some(Shut::Typed(wanted))
+    (typed != wanted).then_some(GateError::Typed(wanted))
 }
 
 /// Clears a command to run: immediately if it is read-only, otherwise if the glass is open for the
@@ -174,9 +174,9 @@ pub fn clear(
     context: &str,
     typed: &str,
     now: Time,
-) -> Result<Cleared, Shut> {
-    if let Some(why) = objection(judgement, glass, context, typed, now) {
-        return Err(why);
+) -> Result<Cleared, GateError> {
+    if let Some(err) = objection(judgement, glass, context, typed, now) {
+        return Err(err);
     }
     let reason = if runs_freely(judgement) {
         ""
@@ -209,16 +209,16 @@ mod tests {
         assert_eq!(try_line("oc get pods", &closed, ""), Ok(()));
         assert_eq!(
             try_line("oc scale deploy/x --replicas=1", &closed, ""),
-            Err(Shut::Glass)
+            Err(GateError::Glass)
         );
         assert_eq!(try_line("oc get pods | wc -l", &closed, ""), Ok(()));
         assert_eq!(
             try_line("oc get pods -n $(cat name) | wc -l", &closed, ""),
-            Err(Shut::Glass)
+            Err(GateError::Glass)
         );
         assert_eq!(
             try_line("oc delete pod x", &open, ""),
-            Err(Shut::Typed("delete".into()))
+            Err(GateError::Typed("delete".into()))
         );
         assert_eq!(try_line("oc delete pod x", &open, "delete"), Ok(()));
     }

@@ -17,10 +17,10 @@ pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
     }
     let (name, verb) = part.matched.split_once(' ')?;
     let words: Vec<&str> = verb.split(' ').collect();
-    let known = tool::tool(name)?.verb(&words)?.0 == verb;
-    let pattern = known.then(|| format!("{name} {verb} *"))?;
-    let more = registry.clone().and(Registry::parse(&pattern));
-    (judge_line(line, &more).verdict == Verdict::Allowed).then_some(pattern)
+    let is_known_verb = tool::tool(name)?.verb(&words)?.0 == verb;
+    let pattern = is_known_verb.then(|| format!("{name} {verb} *"))?;
+    let extended = registry.clone().and(Registry::parse(&pattern));
+    (judge_line(line, &extended).verdict == Verdict::Allowed).then_some(pattern)
 }
 
 #[cfg(test)]
@@ -28,13 +28,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_verb_is_learnt_and_nothing_wider() {
+    fn the_pattern_covers_only_the_verb() {
         let registry = Registry::bundled("neutral");
-        let of = |line: &str| learnable(line, &registry);
-        assert_eq!(of("helm upgrade a ./b").as_deref(), Some("helm upgrade *"));
-        let adm = of("oc -n x adm cordon node1");
+        let pattern_for = |line: &str| learnable(line, &registry);
+        assert_eq!(
+            pattern_for("helm upgrade a ./b").as_deref(),
+            Some("helm upgrade *")
+        );
+        let adm = pattern_for("oc -n x adm cordon node1");
         assert_eq!(adm.as_deref(), Some("oc adm cordon *"));
-        for none in [
+        for line in [
             "oc delete pod x",
             "helm upgrade a ./b && helm upgrade c ./d",
             "helm upgrade a ./b > out",
@@ -42,12 +45,12 @@ mod tests {
             "cp one two",
             "oc get pods",
         ] {
-            assert_eq!(of(none), None, "{none}");
+            assert_eq!(pattern_for(line), None, "{line}");
         }
     }
 
     #[test]
-    fn what_is_always_asked_for_is_not_learnt() {
+    fn no_pattern_for_a_command_that_always_needs_confirmation() {
         let registry = Registry::bundled("seed-lab");
         assert_eq!(learnable("oc apply -f x.yaml", &registry), None);
     }

@@ -29,12 +29,13 @@ pub fn pipeline(text: &str) -> Option<String> {
 
 /// Whether quoting leaves a command's meaning unchanged, and nothing adds arguments to it.
 fn is_literal(simple: &Simple) -> bool {
-    let is_open = |word: &Word| {
+    let needs_expansion = |word: &Word| {
         word.dynamic
             || word.text.starts_with('~')
             || COMMAND_BUILDERS.iter().any(|tool| word.text.contains(tool))
     };
-    strip_syntax(&simple.words).len() == simple.words.len() && !simple.words.iter().any(is_open)
+    strip_syntax(&simple.words).len() == simple.words.len()
+        && !simple.words.iter().any(needs_expansion)
 }
 
 #[cfg(test)]
@@ -50,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn any_other_syntax_is_left_to_the_shell_and_its_question() {
+    fn any_other_shell_syntax_is_not_a_plain_pipeline() {
         for line in [
             "a",
             "a |",

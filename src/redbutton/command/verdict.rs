@@ -48,7 +48,7 @@ pub struct Part {
 
 impl Part {
     /// Makes the command need a confirmation even if the whole tool is approved.
-    pub(super) fn firm(self) -> Self {
+    pub(super) fn always_confirm(self) -> Self {
         Self { firm: true, ..self }
     }
 }
@@ -91,7 +91,7 @@ impl Judgement {
     }
 
     /// Combines the verdicts of a line's parts. The most severe one wins.
-    pub(super) fn of(line: String, parts: Vec<Part>, shell: bool) -> Self {
+    pub(super) fn from_parts(line: String, parts: Vec<Part>, shell: bool) -> Self {
         let worst = parts
             .iter()
             .max_by_key(|part| (part.verdict, part.tier))
@@ -120,14 +120,14 @@ pub(super) fn part(
     command: &str,
     verdict: Verdict,
     tier: Tier,
-    why: impl Into<String>,
+    reason: impl Into<String>,
     matched: impl Into<String>,
 ) -> Part {
     Part {
         command: command.into(),
         verdict,
         tier,
-        why: why.into(),
+        why: reason.into(),
         matched: matched.into(),
         firm: false,
     }
@@ -145,12 +145,18 @@ pub(super) fn allowed(command: &str, matched: &str) -> Part {
 }
 
 /// A command that changes something, or cannot be understood.
-pub(super) fn asked(command: &str, why: &str, matched: &str) -> Part {
-    part(command, Verdict::Ask, Tier::Disrupt, why, matched)
+pub(super) fn needs_confirmation(command: &str, reason: &str, matched: &str) -> Part {
+    part(command, Verdict::Ask, Tier::Disrupt, reason, matched)
 }
 
 /// A destructive command.
 pub(super) fn destructive(command: &str, matched: &str) -> Part {
-    let why = format!("`{matched}` is destructive");
-    part(command, Verdict::Destructive, Tier::Destroy, why, matched)
+    let reason = format!("`{matched}` is destructive");
+    part(
+        command,
+        Verdict::Destructive,
+        Tier::Destroy,
+        reason,
+        matched,
+    )
 }

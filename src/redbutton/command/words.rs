@@ -9,7 +9,7 @@ pub(super) fn strip_syntax(words: &[Word]) -> &[Word] {
             && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
             && !name.starts_with(|c: char| c.is_ascii_digit())
     };
-    let own = words.iter().take_while(|word| {
+    let prefix = words.iter().take_while(|word| {
         let name = word
             .text
             .split_once('=')
@@ -17,7 +17,7 @@ pub(super) fn strip_syntax(words: &[Word]) -> &[Word] {
         let assignment = name.is_some_and(is_name);
         assignment || is_syntax(word)
     });
-    &words[own.count()..]
+    &words[prefix.count()..]
 }
 
 /// A program's name without its directory.

@@ -3,29 +3,29 @@
 use crate::{
     domain::Time,
     journal::{EntryKind, Journal, Record},
-    redbutton::{Confirmed, Fact, Outcome},
+    redbutton::{Confirmed, ImpactLine, Outcome},
 };
 
 /// The record that is written before a confirmed plan is executed.
-pub(in crate::redbutton) fn intent(confirmed: &Confirmed, who: &str, id: &str) -> Record {
+pub(in crate::redbutton) fn intent(confirmed: &Confirmed, user: &str, id: &str) -> Record {
     let plan = confirmed.plan();
     // the Application may live in another cluster
-    let of = match &*plan.apps.instance {
+    let instance_suffix = match &*plan.apps.instance {
         instance if plan.verb.is_of_apps() && !instance.is_empty() => format!(" of {instance}"),
         _ => String::new(),
     };
     Record {
-        who: who.into(),
+        who: user.into(),
         context: plan.context.clone(),
         reason: confirmed.reason().into(),
         command: plan.commands.join("; "),
         objects: plan
             .targets
             .iter()
-            .map(|one| one.recorded() + &of)
+            .map(|target| target.recorded() + &instance_suffix)
             .collect(),
-        plan: plan.impact.iter().map(Fact::recorded).collect(),
-        dry_run: confirmed.dry_run().words_for(plan.verb),
+        plan: plan.impact.iter().map(ImpactLine::recorded).collect(),
+        dry_run: confirmed.dry_run().describe_for(plan.verb),
         overridden: confirmed.overridden().into(),
         ..Record::new(EntryKind::Intent, id, &confirmed.at().to_string())
     }
@@ -35,10 +35,10 @@ pub(in crate::redbutton) fn intent(confirmed: &Confirmed, who: &str, id: &str) -
 ///
 /// # Errors
 /// The intent could not be written. Nothing was changed.
-pub(in crate::redbutton) async fn recorded(
+pub(in crate::redbutton) async fn with_journal(
     confirmed: &Confirmed,
     journal: &Journal,
-    who: &str,
+    user: &str,
     change: impl Future<Output = Outcome>,
 ) -> Result<Outcome, String> {
     let plan = confirmed.plan();
@@ -49,24 +49,24 @@ pub(in crate::redbutton) async fn recorded(
         std::process::id(),
         fastrand::u32(..)
     );
-    let intent = intent(confirmed, who, &id);
-    let lost =
-        |why: std::io::Error| format!("{}: {why}; nothing was done", journal.path().display());
-    let under_way = journal.begin(&intent).map_err(lost)?;
-    let begun = std::time::Instant::now();
+    let intent = intent(confirmed, user, &id);
+    let not_recorded =
+        |err: std::io::Error| format!("{}: {err}; nothing was done", journal.path().display());
+    let in_flight = journal.begin(&intent).map_err(not_recorded)?;
+    let started = std::time::Instant::now();
     let outcome = change.await;
     let record = Record {
         context: plan.context.clone(),
         command: intent.command.clone(),
-        result: outcome.words(),
-        took_ms: u64::try_from(begun.elapsed().as_millis()).ok(),
+        result: outcome.describe(),
+        took_ms: u64::try_from(started.elapsed().as_millis()).ok(),
         ..Record::new(EntryKind::Outcome, &id, &Time::now().to_string())
     };
-    match under_way.end(&record) {
+    match in_flight.end(&record) {
         Ok(()) => Ok(outcome),
-        Err(why) => Ok(Outcome::Unknown(format!(
-            "{}; the outcome could not be recorded: {why}",
-            outcome.words()
+        Err(err) => Ok(Outcome::Unknown(format!(
+            "{}; the outcome could not be recorded: {err}",
+            outcome.describe()
         ))),
     }
 }

@@ -6,7 +6,7 @@ use futures::future::join_all;
 
 use crate::redbutton::{
     Outcome, Plan, Stop,
-    model::outcome::{ProgressFn, Tally, WaitResult, of_all},
+    model::outcome::{ProgressFn, Tally, WaitResult, combined_outcome},
 };
 
 /// A client that executes a plan on one target at a time.
@@ -30,20 +30,20 @@ pub(super) async fn execute_plan(
     on_progress: ProgressFn<'_>,
 ) -> Outcome {
     let count = plan.targets.len();
-    if count > 1 && plan.is_done_at_once() {
-        return at_once(executor, plan, on_progress).await;
+    if count > 1 && plan.runs_concurrently() {
+        return execute_concurrently(executor, plan, on_progress).await;
     }
-    let mut tally = Tally::of(plan);
+    let mut tally = Tally::new(plan);
     for nth in 0..count {
-        if executor.stop().is_asked() {
+        if executor.stop().is_requested() {
             return tally.stopped();
         }
-        let numbered = |words: String| match count {
-            1 => on_progress(words),
-            _ => on_progress(format!("{} of {count}: {words}", nth + 1)),
+        let numbered = |message: String| match count {
+            1 => on_progress(message),
+            _ => on_progress(format!("{} of {count}: {message}", nth + 1)),
         };
-        let end = executor.execute_one(plan, nth, &numbered).await;
-        if let Some(outcome) = tally.take(end) {
+        let result = executor.execute_one(plan, nth, &numbered).await;
+        if let Some(outcome) = tally.record(result) {
             return outcome;
         }
     }
@@ -51,37 +51,41 @@ pub(super) async fn execute_plan(
 }
 
 /// Executes a plan on all its targets concurrently.
-async fn at_once(executor: &impl Executor, plan: &Plan, on_progress: ProgressFn<'_>) -> Outcome {
-    let progress = &Progress::of(plan.targets.len());
+async fn execute_concurrently(
+    executor: &impl Executor,
+    plan: &Plan,
+    on_progress: ProgressFn<'_>,
+) -> Outcome {
+    let progress = &Progress::new(plan.targets.len());
     let changes = (0..plan.targets.len()).map(|nth| async move {
-        let on_the_way = |words: String| on_progress(progress.with(nth, Some(words)));
-        let end = executor.execute_one(plan, nth, &on_the_way).await;
+        let report = |message: String| on_progress(progress.with(nth, Some(message)));
+        let result = executor.execute_one(plan, nth, &report).await;
         on_progress(progress.with(nth, None));
-        end
+        result
     });
-    of_all(plan, join_all(changes).await)
+    combined_outcome(plan, join_all(changes).await)
 }
 
 /// The progress of each target. `None` once it has finished.
 struct Progress(Mutex<Vec<Option<String>>>);
 
 impl Progress {
-    fn of(count: usize) -> Self {
+    fn new(count: usize) -> Self {
         Self(Mutex::new(vec![Some(String::new()); count]))
     }
 
     /// Records the progress of one target, and returns a summary of all.
-    fn with(&self, nth: usize, words: Option<String>) -> String {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(one) = all.get_mut(nth) {
-            *one = words;
+    fn with(&self, nth: usize, message: Option<String>) -> String {
+        let mut states = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(state) = states.get_mut(nth) {
+            *state = message;
         }
-        let ended = all.iter().filter(|one| one.is_none()).count();
-        let mut said = format!("{ended} of {} finished", all.len());
-        if let Some(words) = all.iter().flatten().find(|words| !words.is_empty()) {
-            said.push_str(&format!(", {words}"));
+        let finished = states.iter().filter(|state| state.is_none()).count();
+        let mut summary = format!("{finished} of {} finished", states.len());
+        if let Some(message) = states.iter().flatten().find(|message| !message.is_empty()) {
+            summary.push_str(&format!(", {message}"));
         }
-        said
+        summary
     }
 }
 
@@ -90,11 +94,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_progress_of_several_names_one_that_is_under_way() {
-        let progress = Progress::of(2);
-        let going = |words: &str| Some(words.to_owned());
-        assert_eq!(progress.with(1, going("b is new")), "0 of 2 finished, b is new");
-        assert_eq!(progress.with(0, going("a is old")), "0 of 2 finished, a is old");
+    fn the_summary_includes_one_unfinished_target() {
+        let progress = Progress::new(2);
+        let running = |message: &str| Some(message.to_owned());
+        assert_eq!(
+            progress.with(1, running("b is new")),
+            "0 of 2 finished, b is new"
+        );
+        assert_eq!(
+            progress.with(0, running("a is old")),
+            "0 of 2 finished, a is old"
+        );
         assert_eq!(progress.with(0, None), "1 of 2 finished, b is new");
         assert_eq!(progress.with(1, None), "2 of 2 finished");
     }

@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use crate::sources::tls::{self, Untrusted};
+use crate::sources::tls::{self, CertificateRejection};
 
 /// A client that never retries and reuses no connection. Certificate errors are reported through the second
 /// value.
@@ -12,9 +12,9 @@ use crate::sources::tls::{self, Untrusted};
 pub(in crate::redbutton) fn client(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
-) -> Result<(reqwest::Client, Untrusted), String> {
+) -> Result<(reqwest::Client, CertificateRejection), String> {
     let (config, untrusted) =
-        tls::client_config(ca_file, fingerprint).map_err(|why| why.to_string())?;
+        tls::client_config(ca_file, fingerprint).map_err(|err| err.to_string())?;
     let client = reqwest::Client::builder()
         .tls_backend_preconfigured(config)
         .http1_only()
@@ -22,6 +22,6 @@ pub(in crate::redbutton) fn client(
         .retry(reqwest::retry::never())
         .connect_timeout(Duration::from_secs(4))
         .build()
-        .map_err(|why| why.to_string())?;
+        .map_err(|err| err.to_string())?;
     Ok((client, untrusted))
 }

@@ -25,7 +25,7 @@ pub struct Settled {
 
 /// Read-only clients used to find the outcome of an interrupted change.
 #[derive(Clone, Copy)]
-pub struct Eyes<'a> {
+pub struct Readers<'a> {
     /// The cluster's reader.
     pub kube: Option<&'a KubeReader>,
     /// The Proxmox VE installations.
@@ -34,29 +34,34 @@ pub struct Eyes<'a> {
 
 /// Reads the objects of an intent and journals their state as its outcome. If one cannot be read, the intent
 /// stays open and is offered again.
-pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settled {
-    let mut seen = Vec::new();
-    let mut sure = true;
+pub async fn recover(readers: Readers<'_>, journal: &Journal, intent: &Record) -> Settled {
+    let mut states = Vec::new();
+    let mut all_read = true;
     for line in &intent.objects {
-        match seen_now(eyes, line).await {
-            Ok(words) => seen.push(words),
-            Err(why) => {
-                sure = false;
-                seen.push(why);
+        match current_state(readers, line).await {
+            Ok(state) => states.push(state),
+            Err(err) => {
+                all_read = false;
+                states.push(err);
             }
         }
     }
-    if seen.is_empty() {
-        seen.push("the record names no object to read; check manually whether the change was made".into());
+    if states.is_empty() {
+        states.push(
+            "the record names no object to read; check manually whether the change was made".into(),
+        );
     }
-    let words = format!("unknown: interrupted before it finished; now {}", seen.join("; "));
+    let words = format!(
+        "unknown: interrupted before it finished; now {}",
+        states.join("; ")
+    );
     let outcome = Record {
         context: intent.context.clone(),
         command: intent.command.clone(),
         result: words.clone(),
         ..Record::new(EntryKind::Outcome, &intent.id, &Time::now().to_string())
     };
-    let recorded = sure && journal.append(&outcome).is_ok();
+    let recorded = all_read && journal.append(&outcome).is_ok();
     Settled {
         id: intent.id.clone(),
         words,
@@ -66,20 +71,20 @@ pub async fn settle(eyes: Eyes<'_>, journal: &Journal, intent: &Record) -> Settl
 
 /// Describes the current state of an object that the journal records as `deploy/ns/name uid U`. A
 /// suffix ` of INSTANCE` names an Argo CD instance, which may run in another cluster.
-async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
+async fn current_state(readers: Readers<'_>, line: &str) -> Result<String, String> {
     let (short, uid) = line.split_once(" uid ").unwrap_or((line, ""));
     if let ["lxc" | "qemu", host, _] = short.split('/').collect::<Vec<_>>()[..] {
-        let settings = eyes
+        let settings = readers
             .proxmox
             .iter()
-            .find(|one| one.name == host)
+            .find(|settings| settings.name == host)
             .ok_or_else(|| format!("{short} could not be read: {host} is not configured"))?;
         return match proxmox::standing(settings, uid).await {
-            Ok(standing) => Ok(format!("{short} is {standing}")),
-            Err(why) => Err(format!("{short} could not be read: {why}")),
+            Ok(state) => Ok(format!("{short} is {state}")),
+            Err(err) => Err(format!("{short} could not be read: {err}")),
         };
     }
-    let reader = eyes
+    let reader = readers
         .kube
         .ok_or_else(|| format!("{short} could not be read: no cluster is connected"))?;
     let (uid, instance) = uid
@@ -94,9 +99,9 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
             },
             kind: subject.kind,
         })
-        .map_err(|why| why.to_string())?;
-    let unseen = |why: String| format!("{short} could not be read: {why}");
-    let now = reader.found_json(&object).await.map_err(unseen)?;
+        .map_err(|err| err.to_string())?;
+    let unreadable = |err: String| format!("{short} could not be read: {err}");
+    let now = reader.find_json(&object).await.map_err(unreadable)?;
     let is_same = now
         .as_ref()
         .is_some_and(|now| now["metadata"]["uid"] == uid);
@@ -107,7 +112,9 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
         (None, _) => Ok(format!("{short} no longer exists")),
         (Some(_), _) if !is_same => Ok(format!("{short} was recreated under the same name")),
         (Some(now), _) => {
-            let left = left_on(reader, &object, &now).await.map_err(unseen)?;
+            let left = pods_left_to_evict(reader, &object, &now)
+                .await
+                .map_err(unreadable)?;
             Ok(format!(
                 "{short} {}{left}",
                 status::state(&object.kind, &now)
@@ -117,7 +124,11 @@ async fn seen_now(eyes: Eyes<'_>, line: &str) -> Result<String, String> {
 }
 
 /// For a cordoned node, describes how many pods a drain would still evict.
-async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<String, String> {
+async fn pods_left_to_evict(
+    reader: &KubeReader,
+    node: &ObjectRef,
+    now: &Value,
+) -> Result<String, String> {
     if *node.kind != *Kind::Node.as_str() || now["spec"]["unschedulable"] != true {
         return Ok(String::new());
     }
@@ -126,7 +137,7 @@ async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<S
     let count = |page: &str| {
         let page: Value = serde_json::from_str(page).unwrap_or_default();
         let pods = page["items"].as_array().into_iter().flatten();
-        left += pods.filter(|pod| is_to_go(pod)).count();
+        left += pods.filter(|pod| is_evictable(pod)).count();
     };
     reader.pages("/api/v1/pods", &query, false, count).await?;
     Ok(match left {
@@ -137,7 +148,7 @@ async fn left_on(reader: &KubeReader, node: &ObjectRef, now: &Value) -> Result<S
 }
 
 /// Whether a drain evicts a pod: it has not finished, and is neither a static nor a DaemonSet pod.
-fn is_to_go(pod: &Value) -> bool {
+fn is_evictable(pod: &Value) -> bool {
     let meta = &pod["metadata"];
     let mut owners = meta["ownerReferences"].as_array().into_iter().flatten();
     let is_static = !meta["annotations"]["kubernetes.io/config.mirror"].is_null();

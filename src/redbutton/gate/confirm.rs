@@ -10,7 +10,7 @@ use crate::{
 pub struct Preflighted {
     plan: Plan,
     dry_run: DryRun,
-    shown: Time,
+    shown_at: Time,
 }
 
 /// A confirmed plan. Only this module creates one, and executing it consumes it.
@@ -25,7 +25,7 @@ pub struct Confirmed {
 
 /// The reason why a plan cannot be confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Shut {
+pub enum GateError {
     /// The glass is closed.
     #[error("the glass is closed: break it first")]
     Glass,
@@ -47,7 +47,7 @@ impl Preflighted {
         Self {
             plan,
             dry_run,
-            shown,
+            shown_at: shown,
         }
     }
 
@@ -73,9 +73,9 @@ impl Preflighted {
         glass: &Glass,
         typed: &str,
         now: Time,
-    ) -> Result<Confirmed, Box<(Self, Shut)>> {
+    ) -> Result<Confirmed, Box<(Self, GateError)>> {
         match self.objection(glass, typed, now) {
-            Some(why) => Err(Box::new((self, why))),
+            Some(err) => Err(Box::new((self, err))),
             None => Ok(Confirmed {
                 reason: glass.reason_for(&self.plan.context, now).to_owned(),
                 overridden: self.plan.overridden(typed),
@@ -88,20 +88,20 @@ impl Preflighted {
 
     /// Returns the reason why the plan could not be confirmed now, if any.
     #[must_use]
-    pub fn objection(&self, glass: &Glass, typed: &str, now: Time) -> Option<Shut> {
+    pub fn objection(&self, glass: &Glass, typed: &str, now: Time) -> Option<GateError> {
         let nudge = self.plan.tier <= Tier::Nudge && !glass.is_welded();
         if !nudge && glass.open_for(&self.plan.context, now).is_none() {
-            return Some(Shut::Glass);
+            return Some(GateError::Glass);
         }
-        if let DryRun::Refused(why) = &self.dry_run {
-            return Some(Shut::DryRun(why.clone()));
+        if let DryRun::Refused(message) = &self.dry_run {
+            return Some(GateError::DryRun(message.clone()));
         }
-        let cooling = self.plan.cool_down() - now.duration_since(self.shown).as_secs();
+        let cooling = self.plan.cool_down() - now.duration_since(self.shown_at).as_secs();
         if cooling > 0 {
-            return Some(Shut::CoolDown(cooling));
+            return Some(GateError::CoolDown(cooling));
         }
         let wanted = self.plan.typed();
-        (typed != wanted).then_some(Shut::Typed(wanted))
+        (typed != wanted).then_some(GateError::Typed(wanted))
     }
 }
 
@@ -142,14 +142,14 @@ mod tests {
     use super::*;
     use crate::{
         domain::ObjectRef,
-        redbutton::{Target, Unsaved, Verb},
+        redbutton::{Action, DataAtRisk, Target},
     };
 
     fn at(second: i64) -> Time {
         Time::from_second(second).unwrap()
     }
 
-    fn claim(tier: Tier, unsaved: Unsaved) -> Plan {
+    fn pvc_plan(tier: Tier, unsaved: DataAtRisk) -> Plan {
         Plan {
             targets: vec![Target::new(
                 ObjectRef::new("PersistentVolumeClaim", "media", "plex"),
@@ -158,7 +158,7 @@ mod tests {
             )],
             tier,
             unsaved,
-            ..Plan::new(Verb::DeleteClaim, "lab".into())
+            ..Plan::new(Action::DeleteClaim, "lab".into())
         }
     }
 
@@ -168,58 +168,67 @@ mod tests {
         glass
     }
 
-    fn why(plan: Plan, dry: DryRun, glass: &Glass, typed: &str, now: Time) -> Option<Shut> {
+    fn confirm_error(
+        plan: Plan,
+        dry: DryRun,
+        glass: &Glass,
+        typed: &str,
+        now: Time,
+    ) -> Option<GateError> {
         Preflighted::new(plan, dry, at(0))
             .confirm(glass, typed, now)
             .err()
-            .map(|both| both.1)
+            .map(|pair| pair.1)
     }
 
     #[test]
-    fn the_gate_opens_only_when_everything_is_right() {
-        let plan = || claim(Tier::Destroy, Unsaved::Nothing);
-        assert_eq!(why(plan(), DryRun::Passed, &open(), "plex", at(1)), None);
+    fn confirmation_needs_the_glass_the_dry_run_and_the_typed_text() {
+        let plan = || pvc_plan(Tier::Destroy, DataAtRisk::Nothing);
         assert_eq!(
-            why(plan(), DryRun::Passed, &Glass::default(), "plex", at(1)),
-            Some(Shut::Glass)
+            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(1)),
+            None
         );
         assert_eq!(
-            why(plan(), DryRun::Passed, &open(), "plex", at(100)),
-            Some(Shut::Glass)
+            confirm_error(plan(), DryRun::Passed, &Glass::default(), "plex", at(1)),
+            Some(GateError::Glass)
         );
         assert_eq!(
-            why(plan(), DryRun::Passed, &open(), "ple", at(1)),
-            Some(Shut::Typed("plex".into()))
+            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(100)),
+            Some(GateError::Glass)
         );
         assert_eq!(
-            why(plan(), DryRun::Passed, &open(), "", at(1)),
-            Some(Shut::Typed("plex".into()))
+            confirm_error(plan(), DryRun::Passed, &open(), "ple", at(1)),
+            Some(GateError::Typed("plex".into()))
+        );
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &open(), "", at(1)),
+            Some(GateError::Typed("plex".into()))
         );
         assert!(matches!(
-            why(plan(), DryRun::Refused("no".into()), &open(), "plex", at(1)),
-            Some(Shut::DryRun(_))
+            confirm_error(plan(), DryRun::Refused("no".into()), &open(), "plex", at(1)),
+            Some(GateError::DryRun(_))
         ));
     }
 
     #[test]
-    fn no_backup_wants_a_sentence_and_time() {
-        let plan = || claim(Tier::Catastrophe, Unsaved::Lost);
+    fn a_missing_backup_needs_the_override_and_a_cool_down() {
+        let plan = || pvc_plan(Tier::Catastrophe, DataAtRisk::Lost);
         assert_eq!(
-            why(plan(), DryRun::Passed, &open(), "plex", at(9)),
-            Some(Shut::Typed("lose the data of plex".into()))
+            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(9)),
+            Some(GateError::Typed("lose the data of plex".into()))
         );
         assert_eq!(
-            why(
+            confirm_error(
                 plan(),
                 DryRun::Passed,
                 &open(),
                 "lose the data of plex",
                 at(3)
             ),
-            Some(Shut::CoolDown(2))
+            Some(GateError::CoolDown(2))
         );
         assert_eq!(
-            why(
+            confirm_error(
                 plan(),
                 DryRun::Passed,
                 &open(),

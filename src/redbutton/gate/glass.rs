@@ -5,8 +5,8 @@ use crate::domain::Time;
 /// The break-the-glass state, which must be open before a change can be confirmed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Glass {
-    welded: Option<ReadOnly>,
-    broken: Option<Broken>,
+    locked: Option<ReadOnly>,
+    broken: Option<OpenWindow>,
 }
 
 /// The reason why the program is read-only.
@@ -28,7 +28,7 @@ pub enum ReadOnly {
 
 /// The period for which the glass is open.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Broken {
+struct OpenWindow {
     context: String,
     reason: String,
     until: Time,
@@ -51,9 +51,9 @@ pub enum GlassError {
 impl Glass {
     /// Creates a glass that can never be broken.
     #[must_use]
-    pub const fn welded(why: ReadOnly) -> Self {
+    pub const fn locked(reason: ReadOnly) -> Self {
         Self {
-            welded: Some(why),
+            locked: Some(reason),
             broken: None,
         }
     }
@@ -61,13 +61,13 @@ impl Glass {
     /// Whether the glass can never be broken.
     #[must_use]
     pub const fn is_welded(&self) -> bool {
-        self.welded.is_some()
+        self.locked.is_some()
     }
 
     /// Returns the error for a glass that can never be broken, or `None` if it can be.
     #[must_use]
     pub fn seal(&self) -> Option<GlassError> {
-        self.welded.map(GlassError::Welded)
+        self.locked.map(GlassError::Welded)
     }
 
     /// Breaks the glass for one context until the given time.
@@ -76,14 +76,14 @@ impl Glass {
     /// [`GlassError::Welded`] if the program is read-only, or [`GlassError::NoReason`] if `reason`
     /// is blank.
     pub fn smash(&mut self, context: &str, reason: &str, until: Time) -> Result<(), GlassError> {
-        if let Some(why) = self.seal() {
-            return Err(why);
+        if let Some(err) = self.seal() {
+            return Err(err);
         }
         let reason = reason.trim();
         if reason.is_empty() {
             return Err(GlassError::NoReason);
         }
-        self.broken = Some(Broken {
+        self.broken = Some(OpenWindow {
             context: context.into(),
             reason: reason.into(),
             until,
@@ -166,7 +166,7 @@ mod tests {
         glass.close();
         assert_eq!(glass.open_for("lab", at(61)), None);
         assert_eq!(
-            Glass::welded(ReadOnly::Dump).smash("lab", "x", at(9)),
+            Glass::locked(ReadOnly::Dump).smash("lab", "x", at(9)),
             Err(GlassError::Welded(ReadOnly::Dump))
         );
     }

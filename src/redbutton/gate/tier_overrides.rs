@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::redbutton::{
-    Plan, Tier, Verb,
+    Action, Plan, Tier,
     model::{plan::COOL_DOWN, spec::CONFIGURABLE},
 };
 
@@ -30,24 +30,28 @@ impl Rules {
     /// A message about an unknown action or tier, or about a tier that would be lowered.
     pub fn new(tiers: &BTreeMap<String, String>, cool_down_seconds: u16) -> Result<Self, String> {
         let mut raised = BTreeMap::new();
-        for (name, word) in tiers {
-            let verb = CONFIGURABLE
+        for (name, tier_name) in tiers {
+            let action = CONFIGURABLE
                 .iter()
-                .find(|verb| verb.name() == name)
+                .find(|action| action.name() == name)
                 .ok_or_else(|| {
-                    let all: Vec<&str> = CONFIGURABLE.iter().map(|verb| verb.name()).collect();
-                    format!("`{name}` is not an action; expected one of: {}", all.join(", "))
+                    let names: Vec<&str> =
+                        CONFIGURABLE.iter().map(|action| action.name()).collect();
+                    format!(
+                        "`{name}` is not an action; expected one of: {}",
+                        names.join(", ")
+                    )
                 })?;
-            let tier = Tier::parse(word).ok_or_else(|| {
-                format!("`{word}` is not a tier; expected observe, nudge, disrupt, destroy or catastrophe")
+            let tier = Tier::parse(tier_name).ok_or_else(|| {
+                format!("`{tier_name}` is not a tier; expected observe, nudge, disrupt, destroy or catastrophe")
             })?;
-            if tier < verb.tier() {
+            if tier < action.tier() {
                 return Err(format!(
                     "`{name}` has the built-in tier {}: a tier can only be raised",
-                    verb.tier().as_str()
+                    action.tier().as_str()
                 ));
             }
-            raised.insert(verb.name(), tier);
+            raised.insert(action.name(), tier);
         }
         Ok(Self {
             raised,
@@ -57,18 +61,18 @@ impl Rules {
 
     /// The tier of an action under this configuration.
     #[must_use]
-    pub fn tier(&self, verb: Verb) -> Tier {
-        let own = verb.tier();
+    pub fn tier(&self, action: Action) -> Tier {
+        let built_in = action.tier();
         self.raised
-            .get(verb.name())
-            .map_or(own, |raised| own.max(*raised))
+            .get(action.name())
+            .map_or(built_in, |raised| built_in.max(*raised))
     }
 
     /// Applies the tiers and the cool-down to a plan.
     #[must_use]
     pub fn applied_to(&self, mut plan: Plan) -> Plan {
         let tier = self.tier(plan.verb);
-        plan.at_least(tier);
+        plan.raise_tier(tier);
         plan.cool_down_seconds = self.cool_down_seconds;
         plan
     }
@@ -78,35 +82,39 @@ impl Rules {
 mod tests {
     use super::*;
 
-    fn of(name: &str, word: &str) -> Result<Rules, String> {
-        Rules::new(&BTreeMap::from([(name.into(), word.into())]), 9)
+    fn rules_with(name: &str, tier: &str) -> Result<Rules, String> {
+        Rules::new(&BTreeMap::from([(name.into(), tier.into())]), 9)
     }
 
     #[test]
     fn a_tier_is_raised_and_never_lowered() {
-        let rules = of("workload.restart", "destroy").unwrap();
-        assert_eq!(rules.tier(Verb::Restart), Tier::Destroy);
-        assert_eq!(rules.tier(Verb::Cordon), Tier::Disrupt);
+        let rules = rules_with("workload.restart", "destroy").unwrap();
+        assert_eq!(rules.tier(Action::Restart), Tier::Destroy);
+        assert_eq!(rules.tier(Action::Cordon), Tier::Disrupt);
         // a higher built-in tier stays
-        let rules = of("workload.scale", "disrupt").unwrap();
-        assert_eq!(rules.tier(Verb::Scale(0)), Tier::Destroy);
+        let rules = rules_with("workload.scale", "disrupt").unwrap();
+        assert_eq!(rules.tier(Action::Scale(0)), Tier::Destroy);
         assert!(
-            of("claim.delete", "nudge")
+            rules_with("claim.delete", "nudge")
                 .unwrap_err()
                 .contains("can only be raised")
         );
         assert!(
-            of("claim.eat", "destroy")
+            rules_with("claim.eat", "destroy")
                 .unwrap_err()
                 .contains("not an action")
         );
-        assert!(of("claim.delete", "boom").unwrap_err().contains("not a tier"));
+        assert!(
+            rules_with("claim.delete", "boom")
+                .unwrap_err()
+                .contains("not a tier")
+        );
     }
 
     #[test]
-    fn a_raised_plan_is_typed_for_and_waits_as_long_as_configured() {
-        let rules = of("pod.delete", "catastrophe").unwrap();
-        let plan = rules.applied_to(Plan::new(Verb::DeletePod, "lab".into()));
+    fn a_plan_gets_the_configured_tier_and_cool_down() {
+        let rules = rules_with("pod.delete", "catastrophe").unwrap();
+        let plan = rules.applied_to(Plan::new(Action::DeletePod, "lab".into()));
         assert_eq!((plan.tier, plan.cool_down()), (Tier::Catastrophe, 9));
     }
 }

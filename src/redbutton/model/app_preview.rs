@@ -17,7 +17,7 @@ pub(in crate::redbutton) struct Preview {
     pub revised: u8,
 }
 
-/// Flags of a typed command that its `Verb` cannot express.
+/// Flags of a typed command that its `Action` cannot express.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::redbutton) struct TypedFlags {
     /// `rollback --prune` or `set --auto-prune`.
@@ -41,7 +41,7 @@ pub(in crate::redbutton) enum Manifests {
 
 impl Manifests {
     /// Whether both lead to the same deletions.
-    pub fn is_like(&self, other: &Self) -> bool {
+    pub fn has_same_effect(&self, other: &Self) -> bool {
         matches!((self, other), (Self::Unknown(_), Self::Unknown(_))) || self == other
     }
 }
@@ -67,7 +67,7 @@ pub(in crate::redbutton) enum Effect {
 }
 
 impl Hazard {
-    pub fn is_about(&self, resource: &AppResource) -> bool {
+    pub fn applies_to(&self, resource: &AppResource) -> bool {
         (&self.kind, &self.name) == (&resource.kind, &resource.name)
             && (self.namespace.is_empty()
                 || resource.namespace.is_empty()
@@ -81,6 +81,6 @@ pub(in crate::redbutton) const FORCE: &str = "Force=true";
 pub(in crate::redbutton) const REPLACE: &str = "Replace=true";
 
 /// Whether a comma-separated annotation value has an option.
-pub(in crate::redbutton) fn lists(annotation: &str, option: &str) -> bool {
+pub(in crate::redbutton) fn lists_option(annotation: &str, option: &str) -> bool {
     annotation.split(',').any(|listed| listed.trim() == option)
 }

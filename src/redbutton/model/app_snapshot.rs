@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::app_preview::Preview;
 use crate::{
     domain::{App, AppResource, AppVia, Text, Time},
-    redbutton::{DryRun, Target, Verb},
+    redbutton::{Action, DryRun, Target},
     sources::argocd::application,
 };
 
@@ -40,17 +40,17 @@ impl Shown {
         target: &Target,
         found: &Value,
         via: AppVia,
-        verb: Verb,
+        action: Action,
     ) -> Result<(), DryRun> {
         target.check_identity(found)?;
         let now = Standing::of(&application(found, via));
-        let changed = self.standing.changed(&now, verb);
-        changed.map_or(Ok(()), |what| Err(changed_since_shown(what)))
+        let changed = self.standing.changed(&now, action);
+        changed.map_or(Ok(()), |detail| Err(changed_since_shown(detail)))
     }
 }
 
-pub(in crate::redbutton) fn changed_since_shown(what: &str) -> DryRun {
-    DryRun::Refused(format!("it changed since it was shown: {what}"))
+pub(in crate::redbutton) fn changed_since_shown(detail: &str) -> DryRun {
+    DryRun::Refused(format!("it changed since it was shown: {detail}"))
 }
 
 /// The parts of an application's state that matter for a change. The resourceVersion cannot be used
@@ -71,15 +71,15 @@ impl Standing {
     /// Takes a snapshot of an application's state.
     #[must_use]
     pub fn of(app: &App) -> Self {
-        let resources = app.resources.iter().map(|one| {
+        let resources = app.resources.iter().map(|resource| {
             format!(
                 "{}/{}:{}/{} {} {}",
-                one.group,
-                one.kind,
-                one.namespace,
-                one.name,
-                one.sync.as_str(),
-                one.prune
+                resource.group,
+                resource.kind,
+                resource.namespace,
+                resource.name,
+                resource.sync.as_str(),
+                resource.prune
             )
         });
         Self {
@@ -94,8 +94,11 @@ impl Standing {
             ),
             revision: app.revision.clone(),
             resources: resources.collect(),
-            last_deployed: app.history.last().map(|past| past.id),
-            operation: app.operation.as_ref().and_then(|one| one.started),
+            last_deployed: app.history.last().map(|entry| entry.id),
+            operation: app
+                .operation
+                .as_ref()
+                .and_then(|operation| operation.started),
             busy: app.operation_filed,
             deleting: app.meta.deleting.is_some(),
             preview: Preview::default(),
@@ -104,28 +107,28 @@ impl Standing {
 
     /// Describes the first difference from `now` that matters for the action, if any.
     #[must_use]
-    pub fn changed(&self, now: &Self, verb: Verb) -> Option<&'static str> {
-        let all = verb.deploys();
-        if matches!(verb, Verb::Refresh | Verb::HardRefresh) {
+    pub fn changed(&self, now: &Self, action: Action) -> Option<&'static str> {
+        let deploys = action.deploys();
+        if matches!(action, Action::Refresh | Action::HardRefresh) {
             return None;
         }
         if self.deleting != now.deleting {
             return Some("it is being deleted");
         }
-        if verb == Verb::Terminate {
+        if action == Action::Terminate {
             let same = now.busy && (self.operation.is_none() || self.operation == now.operation);
             return (!same).then_some("the operation that was shown has ended");
         }
-        if (all || matches!(verb, Verb::AutoSync(_))) && self.settings != now.settings {
+        if (deploys || matches!(action, Action::AutoSync(_))) && self.settings != now.settings {
             return Some("its settings");
         }
-        if verb == Verb::ApproveDeletion && self.resources != now.resources {
+        if action == Action::ApproveDeletion && self.resources != now.resources {
             return Some("the resources to be deleted");
         }
-        if !all {
+        if !deploys {
             return None;
         }
-        if now.busy && !self.busy && verb != Verb::AutoSync(true) {
+        if now.busy && !self.busy && action != Action::AutoSync(true) {
             return Some("another operation is in progress");
         }
         [
@@ -133,10 +136,13 @@ impl Standing {
                 self.revision != now.revision,
                 "the revision that it is compared with",
             ),
-            (self.resources != now.resources, "which resources are out of sync"),
+            (
+                self.resources != now.resources,
+                "which resources are out of sync",
+            ),
             (self.last_deployed != now.last_deployed, "its history"),
         ]
         .into_iter()
-        .find_map(|(differs, what)| differs.then_some(what))
+        .find_map(|(differs, detail)| differs.then_some(detail))
     }
 }

@@ -3,97 +3,102 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    domain::told,
-    redbutton::{Fact, Fate, Weight},
+    domain::join_truncated,
+    redbutton::{AffectedObject, ImpactLevel, ImpactLine},
 };
 
 /// The maximum number of names in one line. A line about a loss may have more.
-const TOLD: usize = 3;
-const LOST: usize = 8;
+const MAX_NAMES: usize = 3;
+const MAX_NAMES_FOR_LOSS: usize = 8;
 
 /// The impact on one object of a batch.
 pub(in crate::redbutton) struct ObjectImpact {
     /// Its name, without the kind.
     pub name: String,
     /// Its impact lines, most severe first.
-    pub facts: Vec<Fact>,
+    pub facts: Vec<ImpactLine>,
 }
 
 impl ObjectImpact {
     /// Its row in the list of affected objects.
-    pub(in crate::redbutton) fn fate(&self, what: String) -> Fate {
+    pub(in crate::redbutton) fn affected_object(&self, detail: String) -> AffectedObject {
         let weight = self.facts.iter().map(|fact| fact.weight).max();
-        Fate {
-            weight: weight.unwrap_or(Weight::Plain),
+        AffectedObject {
+            weight: weight.unwrap_or(ImpactLevel::Plain),
             name: self.name.clone(),
-            what,
+            what: detail,
         }
     }
 }
 
 /// Merges the lines that several objects share into one line that counts and names them.
-pub(in crate::redbutton) fn together(all: &[ObjectImpact]) -> Vec<Fact> {
-    let mut groups: Vec<(&Fact, Vec<(&str, &Fact)>)> = Vec::new();
-    for own in all {
-        for fact in &own.facts {
-            let same =
-                |other: &Fact| (other.weight, other.common()) == (fact.weight, fact.common());
+pub(in crate::redbutton) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
+    let mut groups: Vec<(&ImpactLine, Vec<(&str, &ImpactLine)>)> = Vec::new();
+    for impact in impacts {
+        for fact in &impact.facts {
+            let same = |other: &ImpactLine| {
+                (other.weight, other.merge_key()) == (fact.weight, fact.merge_key())
+            };
             let group = groups.iter_mut().find(|(first, _)| same(first));
             match group {
-                Some((_, members)) => members.push((&own.name, fact)),
-                None => groups.push((fact, vec![(&own.name, fact)])),
+                Some((_, members)) => members.push((&impact.name, fact)),
+                None => groups.push((fact, vec![(&impact.name, fact)])),
             }
         }
     }
     groups
         .into_iter()
         .map(|(first, members)| {
-            let mut merged = Fact::new(first.weight, said(first, &members, all.len()));
+            let mut merged =
+                ImpactLine::new(first.weight, merged_text(first, &members, impacts.len()));
             let volumes = members.iter().flat_map(|(_, fact)| &fact.volumes);
             merged.volumes.extend(volumes.cloned());
-            let healers = members.iter().flat_map(|(_, fact)| &fact.healers);
-            merged.healers.extend(healers.cloned());
+            let healers = members.iter().flat_map(|(_, fact)| &fact.self_heal_apps);
+            merged.self_heal_apps.extend(healers.cloned());
             merged
         })
         .collect()
 }
 
-fn said(first: &Fact, members: &[(&str, &Fact)], total: usize) -> String {
-    let common = first.common();
-    if first.weight == Weight::Git {
-        let places: BTreeSet<&str> = members.iter().map(|(_, fact)| &*fact.place).collect();
-        return match places.len() {
+fn merged_text(first: &ImpactLine, members: &[(&str, &ImpactLine)], total: usize) -> String {
+    let common = first.merge_key();
+    if first.weight == ImpactLevel::Git {
+        let paths: BTreeSet<&str> = members.iter().map(|(_, fact)| &*fact.git_path).collect();
+        return match paths.len() {
             0 | 1 => first.text.clone(),
-            _ => common.replace("{}", &told(&Vec::from_iter(places), TOLD)),
+            _ => common.replace("{}", &join_truncated(&Vec::from_iter(paths), MAX_NAMES)),
         };
     }
-    let of_all = members.len() >= total;
+    let covers_all = members.len() >= total;
     // the same unknown for every object is one general line
-    let is_general = of_all && first.weight == Weight::Unknown && common == first.text;
+    let is_general = covers_all && first.weight == ImpactLevel::Unknown && common == first.text;
     match members {
         _ if first.is_whole || is_general => first.text.clone(),
-        [(_, fact)] if of_all => fact.text.clone(),
+        [(_, fact)] if covers_all => fact.text.clone(),
         [(name, fact)] => format!("{name}: {}", fact.text),
         many => {
-            let mark = if common == first.text { ":" } else { "" };
-            let names = if of_all || first.weight == Weight::Plain {
+            let separator = if common == first.text { ":" } else { "" };
+            let names = if covers_all || first.weight == ImpactLevel::Plain {
                 String::new()
             } else {
-                let most = if first.weight == Weight::Loss {
-                    LOST
+                let limit = if first.weight == ImpactLevel::Loss {
+                    MAX_NAMES_FOR_LOSS
                 } else {
-                    TOLD
+                    MAX_NAMES
                 };
-                let names: Vec<&str> = many.iter().map(|(name, _)| bare(name)).collect();
-                format!(" ({})", told(&names, most))
+                let names: Vec<&str> = many.iter().map(|(name, _)| strip_namespace(name)).collect();
+                format!(" ({})", join_truncated(&names, limit))
             };
-            format!("{}{mark} {common}{names}", some(many.len(), total))
+            format!(
+                "{}{separator} {common}{names}",
+                count_phrase(many.len(), total)
+            )
         }
     }
 }
 
 /// A count as the subject of a sentence.
-fn some(count: usize, total: usize) -> String {
+fn count_phrase(count: usize, total: usize) -> String {
     match (count, total) {
         (2, 2) => "both".into(),
         _ if count >= total => format!("all {total}"),
@@ -102,7 +107,7 @@ fn some(count: usize, total: usize) -> String {
 }
 
 /// A name without its namespace.
-fn bare(name: &str) -> &str {
+fn strip_namespace(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
 }
 
@@ -110,7 +115,7 @@ fn bare(name: &str) -> &str {
 mod tests {
     use super::*;
 
-    fn own(name: &str, facts: Vec<Fact>) -> ObjectImpact {
+    fn impact(name: &str, facts: Vec<ImpactLine>) -> ObjectImpact {
         ObjectImpact {
             name: name.into(),
             facts,
@@ -118,22 +123,28 @@ mod tests {
     }
 
     #[test]
-    fn what_many_have_in_common_is_said_once() {
-        let made = |owner: &str| {
-            Fact::new(Weight::Plain, format!("{owner} makes a new one"))
-                .of_several("are recreated by their controllers")
+    fn shared_lines_are_merged() {
+        let recreated = |owner: &str| {
+            ImpactLine::new(ImpactLevel::Plain, format!("{owner} makes a new one"))
+                .with_plural("are recreated by their controllers")
         };
-        let git = |place: &str| {
-            Fact::new(Weight::Git, format!("said in {place}")).in_git("said in {}", place)
+        let git = |path: &str| {
+            ImpactLine::new(ImpactLevel::Git, format!("said in {path}"))
+                .with_git_path("said in {}", path)
         };
-        let lost = || Fact::new(Weight::Caution, "loses its emptyDir").of_several("lose theirs");
+        let lost = || {
+            ImpactLine::new(ImpactLevel::Caution, "loses its emptyDir").with_plural("lose theirs")
+        };
         let all = [
-            own("a", vec![made("x"), lost(), git("apps/a")]),
-            own("b", vec![made("y"), lost(), git("apps/b")]),
-            own("c", vec![made("z"), git("apps/b")]),
-            own("d", vec![Fact::new(Weight::Loss, "nothing recreates it")]),
+            impact("a", vec![recreated("x"), lost(), git("apps/a")]),
+            impact("b", vec![recreated("y"), lost(), git("apps/b")]),
+            impact("c", vec![recreated("z"), git("apps/b")]),
+            impact(
+                "d",
+                vec![ImpactLine::new(ImpactLevel::Loss, "nothing recreates it")],
+            ),
         ];
-        let texts: Vec<String> = together(&all).into_iter().map(|fact| fact.text).collect();
+        let texts: Vec<String> = merge(&all).into_iter().map(|fact| fact.text).collect();
         assert_eq!(
             texts,
             [
@@ -146,32 +157,37 @@ mod tests {
     }
 
     #[test]
-    fn what_holds_for_all_is_said_in_plain_words() {
-        let boots = || Fact::new(Weight::Plain, "it boots").of_several("boot");
-        let budget = || Fact::new(Weight::Caution, "a budget lets 1 go").of_whole();
-        let unread = || Fact::new(Weight::Unknown, "budgets could not be read");
+    fn a_line_shared_by_all_objects_lists_no_names() {
+        let boots = || ImpactLine::new(ImpactLevel::Plain, "it boots").with_plural("boot");
+        let budget =
+            || ImpactLine::new(ImpactLevel::Caution, "a budget lets 1 go").for_whole_change();
+        let unread = || ImpactLine::new(ImpactLevel::Unknown, "budgets could not be read");
         let facts = || vec![boots(), budget(), unread()];
-        let said = |all: &[ObjectImpact]| -> Vec<String> {
-            together(all).into_iter().map(|fact| fact.text).collect()
+        let texts = |impacts: &[ObjectImpact]| -> Vec<String> {
+            merge(impacts).into_iter().map(|fact| fact.text).collect()
         };
-        let two = [own("a", facts()), own("b", facts())];
+        let two = [impact("a", facts()), impact("b", facts())];
         assert_eq!(
-            said(&two),
+            texts(&two),
             [
                 "both boot",
                 "a budget lets 1 go",
                 "budgets could not be read"
             ]
         );
-        let three = ["a", "b", "c"].map(|name| own(name, vec![boots()]));
-        assert_eq!(said(&three), ["all 3 boot"]);
+        let three = ["a", "b", "c"].map(|name| impact(name, vec![boots()]));
+        assert_eq!(texts(&three), ["all 3 boot"]);
     }
 
     #[test]
-    fn one_thing_alone_is_told_as_it_is() {
-        let fact = Fact::new(Weight::Plain, "x makes a new one").of_several("are recreated");
-        let all = [own("a", vec![fact])];
-        assert_eq!(together(&all)[0].text, "x makes a new one");
-        assert_eq!(all[0].fate(String::new()).weight, Weight::Plain);
+    fn a_single_object_keeps_its_own_wording() {
+        let fact =
+            ImpactLine::new(ImpactLevel::Plain, "x makes a new one").with_plural("are recreated");
+        let all = [impact("a", vec![fact])];
+        assert_eq!(merge(&all)[0].text, "x makes a new one");
+        assert_eq!(
+            all[0].affected_object(String::new()).weight,
+            ImpactLevel::Plain
+        );
     }
 }

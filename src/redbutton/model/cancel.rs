@@ -16,7 +16,7 @@ impl Stop {
     }
 
     /// Whether the flag is set.
-    pub(in crate::redbutton) fn is_asked(&self) -> bool {
+    pub(in crate::redbutton) fn is_requested(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }

@@ -1,6 +1,6 @@
 //! The result of a server-side dry run.
 
-use super::verb::Verb;
+use super::action::Action;
 
 /// The server's response to a dry run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,22 +20,24 @@ pub enum DryRun {
 impl DryRun {
     /// Describes the result for the dialog and the journal.
     #[must_use]
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         match self {
             Self::Passed => "the server would accept it".into(),
-            Self::Partly(what) => what.clone(),
-            Self::Refused(why) => format!("refused: {why}"),
+            Self::Partly(detail) => detail.clone(),
+            Self::Refused(message) => format!("refused: {message}"),
             Self::None => "no dry run available".into(),
-            Self::Unknown(why) => format!("no response: {why}"),
+            Self::Unknown(err) => format!("no response: {err}"),
         }
     }
 
     /// Describes the result for a given action. Manifests that Argo CD deploys are checked, but
     /// never sent as a dry run.
-    pub(crate) fn words_for(&self, verb: Verb) -> String {
+    pub(crate) fn describe_for(&self, action: Action) -> String {
         match self {
-            Self::Passed if verb.deploys() => "none; the checks that need no dry run passed".into(),
-            _ => self.words(),
+            Self::Passed if action.deploys() => {
+                "none; the checks that need no dry run passed".into()
+            }
+            _ => self.describe(),
         }
     }
 }
@@ -45,14 +47,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checked_rollback_is_not_said_to_have_passed_a_dry_run() {
+    fn a_checked_rollback_is_not_reported_as_a_passed_dry_run() {
         assert!(
             DryRun::Passed
-                .words_for(Verb::Rollback(1))
+                .describe_for(Action::Rollback(1))
                 .starts_with("none")
         );
         assert_eq!(
-            DryRun::Passed.words_for(Verb::Restart),
+            DryRun::Passed.describe_for(Action::Restart),
             "the server would accept it"
         );
     }

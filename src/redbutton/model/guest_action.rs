@@ -1,6 +1,6 @@
 //! The actions that apply to a Proxmox VE guest.
 
-use super::verb::Verb;
+use super::action::Action;
 use crate::domain::Time;
 
 /// An action on a guest. A snapshot is identified by the second in which it was taken.
@@ -18,42 +18,42 @@ pub(in crate::redbutton) enum GuestAction {
 
 impl GuestAction {
     /// The action for a verb; `None` if the console never does that to a guest.
-    pub(in crate::redbutton) const fn of(verb: Verb) -> Option<Self> {
-        Some(match verb {
-            Verb::Start => Self::Start,
-            Verb::Unpause => Self::Resume,
-            Verb::Shutdown => Self::Shutdown,
-            Verb::RestartMachine => Self::Reboot,
-            Verb::Stop => Self::Stop,
-            Verb::Snapshot(second) => Self::TakeSnapshot(second),
-            Verb::RestoreSnapshot(second) => Self::Rollback(second),
-            Verb::DropSnapshot(second) => Self::DeleteSnapshot(second),
-            Verb::DestroyGuest
-            | Verb::Refresh
-            | Verb::HardRefresh
-            | Verb::Sync(_)
-            | Verb::Terminate
-            | Verb::Rollback(_)
-            | Verb::AutoSync(_)
-            | Verb::ApproveDeletion
-            | Verb::Restart
-            | Verb::Scale(_)
-            | Verb::DeletePod
-            | Verb::Evict
-            | Verb::Cordon
-            | Verb::Uncordon
-            | Verb::Drain
-            | Verb::DeleteClaim
-            | Verb::DeleteVolume
-            | Verb::DeleteJob
-            | Verb::Expand(_)
-            | Verb::Trigger
-            | Verb::Suspend
-            | Verb::Resume
-            | Verb::Pause
-            | Verb::Migrate
-            | Verb::RemoveFinalizers(_)
-            | Verb::Delete { .. } => return None,
+    pub(in crate::redbutton) const fn from_verb(action: Action) -> Option<Self> {
+        Some(match action {
+            Action::Start => Self::Start,
+            Action::Unpause => Self::Resume,
+            Action::Shutdown => Self::Shutdown,
+            Action::RestartMachine => Self::Reboot,
+            Action::Stop => Self::Stop,
+            Action::Snapshot(second) => Self::TakeSnapshot(second),
+            Action::RestoreSnapshot(second) => Self::Rollback(second),
+            Action::DropSnapshot(second) => Self::DeleteSnapshot(second),
+            Action::DestroyGuest
+            | Action::Refresh
+            | Action::HardRefresh
+            | Action::Sync(_)
+            | Action::Terminate
+            | Action::Rollback(_)
+            | Action::AutoSync(_)
+            | Action::ApproveDeletion
+            | Action::Restart
+            | Action::Scale(_)
+            | Action::DeletePod
+            | Action::Evict
+            | Action::Cordon
+            | Action::Uncordon
+            | Action::Drain
+            | Action::DeleteClaim
+            | Action::DeleteVolume
+            | Action::DeleteJob
+            | Action::Expand(_)
+            | Action::Trigger
+            | Action::Suspend
+            | Action::Resume
+            | Action::Pause
+            | Action::Migrate
+            | Action::RemoveFinalizers(_)
+            | Action::Delete { .. } => return None,
         })
     }
 

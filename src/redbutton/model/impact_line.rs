@@ -7,7 +7,7 @@ use crate::{
 
 /// The severity of an impact line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Weight {
+pub enum ImpactLevel {
     /// How to make the change in Git instead.
     Git,
     /// Information.
@@ -27,21 +27,21 @@ pub const GIT_WAY: &str = "Git way: ";
 
 /// One line of the impact.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fact {
+pub struct ImpactLine {
     /// Its severity.
-    pub weight: Weight,
+    pub weight: ImpactLevel,
     /// Its text.
     pub text: String,
     /// The plural wording, which follows `both` or `3 of 22`. Empty if there is none.
-    several: String,
+    plural: String,
     /// Whether the line is about the whole change rather than about each of its objects.
     pub(in crate::redbutton) is_whole: bool,
     /// The path of the manifests, for a line about Git.
-    pub(in crate::redbutton) place: String,
+    pub(in crate::redbutton) git_path: String,
     /// The PVCs whose backup this line reports.
     pub(super) volumes: Vec<DeletedPvc>,
     /// The objects that this line is about, each with the Application that self-heals it.
-    pub(super) healers: Vec<(ObjectRef, ObjectRef)>,
+    pub(super) self_heal_apps: Vec<(ObjectRef, ObjectRef)>,
 }
 
 /// A PVC that a change deletes, and whether its data is in a backup.
@@ -51,40 +51,40 @@ pub(crate) struct DeletedPvc {
     pub backup: Coverage,
 }
 
-impl Fact {
+impl ImpactLine {
     /// A line about one object, or about the whole change.
     #[must_use]
-    pub fn new(weight: Weight, text: impl Into<String>) -> Self {
+    pub fn new(weight: ImpactLevel, text: impl Into<String>) -> Self {
         Self {
             weight,
             text: text.into(),
-            several: String::new(),
+            plural: String::new(),
             is_whole: false,
-            place: String::new(),
+            git_path: String::new(),
             volumes: Vec::new(),
-            healers: Vec::new(),
+            self_heal_apps: Vec::new(),
         }
     }
 
     /// Sets the plural wording, such as `fit on another node`.
-    pub(in crate::redbutton) fn of_several(self, words: impl Into<String>) -> Self {
+    pub(in crate::redbutton) fn with_plural(self, plural: impl Into<String>) -> Self {
         Self {
-            several: words.into(),
+            plural: plural.into(),
             ..self
         }
     }
 
     /// Sets the path of the manifests. `{}` in the plural wording stands for all paths.
-    pub(in crate::redbutton) fn in_git(self, words: impl Into<String>, place: &str) -> Self {
+    pub(in crate::redbutton) fn with_git_path(self, plural: impl Into<String>, path: &str) -> Self {
         Self {
-            place: place.into(),
-            ..self.of_several(words)
+            git_path: path.into(),
+            ..self.with_plural(plural)
         }
     }
 
     /// Records that an Argo CD Application manages an object with self-heal.
     pub(in crate::redbutton) fn healed_by(mut self, object: ObjectRef, app: ObjectRef) -> Self {
-        self.healers.push((object, app));
+        self.self_heal_apps.push((object, app));
         self
     }
 
@@ -95,7 +95,7 @@ impl Fact {
     }
 
     /// Marks it as a line about the whole change.
-    pub(in crate::redbutton) fn of_whole(self) -> Self {
+    pub(in crate::redbutton) fn for_whole_change(self) -> Self {
         Self {
             is_whole: true,
             ..self
@@ -103,11 +103,11 @@ impl Fact {
     }
 
     /// The wording by which lines about different objects are merged.
-    pub(in crate::redbutton) fn common(&self) -> &str {
-        if self.several.is_empty() {
+    pub(in crate::redbutton) fn merge_key(&self) -> &str {
+        if self.plural.is_empty() {
             &self.text
         } else {
-            &self.several
+            &self.plural
         }
     }
 
@@ -115,9 +115,9 @@ impl Fact {
     #[must_use]
     pub fn recorded(&self) -> String {
         let head = match self.weight {
-            Weight::Git => GIT_WAY,
-            Weight::Unknown => UNKNOWN,
-            Weight::Plain | Weight::Caution | Weight::Loss => "",
+            ImpactLevel::Git => GIT_WAY,
+            ImpactLevel::Unknown => UNKNOWN,
+            ImpactLevel::Plain | ImpactLevel::Caution | ImpactLevel::Loss => "",
         };
         format!("{head}{}", self.text)
     }
@@ -125,9 +125,9 @@ impl Fact {
 
 /// One of the objects that a batch or a drain affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fate {
+pub struct AffectedObject {
     /// The highest severity among its impact lines.
-    pub weight: Weight,
+    pub weight: ImpactLevel,
     /// Its name.
     pub name: String,
     /// What happens to it, or its UID.

@@ -1,5 +1,6 @@
 //! Plain data: actions, plans, impact lines and outcomes.
 
+pub(super) mod action;
 pub(super) mod app_preview;
 pub(super) mod app_snapshot;
 pub(super) mod batch;
@@ -14,4 +15,3 @@ pub(super) mod spec;
 pub(super) mod sync_options;
 pub(super) mod target;
 pub(super) mod tier;
-pub(super) mod verb;

@@ -11,11 +11,11 @@ pub(in crate::redbutton) enum WaitResult {
     /// The wanted state was reached.
     Reached(String),
     /// The request was accepted, but a known cause blocks it.
-    Held(String),
+    Blocked(String),
     /// The user stopped the wait.
     Stopped(String),
     /// The change has not finished, or can no longer be observed.
-    Open(String),
+    Unknown(String),
     /// The change failed.
     Failed(String),
 }
@@ -38,7 +38,7 @@ pub enum Outcome {
 impl Outcome {
     /// Describes the outcome for the screen and the journal.
     #[must_use]
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         match self {
             Self::Done(text) => format!("done: {text}"),
             Self::Failed(text) => format!("failed: {text}"),
@@ -50,24 +50,24 @@ impl Outcome {
 }
 
 impl From<WaitResult> for Outcome {
-    fn from(end: WaitResult) -> Self {
-        let outcome = outcome(&end);
-        let (WaitResult::Reached(words)
-        | WaitResult::Held(words)
-        | WaitResult::Stopped(words)
-        | WaitResult::Open(words)
-        | WaitResult::Failed(words)) = end;
-        outcome(words)
+    fn from(result: WaitResult) -> Self {
+        let outcome = outcome(&result);
+        let (WaitResult::Reached(message)
+        | WaitResult::Blocked(message)
+        | WaitResult::Stopped(message)
+        | WaitResult::Unknown(message)
+        | WaitResult::Failed(message)) = result;
+        outcome(message)
     }
 }
 
 /// The outcome that corresponds to a wait result.
-const fn outcome(end: &WaitResult) -> fn(String) -> Outcome {
-    match end {
+const fn outcome(result: &WaitResult) -> fn(String) -> Outcome {
+    match result {
         WaitResult::Reached(_) => Outcome::Done,
-        WaitResult::Held(_) => Outcome::Waiting,
+        WaitResult::Blocked(_) => Outcome::Waiting,
         WaitResult::Stopped(_) => Outcome::Stopped,
-        WaitResult::Open(_) => Outcome::Unknown,
+        WaitResult::Unknown(_) => Outcome::Unknown,
         WaitResult::Failed(_) => Outcome::Failed,
     }
 }
@@ -78,97 +78,99 @@ pub(in crate::redbutton) struct Tally<'p> {
     targets: &'p [Target],
     done: Vec<String>,
     /// Whether an earlier target was accepted but is blocked.
-    waits: bool,
+    any_blocked: bool,
 }
 
 impl<'p> Tally<'p> {
-    pub(in crate::redbutton) const fn of(plan: &'p Plan) -> Self {
+    pub(in crate::redbutton) const fn new(plan: &'p Plan) -> Self {
         Self {
             targets: plan.targets.as_slice(),
             done: Vec::new(),
-            waits: false,
+            any_blocked: false,
         }
     }
 
     /// Records the next target's result, and returns the outcome if that ends the run. A blocked target does
     /// not end it, because the dialog announced the block.
-    pub(in crate::redbutton) fn take(&mut self, end: WaitResult) -> Option<Outcome> {
-        Some(match end {
-            WaitResult::Reached(words) => {
-                self.done.push(words);
+    pub(in crate::redbutton) fn record(&mut self, result: WaitResult) -> Option<Outcome> {
+        Some(match result {
+            WaitResult::Reached(message) => {
+                self.done.push(message);
                 return None;
             }
-            WaitResult::Held(words) => {
-                self.waits = true;
-                self.done.push(words);
+            WaitResult::Blocked(message) => {
+                self.any_blocked = true;
+                self.done.push(message);
                 return None;
             }
-            WaitResult::Failed(why) => Outcome::Failed(self.ended(&why)),
-            WaitResult::Open(why) => Outcome::Unknown(self.ended(&why)),
-            WaitResult::Stopped(why) => Outcome::Stopped(self.ended(&why)),
+            WaitResult::Failed(reason) => Outcome::Failed(self.abort_message(&reason)),
+            WaitResult::Unknown(reason) => Outcome::Unknown(self.abort_message(&reason)),
+            WaitResult::Stopped(reason) => Outcome::Stopped(self.abort_message(&reason)),
         })
     }
 
     /// The outcome after the last target.
     pub(in crate::redbutton) fn all_done(self) -> Outcome {
-        let words = self.done.join("; ");
-        if self.waits {
-            Outcome::Waiting(words)
+        let message = self.done.join("; ");
+        if self.any_blocked {
+            Outcome::Waiting(message)
         } else {
-            Outcome::Done(words)
+            Outcome::Done(message)
         }
     }
 
     /// The outcome when the user stops before the next target.
     pub(in crate::redbutton) fn stopped(&self) -> Outcome {
-        Outcome::Stopped(self.ended("it was not started"))
+        Outcome::Stopped(self.abort_message("it was not started"))
     }
 
-    fn ended(&self, why: &str) -> String {
+    fn abort_message(&self, reason: &str) -> String {
         let at = self.done.len();
-        let mut words = match self.targets.get(at) {
-            Some(target) => format!("{}: {why}", target.title),
-            None => why.to_owned(),
+        let mut message = match self.targets.get(at) {
+            Some(target) => format!("{}: {reason}", target.title),
+            None => reason.to_owned(),
         };
         if at > 0 {
-            words.push_str(&format!(" · already done: {}", self.done.join("; ")));
+            message.push_str(&format!(" · already done: {}", self.done.join("; ")));
         }
         let rest = self.targets.iter().skip(at + 1);
         let rest: Vec<&str> = rest.map(|target| &*target.title).collect();
         if !rest.is_empty() {
-            words.push_str(&format!(" · not tried: {}", rest.join(", ")));
+            message.push_str(&format!(" · not tried: {}", rest.join(", ")));
         }
-        words
+        message
     }
 }
 
 /// The outcome of targets that ran concurrently. The worst result decides, and failures are listed first.
-pub(in crate::redbutton) fn of_all(plan: &Plan, ends: Vec<WaitResult>) -> Outcome {
-    let worst = ends
+pub(in crate::redbutton) fn combined_outcome(plan: &Plan, results: Vec<WaitResult>) -> Outcome {
+    let worst = results
         .iter()
         .max()
         .map_or(Outcome::Done as fn(_) -> _, outcome);
-    let (mut good, mut bad) = (Vec::new(), Vec::new());
-    for (target, end) in plan.targets.iter().zip(ends) {
-        match end {
-            WaitResult::Reached(words) | WaitResult::Held(words) => good.push(words),
-            WaitResult::Stopped(why) | WaitResult::Open(why) | WaitResult::Failed(why) => {
-                bad.push(format!("{}: {why}", target.title));
+    let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
+    for (target, result) in plan.targets.iter().zip(results) {
+        match result {
+            WaitResult::Reached(message) | WaitResult::Blocked(message) => succeeded.push(message),
+            WaitResult::Stopped(reason)
+            | WaitResult::Unknown(reason)
+            | WaitResult::Failed(reason) => {
+                failed.push(format!("{}: {reason}", target.title));
             }
         }
     }
-    let (good, bad) = (good.join("; "), bad.join("; "));
-    worst(match (bad.is_empty(), good.is_empty()) {
-        (true, _) => good,
-        (false, true) => bad,
-        (false, false) => format!("{bad} · done: {good}"),
+    let (succeeded, failed) = (succeeded.join("; "), failed.join("; "));
+    worst(match (failed.is_empty(), succeeded.is_empty()) {
+        (true, _) => succeeded,
+        (false, true) => failed,
+        (false, false) => format!("{failed} · done: {succeeded}"),
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{domain::ObjectRef, redbutton::Verb};
+    use crate::{domain::ObjectRef, redbutton::Action};
 
     fn plan(names: &[&str]) -> Plan {
         let targets = names.iter();
@@ -176,35 +178,35 @@ mod tests {
             .map(|name| Target::new(ObjectRef::new("Deployment", "media", name), *name, "1"));
         Plan {
             targets: targets.collect(),
-            ..Plan::new(Verb::Restart, "lab".into())
+            ..Plan::new(Action::Restart, "lab".into())
         }
     }
 
     #[test]
-    fn a_batch_that_breaks_off_says_what_was_done_and_what_was_not_tried() {
+    fn a_failed_batch_lists_the_finished_and_the_untried_targets() {
         let plan = plan(&["a", "b", "c"]);
-        let mut tally = Tally::of(&plan);
+        let mut tally = Tally::new(&plan);
         let done = WaitResult::Reached("deploy/media/a has 1 of 1 ready".into());
-        assert_eq!(tally.take(done), None);
-        let words = tally
-            .take(WaitResult::Failed("forbidden (403)".into()))
+        assert_eq!(tally.record(done), None);
+        let outcome = tally
+            .record(WaitResult::Failed("forbidden (403)".into()))
             .unwrap();
         assert_eq!(
-            words.words(),
+            outcome.describe(),
             "failed: deploy/media/b: forbidden (403) · already done: deploy/media/a has 1 of 1 ready · not tried: deploy/media/c"
         );
     }
 
     #[test]
-    fn what_was_done_at_once_is_told_together_and_the_worst_decides() {
+    fn the_worst_concurrent_result_decides_the_outcome() {
         let plan = plan(&["a", "b", "c"]);
-        let ends = vec![
+        let results = vec![
             WaitResult::Reached("a is ready".into()),
             WaitResult::Failed("forbidden (403)".into()),
-            WaitResult::Open("no answer".into()),
+            WaitResult::Unknown("no answer".into()),
         ];
         assert_eq!(
-            of_all(&plan, ends).words(),
+            combined_outcome(&plan, results).describe(),
             "failed: deploy/media/b: forbidden (403); deploy/media/c: no answer · done: a is ready"
         );
     }

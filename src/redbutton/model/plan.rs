@@ -8,13 +8,13 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
-    redbutton::{AppPart, Fact, Fate, Target, Tier, Verb, Weight},
+    redbutton::{Action, AffectedObject, AppPart, ImpactLevel, ImpactLine, Target, Tier},
 };
 
 /// The effect of a change on data that has no proven backup. Anything but `Nothing` needs the typed
 /// override.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Unsaved {
+pub enum DataAtRisk {
     /// No such data is affected.
     #[default]
     Nothing,
@@ -28,7 +28,7 @@ pub enum Unsaved {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// The action.
-    pub verb: Verb,
+    pub verb: Action,
     /// The objects that it is performed on.
     pub targets: Vec<Target>,
     /// The kubeconfig context.
@@ -38,15 +38,15 @@ pub struct Plan {
     /// Its risk tier.
     pub tier: Tier,
     /// Its impact, one line each.
-    pub impact: Vec<Fact>,
+    pub impact: Vec<ImpactLine>,
     /// The affected namespaces and kinds, in one line.
     pub scope: String,
     /// What happens to data without a proven backup.
-    pub unsaved: Unsaved,
+    pub unsaved: DataAtRisk,
     /// The pods that a drain evicts, one list per node.
     pub evicted: Vec<Vec<Target>>,
     /// The objects of a batch, or the pods of a drain.
-    pub fates: Vec<Fate>,
+    pub fates: Vec<AffectedObject>,
     /// The digest of each guest's configuration when the plan was shown.
     pub digests: Vec<String>,
     /// The part that concerns Argo CD Applications.
@@ -63,16 +63,16 @@ pub(in crate::redbutton) const COOL_DOWN: i64 = 5;
 impl Plan {
     /// An empty plan.
     #[must_use]
-    pub fn new(verb: Verb, context: String) -> Self {
+    pub fn new(action: Action, context: String) -> Self {
         Self {
-            verb,
+            verb: action,
             targets: Vec::new(),
             context,
             commands: Vec::new(),
-            tier: verb.tier(),
+            tier: action.tier(),
             impact: Vec::new(),
             scope: String::new(),
-            unsaved: Unsaved::Nothing,
+            unsaved: DataAtRisk::Nothing,
             evicted: Vec::new(),
             fates: Vec::new(),
             digests: Vec::new(),
@@ -83,49 +83,53 @@ impl Plan {
     }
 
     /// Adds a line to its impact.
-    pub(in crate::redbutton) fn fact(&mut self, weight: Weight, text: impl Into<String>) {
-        self.impact.push(Fact::new(weight, text));
+    pub(in crate::redbutton) fn add_impact(
+        &mut self,
+        weight: ImpactLevel,
+        text: impl Into<String>,
+    ) {
+        self.impact.push(ImpactLine::new(weight, text));
     }
 
     /// Adds the impact on each object. Lines that several objects share are merged.
-    pub(in crate::redbutton) fn take_in(&mut self, all: Vec<ObjectImpact>) {
-        self.impact.extend(batch::together(&all));
-        if all.len() > 1 && !self.is_done_at_once() {
-            let words = "done one at a time: the first failure stops the rest";
-            self.fact(Weight::Plain, words);
+    pub(in crate::redbutton) fn add_object_impacts(&mut self, impacts: Vec<ObjectImpact>) {
+        self.impact.extend(batch::merge(&impacts));
+        if impacts.len() > 1 && !self.runs_concurrently() {
+            let text = "done one at a time: the first failure stops the rest";
+            self.add_impact(ImpactLevel::Plain, text);
         }
-        if all.len() > 1 && self.fates.is_empty() {
+        if impacts.len() > 1 && self.fates.is_empty() {
             let uid = |target: &Target| match target.uid.split('-').next() {
                 Some(start) if !target.uid.starts_with('/') => format!("uid {start}…"),
                 _ => target.version.clone(),
             };
             let targets = self.targets.iter().map(uid);
-            self.fates = all
+            self.fates = impacts
                 .iter()
                 .zip(targets)
-                .map(|(own, what)| own.fate(what))
+                .map(|(impact, detail)| impact.affected_object(detail))
                 .collect();
         }
     }
 
     /// Raises its tier to at least this one.
-    pub(in crate::redbutton) fn at_least(&mut self, tier: Tier) {
+    pub(in crate::redbutton) fn raise_tier(&mut self, tier: Tier) {
         self.tier = self.tier.max(tier);
     }
 
     /// Records that it affects data without a proven backup.
-    pub(in crate::redbutton) fn require_override(&mut self, unsaved: Unsaved) {
+    pub(in crate::redbutton) fn require_override(&mut self, unsaved: DataAtRisk) {
         self.unsaved = self.unsaved.max(unsaved);
     }
 
     /// Whether it deletes a PVC, or may delete one that was not read.
     pub(crate) fn deletes_data(&self) -> bool {
-        self.unsaved > Unsaved::Nothing || self.deleted_pvcs().next().is_some()
+        self.unsaved > DataAtRisk::Nothing || self.deleted_pvcs().next().is_some()
     }
 
     /// The Argo CD Application that manages an object with self-heal.
-    pub(in crate::redbutton) fn healer_of(&self, object: &ObjectRef) -> Option<&ObjectRef> {
-        let mut healers = self.impact.iter().flat_map(|fact| &fact.healers);
+    pub(in crate::redbutton) fn self_heal_app_of(&self, object: &ObjectRef) -> Option<&ObjectRef> {
+        let mut healers = self.impact.iter().flat_map(|fact| &fact.self_heal_apps);
         healers.find_map(|(managed, app)| (managed == object).then_some(app))
     }
 
@@ -136,14 +140,16 @@ impl Plan {
 
     /// Whether all targets are changed concurrently. Destructive actions run one by one, except evictions,
     /// which PDBs pace.
-    pub(in crate::redbutton) fn is_done_at_once(&self) -> bool {
-        self.verb == Verb::Evict || self.verb.tier() < Tier::Destroy
+    pub(in crate::redbutton) fn runs_concurrently(&self) -> bool {
+        self.verb == Action::Evict || self.verb.tier() < Tier::Destroy
     }
 
     /// Finishes the plan: sorts the impact, and makes a destructive batch or a loss of data a catastrophe.
-    pub(in crate::redbutton) fn weighed(mut self, scope: String) -> Self {
-        let is_much = self.targets.len() > 1 && self.tier >= Tier::Destroy && !self.is_passing();
-        if is_much || self.unsaved == Unsaved::Lost {
+    pub(in crate::redbutton) fn finish(mut self, scope: String) -> Self {
+        let is_destructive_batch = self.targets.len() > 1
+            && self.tier >= Tier::Destroy
+            && !self.removes_only_recreated_pods();
+        if is_destructive_batch || self.unsaved == DataAtRisk::Lost {
             self.tier = Tier::Catastrophe;
         }
         self.scope = scope;
@@ -152,17 +158,20 @@ impl Plan {
     }
 
     /// Whether it removes only pods that will be recreated. Such a batch is a disruption, not a loss.
-    fn is_passing(&self) -> bool {
-        matches!(self.verb, Verb::DeletePod | Verb::Evict)
-            && self.impact.iter().all(|fact| fact.weight < Weight::Loss)
+    fn removes_only_recreated_pods(&self) -> bool {
+        matches!(self.verb, Action::DeletePod | Action::Evict)
+            && self
+                .impact
+                .iter()
+                .all(|fact| fact.weight < ImpactLevel::Loss)
     }
 
     /// Puts the most severe lines first and drops duplicates.
     pub(in crate::redbutton) fn sort(&mut self) {
         self.impact
             .sort_by_key(|fact| std::cmp::Reverse(fact.weight));
-        let mut said = HashSet::new();
-        self.impact.retain(|fact| said.insert(fact.text.clone()));
+        let mut seen = HashSet::new();
+        self.impact.retain(|fact| seen.insert(fact.text.clone()));
     }
 
     /// The pods that a drain evicts from the target at this index.
@@ -171,7 +180,7 @@ impl Plan {
     }
 
     /// The number of pods that a drain evicts.
-    fn leaving(&self) -> usize {
+    fn evicted_count(&self) -> usize {
         self.evicted.iter().map(Vec::len).sum()
     }
 
@@ -185,15 +194,17 @@ impl Plan {
             more => format!("{name} and {} more", more - 1),
         };
         match self.unsaved {
-            Unsaved::Nothing => {}
-            Unsaved::Stays => return format!("delete {names} without a backup"),
-            Unsaved::Lost => return format!("lose the data of {names}"),
+            DataAtRisk::Nothing => {}
+            DataAtRisk::Stays => return format!("delete {names} without a backup"),
+            DataAtRisk::Lost => return format!("lose the data of {names}"),
         }
-        match (self.tier, self.leaving()) {
+        match (self.tier, self.evicted_count()) {
             (Tier::Observe | Tier::Nudge, _) => String::new(),
             (Tier::Disrupt, _) if !is_batch => String::new(),
             (Tier::Destroy, _) if !is_batch => name.to_owned(),
-            (Tier::Destroy, _) if self.is_passing() => format!("{} pods", self.targets.len()),
+            (Tier::Destroy, _) if self.removes_only_recreated_pods() => {
+                format!("{} pods", self.targets.len())
+            }
             (_, 0) => format!("{name} {}", self.targets.len()),
             (_, pods) => format!("{name} {pods}"),
         }
@@ -203,22 +214,24 @@ impl Plan {
     #[must_use]
     pub fn overridden(&self, typed: &str) -> String {
         match self.unsaved {
-            Unsaved::Nothing => String::new(),
-            Unsaved::Stays | Unsaved::Lost => typed.to_owned(),
+            DataAtRisk::Nothing => String::new(),
+            DataAtRisk::Stays | DataAtRisk::Lost => typed.to_owned(),
         }
     }
 
     /// A hint on what to type. Empty where the text explains itself.
     #[must_use]
     pub fn typed_means(&self) -> &'static str {
-        if self.unsaved > Unsaved::Nothing {
+        if self.unsaved > DataAtRisk::Nothing {
             return "";
         }
-        match (self.targets.len(), self.leaving()) {
+        match (self.targets.len(), self.evicted_count()) {
             (1, _) if self.tier == Tier::Destroy => "its name",
             (1, 0) => "its name and the count: a catastrophe needs both",
             (1, _) => "its name, and the number of evicted pods",
-            _ if self.tier == Tier::Destroy && self.is_passing() => "the number of pods",
+            _ if self.tier == Tier::Destroy && self.removes_only_recreated_pods() => {
+                "the number of pods"
+            }
             (_, 0) => "the first name and count",
             _ => "the first name and the evicted pod count",
         }
@@ -238,7 +251,7 @@ impl Plan {
     pub fn cool_down(&self) -> i64 {
         if self.tier == Tier::Catastrophe
             || self.targets.len() > 1 && self.tier > Tier::Nudge
-            || self.unsaved > Unsaved::Nothing
+            || self.unsaved > DataAtRisk::Nothing
         {
             self.cool_down_seconds
         } else {

@@ -39,7 +39,9 @@ pub enum Refusal {
     #[error("auto-sync of {0} is on: turn it off first, or the rollback is undone immediately")]
     Automated(ObjectRef),
     /// The Applications belong to different Argo CD instances.
-    #[error("the applications belong to different Argo CD instances: select from one instance only")]
+    #[error(
+        "the applications belong to different Argo CD instances: select from one instance only"
+    )]
     Instances,
     /// A typed command matches no known object.
     #[error("no {0} is known here")]

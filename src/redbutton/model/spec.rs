@@ -3,11 +3,11 @@
 //! Every match in this file and on its types is exhaustive, so a new action does not compile until
 //! it is fully defined.
 
-use super::{tier::Tier, verb::Verb};
+use super::{action::Action, tier::Tier};
 use crate::redbutton::SyncOptions;
 
 /// The definition of an action.
-pub(in crate::redbutton) struct Spec {
+pub(in crate::redbutton) struct ActionSpec {
     pub name: &'static str,
     pub tier: Tier,
     pub request: Request,
@@ -74,10 +74,10 @@ pub(in crate::redbutton) enum Condition {
     JobFinished,
 }
 
-impl Verb {
+impl Action {
     /// The definition of this action.
     #[rustfmt::skip] // one row per action
-    pub(in crate::redbutton) const fn spec(self) -> Spec {
+    pub(in crate::redbutton) const fn spec(self) -> ActionSpec {
         use Completion::{AppDeletion, AppOperation, NodeDrained, Object, ProxmoxTask};
         use Tier::{Catastrophe, Destroy, Disrupt, Nudge};
         use {Condition as C, Request as R};
@@ -127,46 +127,46 @@ impl Verb {
             Self::DropSnapshot(_) => ("guest.delete-snapshot", Destroy, R::ProxmoxOnly, ProxmoxTask),
             Self::DestroyGuest => ("guest.destroy", Catastrophe, R::ProxmoxOnly, ProxmoxTask),
         };
-        Spec { name, tier, request, completion }
+        ActionSpec { name, tier, request, completion }
     }
 }
 
 /// The actions whose tier the configuration can raise, each in its mildest form. That is all but
-/// [`Verb::DestroyGuest`], which is always refused.
-pub(in crate::redbutton) const CONFIGURABLE: [Verb; 33] = [
-    Verb::Refresh,
-    Verb::HardRefresh,
-    Verb::Sync(SyncOptions::APPLY),
-    Verb::Terminate,
-    Verb::Rollback(0),
-    Verb::AutoSync(true),
-    Verb::ApproveDeletion,
-    Verb::Restart,
-    Verb::Scale(1),
-    Verb::DeletePod,
-    Verb::Evict,
-    Verb::Cordon,
-    Verb::Uncordon,
-    Verb::Drain,
-    Verb::DeleteClaim,
-    Verb::Expand(1),
-    Verb::DeleteVolume,
-    Verb::DeleteJob,
-    Verb::Trigger,
-    Verb::Suspend,
-    Verb::Resume,
-    Verb::RemoveFinalizers(None),
-    Verb::Delete { alone: false },
-    Verb::Start,
-    Verb::Stop,
-    Verb::Shutdown,
-    Verb::RestartMachine,
-    Verb::Pause,
-    Verb::Unpause,
-    Verb::Migrate,
-    Verb::Snapshot(0),
-    Verb::RestoreSnapshot(0),
-    Verb::DropSnapshot(0),
+/// [`Action::DestroyGuest`], which is always refused.
+pub(in crate::redbutton) const CONFIGURABLE: [Action; 33] = [
+    Action::Refresh,
+    Action::HardRefresh,
+    Action::Sync(SyncOptions::APPLY),
+    Action::Terminate,
+    Action::Rollback(0),
+    Action::AutoSync(true),
+    Action::ApproveDeletion,
+    Action::Restart,
+    Action::Scale(1),
+    Action::DeletePod,
+    Action::Evict,
+    Action::Cordon,
+    Action::Uncordon,
+    Action::Drain,
+    Action::DeleteClaim,
+    Action::Expand(1),
+    Action::DeleteVolume,
+    Action::DeleteJob,
+    Action::Trigger,
+    Action::Suspend,
+    Action::Resume,
+    Action::RemoveFinalizers(None),
+    Action::Delete { alone: false },
+    Action::Start,
+    Action::Stop,
+    Action::Shutdown,
+    Action::RestartMachine,
+    Action::Pause,
+    Action::Unpause,
+    Action::Migrate,
+    Action::Snapshot(0),
+    Action::RestoreSnapshot(0),
+    Action::DropSnapshot(0),
 ];
 
 #[cfg(test)]
@@ -178,9 +178,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_action_is_listed_under_a_name_of_its_own() {
-        let actions = CONFIGURABLE.into_iter().chain([Verb::DestroyGuest]);
-        let names: BTreeSet<&str> = actions.map(Verb::name).collect();
-        assert_eq!(names.len(), Verb::COUNT);
+    fn every_action_is_listed_with_a_unique_name() {
+        let actions = CONFIGURABLE.into_iter().chain([Action::DestroyGuest]);
+        let names: BTreeSet<&str> = actions.map(Action::name).collect();
+        assert_eq!(names.len(), Action::COUNT);
     }
 }

@@ -51,7 +51,9 @@ impl Target {
         if found["metadata"]["uid"] == self.uid {
             Ok(())
         } else {
-            Err(DryRun::Refused("it was replaced by a new object with the same name".into()))
+            Err(DryRun::Refused(
+                "it was replaced by a new object with the same name".into(),
+            ))
         }
     }
 
@@ -71,18 +73,20 @@ pub(in crate::redbutton) fn target(object: &Object) -> Target {
     let meta = object.meta();
     let mut target = Target::new(object.reference(), &*meta.uid, &*meta.resource_version);
     if let Object::Volume(volume) = object {
-        target.called = called(volume);
+        target.called = confirmation_name(volume);
     }
     target
 }
 
 /// The name to type for a PV: that of its PVC, or else the last part of a generated name.
-fn called(volume: &Volume) -> String {
-    const TYPED: usize = 40;
+fn confirmation_name(volume: &Volume) -> String {
+    const GENERATED_NAME_LEN: usize = 40;
     let name = &*volume.meta.key.name;
     match &volume.claim {
         Some((claim, _)) => claim.name.to_string(),
-        None if name.len() >= TYPED => name.rsplit('-').next().unwrap_or(name).to_owned(),
+        None if name.len() >= GENERATED_NAME_LEN => {
+            name.rsplit('-').next().unwrap_or(name).to_owned()
+        }
         None => name.to_owned(),
     }
 }

@@ -36,7 +36,7 @@ impl Tier {
 
     /// Parses a tier's name.
     #[must_use]
-    pub fn parse(word: &str) -> Option<Self> {
+    pub fn parse(name: &str) -> Option<Self> {
         [
             Self::Observe,
             Self::Nudge,
@@ -45,6 +45,6 @@ impl Tier {
             Self::Catastrophe,
         ]
         .into_iter()
-        .find(|tier| tier.as_str() == word)
+        .find(|tier| tier.as_str() == name)
     }
 }

@@ -3,10 +3,10 @@
 use super::{argocd, kubevirt};
 use crate::{
     domain::{Claim, Kind, Object},
-    redbutton::{Verb, model::verb::GIB},
+    redbutton::{Action, model::action::GIB},
 };
 
-impl Verb {
+impl Action {
     /// The actions that an object offers, mildest first.
     #[must_use]
     pub fn for_object(object: &Object) -> Vec<Self> {
@@ -15,18 +15,18 @@ impl Verb {
             Object::Pod(_) => vec![Self::Evict, Self::DeletePod],
             Object::Node(node) if node.unschedulable => vec![Self::Uncordon, Self::Drain],
             Object::Node(_) => vec![Self::Cordon, Self::Drain],
-            Object::Claim(claim) => for_claim(claim),
+            Object::Claim(claim) => for_pvc(claim),
             Object::Volume(_) => vec![Self::DeleteVolume],
             Object::Vm(vm) => kubevirt::for_vm(vm),
             Object::Vmi(vmi) => kubevirt::for_vmi(vmi),
             Object::Job(_) => vec![Self::DeleteJob],
             Object::CronJob(job) if job.suspended => vec![Self::Resume, Self::Trigger],
             Object::CronJob(_) => vec![Self::Suspend, Self::Trigger],
-            Object::Workload(one) => match one.kind.kind() {
+            Object::Workload(workload) => match workload.kind.kind() {
                 Kind::Deployment | Kind::StatefulSet => vec![
                     Self::Restart,
-                    Self::Scale(one.desired + 1),
-                    Self::Scale((one.desired - 1).max(0)),
+                    Self::Scale(workload.desired + 1),
+                    Self::Scale((workload.desired - 1).max(0)),
                     Self::Scale(0),
                 ],
                 Kind::DaemonSet => vec![Self::Restart],
@@ -34,8 +34,8 @@ impl Verb {
             },
             _ => Vec::new(),
         };
-        if let Object::Workload(one) = object {
-            verbs.retain(|verb| *verb != Self::Scale(one.desired));
+        if let Object::Workload(workload) = object {
+            verbs.retain(|action| *action != Self::Scale(workload.desired));
             verbs.dedup();
         }
         if object.meta().deleting.is_some() && !object.meta().finalizers.is_empty() {
@@ -50,15 +50,15 @@ impl Verb {
 }
 
 /// The actions on a PVC. Only a bound PVC with a StorageClass can be expanded.
-fn for_claim(claim: &Claim) -> Vec<Verb> {
-    let mut verbs = vec![Verb::DeleteClaim];
+fn for_pvc(claim: &Claim) -> Vec<Action> {
+    let mut verbs = vec![Action::DeleteClaim];
     let size = (claim.capacity.value() + GIB - 1) / GIB;
     let has_class = claim.class_name().is_some_and(|name| !name.is_empty());
     let is_bound = &*claim.phase == "Bound" && claim.meta.deleting.is_none();
     if is_bound && has_class && size > 0 {
-        for more in [size / 4, size] {
-            if let Ok(wanted) = u32::try_from(size + more.max(1)) {
-                verbs.push(Verb::Expand(wanted));
+        for increase in [size / 4, size] {
+            if let Ok(wanted) = u32::try_from(size + increase.max(1)) {
+                verbs.push(Action::Expand(wanted));
             }
         }
         verbs.dedup();
@@ -72,17 +72,17 @@ mod tests {
     use crate::domain::{Quantity, Text};
 
     #[test]
-    fn only_what_a_class_made_can_grow() {
-        let grows = |class: Option<&str>| {
+    fn only_a_pvc_with_a_storage_class_can_be_expanded() {
+        let can_expand = |class: Option<&str>| {
             let claim = Claim {
                 class: class.map(Text::from),
                 phase: "Bound".into(),
                 capacity: Quantity::whole(GIB),
                 ..Claim::default()
             };
-            for_claim(&claim).contains(&Verb::Expand(2))
+            for_pvc(&claim).contains(&Action::Expand(2))
         };
-        assert!(grows(Some("lvms-vg1")));
-        assert!(!grows(Some("")) && !grows(None));
+        assert!(can_expand(Some("lvms-vg1")));
+        assert!(!can_expand(Some("")) && !can_expand(None));
     }
 }

@@ -2,28 +2,28 @@
 
 use crate::{
     journal::Record,
-    redbutton::{Plan, Target, Verb, Weight},
+    redbutton::{Action, ImpactLevel, Plan, Target},
 };
 
 impl Plan {
     /// Adds a warning for each unfinished journal record, of any console, that concerns a target.
-    pub fn beside(&mut self, under_way: &[Record]) {
-        for other in under_way {
-            let about = |target: &&Target| {
+    pub fn beside(&mut self, in_flight: &[Record]) {
+        for other in in_flight {
+            let is_affected = |target: &&Target| {
                 let line = target.recorded();
-                other.objects.iter().any(|one| one.starts_with(&line))
+                other.objects.iter().any(|object| object.starts_with(&line))
             };
-            let Some(target) = self.targets.iter().find(about) else {
+            let Some(target) = self.targets.iter().find(is_affected) else {
                 continue;
             };
             let (name, command) = (&target.title, &other.command);
             let since = other.at.split('.').next().unwrap_or_default();
-            let text = if self.verb == Verb::Uncordon && command.contains(" drain ") {
+            let text = if self.verb == Action::Uncordon && command.contains(" drain ") {
                 format!("a drain of {name} has been in progress since {since}: this stops it")
             } else {
                 format!("another change has been in progress on {name} since {since}: {command}")
             };
-            self.fact(Weight::Caution, text);
+            self.add_impact(ImpactLevel::Caution, text);
         }
         self.sort();
     }
@@ -35,24 +35,24 @@ mod tests {
     use crate::{domain::ObjectRef, journal::EntryKind};
 
     #[test]
-    fn who_opens_a_blade_that_is_emptied_is_told_so() {
-        let of = |name: &str| Target::new(ObjectRef::new("Node", "", name), "u", "1");
+    fn uncordoning_a_draining_node_adds_a_warning() {
+        let node = |name: &str| Target::new(ObjectRef::new("Node", "", name), "u", "1");
         let drain = Record {
             command: "oc adm drain n3 --ignore-daemonsets".into(),
             objects: vec!["node/n3 uid u".into()],
             ..Record::new(EntryKind::Intent, "1", "2026-01-02T03:04:05.678Z")
         };
-        let said = |name: &str| {
-            let mut plan = Plan::new(Verb::Uncordon, "lab".into());
-            plan.targets = vec![of(name)];
+        let impact_for = |name: &str| {
+            let mut plan = Plan::new(Action::Uncordon, "lab".into());
+            plan.targets = vec![node(name)];
             plan.beside(std::slice::from_ref(&drain));
             plan.impact.into_iter().map(|fact| fact.text).collect()
         };
-        let told: Vec<String> = said("n3");
+        let lines: Vec<String> = impact_for("n3");
         assert_eq!(
-            told,
+            lines,
             ["a drain of node/n3 has been in progress since 2026-01-02T03:04:05: this stops it"]
         );
-        assert_eq!(said("n4"), Vec::<String>::new());
+        assert_eq!(impact_for("n4"), Vec::<String>::new());
     }
 }

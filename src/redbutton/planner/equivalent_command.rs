@@ -2,10 +2,10 @@
 
 use crate::{
     domain::{Kind, ObjectRef},
-    redbutton::Verb,
+    redbutton::Action,
 };
 
-impl Verb {
+impl Action {
     /// The equivalent command. On OpenShift it uses `oc`, whose node commands are under `adm`.
     #[must_use]
     pub fn command(self, object: &ObjectRef, on_openshift: bool) -> String {
@@ -19,7 +19,7 @@ impl Verb {
             || object.kind.to_lowercase(),
             |kind| kind.short().to_owned(),
         );
-        let place = match &**ns {
+        let namespace_flag = match &**ns {
             "" => String::new(),
             ns => format!(" -n {ns}"),
         };
@@ -63,13 +63,13 @@ impl Verb {
             Self::RestartMachine => format!("virtctl restart {name} -n {ns}"),
             Self::Pause => format!("virtctl pause {short} {name} -n {ns}"),
             Self::Unpause => format!("virtctl unpause {short} {name} -n {ns}"),
-            Self::Delete { .. } => format!("{tool} delete {short} {name}{place}"),
+            Self::Delete { .. } => format!("{tool} delete {short} {name}{namespace_flag}"),
             Self::RemoveFinalizers(Some(nth)) => format!(
-                "{tool} patch {short} {name}{place} --type=json -p '[{{\"op\":\"remove\",\"path\":\"/metadata/finalizers/{nth}\"}}]'"
+                "{tool} patch {short} {name}{namespace_flag} --type=json -p '[{{\"op\":\"remove\",\"path\":\"/metadata/finalizers/{nth}\"}}]'"
             ),
             Self::RemoveFinalizers(None) => {
                 format!(
-                    "{tool} patch {short} {name}{place} --type=merge -p '{{\"metadata\":{{\"finalizers\":null}}}}'"
+                    "{tool} patch {short} {name}{namespace_flag} --type=merge -p '{{\"metadata\":{{\"finalizers\":null}}}}'"
                 )
             }
             // the Argo CD and Proxmox planners build these, because they need more than a reference
@@ -84,7 +84,7 @@ impl Verb {
             | Self::Snapshot(_)
             | Self::RestoreSnapshot(_)
             | Self::DropSnapshot(_)
-            | Self::DestroyGuest => self.words(),
+            | Self::DestroyGuest => self.describe(),
         }
     }
 }
@@ -94,15 +94,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tool_is_that_of_the_cluster() {
+    fn the_cli_matches_the_cluster_type() {
         let node = ObjectRef::new("Node", "", "n1");
-        let said = |verb: Verb, on_openshift| verb.command(&node, on_openshift);
-        assert_eq!(said(Verb::Cordon, true), "oc adm cordon n1");
-        assert_eq!(said(Verb::Cordon, false), "kubectl cordon n1");
+        let command = |action: Action, on_openshift| action.command(&node, on_openshift);
+        assert_eq!(command(Action::Cordon, true), "oc adm cordon n1");
+        assert_eq!(command(Action::Cordon, false), "kubectl cordon n1");
         let drain = "kubectl drain n1 --ignore-daemonsets --delete-emptydir-data";
-        assert_eq!(said(Verb::Drain, false), drain);
+        assert_eq!(command(Action::Drain, false), drain);
         let pod = ObjectRef::new("Pod", "media", "plex");
         let delete = "kubectl delete pod plex -n media";
-        assert_eq!(Verb::DeletePod.command(&pod, false), delete);
+        assert_eq!(Action::DeletePod.command(&pod, false), delete);
     }
 }

@@ -2,28 +2,33 @@
 
 use crate::{
     domain::{Conditions, Vm, Vmi},
-    redbutton::Verb,
+    redbutton::Action,
 };
 
 /// Returns the actions available for a VM in its current state.
-pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Verb> {
+pub(in crate::redbutton) fn for_vm(vm: &Vm) -> Vec<Action> {
     match &*vm.status {
-        "Stopped" => vec![Verb::Start],
-        "Paused" => vec![Verb::Unpause, Verb::RestartMachine, Verb::Stop],
-        "Running" => vec![Verb::Migrate, Verb::Pause, Verb::RestartMachine, Verb::Stop],
+        "Stopped" => vec![Action::Start],
+        "Paused" => vec![Action::Unpause, Action::RestartMachine, Action::Stop],
+        "Running" => vec![
+            Action::Migrate,
+            Action::Pause,
+            Action::RestartMachine,
+            Action::Stop,
+        ],
         "Stopping" | "Terminating" => Vec::new(),
-        _ => vec![Verb::Stop],
+        _ => vec![Action::Stop],
     }
 }
 
 /// Returns the actions available for a VMI in its current state.
-pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Verb> {
+pub(in crate::redbutton) fn for_vmi(vmi: &Vmi) -> Vec<Action> {
     if &*vmi.phase != "Running" {
         Vec::new()
     } else if vmi.conditions.as_slice().holds("Paused") {
-        vec![Verb::Unpause]
+        vec![Action::Unpause]
     } else {
-        vec![Verb::Migrate, Verb::Pause]
+        vec![Action::Migrate, Action::Pause]
     }
 }
 
@@ -37,30 +42,30 @@ pub(super) struct Effect {
 }
 
 /// Returns the effect of an action on the guest.
-pub(super) const fn impact(verb: Verb) -> Option<Effect> {
-    let (text, several, is_outage) = match verb {
-        Verb::Start => ("the guest boots", "boot", false),
-        Verb::Stop => (
+pub(super) const fn impact(action: Action) -> Option<Effect> {
+    let (text, several, is_outage) = match action {
+        Action::Start => ("the guest boots", "boot", false),
+        Action::Stop => (
             "the guest is shut down and stays down until it is started",
             "are shut down and stay down until they are started",
             true,
         ),
-        Verb::RestartMachine => (
+        Action::RestartMachine => (
             "the guest shuts down and boots again",
             "shut down and boot again",
             true,
         ),
-        Verb::Pause => (
+        Action::Pause => (
             "the guest is paused and does not respond until it is unpaused",
             "are paused and do not respond until they are unpaused",
             true,
         ),
-        Verb::Migrate => (
+        Action::Migrate => (
             "the guest live-migrates to another node; it may pause briefly",
             "live-migrate to another node; they may pause briefly",
             false,
         ),
-        Verb::Unpause => ("the guest resumes", "resume", false),
+        Action::Unpause => ("the guest resumes", "resume", false),
         _ => return None,
     };
     Some(Effect {
@@ -71,6 +76,6 @@ pub(super) const fn impact(verb: Verb) -> Option<Effect> {
 }
 
 /// Whether an eviction was refused because KubeVirt migrates the VM instead.
-pub(in crate::redbutton) fn migrates_instead(code: u16, why: &str) -> bool {
-    code == 429 && why.contains("triggered evacuation")
+pub(in crate::redbutton) fn migrates_instead(code: u16, message: &str) -> bool {
+    code == 429 && message.contains("triggered evacuation")
 }

@@ -17,7 +17,7 @@ use crate::{
     insight::backup::Backups,
     inventory::Inventory,
     redbutton::{
-        Plan, Refusal, Target, Verb,
+        Action, Plan, Refusal, Target,
         model::{app_preview::Preview, batch::ObjectImpact, target::target},
     },
 };
@@ -31,14 +31,14 @@ use no_op::refusal_if_no_op;
 pub fn plan(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     objects: &[ObjectRef],
     now: Time,
 ) -> Result<Plan, Refusal> {
     if !objects.is_empty() && objects.iter().all(ObjectRef::is_guest) {
-        return proxmox::plan(inventory, profile, verb, objects, None, now);
+        return proxmox::plan(inventory, profile, action, objects, None, now);
     }
-    plan_part(inventory, profile, verb, objects, &[], now)
+    plan_part(inventory, profile, action, objects, &[], now)
 }
 
 /// Makes a plan for some of the resources of one application, or for all of them if `resources` is
@@ -49,14 +49,16 @@ pub fn plan(
 pub fn plan_part(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     objects: &[ObjectRef],
     resources: &[AppResource],
     now: Time,
 ) -> Result<Plan, Refusal> {
-    let found = objects.iter().map(|object| found(inventory, verb, object));
+    let found = objects
+        .iter()
+        .map(|object| find_target(inventory, action, object));
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    let plan = build(inventory, profile, verb, &found, &[], resources, now)?;
+    let plan = build(inventory, profile, action, &found, &[], resources, now)?;
     match plan.targets.iter().find(|target| !target.is_identified()) {
         Some(target) => Err(Refusal::Unidentified(target.object.clone())),
         None => Ok(plan),
@@ -68,36 +70,36 @@ pub fn plan_part(
 pub(in crate::redbutton) fn plan_typed(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     objects: &[ObjectRef],
     now: Time,
 ) -> Result<Plan, Refusal> {
     let found = objects
         .iter()
-        .map(|object| match found(inventory, verb, object) {
-            Err(Refusal::Gone(_)) if verb.takes_away() && !inventory.is_listed(&object.kind) => {
+        .map(|object| match find_target(inventory, action, object) {
+            Err(Refusal::Gone(_)) if action.takes_away() && !inventory.is_listed(&object.kind) => {
                 Ok(placeholder(object))
             }
             found => found,
         });
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    build(inventory, profile, verb, &found, &[], &[], now)
+    build(inventory, profile, action, &found, &[], &[], now)
 }
 
 /// Makes a plan for the given applications, each with its preview.
 pub(in crate::redbutton) fn plan_apps(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     apps: Vec<(Object, Preview)>,
     resources: &[AppResource],
     now: Time,
 ) -> Result<Plan, Refusal> {
     let (apps, previews): (Vec<Object>, Vec<Preview>) = apps.into_iter().unzip();
     for app in &apps {
-        check_action(inventory, verb, app)?;
+        check_action(inventory, action, app)?;
     }
-    build(inventory, profile, verb, &apps, &previews, resources, now)
+    build(inventory, profile, action, &apps, &previews, resources, now)
 }
 
 /// Returns a placeholder for an object that was not read.
@@ -113,7 +115,7 @@ fn placeholder(object: &ObjectRef) -> Object {
 fn build(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     found: &[Object],
     previews: &[Preview],
     resources: &[AppResource],
@@ -122,12 +124,12 @@ fn build(
     if found.is_empty() {
         return Err(Refusal::Nothing);
     }
-    let mut out = Plan::new(verb, inventory.identity.context.to_string());
+    let mut out = Plan::new(action, inventory.identity.context.to_string());
     out.apps.resources = resources.to_vec();
-    let taken: BTreeSet<&Key> = found.iter().map(|one| &one.meta().key).collect();
+    let taken: BTreeSet<&Key> = found.iter().map(|object| &object.meta().key).collect();
     let deleted = found
         .iter()
-        .filter(|object| impact::deletes_dependents(verb, object));
+        .filter(|object| impact::deletes_dependents(action, object));
     let deletion = Deletion::of(
         inventory,
         &deleted.map(Object::reference).collect::<Vec<_>>(),
@@ -135,74 +137,82 @@ fn build(
     let cx = ImpactContext {
         inventory,
         profile,
-        taken: &taken,
+        targets: &taken,
         backups: &Backups::new(inventory, profile.backup_max_age_days, now),
         dependent_pvcs: &deletion.pvcs().collect::<Vec<_>>(),
         deletion: &deletion,
     };
     let on_openshift = !inventory.identity.openshift.is_empty();
-    let mut own = Vec::with_capacity(found.len());
-    for (nth, one) in found.iter().enumerate() {
-        let target = target(one);
-        argocd::take_in(
+    let mut impacts = Vec::with_capacity(found.len());
+    for (index, object) in found.iter().enumerate() {
+        let target = target(object);
+        argocd::add_app(
             &mut out,
-            one,
-            previews.get(nth).cloned().unwrap_or_default(),
+            object,
+            previews.get(index).cloned().unwrap_or_default(),
         )?;
-        let of_app = match one {
-            Object::App(app) => argocd::command(verb, app, resources),
+        let of_app = match object {
+            Object::App(app) => argocd::command(action, app, resources),
             _ => None,
         };
         out.commands
-            .push(of_app.unwrap_or_else(|| verb.command(&target.object, on_openshift)));
+            .push(of_app.unwrap_or_else(|| action.command(&target.object, on_openshift)));
         let name = target.object.key.to_string();
         out.targets.push(target);
-        impact::of(&mut out, &cx, one);
+        impact::of(&mut out, &cx, object);
         let facts = std::mem::take(&mut out.impact);
-        own.push(ObjectImpact { name, facts });
+        impacts.push(ObjectImpact { name, facts });
     }
-    out.take_in(own);
+    out.add_object_impacts(impacts);
     let scope = scope(&out.targets);
-    Ok(out.weighed(scope))
+    Ok(out.finish(scope))
 }
 
 /// Returns an object from the inventory, provided that the action applies to it.
-fn found(inventory: &Inventory, verb: Verb, object: &ObjectRef) -> Result<Object, Refusal> {
+fn find_target(
+    inventory: &Inventory,
+    action: Action,
+    object: &ObjectRef,
+) -> Result<Object, Refusal> {
     let found = inventory.object(object);
     let found = found.ok_or_else(|| Refusal::Gone(object.clone()))?;
-    check_action(inventory, verb, &found)?;
+    check_action(inventory, action, &found)?;
     Ok(found)
 }
 
-fn check_action(inventory: &Inventory, verb: Verb, object: &Object) -> Result<(), Refusal> {
+fn check_action(inventory: &Inventory, action: Action, object: &Object) -> Result<(), Refusal> {
     let refusal =
-        argocd::objection(verb, object).or_else(|| refusal_if_no_op(verb, object, inventory));
+        argocd::objection(action, object).or_else(|| refusal_if_no_op(action, object, inventory));
     if let Some(refusal) = refusal {
         return Err(refusal);
     }
-    let mut verbs = Verb::for_object(object).into_iter();
-    if matches!(verb, Verb::Delete { .. }) || verbs.any(|other| other.is_like(verb)) {
+    let mut verbs = Action::for_object(object).into_iter();
+    if matches!(action, Action::Delete { .. }) || verbs.any(|other| other.is_like(action)) {
         Ok(())
     } else {
-        Err(Refusal::Wrong(object.reference(), verb.words()))
+        Err(Refusal::Wrong(object.reference(), action.describe()))
     }
 }
 
 /// Returns the scope line of the dialog.
 fn scope(targets: &[Target]) -> String {
     match targets {
-        [one] if one.object.key.namespace.is_empty() => format!("resource={}", one.object.short()),
-        [one] => format!(
+        [target] if target.object.key.namespace.is_empty() => {
+            format!("resource={}", target.object.short())
+        }
+        [target] => format!(
             "namespace={}, resource={}/{}",
-            one.object.key.namespace,
-            Kind::parse(&one.object.kind).map_or("object", Kind::short),
-            one.object.key.name
+            target.object.key.namespace,
+            Kind::parse(&target.object.kind).map_or("object", Kind::short),
+            target.object.key.name
         ),
         many => {
-            let namespaces: BTreeSet<&str> =
-                many.iter().map(|one| &*one.object.key.namespace).collect();
-            let some: Vec<&str> = namespaces.iter().copied().take(3).collect();
-            let names = some.join(", ");
+            let namespaces: BTreeSet<&str> = many
+                .iter()
+                .map(|target| &*target.object.key.namespace)
+                .collect();
+            let first_few: Vec<&str> = namespaces.iter().copied().take(3).collect();
+            let names = first_few.join(", ");
             match namespaces.len() {
                 _ if names.is_empty() => format!("{} cluster-scoped objects", many.len()),
                 0..=3 => format!("{} objects, namespace={names}", many.len()),

@@ -3,33 +3,33 @@
 use crate::{
     domain::Object,
     inventory::Inventory,
-    redbutton::{Refusal, Verb},
+    redbutton::{Action, Refusal},
 };
 
 /// Returns a refusal if an action would have no effect on an object.
 pub(in crate::redbutton) fn refusal_if_no_op(
-    verb: Verb,
+    action: Action,
     object: &Object,
     inventory: &Inventory,
 ) -> Option<Refusal> {
-    match (verb, object) {
-        (Verb::Restart, Object::Workload(one)) if one.desired == 0 => {
+    match (action, object) {
+        (Action::Restart, Object::Workload(workload)) if workload.desired == 0 => {
             Some(Refusal::Idle(object.reference()))
         }
-        (Verb::Restart, Object::Workload(one)) if one.paused => {
+        (Action::Restart, Object::Workload(workload)) if workload.paused => {
             Some(Refusal::Paused(object.reference()))
         }
         // its finalizers have changed since the menu was opened
-        (Verb::RemoveFinalizers(Some(_)), _) if !Verb::for_object(object).contains(&verb) => {
-            Some(Refusal::Wrong(object.reference(), verb.words()))
+        (Action::RemoveFinalizers(Some(_)), _) if !Action::for_object(object).contains(&action) => {
+            Some(Refusal::Wrong(object.reference(), action.describe()))
         }
-        (verb, _) if verb.takes_away() && verb != Verb::RemoveFinalizers(None) => {
+        (action, _) if action.takes_away() && action != Action::RemoveFinalizers(None) => {
             let since = object.meta().deleting.time()?;
             let at = since.strftime("%Y-%m-%d %H:%M UTC").to_string();
             Some(Refusal::Going(
                 object.reference(),
                 at,
-                holder(object, inventory),
+                deletion_blocker(object, inventory),
             ))
         }
         _ => None,
@@ -37,8 +37,13 @@ pub(in crate::redbutton) fn refusal_if_no_op(
 }
 
 /// Describes what blocks an object's deletion.
-fn holder(object: &Object, inventory: &Inventory) -> String {
-    let finalizers: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
+fn deletion_blocker(object: &Object, inventory: &Inventory) -> String {
+    let finalizers: Vec<&str> = object
+        .meta()
+        .finalizers
+        .iter()
+        .map(|finalizer| &**finalizer)
+        .collect();
     match user(object, inventory) {
         Some(user) => format!("{user}, which blocks the deletion"),
         None if finalizers.is_empty() => "nothing is known to block the deletion".into(),

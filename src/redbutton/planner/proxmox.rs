@@ -7,7 +7,7 @@ use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Snapshot, Time},
     inventory::Inventory,
     redbutton::{
-        Plan, Refusal, Target, Verb,
+        Action, Plan, Refusal, Target,
         model::{
             batch::ObjectImpact,
             guest_action::{GuestAction, snapshot_name},
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-impl Verb {
+impl Action {
     /// Returns the actions for a guest in its current state. Destroying it is listed, but always
     /// refused.
     #[must_use]
@@ -47,17 +47,17 @@ impl Verb {
     /// Returns the action's label in a guest's menu. A snapshot is shown by name.
     #[must_use]
     pub fn words_for(self, guest: &Guest, now: Time) -> String {
-        let action = GuestAction::of(self);
+        let action = GuestAction::from_verb(self);
         let Some(snapshot) = action.and_then(|action| snapshot(guest, action)) else {
-            return self.words();
+            return self.describe();
         };
-        let what = if matches!(self, Self::DropSnapshot(_)) {
+        let label = if matches!(self, Self::DropSnapshot(_)) {
             "delete"
         } else {
             "roll back to"
         };
         let age = age(snapshot.at.unwrap_or(now), now);
-        format!("{what} snapshot {} ({age} ago)", snapshot.name)
+        format!("{label} snapshot {} ({age} ago)", snapshot.name)
     }
 }
 
@@ -76,7 +76,7 @@ fn command(change: &GuestChange<'_>) -> String {
         GuestKind::Qemu => "qm",
     };
     let (id, snapshot) = (guest.id, change.snapshot_name());
-    let words = match change.action {
+    let args = match change.action {
         GuestAction::Start => format!("start {id}"),
         GuestAction::Resume => format!("resume {id}"),
         GuestAction::Shutdown => format!("shutdown {id}"),
@@ -87,7 +87,7 @@ fn command(change: &GuestChange<'_>) -> String {
         GuestAction::Rollback(_) => format!("rollback {id} {snapshot}"),
         GuestAction::DeleteSnapshot(_) => format!("delsnapshot {id} {snapshot}"),
     };
-    format!("{tool} {words}   # on {}", guest.node)
+    format!("{tool} {args}   # on {}", guest.node)
 }
 
 /// Makes a plan for one or several guests. `start` is the `--start` option of a typed rollback; with
@@ -98,12 +98,12 @@ fn command(change: &GuestChange<'_>) -> String {
 pub(in crate::redbutton) fn plan(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     objects: &[ObjectRef],
     start: Option<bool>,
     now: Time,
 ) -> Result<Plan, Refusal> {
-    if let (Verb::DestroyGuest, Some(first)) = (verb, objects.first()) {
+    if let (Action::DestroyGuest, Some(first)) = (action, objects.first()) {
         let instead = match profile.git.guest_removal.as_str() {
             "" => "remove it with the tool that manages it, or on its host",
             instead => instead,
@@ -113,18 +113,18 @@ pub(in crate::redbutton) fn plan(
             .map_or_else(|| first.short(), Guest::title);
         return Err(Refusal::Elsewhere(name, instead.into()));
     }
-    let verb = if matches!(verb, Verb::Snapshot(_)) {
-        Verb::Snapshot(now.as_second())
+    let action = if matches!(action, Action::Snapshot(_)) {
+        Action::Snapshot(now.as_second())
     } else {
-        verb
+        action
     };
-    let mut plan = Plan::new(verb, inventory.identity.context.to_string());
+    let mut plan = Plan::new(action, inventory.identity.context.to_string());
     let mut impacts = Vec::with_capacity(objects.len());
     for object in objects {
         let guest = inventory
             .guest(object)
             .ok_or_else(|| Refusal::Gone(object.clone()))?;
-        let action = applicable(verb, guest, object)?;
+        let action = applicable(action, guest, object)?;
         let change = GuestChange {
             guest,
             action,
@@ -139,26 +139,26 @@ pub(in crate::redbutton) fn plan(
             facts: std::mem::take(&mut plan.impact),
         });
     }
-    plan.take_in(impacts);
+    plan.add_object_impacts(impacts);
     let scope = scope(&plan.targets);
-    Ok(plan.weighed(scope))
+    Ok(plan.finish(scope))
 }
 
 /// Returns the action for a verb, if the guest's state and lock allow it.
-fn applicable(verb: Verb, guest: &Guest, object: &ObjectRef) -> Result<GuestAction, Refusal> {
-    let refusal = |detail: &str| Refusal::Wrong(object.clone(), verb.words() + detail);
-    if !Verb::for_guest(guest)
+fn applicable(verb: Action, guest: &Guest, object: &ObjectRef) -> Result<GuestAction, Refusal> {
+    let refusal = |detail: &str| Refusal::Wrong(object.clone(), verb.describe() + detail);
+    if !Action::for_guest(guest)
         .iter()
         .any(|other| other.is_like(verb))
     {
         return Err(refusal(&format!(" while it is {}", guest.status_label())));
     }
-    let action = GuestAction::of(verb).ok_or_else(|| refusal(""))?;
+    let action = GuestAction::from_verb(verb).ok_or_else(|| refusal(""))?;
     if action.snapshot().is_some() && snapshot(guest, action).is_none() {
         return Err(refusal(": there is no such snapshot"));
     }
     // the server would accept the request, and its task would fail
-    let is_snapshot_action = action.snapshot().is_some() || matches!(verb, Verb::Snapshot(_));
+    let is_snapshot_action = action.snapshot().is_some() || matches!(verb, Action::Snapshot(_));
     match guest.task_lock() {
         Some("mounted") if !is_snapshot_action => Ok(action),
         Some(lock) => Err(Refusal::Locked(guest.title(), lock.into())),

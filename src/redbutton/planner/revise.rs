@@ -55,7 +55,7 @@ impl Plan {
         if self.runs_as_typed {
             plan.runs_as_typed = true;
             plan.commands.clone_from(&self.commands);
-            plan.at_least(self.tier);
+            plan.raise_tier(self.tier);
             let about_command = self.impact.iter().filter(|line| line.is_whole);
             plan.impact.extend(about_command.cloned());
             plan.sort();

@@ -6,12 +6,12 @@ use futures::{StreamExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{AT_ONCE, ArgoSettings, client::Client};
+use super::{ArgoSettings, CONCURRENT_READS, client::Client};
 use crate::{
     domain::{App, AppVia, Text},
     sources::{
         kube::{Json, Translator},
-        mask::tidy,
+        mask::sanitize,
     },
 };
 
@@ -40,10 +40,13 @@ pub async fn capture(
     settings: &ArgoSettings,
     apps: &[&App],
 ) -> Result<Vec<Result<Captured, String>>, String> {
-    let client = Client::new(settings).map_err(|why| why.to_string())?;
-    client.log_in().await.map_err(|why| why.to_string())?;
-    let answers: Vec<_> = apps.iter().map(|app| read(&client, app)).collect();
-    Ok(stream::iter(answers).buffered(AT_ONCE).collect().await)
+    let client = Client::new(settings).map_err(|err| err.to_string())?;
+    client.log_in().await.map_err(|err| err.to_string())?;
+    let requests: Vec<_> = apps.iter().map(|app| read(&client, app)).collect();
+    Ok(stream::iter(requests)
+        .buffered(CONCURRENT_READS)
+        .collect()
+        .await)
 }
 
 async fn read(client: &Client, app: &App) -> Result<Captured, String> {
@@ -53,9 +56,9 @@ async fn read(client: &Client, app: &App) -> Result<Captured, String> {
         ("appNamespace", app.namespace_there()),
         ("project", &*app.project),
     ];
-    let answer = client.get(&path, &query).await;
-    let mut application = answer.map_err(|why| format!("{key}: {why}"))?;
-    tidy(&mut application);
+    let response = client.get(&path, &query).await;
+    let mut application = response.map_err(|err| format!("{key}: {err}"))?;
+    sanitize(&mut application);
     Ok(Captured {
         namespace: key.namespace.clone(),
         application,

@@ -81,7 +81,7 @@ pub(super) fn cli_token(
     url: &str,
 ) -> Result<SecretString, CliConfigError> {
     let name = path.display().to_string();
-    let fail = |why: std::io::Error| CliConfigError::Read(name.clone(), why.to_string());
+    let fail = |err: std::io::Error| CliConfigError::Read(name.clone(), err.to_string());
     #[cfg(unix)]
     {
         use std::os::unix::fs::PermissionsExt;
@@ -100,19 +100,23 @@ fn token_of(
     context: Option<&str>,
     url: &str,
 ) -> Result<SecretString, CliConfigError> {
-    let file: File = serde_yaml::from_str(text).map_err(|why| {
+    let file: File = serde_yaml::from_str(text).map_err(|err| {
         // The parser's message may quote a line that contains a token, so report only the position.
-        let place = why.location().map_or_else(String::new, |at| {
+        let position = err.location().map_or_else(String::new, |at| {
             format!(", line {} column {}", at.line(), at.column())
         });
         CliConfigError::Format(
             name.to_owned(),
-            format!("not an argocd CLI configuration file{place}"),
+            format!("not an argocd CLI configuration file{position}"),
         )
     })?;
     let wanted = context.unwrap_or(&file.current_context);
-    let Some(found) = file.contexts.iter().find(|one| one.name == wanted) else {
-        let known: Vec<&str> = file.contexts.iter().map(|one| one.name.as_str()).collect();
+    let Some(found) = file.contexts.iter().find(|context| context.name == wanted) else {
+        let known: Vec<&str> = file
+            .contexts
+            .iter()
+            .map(|context| context.name.as_str())
+            .collect();
         return Err(CliConfigError::Context {
             file: name.to_owned(),
             wanted: wanted.to_owned(),
@@ -160,28 +164,30 @@ users:
 ";
 
     #[test]
-    fn the_current_context_is_taken_where_none_is_named() {
+    fn current_context_is_the_default() {
         let token = token_of("f", FILE, None, "https://argocd.example.test/").unwrap();
         assert_eq!(token.expose_secret(), "abc");
     }
 
     #[test]
     fn a_token_never_goes_to_another_server() {
-        let said = token_of("f", FILE, Some("prod"), "https://elsewhere.test").unwrap_err();
+        let err = token_of("f", FILE, Some("prod"), "https://elsewhere.test").unwrap_err();
         assert!(
-            said.to_string().contains("is for argocd.example.test"),
-            "{said}"
+            err.to_string().contains("is for argocd.example.test"),
+            "{err}"
         );
-        let said = token_of("f", FILE, Some("none"), "https://x").unwrap_err();
-        assert!(said.to_string().contains("available contexts: prod, other"), "{said}");
-        let said = token_of("f", FILE, Some("other"), "https://argocd.example.test:7490");
-        assert!(matches!(said, Err(CliConfigError::NoToken(..))));
+        let err = token_of("f", FILE, Some("none"), "https://x").unwrap_err();
+        assert!(
+            err.to_string().contains("available contexts: prod, other"),
+            "{err}"
+        );
+        let result = token_of("f", FILE, Some("other"), "https://argocd.example.test:7490");
+        assert!(matches!(result, Err(CliConfigError::NoToken(..))));
     }
 
     #[test]
-    fn a_broken_file_is_named_without_its_words() {
-        let said =
-            token_of("f", "users: [{name: a, auth-token: [s3cret]}]", None, "x").unwrap_err();
-        assert!(!said.to_string().contains("s3cret"), "{said}");
+    fn parse_error_does_not_quote_the_file() {
+        let err = token_of("f", "users: [{name: a, auth-token: [s3cret]}]", None, "x").unwrap_err();
+        assert!(!err.to_string().contains("s3cret"), "{err}");
     }
 }

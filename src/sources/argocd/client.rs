@@ -10,15 +10,15 @@ use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 
 use super::{ArgoSettings, Credentials, Session, cli_config::cli_token};
-use crate::sources::tls::{self, TlsError, Untrusted};
+use crate::sources::tls::{self, CertificateRejection, TlsError};
 
 /// Request timeout. A full list of a thousand applications takes about a second.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// Response header that carries a new token when the current one is about to expire.
-const RENEWED: &str = "grpc-metadata-renew-token";
+const RENEW_TOKEN_HEADER: &str = "grpc-metadata-renew-token";
 /// A session that is rejected sooner than this has not simply expired, so the login is not retried:
 /// wrong passwords lock the account.
-const YOUNG: Duration = Duration::from_secs(60);
+const MIN_SESSION_AGE: Duration = Duration::from_secs(60);
 
 /// An error from the Argo CD client.
 #[derive(Debug, thiserror::Error)]
@@ -37,7 +37,7 @@ pub(super) enum ArgoError {
     Transport(String),
     /// The server is not the Argo CD API.
     #[error("the server returned a web page, not an Argo CD API response")]
-    NotIt,
+    NotArgoCd,
     /// The argocd CLI's login cannot be used.
     #[error("{0}")]
     Login(String),
@@ -47,7 +47,7 @@ pub(super) enum ArgoError {
     /// The application stream ended. This can happen at any time, when a proxy or server is
     /// replaced.
     #[error("{0}")]
-    Cut(String),
+    StreamClosed(String),
     /// Any other error status from the server.
     #[error("{0} {1}")]
     Status(u16, String),
@@ -64,12 +64,12 @@ impl ArgoError {
                 "compare the fingerprint with the server's, then set `fingerprint`, or its CA as `ca-file`",
             ),
             Self::Tls(_) | Self::Client(_) => Some("fix this configuration entry"),
-            Self::NotIt => Some(
+            Self::NotArgoCd => Some(
                 "`url` must be the address of argocd-server itself, with its root path and with no login page in front of it",
             ),
-            Self::Login(_) => Some(
-                "fix this, or log in with `argocd login`; the file is reloaded automatically",
-            ),
+            Self::Login(_) => {
+                Some("fix this, or log in with `argocd login`; the file is reloaded automatically")
+            }
             Self::Status(403, _) => Some(
                 "the account can log in but has no permission to read applications: give it the role readonly (argocd-rbac-cm)",
             ),
@@ -88,8 +88,10 @@ impl ArgoError {
     /// Returns a hint for errors that a retry may fix.
     const fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Status(429, _) => Some("requests are sent less often until the server responds again"),
-            Self::Status(500.., _) | Self::Transport(_) | Self::Cut(_) => {
+            Self::Status(429, _) => {
+                Some("requests are sent less often until the server responds again")
+            }
+            Self::Status(500.., _) | Self::Transport(_) | Self::StreamClosed(_) => {
                 Some("check the pods of argocd-server, argocd-redis and argocd-repo-server")
             }
             _ => None,
@@ -98,16 +100,16 @@ impl ArgoError {
 
     /// Builds an error from an HTTP status and a response body in either of the API's two error
     /// formats.
-    fn said(status: u16, body: &[u8]) -> Self {
+    fn from_response(status: u16, body: &[u8]) -> Self {
         let json: Value = serde_json::from_slice(body).unwrap_or(Value::Null);
-        let words = json["message"]
+        let message = json["message"]
             .as_str()
             .or_else(|| json["error"]["message"].as_str())
-            .map_or_else(|| plain(status, body), ToOwned::to_owned);
+            .map_or_else(|| plain_text_error(status, body), ToOwned::to_owned);
         if status == 401 {
-            Self::Refused(words)
+            Self::Refused(message)
         } else {
-            Self::Status(status, words)
+            Self::Status(status, message)
         }
     }
 
@@ -117,18 +119,18 @@ impl ArgoError {
             .as_u64()
             .and_then(|code| u16::try_from(code).ok())
             .unwrap_or(500);
-        let words = error["message"].as_str().unwrap_or_default().to_owned();
+        let message = error["message"].as_str().unwrap_or_default().to_owned();
         if status == 401 {
-            Self::Refused(words)
+            Self::Refused(message)
         } else {
-            Self::Status(status, words)
+            Self::Status(status, message)
         }
     }
 }
 
 /// Returns the message of a non-JSON error body: a line of text, or the error page of a proxy whose
 /// backend is down.
-fn plain(status: u16, body: &[u8]) -> String {
+fn plain_text_error(status: u16, body: &[u8]) -> String {
     let text = String::from_utf8_lossy(body);
     let text = text.trim_start();
     if text.starts_with('<') {
@@ -150,7 +152,7 @@ pub(super) struct Client {
     base: String,
     credentials: Credentials,
     session: Session,
-    untrusted: Untrusted,
+    untrusted: CertificateRejection,
 }
 
 impl Client {
@@ -163,7 +165,7 @@ impl Client {
             .connect_timeout(Duration::from_secs(4))
             .tcp_keepalive(Duration::from_secs(15))
             .build()
-            .map_err(|why| ArgoError::Client(why.to_string()))?;
+            .map_err(|err| ArgoError::Client(err.to_string()))?;
         Ok(Self {
             http,
             url: settings.url.clone(),
@@ -176,18 +178,18 @@ impl Client {
 
     /// Ensures that there is a token, logging in with the password if necessary.
     pub(super) async fn log_in(&self) -> Result<(), ArgoError> {
-        if self.session.held().is_some() {
+        if self.session.current().is_some() {
             return Ok(());
         }
         let token = match &self.credentials {
             Credentials::Token(token) => token.clone(),
             Credentials::Cli { file, context } => cli_token(file, context.as_deref(), &self.url)
-                .map_err(|why| ArgoError::Login(why.to_string()))?,
+                .map_err(|err| ArgoError::Login(err.to_string()))?,
             Credentials::Password { username, password } => {
                 self.new_session(username, password).await?
             }
         };
-        self.session.keep(token);
+        self.session.set(token);
         Ok(())
     }
 
@@ -201,11 +203,11 @@ impl Client {
         let request = self
             .http
             .post(format!("{}/v1/session", self.base))
-            .timeout(PATIENCE)
+            .timeout(TIMEOUT)
             .json(&body);
-        let response = request.send().await.map_err(|why| self.transport(&why))?;
-        let answer = self.whole(response).await?;
-        let token = answer["token"]
+        let response = request.send().await.map_err(|err| self.transport(&err))?;
+        let reply = self.read_json(response).await?;
+        let token = reply["token"]
             .as_str()
             .ok_or_else(|| ArgoError::Transport("the login response contains no token".into()))?;
         Ok(token.to_owned().into())
@@ -213,61 +215,61 @@ impl Client {
 
     /// Discards the token, so that the next call logs in again.
     pub(super) fn log_out(&self) {
-        self.session.forget();
+        self.session.clear();
     }
 
     /// Logs in again after a rejected request if the session is old enough to have expired, for
     /// example while this computer was suspended. Returns whether the request is worth retrying.
-    pub(super) async fn log_in_anew(&self) -> Result<bool, ArgoError> {
-        let Some((refused, since)) = self.session.held() else {
+    pub(super) async fn log_in_again(&self) -> Result<bool, ArgoError> {
+        let Some((refused, since)) = self.session.current() else {
             return Ok(false);
         };
-        let is_over = match &self.credentials {
+        let may_have_expired = match &self.credentials {
             // A renewed session also expires, and the original token is older still.
             Credentials::Token(_) => false,
-            Credentials::Password { .. } => since.elapsed() > YOUNG,
+            Credentials::Password { .. } => since.elapsed() > MIN_SESSION_AGE,
             Credentials::Cli { .. } => true,
         };
-        if !is_over {
+        if !may_have_expired {
             return Ok(false);
         }
-        self.session.forget();
+        self.session.clear();
         self.log_in().await?;
-        let now = self.token();
-        Ok(now.is_some_and(|now| now.expose_secret() != refused.expose_secret()))
+        let new_token = self.token();
+        Ok(new_token.is_some_and(|token| token.expose_secret() != refused.expose_secret()))
     }
 
     /// Returns the current token.
     pub(super) fn token(&self) -> Option<SecretString> {
-        self.session.held().map(|(token, _)| token)
+        self.session.current().map(|(token, _)| token)
     }
 
     /// Sends a GET request for a path below `/api`. If the session has expired, logs in again and
     /// retries.
     pub(super) async fn get(&self, path: &str, query: &[(&str, &str)]) -> Result<Value, ArgoError> {
-        match self.get_within(path, query, PATIENCE).await {
-            Err(ArgoError::Refused(_)) if self.log_in_anew().await? => {
-                self.get_within(path, query, PATIENCE).await
+        match self.get_with_timeout(path, query, TIMEOUT).await {
+            Err(ArgoError::Refused(_)) if self.log_in_again().await? => {
+                self.get_with_timeout(path, query, TIMEOUT).await
             }
-            answer => answer,
+            result => result,
         }
     }
 
     /// Sends a single GET request with the given timeout.
-    pub(super) async fn get_within(
+    pub(super) async fn get_with_timeout(
         &self,
         path: &str,
         query: &[(&str, &str)],
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Value, ArgoError> {
         let response = self
             .request(path, query)
-            .timeout(patience)
+            .timeout(timeout)
             .send()
             .await
-            .map_err(|why| self.transport(&why))?;
+            .map_err(|err| self.transport(&err))?;
         self.renew(&response);
-        self.whole(response).await
+        self.read_json(response).await
     }
 
     /// Opens an event stream. There is no timeout, because the headers arrive only with the first
@@ -282,7 +284,7 @@ impl Client {
             .header(ACCEPT, "text/event-stream")
             .send()
             .await
-            .map_err(|why| self.transport(&why))?;
+            .map_err(|err| self.transport(&err))?;
         self.renew(&response);
         if response.status().is_success() {
             return Ok(response);
@@ -291,7 +293,7 @@ impl Client {
         let body = response.bytes().await.unwrap_or_default();
         // The error is sent as a single event.
         let body = body.strip_prefix(b"data: ").unwrap_or(&body);
-        Err(ArgoError::said(status, body.trim_ascii()))
+        Err(ArgoError::from_response(status, body.trim_ascii()))
     }
 
     /// Reads the next chunk of a stream; `None` at the end.
@@ -299,7 +301,7 @@ impl Client {
         &self,
         response: &mut Response,
     ) -> Result<Option<bytes::Bytes>, ArgoError> {
-        response.chunk().await.map_err(|why| self.transport(&why))
+        response.chunk().await.map_err(|err| self.transport(&err))
     }
 
     fn request(&self, path: &str, query: &[(&str, &str)]) -> reqwest::RequestBuilder {
@@ -316,40 +318,40 @@ impl Client {
     fn renew(&self, response: &Response) {
         let renewed = response
             .headers()
-            .get(RENEWED)
+            .get(RENEW_TOKEN_HEADER)
             .and_then(|value| value.to_str().ok());
         if let Some(token) = renewed {
-            self.session.keep(token.to_owned().into());
+            self.session.set(token.to_owned().into());
         }
     }
 
-    async fn whole(&self, response: Response) -> Result<Value, ArgoError> {
+    async fn read_json(&self, response: Response) -> Result<Value, ArgoError> {
         let status = response.status();
-        let body = response.bytes().await.map_err(|why| self.transport(&why))?;
+        let body = response.bytes().await.map_err(|err| self.transport(&err))?;
         if status != StatusCode::OK {
-            return Err(ArgoError::said(status.as_u16(), &body));
+            return Err(ArgoError::from_response(status.as_u16(), &body));
         }
         if body.trim_ascii_start().starts_with(b"<") {
-            return Err(ArgoError::NotIt);
+            return Err(ArgoError::NotArgoCd);
         }
-        serde_json::from_slice(&body).map_err(|why| {
-            ArgoError::Transport(if why.is_eof() {
+        serde_json::from_slice(&body).map_err(|err| {
+            ArgoError::Transport(if err.is_eof() {
                 "the response was truncated".into()
             } else {
-                format!("the response is not valid JSON: {why}")
+                format!("the response is not valid JSON: {err}")
             })
         })
     }
 
-    fn transport(&self, why: &reqwest::Error) -> ArgoError {
-        if let Some(why) = self.untrusted.words() {
-            return ArgoError::Untrusted(why);
+    fn transport(&self, err: &reqwest::Error) -> ArgoError {
+        if let Some(message) = self.untrusted.describe() {
+            return ArgoError::Untrusted(message);
         }
-        if why.is_timeout() {
+        if err.is_timeout() {
             return ArgoError::Transport("timed out".into());
         }
         let mut text = "unreachable".to_owned();
-        let mut source = std::error::Error::source(why);
+        let mut source = std::error::Error::source(err);
         while let Some(cause) = source {
             text = cause.to_string();
             source = cause.source();
@@ -366,20 +368,20 @@ mod tests {
     fn errors_are_read_in_both_shapes_and_as_plain_text() {
         let rest = br#"{"error":"permission denied","code":7,"message":"permission denied"}"#;
         assert_eq!(
-            ArgoError::said(403, rest).to_string(),
+            ArgoError::from_response(403, rest).to_string(),
             "403 permission denied"
         );
         let stream = br#"{"error":{"grpc_code":16,"http_code":401,"message":"no session information","http_status":"Unauthorized"}}"#;
         assert!(
-            matches!(ArgoError::said(401, stream), ArgoError::Refused(words) if words == "no session information")
+            matches!(ArgoError::from_response(401, stream), ArgoError::Refused(message) if message == "no session information")
         );
         assert_eq!(
-            ArgoError::said(415, b"Invalid content type\n").to_string(),
+            ArgoError::from_response(415, b"Invalid content type\n").to_string(),
             "415 Invalid content type"
         );
         let page = b"\n<html>\n  <h1>Application is not available</h1>";
         assert_eq!(
-            ArgoError::said(503, page).to_string(),
+            ArgoError::from_response(503, page).to_string(),
             "503 Service Unavailable, from a proxy in front of Argo CD"
         );
     }

@@ -18,9 +18,9 @@ use crate::{
 };
 
 /// Number of unchanged lines shown around each change.
-const AROUND: usize = 3;
+const CONTEXT_LINES: usize = 3;
 /// Maximum number of objects to diff. An application can have hundreds.
-const MOST: usize = 40;
+const MAX_DIFFERENCES: usize = 40;
 
 /// Reads the details of an application.
 ///
@@ -31,8 +31,8 @@ pub async fn details(
     key: &Key,
     project: &str,
 ) -> Result<AppDetails, String> {
-    let client = Client::new(settings).map_err(|why| why.to_string())?;
-    client.log_in().await.map_err(|why| why.to_string())?;
+    let client = Client::new(settings).map_err(|err| err.to_string())?;
+    client.log_in().await.map_err(|err| err.to_string())?;
     let query = [("appNamespace", namespace_there(key)), ("project", project)];
     let base = format!("/v1/applications/{}", key.name);
     let paths = [
@@ -44,34 +44,34 @@ pub async fn details(
     .map(|part| format!("{base}/{part}"));
     let [tree_path, managed_path, windows_path, events_path] = &paths;
     // Send this request first, so that an expired session needs only one new login.
-    let tree_answer = client.get(tree_path, &query).await;
-    let (managed, windows_answer, events_answer) = tokio::join!(
+    let tree_response = client.get(tree_path, &query).await;
+    let (managed, windows_response, events_response) = tokio::join!(
         client.get(managed_path, &query),
         client.get(windows_path, &query),
         client.get(events_path, &query),
     );
     let mut out = AppDetails::default();
     let mut gaps = Gaps::default();
-    match tree_answer {
-        Ok(answer) => out.tree = tree(&answer),
-        Err(why @ (ArgoError::Transport(_) | ArgoError::Untrusted(_) | ArgoError::Refused(_))) => {
-            return Err(why.to_string());
+    match tree_response {
+        Ok(response) => out.tree = tree(&response),
+        Err(err @ (ArgoError::Transport(_) | ArgoError::Untrusted(_) | ArgoError::Refused(_))) => {
+            return Err(err.to_string());
         }
-        Err(why) => gaps.add("tree", &why),
+        Err(err) => gaps.add("tree", &err),
     }
     match managed {
-        Ok(answer) => out.differences = differences(&answer),
-        Err(why) => gaps.add("differences", &why),
+        Ok(response) => out.differences = differences(&response),
+        Err(err) => gaps.add("differences", &err),
     }
-    match windows_answer {
-        Ok(answer) => out.windows = Some(windows(&answer)),
-        Err(why) => gaps.add("sync windows", &why),
+    match windows_response {
+        Ok(response) => out.windows = Some(windows(&response)),
+        Err(err) => gaps.add("sync windows", &err),
     }
-    match events_answer {
-        Ok(answer) => out.events = Some(events(&answer)),
-        Err(why) => gaps.add("events", &why),
+    match events_response {
+        Ok(response) => out.events = Some(events(&response)),
+        Err(err) => gaps.add("events", &err),
     }
-    out.gaps = gaps.told();
+    out.gaps = gaps.into_lines();
     Ok(out)
 }
 
@@ -81,29 +81,31 @@ pub async fn details(
 struct Gaps(Vec<(String, Vec<&'static str>)>);
 
 impl Gaps {
-    fn add(&mut self, what: &'static str, why: &ArgoError) {
-        let why = why.to_string();
-        match self.0.iter_mut().find(|(known, _)| *known == why) {
-            Some((_, all)) => all.push(what),
-            None => self.0.push((why, vec![what])),
+    fn add(&mut self, part: &'static str, err: &ArgoError) {
+        let message = err.to_string();
+        match self.0.iter_mut().find(|(existing, _)| *existing == message) {
+            Some((_, parts)) => parts.push(part),
+            None => self.0.push((message, vec![part])),
         }
     }
 
-    fn told(self) -> Vec<Text> {
-        let told = |(why, what): (String, Vec<&str>)| format!("{}: {why}", what.join(", ")).into();
-        self.0.into_iter().map(told).collect()
+    fn into_lines(self) -> Vec<Text> {
+        let to_line = |(message, parts): (String, Vec<&str>)| {
+            format!("{}: {message}", parts.join(", ")).into()
+        };
+        self.0.into_iter().map(to_line).collect()
     }
 }
 
-fn object(one: Json<'_>) -> ObjectRef {
-    ObjectRef::new(one.text("kind"), one.text("namespace"), one.text("name"))
+fn object(item: Json<'_>) -> ObjectRef {
+    ObjectRef::new(item.text("kind"), item.text("namespace"), item.text("name"))
 }
 
 /// Returns the tree nodes in display order.
-fn tree(answer: &Value) -> Vec<TreeNode> {
-    let nodes: Vec<Json<'_>> = Json(answer).list("nodes").collect();
+fn tree(response: &Value) -> Vec<TreeNode> {
+    let nodes: Vec<Json<'_>> = Json(response).list("nodes").collect();
     // Resources that are missing from the cluster have no UID.
-    let known: BTreeSet<&str> = nodes
+    let uids: BTreeSet<&str> = nodes
         .iter()
         .map(|node| node.text("uid"))
         .filter(|uid| !uid.is_empty())
@@ -114,24 +116,24 @@ fn tree(answer: &Value) -> Vec<TreeNode> {
         let parent = node
             .list("parentRefs")
             .map(|parent| parent.text("uid"))
-            .find(|uid| known.contains(uid));
+            .find(|uid| uids.contains(uid));
         match parent {
             Some(uid) => children.entry(uid).or_default().push(*node),
             None => roots.push(*node),
         }
     }
-    let by_name = |one: &Json<'_>| (one.text("kind").to_owned(), one.text("name").to_owned());
+    let by_name = |node: &Json<'_>| (node.text("kind").to_owned(), node.text("name").to_owned());
     roots.sort_by_key(by_name);
     let mut out = Vec::with_capacity(nodes.len());
-    let mut open: Vec<(usize, Json<'_>)> = roots.into_iter().rev().map(|one| (0, one)).collect();
-    while let Some((depth, node)) = open.pop() {
+    let mut stack: Vec<(usize, Json<'_>)> = roots.into_iter().rev().map(|node| (0, node)).collect();
+    while let Some((depth, node)) = stack.pop() {
         out.push(tree_node(node, depth, false));
         let mut below = children.remove(node.text("uid")).unwrap_or_default();
         below.sort_by_key(by_name);
-        open.extend(below.into_iter().rev().map(|one| (depth + 1, one)));
+        stack.extend(below.into_iter().rev().map(|child| (depth + 1, child)));
     }
     out.extend(
-        Json(answer)
+        Json(response)
             .list("orphanedNodes")
             .map(|node| tree_node(node, 0, true)),
     );
@@ -141,8 +143,8 @@ fn tree(answer: &Value) -> Vec<TreeNode> {
 fn tree_node(node: Json<'_>, depth: usize, orphaned: bool) -> TreeNode {
     let info = |name: &str| {
         node.list("info")
-            .find(|one| one.text("name") == name)
-            .map_or("", |one| one.text("value"))
+            .find(|entry| entry.text("name") == name)
+            .map_or("", |entry| entry.text("value"))
     };
     let health = node
         .has("health.status")
@@ -166,12 +168,12 @@ fn tree_node(node: Json<'_>, depth: usize, orphaned: bool) -> TreeNode {
     }
 }
 
-fn differences(answer: &Value) -> Vec<Difference> {
-    Json(answer)
+fn differences(response: &Value) -> Vec<Difference> {
+    Json(response)
         .list("items")
         .filter(|item| !item.flag("hook"))
         .filter_map(difference)
-        .take(MOST)
+        .take(MAX_DIFFERENCES)
         .collect()
 }
 
@@ -185,9 +187,9 @@ fn difference(item: Json<'_>) -> Option<Difference> {
     };
     // Use what the server itself compares: both sides with its normalization applied.
     let live = state(item, "normalizedLiveState").or_else(|| state(item, "liveState"));
-    let wanted = state(item, "predictedLiveState").or_else(|| state(item, "targetState"));
+    let desired = state(item, "predictedLiveState").or_else(|| state(item, "targetState"));
     let lines = match kind {
-        DifferenceKind::Changed => compare(&manifest(live), &manifest(wanted)),
+        DifferenceKind::Changed => compare(&manifest(live), &manifest(desired)),
         DifferenceKind::Missing => compare("", &manifest(state(item, "targetState"))),
         DifferenceKind::Extra => Vec::new(),
     };
@@ -224,8 +226,8 @@ fn manifest(state: Option<Value>) -> String {
         ] {
             meta.shift_remove(field);
         }
-        if let Some(notes) = meta.get_mut("annotations").and_then(Value::as_object_mut) {
-            notes.shift_remove("kubectl.kubernetes.io/last-applied-configuration");
+        if let Some(annotations) = meta.get_mut("annotations").and_then(Value::as_object_mut) {
+            annotations.shift_remove("kubectl.kubernetes.io/last-applied-configuration");
         }
     }
     serde_yaml::to_string(&sorted(state)).unwrap_or_default()
@@ -246,10 +248,10 @@ fn sorted(value: Value) -> Value {
     }
 }
 
-fn compare(live: &str, wanted: &str) -> Vec<DiffLine> {
-    let diff = TextDiff::from_lines(live, wanted);
+fn compare(live: &str, desired: &str) -> Vec<DiffLine> {
+    let diff = TextDiff::from_lines(live, desired);
     let mut out = Vec::new();
-    for group in diff.grouped_ops(AROUND) {
+    for group in diff.grouped_ops(CONTEXT_LINES) {
         if !out.is_empty() {
             out.push(DiffLine::Gap);
         }
@@ -266,38 +268,39 @@ fn compare(live: &str, wanted: &str) -> Vec<DiffLine> {
 }
 
 /// Events of an application, newest first.
-fn events(answer: &Value) -> Vec<AppEvent> {
-    let mut all: Vec<AppEvent> = Json(answer)
+fn events(response: &Value) -> Vec<AppEvent> {
+    let mut all: Vec<AppEvent> = Json(response)
         .list("items")
-        .map(|one| AppEvent {
-            reason: one.text("reason").into(),
-            message: one.text("message").into(),
-            warning: one.text("type") == "Warning",
+        .map(|item| AppEvent {
+            reason: item.text("reason").into(),
+            message: item.text("message").into(),
+            warning: item.text("type") == "Warning",
             at: ["lastTimestamp", "eventTime", "firstTimestamp"]
                 .iter()
-                .find_map(|field| one.text(field).parse().ok()),
-            count: one.int("count").max(1),
+                .find_map(|field| item.text(field).parse().ok()),
+            count: item.int("count").max(1),
         })
         .collect();
-    all.sort_by_key(|one| std::cmp::Reverse(one.at));
+    all.sort_by_key(|event| std::cmp::Reverse(event.at));
     all
 }
 
-fn windows(answer: &Value) -> SyncWindows {
-    let answer = Json(answer);
-    let key =
-        |one: Json<'_>| ["kind", "schedule", "duration"].map(|field| one.text(field).to_owned());
-    let active: Vec<_> = answer.list("activeWindows").map(key).collect();
+fn windows(response: &Value) -> SyncWindows {
+    let response = Json(response);
+    let key = |window: Json<'_>| {
+        ["kind", "schedule", "duration"].map(|field| window.text(field).to_owned())
+    };
+    let active: Vec<_> = response.list("activeWindows").map(key).collect();
     SyncWindows {
-        can_sync: answer.flag("canSync"),
-        windows: answer
+        can_sync: response.flag("canSync"),
+        windows: response
             .list("assignedWindows")
-            .map(|one| SyncWindow {
-                kind: one.text("kind").into(),
-                schedule: one.text("schedule").into(),
-                duration: one.text("duration").into(),
-                manual: one.flag("manualSync"),
-                active: active.contains(&key(one)),
+            .map(|window| SyncWindow {
+                kind: window.text("kind").into(),
+                schedule: window.text("schedule").into(),
+                duration: window.text("duration").into(),
+                manual: window.flag("manualSync"),
+                active: active.contains(&key(window)),
             })
             .collect(),
     }
@@ -312,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tree_has_parents_before_children_and_tells_the_health_of_each() {
+    fn tree_lists_parents_before_children_with_health() {
         let nodes = tree(&recorded(include_str!(
             "../../../tests/recordings/argocd/tree-degraded.json"
         )));
@@ -336,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn orphans_stand_apart_and_circles_end() {
+    fn orphans_are_marked_and_cycles_terminate() {
         let nodes = tree(&recorded(
             r#"{"nodes":[{"kind":"A","name":"a","uid":"1"},{"kind":"B","name":"b","uid":"2","parentRefs":[{"uid":"3"}]},{"kind":"C","name":"c","uid":"3","parentRefs":[{"uid":"2"}]}],"orphanedNodes":[{"kind":"O","name":"o","uid":"9"}]}"#,
         ));
@@ -348,17 +351,17 @@ mod tests {
     }
 
     #[test]
-    fn one_reason_is_told_once() {
+    fn parts_with_the_same_error_are_grouped() {
         let mut gaps = Gaps::default();
-        let gone = ArgoError::Status(400, "app is not allowed in project \"x\"".into());
-        gaps.add("tree", &gone);
-        gaps.add("events", &gone);
+        let no_project = ArgoError::Status(400, "app is not allowed in project \"x\"".into());
+        gaps.add("tree", &no_project);
+        gaps.add("events", &no_project);
         gaps.add(
             "sync windows",
             &ArgoError::Status(403, "permission denied".into()),
         );
         assert_eq!(
-            gaps.told(),
+            gaps.into_lines(),
             [
                 "tree, events: 400 app is not allowed in project \"x\"",
                 "sync windows: 403 permission denied"
@@ -372,10 +375,13 @@ mod tests {
         let found = differences(&recorded(include_str!(
             "../../../tests/recordings/argocd/managed-out-of-sync.json"
         )));
-        let names: Vec<&str> = found.iter().map(|one| &*one.object.key.name).collect();
+        let names: Vec<&str> = found
+            .iter()
+            .map(|difference| &*difference.object.key.name)
+            .collect();
         let config = found
             .iter()
-            .find(|one| &*one.object.key.name == "drift-config")
+            .find(|difference| &*difference.object.key.name == "drift-config")
             .unwrap_or_else(|| unreachable!("{names:?}"));
         assert_eq!(config.kind, DifferenceKind::Changed);
         assert!(
@@ -392,29 +398,29 @@ mod tests {
     }
 
     #[test]
-    fn missing_and_extra_objects_are_told_apart() {
+    fn distinguishes_missing_and_extra_objects() {
         let found = differences(&recorded(
             r#"{"items":[{"kind":"A","name":"gone","liveState":"null","targetState":"{\"kind\":\"A\"}"},{"kind":"A","name":"extra","liveState":"{\"kind\":\"A\"}","targetState":"null"},{"kind":"A","name":"same","liveState":"{\"kind\":\"A\"}","targetState":"{\"kind\":\"A\"}"}]}"#,
         ));
-        let kinds: Vec<_> = found.iter().map(|one| one.kind).collect();
+        let kinds: Vec<_> = found.iter().map(|difference| difference.kind).collect();
         assert_eq!(kinds, [DifferenceKind::Missing, DifferenceKind::Extra]);
     }
 
     #[test]
-    fn events_are_told_newest_first_and_none_are_none() {
-        let told = events(&recorded(
+    fn events_are_sorted_newest_first_and_null_is_empty() {
+        let parsed = events(&recorded(
             r#"{"items":[{"reason":"ResourceUpdated","message":"a","type":"Normal","count":1,"lastTimestamp":"2026-11-23T14:27:45Z","eventTime":null},{"reason":"OperationCompleted","message":"b","type":"Warning","count":2,"lastTimestamp":"2026-11-23T14:31:37Z"}]}"#,
         ));
-        let words: Vec<(&str, bool, i64)> = told
+        let summary: Vec<(&str, bool, i64)> = parsed
             .iter()
-            .map(|one| (&*one.message, one.warning, one.count))
+            .map(|event| (&*event.message, event.warning, event.count))
             .collect();
-        assert_eq!(words, [("b", true, 2), ("a", false, 1)]);
+        assert_eq!(summary, [("b", true, 2), ("a", false, 1)]);
         assert!(events(&recorded(r#"{"items":null}"#)).is_empty());
     }
 
     #[test]
-    fn a_window_that_is_open_now_is_told() {
+    fn active_window_is_marked() {
         let found = windows(&recorded(
             r#"{"activeWindows":[{"kind":"deny","schedule":"0 0 * * *","duration":"24h","manualSync":false}],"assignedWindows":[{"kind":"deny","schedule":"0 0 * * *","duration":"24h","manualSync":false}],"canSync":false}"#,
         ));

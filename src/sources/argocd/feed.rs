@@ -9,44 +9,44 @@ use super::client::{ArgoError, Client};
 
 /// Once a stream has started, the server sends a keepalive comment every 15 s. After three missed
 /// comments the stream is considered dead.
-const SILENCE: Duration = Duration::from_secs(50);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(50);
 /// Field prefixes requested from the stream. Managed fields, which are a third of the data, are
 /// left out.
-const STREAMED: &str = "result.type,result.application.metadata.name,result.application.metadata.namespace,result.application.metadata.uid,result.application.metadata.resourceVersion,result.application.metadata.creationTimestamp,result.application.metadata.deletionTimestamp,result.application.metadata.finalizers,result.application.metadata.labels,result.application.metadata.annotations.argocd.argoproj.io/tracking-id,result.application.metadata.ownerReferences,result.application.spec,result.application.operation,result.application.status";
+const STREAM_FIELDS: &str = "result.type,result.application.metadata.name,result.application.metadata.namespace,result.application.metadata.uid,result.application.metadata.resourceVersion,result.application.metadata.creationTimestamp,result.application.metadata.deletionTimestamp,result.application.metadata.finalizers,result.application.metadata.labels,result.application.metadata.annotations.argocd.argoproj.io/tracking-id,result.application.metadata.ownerReferences,result.application.spec,result.application.operation,result.application.status";
 
 /// Maximum length of a line. An application with 5,000 resources is far below it.
-const LONGEST: usize = 16 << 20;
+const MAX_LINE_BYTES: usize = 16 << 20;
 
 /// Reads the application stream to its end and sends its messages to the channel.
 pub(super) async fn read(client: Arc<Client>, events: mpsc::Sender<Result<Vec<Value>, ArgoError>>) {
-    if let Err(why) = read_on(&client, &events).await {
-        let why = match why {
+    if let Err(err) = forward_messages(&client, &events).await {
+        let err = match err {
             // A proxy also returns these when it times out waiting for the headers, which only
             // arrive with the first message.
             ArgoError::Transport(_) | ArgoError::Status(502..=504, _) => {
-                ArgoError::Cut(why.to_string())
+                ArgoError::StreamClosed(err.to_string())
             }
             other => other,
         };
         // The receiver is dropped once the session has ended.
-        events.send(Err(why)).await.ok();
+        events.send(Err(err)).await.ok();
     }
 }
 
-async fn read_on(
+async fn forward_messages(
     client: &Client,
     events: &mpsc::Sender<Result<Vec<Value>, ArgoError>>,
 ) -> Result<(), ArgoError> {
     let mut response = client
-        .open("/v1/stream/applications", &[("fields", STREAMED)])
+        .open("/v1/stream/applications", &[("fields", STREAM_FIELDS)])
         .await?;
     let mut feed = Feed::default();
     loop {
-        let part = tokio::time::timeout(SILENCE, client.chunk(&mut response))
+        let part = tokio::time::timeout(IDLE_TIMEOUT, client.chunk(&mut response))
             .await
             .map_err(|_| ArgoError::Transport("the stream timed out".into()))??;
         let Some(part) = part else { return Ok(()) };
-        let messages = feed.take(&part)?;
+        let messages = feed.push_chunk(&part)?;
         if !messages.is_empty() && events.send(Ok(messages)).await.is_err() {
             return Ok(());
         }
@@ -64,24 +64,24 @@ impl Feed {
     ///
     /// # Errors
     /// When a message is an error, is not JSON, or exceeds the maximum length.
-    fn take(&mut self, part: &[u8]) -> Result<Vec<Value>, ArgoError> {
+    fn push_chunk(&mut self, part: &[u8]) -> Result<Vec<Value>, ArgoError> {
         self.rest.extend_from_slice(part);
         let mut messages = Vec::new();
         let Some(last) = self.rest.iter().rposition(|byte| *byte == b'\n') else {
-            return if self.rest.len() > LONGEST {
+            return if self.rest.len() > MAX_LINE_BYTES {
                 Err(ArgoError::Transport("a stream message is too long".into()))
             } else {
                 Ok(messages)
             };
         };
-        let whole: Vec<u8> = self.rest.drain(..=last).collect();
-        for line in whole.split(|byte| *byte == b'\n') {
+        let complete: Vec<u8> = self.rest.drain(..=last).collect();
+        for line in complete.split(|byte| *byte == b'\n') {
             // Skip keepalive comments and the empty lines that end an event.
             let Some(text) = line.strip_prefix(b"data:") else {
                 continue;
             };
-            let mut message: Value = serde_json::from_slice(text.trim_ascii()).map_err(|why| {
-                ArgoError::Transport(format!("a stream message is not valid JSON: {why}"))
+            let mut message: Value = serde_json::from_slice(text.trim_ascii()).map_err(|err| {
+                ArgoError::Transport(format!("a stream message is not valid JSON: {err}"))
             })?;
             if let Some(error) = message.get("error") {
                 return Err(ArgoError::in_stream(error));
@@ -106,22 +106,27 @@ mod tests {
             let mut feed = Feed::default();
             let mut seen = Vec::new();
             for part in STREAM.chunks(size) {
-                seen.extend(feed.take(part).unwrap());
+                seen.extend(feed.push_chunk(part).unwrap());
             }
-            let numbers: Vec<i64> = seen.iter().filter_map(|one| one["n"].as_i64()).collect();
+            let numbers: Vec<i64> = seen
+                .iter()
+                .filter_map(|message| message["n"].as_i64())
+                .collect();
             assert_eq!(numbers, [1, 2], "chunks of {size}");
         }
     }
 
     #[test]
-    fn an_error_in_the_stream_is_told_and_half_a_message_is_waited_for() {
+    fn stream_errors_are_returned_and_partial_messages_buffered() {
         let mut feed = Feed::default();
-        assert!(feed.take(b"data: {\"result\":{").unwrap().is_empty());
-        assert!(feed.take(b"}} broken\n").is_err());
+        assert!(feed.push_chunk(b"data: {\"result\":{").unwrap().is_empty());
+        assert!(feed.push_chunk(b"}} broken\n").is_err());
         let mut feed = Feed::default();
-        let said = feed
-            .take(b"data: {\"error\":{\"grpc_code\":14,\"http_code\":503,\"message\":\"gone\"}} \n")
+        let err = feed
+            .push_chunk(
+                b"data: {\"error\":{\"grpc_code\":14,\"http_code\":503,\"message\":\"gone\"}} \n",
+            )
             .unwrap_err();
-        assert_eq!(said.to_string(), "503 gone");
+        assert_eq!(err.to_string(), "503 gone");
     }
 }

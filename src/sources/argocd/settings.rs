@@ -62,18 +62,18 @@ pub struct Session(Arc<Mutex<Option<(SecretString, Instant)>>>);
 
 impl Session {
     /// Returns the token and the time at which it was stored.
-    pub(super) fn held(&self) -> Option<(SecretString, Instant)> {
+    pub(super) fn current(&self) -> Option<(SecretString, Instant)> {
         self.0
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
     }
 
-    pub(super) fn keep(&self, token: SecretString) {
+    pub(super) fn set(&self, token: SecretString) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((token, Instant::now()));
     }
 
-    pub(super) fn forget(&self) {
+    pub(super) fn clear(&self) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
     }
 }

@@ -15,7 +15,9 @@ pub(super) fn newest(object: &Object) -> Option<Time> {
         }
         _ => None,
     };
-    let conditions = conditions(object).iter().filter_map(|one| one.since.time());
+    let conditions = conditions(object)
+        .iter()
+        .filter_map(|condition| condition.since.time());
     let lifetime = meta.created.time().max(meta.deleting.time());
     conditions.chain(own).chain(lifetime).max()
 }
@@ -31,18 +33,18 @@ fn last_change(container: &ContainerStatus) -> Option<Time> {
 
 fn conditions(object: &Object) -> &[Condition] {
     match object {
-        Object::Pod(one) => &one.conditions,
-        Object::Node(one) => &one.conditions,
-        Object::Claim(one) => &one.conditions,
-        Object::Namespace(one) => &one.conditions,
-        Object::Workload(one) => &one.conditions,
-        Object::Job(one) => &one.conditions,
-        Object::App(one) => &one.conditions,
-        Object::Vm(one) => &one.conditions,
-        Object::Vmi(one) => &one.conditions,
-        Object::Migration(one) => &one.conditions,
-        Object::DataVolume(one) => &one.conditions,
-        Object::Custom(one) => &one.conditions,
+        Object::Pod(pod) => &pod.conditions,
+        Object::Node(node) => &node.conditions,
+        Object::Claim(pvc) => &pvc.conditions,
+        Object::Namespace(namespace) => &namespace.conditions,
+        Object::Workload(workload) => &workload.conditions,
+        Object::Job(job) => &job.conditions,
+        Object::App(app) => &app.conditions,
+        Object::Vm(vm) => &vm.conditions,
+        Object::Vmi(vmi) => &vmi.conditions,
+        Object::Migration(migration) => &migration.conditions,
+        Object::DataVolume(volume) => &volume.conditions,
+        Object::Custom(custom) => &custom.conditions,
         _ => &[],
     }
 }

@@ -7,23 +7,23 @@ use std::{
 };
 
 use super::Skipped;
-use crate::sources::spread::spread;
+use crate::sources::par_map::par_map;
 
 /// Maximum file size. Larger files are skipped and reported.
-const LARGEST: u64 = 512 * 1024 * 1024;
+const MAX_FILE_BYTES: u64 = 512 * 1024 * 1024;
 /// Number of bytes of a file that one thread reads at a time.
-pub(super) const STRETCH: usize = 16 << 20;
+pub(super) const CHUNK_BYTES: usize = 16 << 20;
 /// Message for an archive that cannot be read to its end.
 const DAMAGED: &str = "the archive is truncated or damaged";
 /// Maximum number of files to read.
-const MOST: usize = 200_000;
+const MAX_FILES: usize = 200_000;
 
 /// Receives the files of a dump.
-pub(super) trait Takes {
+pub(super) trait FileSink {
     /// Receives a file, named by its path from the root.
     fn file(&mut self, name: &str, body: Vec<u8>);
     /// Records a file, or part of one, that could not be read.
-    fn skip(&mut self, file: &str, why: String);
+    fn skip(&mut self, file: &str, reason: String);
 }
 
 /// An error in opening a dump.
@@ -37,24 +37,26 @@ pub struct DumpError {
 impl DumpError {
     /// Returns the error for a dump without objects, including a skipped file and its reason if
     /// there is one.
-    pub(super) fn nothing(path: &Path, skipped: Option<&Skipped>) -> Self {
-        let why = skipped.map_or_else(String::new, |one| format!("; {}: {}", one.file, one.why));
+    pub(super) fn no_objects(path: &Path, skipped: Option<&Skipped>) -> Self {
+        let detail = skipped.map_or_else(String::new, |skipped| {
+            format!("; {}: {}", skipped.file, skipped.why)
+        });
         Self {
             path: path.into(),
-            why: io::Error::other(format!("contains no Kubernetes objects{why}")),
+            why: io::Error::other(format!("contains no Kubernetes objects{detail}")),
         }
     }
 }
 
 /// Passes every file of the dump to the builder.
-pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError> {
-    let fail = |why| DumpError {
+pub(super) fn read_all(path: &Path, builder: &mut dyn FileSink) -> Result<(), DumpError> {
+    let fail = |err| DumpError {
         path: path.into(),
-        why,
+        why: err,
     };
     if fs::metadata(path).map_err(fail)?.is_dir() {
-        let mut left = MOST;
-        folder(path, path, builder, &mut left);
+        let mut remaining = MAX_FILES;
+        read_directory(path, path, builder, &mut remaining);
         return Ok(());
     }
     let name = path
@@ -66,10 +68,10 @@ pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError
         None => {
             // This is the only file, so skipping it is an error.
             let size = file.metadata().map_err(fail)?.len();
-            if let Some(why) = too_large(size) {
-                return Err(fail(io::Error::other(why)));
+            if let Some(reason) = too_large(size) {
+                return Err(fail(io::Error::other(reason)));
             }
-            builder.file(&name, whole(path, size).map_err(fail)?);
+            builder.file(&name, read_file(path, size).map_err(fail)?);
         }
     }
     Ok(())
@@ -77,20 +79,20 @@ pub(super) fn each(path: &Path, builder: &mut dyn Takes) -> Result<(), DumpError
 
 /// Reads a file of the given size. Most of the time for a large file goes into allocating memory,
 /// so it is read in parallel.
-fn whole(path: &Path, size: u64) -> io::Result<Vec<u8>> {
+fn read_file(path: &Path, size: u64) -> io::Result<Vec<u8>> {
     let size = usize::try_from(size).map_err(io::Error::other)?;
-    if size <= STRETCH {
+    if size <= CHUNK_BYTES {
         return fs::read(path);
     }
     let mut body = vec![0; size];
-    let stretches = (0..)
-        .step_by(STRETCH)
-        .zip(body.chunks_mut(STRETCH))
+    let chunks = (0..)
+        .step_by(CHUNK_BYTES)
+        .zip(body.chunks_mut(CHUNK_BYTES))
         .collect();
-    let read = spread(&mut (), stretches, |(), (from, stretch)| {
+    let read = par_map(&mut (), chunks, |(), (from, chunk)| {
         let mut file = fs::File::open(path)?;
         file.seek(io::SeekFrom::Start(from))?;
-        file.read_exact(stretch)
+        file.read_exact(chunk)
     });
     read.into_iter().collect::<io::Result<()>>()?;
     Ok(body)
@@ -98,11 +100,11 @@ fn whole(path: &Path, size: u64) -> io::Result<Vec<u8>> {
 
 /// Returns an error message if a file of this size is too large to read.
 fn too_large(bytes: u64) -> Option<String> {
-    let (size, most) = (bytes.div_ceil(1 << 20), LARGEST >> 20);
-    (size > most).then(|| format!("{size} MiB exceeds the limit of {most} MiB"))
+    let (size, limit) = (bytes.div_ceil(1 << 20), MAX_FILE_BYTES >> 20);
+    (size > limit).then(|| format!("{size} MiB exceeds the limit of {limit} MiB"))
 }
 
-fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
+fn read_directory(root: &Path, path: &Path, builder: &mut dyn FileSink, remaining: &mut usize) {
     let shown = |path: &Path| {
         path.strip_prefix(root)
             .unwrap_or(path)
@@ -113,7 +115,7 @@ fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
         Ok(entries) => entries
             .filter_map(|entry| Some(entry.ok()?.path()))
             .collect(),
-        Err(why) => return builder.skip(&shown(path), why.to_string()),
+        Err(err) => return builder.skip(&shown(path), err.to_string()),
     };
     entries.sort();
     for entry in entries {
@@ -122,34 +124,34 @@ fn folder(root: &Path, path: &Path, builder: &mut dyn Takes, left: &mut usize) {
             continue;
         };
         if kind.is_dir() {
-            folder(root, &entry, builder, left);
+            read_directory(root, &entry, builder, remaining);
             continue;
         }
         let name = shown(&entry);
-        if !kind.is_file() || !interesting(&name) {
+        if !kind.is_file() || !is_relevant(&name) {
             continue;
         }
-        if *left == 0 {
+        if *remaining == 0 {
             return builder.skip(
                 &name,
-                format!("more than {MOST} files: the rest are skipped"),
+                format!("more than {MAX_FILES} files: the rest are skipped"),
             );
         }
-        *left -= 1;
-        if let Some(why) = too_large(kind.len()) {
-            builder.skip(&name, why);
+        *remaining -= 1;
+        if let Some(reason) = too_large(kind.len()) {
+            builder.skip(&name, reason);
             continue;
         }
-        match whole(&entry, kind.len()) {
+        match read_file(&entry, kind.len()) {
             Ok(body) => builder.file(&name, body),
-            Err(why) => builder.skip(&name, why.to_string()),
+            Err(err) => builder.skip(&name, err.to_string()),
         }
     }
 }
 
 /// Whether a file may contain objects or a container log. Logs of node services are excluded,
 /// because they can be of any size.
-fn interesting(name: &str) -> bool {
+fn is_relevant(name: &str) -> bool {
     match super::extension(name) {
         "json" | "yaml" | "yml" => true,
         "log" => super::logs::key_of(name).is_some(),
@@ -158,48 +160,53 @@ fn interesting(name: &str) -> bool {
 }
 
 #[derive(Clone, Copy)]
-enum Packing {
+enum ArchiveCompression {
     Plain,
     Gzip,
     Xz,
     Zstd,
 }
 
-fn archive_kind(name: &str) -> Option<Packing> {
+fn archive_kind(name: &str) -> Option<ArchiveCompression> {
     let ends = |suffixes: &[&str]| suffixes.iter().any(|suffix| name.ends_with(suffix));
     if ends(&[".tar.gz", ".tgz"]) {
-        Some(Packing::Gzip)
+        Some(ArchiveCompression::Gzip)
     } else if ends(&[".tar.xz", ".txz"]) {
-        Some(Packing::Xz)
+        Some(ArchiveCompression::Xz)
     } else if ends(&[".tar.zst", ".tzst"]) {
-        Some(Packing::Zstd)
+        Some(ArchiveCompression::Zstd)
     } else {
-        ends(&[".tar"]).then_some(Packing::Plain)
+        ends(&[".tar"]).then_some(ArchiveCompression::Plain)
     }
 }
 
-fn archive(name: &str, packing: Packing, file: fs::File, builder: &mut dyn Takes) {
+fn archive(
+    name: &str,
+    compression: ArchiveCompression,
+    file: fs::File,
+    builder: &mut dyn FileSink,
+) {
     let file = io::BufReader::new(file);
-    let reader: Box<dyn Read> = match packing {
-        Packing::Plain => Box::new(file),
-        Packing::Gzip => Box::new(flate2::read::MultiGzDecoder::new(file)),
-        Packing::Xz => {
+    let reader: Box<dyn Read> = match compression {
+        ArchiveCompression::Plain => Box::new(file),
+        ArchiveCompression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(file)),
+        ArchiveCompression::Xz => {
             let (body, damage) = unpack_xz(file);
-            if let Some(why) = damage {
+            if let Some(reason) = damage {
                 // The data before the damage is usable, as with the other formats.
-                builder.skip(name, format!("{DAMAGED}: {why}"));
+                builder.skip(name, format!("{DAMAGED}: {reason}"));
                 let _ = entries(io::Cursor::new(body), builder);
                 return;
             }
             Box::new(io::Cursor::new(body))
         }
-        Packing::Zstd => match ruzstd::decoding::StreamingDecoder::new(file) {
+        ArchiveCompression::Zstd => match ruzstd::decoding::StreamingDecoder::new(file) {
             Ok(decoder) => Box::new(decoder),
-            Err(why) => return builder.skip(name, why.to_string()),
+            Err(err) => return builder.skip(name, err.to_string()),
         },
     };
-    if let Err(why) = entries(reader, builder) {
-        builder.skip(name, format!("{DAMAGED}: {why}"));
+    if let Err(err) = entries(reader, builder) {
+        builder.skip(name, format!("{DAMAGED}: {err}"));
     }
 }
 
@@ -209,7 +216,7 @@ fn unpack_xz(mut file: impl io::BufRead) -> (Vec<u8>, Option<String>) {
     struct Bounded(Vec<u8>);
     impl io::Write for Bounded {
         fn write(&mut self, part: &[u8]) -> io::Result<usize> {
-            if self.0.len() as u64 + part.len() as u64 > 4 * LARGEST {
+            if self.0.len() as u64 + part.len() as u64 > 4 * MAX_FILE_BYTES {
                 return Err(io::Error::other("unpacks to more than 2 GiB"));
             }
             self.0.extend_from_slice(part);
@@ -221,32 +228,34 @@ fn unpack_xz(mut file: impl io::BufRead) -> (Vec<u8>, Option<String>) {
     }
     let mut out = Bounded(Vec::new());
     let damage = lzma_rs::xz_decompress(&mut file, &mut out).err();
-    let words = |why| match why {
-        lzma_rs::error::Error::IoError(why) => why.to_string(),
-        lzma_rs::error::Error::HeaderTooShort(why) => why.to_string(),
-        lzma_rs::error::Error::LzmaError(why) | lzma_rs::error::Error::XzError(why) => why,
+    let to_message = |err| match err {
+        lzma_rs::error::Error::IoError(cause) => cause.to_string(),
+        lzma_rs::error::Error::HeaderTooShort(cause) => cause.to_string(),
+        lzma_rs::error::Error::LzmaError(message) | lzma_rs::error::Error::XzError(message) => {
+            message
+        }
     };
-    (out.0, damage.map(words))
+    (out.0, damage.map(to_message))
 }
 
-fn entries(reader: impl Read, builder: &mut dyn Takes) -> io::Result<()> {
+fn entries(reader: impl Read, builder: &mut dyn FileSink) -> io::Result<()> {
     let mut archive = tar::Archive::new(reader);
     for (seen, entry) in archive.entries()?.enumerate() {
         let mut entry = entry?;
         // Nothing is written to disk, so the path is only a name and cannot do harm.
         let name = entry.path()?.display().to_string();
-        if !entry.header().entry_type().is_file() || !interesting(&name) {
+        if !entry.header().entry_type().is_file() || !is_relevant(&name) {
             continue;
         }
-        if seen >= MOST {
+        if seen >= MAX_FILES {
             builder.skip(
                 &name,
-                format!("more than {MOST} files: the rest are skipped"),
+                format!("more than {MAX_FILES} files: the rest are skipped"),
             );
             break;
         }
-        if let Some(why) = too_large(entry.size()) {
-            builder.skip(&name, why);
+        if let Some(reason) = too_large(entry.size()) {
+            builder.skip(&name, reason);
             continue;
         }
         let mut body = Vec::new();

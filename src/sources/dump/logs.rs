@@ -5,7 +5,7 @@ use std::{borrow::Cow, sync::Arc};
 use crate::domain::LogKey;
 
 /// Maximum number of bytes kept of a log. The tail is kept, because it shows why a container died.
-const KEPT: usize = 512 * 1024;
+const MAX_LOG_BYTES: usize = 512 * 1024;
 
 /// Returns the container that a log path belongs to. Two layouts are supported:
 /// `…/logs/NS/POD/CONTAINER[.previous].log` and
@@ -48,13 +48,13 @@ pub(super) fn key_of(path: &str) -> Option<LogKey> {
 
 /// Returns a log as text without the kubelet's line timestamps, truncated to its tail if it is
 /// long.
-pub(super) fn bounded(body: &[u8]) -> Arc<str> {
+pub(super) fn log_tail(body: &[u8]) -> Arc<str> {
     let text = String::from_utf8_lossy(body);
-    let text = unstamped(&text).map_or(text, Cow::Owned);
-    if text.len() <= KEPT {
+    let text = strip_timestamps(&text).map_or(text, Cow::Owned);
+    if text.len() <= MAX_LOG_BYTES {
         return text.into();
     }
-    let mut from = text.len() - KEPT;
+    let mut from = text.len() - MAX_LOG_BYTES;
     while !text.is_char_boundary(from) {
         from += 1;
     }
@@ -66,8 +66,8 @@ pub(super) fn bounded(body: &[u8]) -> Arc<str> {
 }
 
 /// Strips the timestamps if every line has one and they have the kubelet's nanosecond precision.
-fn unstamped(text: &str) -> Option<String> {
-    let mut fine = false;
+fn strip_timestamps(text: &str) -> Option<String> {
+    let mut has_nanoseconds = false;
     let mut out = String::with_capacity(text.len());
     for line in text.lines() {
         let (stamp, rest) = line.split_once(' ').unwrap_or((line, ""));
@@ -77,11 +77,11 @@ fn unstamped(text: &str) -> Option<String> {
         if day.len() != 10 || seconds.len() != 8 || !digits {
             return None;
         }
-        fine |= fraction.len() > 6;
+        has_nanoseconds |= fraction.len() > 6;
         out.push_str(rest);
         out.push('\n');
     }
-    fine.then_some(out)
+    has_nanoseconds.then_some(out)
 }
 
 #[cfg(test)]
@@ -89,16 +89,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_of_the_kubelet_are_taken_off_and_those_of_a_program_stay() {
+    fn only_kubelet_timestamps_are_stripped() {
         let stamped = "2026-01-02T03:04:05.123456789Z Error: a\n2026-01-02T03:04:05.12Z   at b\n";
-        assert_eq!(&*bounded(stamped.as_bytes()), "Error: a\n  at b\n");
-        for own in ["2026-01-02T03:04:05.123456Z INFO up\n", "INFO up\n"] {
-            assert_eq!(&*bounded(own.as_bytes()), own);
+        assert_eq!(&*log_tail(stamped.as_bytes()), "Error: a\n  at b\n");
+        for log in ["2026-01-02T03:04:05.123456Z INFO up\n", "INFO up\n"] {
+            assert_eq!(&*log_tail(log.as_bytes()), log);
         }
     }
 
     #[test]
-    fn knows_the_layouts() {
+    fn recognizes_both_path_layouts() {
         for (path, expected) in [
             (
                 "logs/media/sonarr-1/sonarr.log",
@@ -128,9 +128,9 @@ mod tests {
     }
 
     #[test]
-    fn keeps_the_tail_from_a_whole_line() {
+    fn tail_starts_at_a_line_boundary() {
         let body = "line of a log\n".repeat(100_000);
-        let kept = bounded(body.as_bytes());
-        assert!(kept.len() <= KEPT && kept.starts_with("line of a log\n"));
+        let kept = log_tail(body.as_bytes());
+        assert!(kept.len() <= MAX_LOG_BYTES && kept.starts_with("line of a log\n"));
     }
 }

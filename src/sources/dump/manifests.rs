@@ -13,30 +13,30 @@ use crate::sources::kube::each_manifest;
 pub fn manifests(
     path: &Path,
     kinds: &[&str],
-    take: &mut dyn FnMut(&str, &str),
+    visit: &mut dyn FnMut(&str, &str),
 ) -> Result<(), DumpError> {
-    let mut take = |kind: &str, text: &str| {
+    let mut visit_matching = |kind: &str, text: &str| {
         if kinds.contains(&kind) {
-            take(kind, text);
+            visit(kind, text);
         }
     };
-    files::each(
+    files::read_all(
         path,
-        &mut Shower {
+        &mut ManifestVisitor {
             kinds,
-            take: &mut take,
+            visit: &mut visit_matching,
         },
     )
 }
 
-struct Shower<'a> {
+struct ManifestVisitor<'a> {
     kinds: &'a [&'a str],
-    take: &'a mut dyn FnMut(&str, &str),
+    visit: &'a mut dyn FnMut(&str, &str),
 }
 
-impl files::Takes for Shower<'_> {
+impl files::FileSink for ManifestVisitor<'_> {
     fn file(&mut self, name: &str, body: Vec<u8>) {
-        let body = text::plain(&body);
+        let body = text::normalize(&body);
         let Ok(text) = str::from_utf8(&body) else {
             return;
         };
@@ -46,11 +46,11 @@ impl files::Takes for Shower<'_> {
         }
         match extension(name) {
             "json" => {
-                each_manifest(text, self.take).ok();
+                each_manifest(text, self.visit).ok();
             }
             "yaml" | "yml" => {
                 for document in yaml::documents(text).unwrap_or_default() {
-                    each_manifest(&document, self.take).ok();
+                    each_manifest(&document, self.visit).ok();
                 }
             }
             _ => {}

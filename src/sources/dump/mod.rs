@@ -3,7 +3,7 @@
 //! A kind is known if the dump contains at least one object or list of it. Any other kind is
 //! unknown, which is not the same as having no objects.
 
-mod beside;
+mod capture_extras;
 mod clock;
 mod files;
 mod logs;
@@ -19,16 +19,16 @@ use std::{collections::BTreeSet, path::Path, sync::Arc};
 use crate::{
     domain::{Freshness, Kind, LogBook, Object, Text, Time},
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
-    sources::spread::spread,
+    sources::par_map::par_map,
 };
 
-pub use beside::Beside;
+pub use capture_extras::CaptureExtras;
 pub use files::DumpError;
-use files::Takes;
+use files::FileSink;
 pub use manifests::manifests;
 
 /// Number of bytes of files to collect before parsing them in parallel.
-const PILE: usize = 128 << 20;
+const BATCH_BYTES: usize = 128 << 20;
 
 /// A loaded dump.
 #[derive(Clone, Debug)]
@@ -59,10 +59,10 @@ pub struct Skipped {
 /// listed in [`Dump::skipped`].
 pub fn read(path: &Path) -> Result<Dump, DumpError> {
     let mut builder = Builder::default();
-    files::each(path, &mut builder)?;
-    builder.read_pile();
+    files::read_all(path, &mut builder)?;
+    builder.parse_batch();
     if !builder.found {
-        return Err(DumpError::nothing(path, builder.skipped.first()));
+        return Err(DumpError::no_objects(path, builder.skipped.first()));
     }
     Ok(builder.finish(path))
 }
@@ -78,71 +78,72 @@ struct Builder {
     skipped: Vec<Skipped>,
     reader: objects::Reader,
     /// Name and contents of the object files that have not been parsed yet.
-    pile: Vec<(String, Vec<u8>)>,
+    batch: Vec<(String, Vec<u8>)>,
     /// Their total size in bytes.
-    piled: usize,
+    batch_bytes: usize,
     /// Whether any file contained cluster data.
     found: bool,
 }
 
-impl Takes for Builder {
+impl FileSink for Builder {
     fn file(&mut self, name: &str, body: Vec<u8>) {
         if let Some(key) = logs::key_of(name) {
             // must-gather leaves an empty file if it had to fetch the log another way.
             if self.logs.at(&key).is_none() || !body.is_empty() {
-                self.logs.put(key, Ok(logs::bounded(&body)));
+                self.logs.put(key, Ok(logs::log_tail(&body)));
             }
             return;
         }
         if !matches!(extension(name), "json" | "yaml" | "yml") {
             return;
         }
-        self.piled += body.len();
-        self.pile.push((name.to_owned(), body));
-        if self.piled >= PILE {
-            self.read_pile();
+        self.batch_bytes += body.len();
+        self.batch.push((name.to_owned(), body));
+        if self.batch_bytes >= BATCH_BYTES {
+            self.parse_batch();
         }
     }
 
-    fn skip(&mut self, file: &str, why: String) {
+    fn skip(&mut self, file: &str, reason: String) {
         self.skipped.push(Skipped {
             file: file.into(),
-            why,
+            why: reason,
         });
     }
 }
 
 impl Builder {
-    fn read_pile(&mut self) {
-        let pile = std::mem::take(&mut self.pile);
-        self.piled = 0;
-        let all = spread(&mut self.reader, pile, |reader, (name, body)| {
+    fn parse_batch(&mut self) {
+        let batch = std::mem::take(&mut self.batch);
+        self.batch_bytes = 0;
+        let results = par_map(&mut self.reader, batch, |reader, (name, body)| {
             (reader.file(&name, &body), name)
         });
-        for (result, name) in all {
-            self.take(&name, result);
+        for (result, name) in results {
+            self.add_file(&name, result);
         }
     }
 
-    fn take(&mut self, name: &str, result: Result<objects::Read, String>) {
-        let read = result.unwrap_or_else(|why| {
-            self.skip(name, why);
-            objects::Read::default()
+    fn add_file(&mut self, name: &str, result: Result<objects::FileContents, String>) {
+        let contents = result.unwrap_or_else(|reason| {
+            self.skip(name, reason);
+            objects::FileContents::default()
         });
-        for why in read.skipped {
-            self.skip(name, why);
+        for reason in contents.skipped {
+            self.skip(name, reason);
         }
-        self.found |=
-            !(read.kinds.is_empty() && read.objects.is_empty() && read.updates.is_empty());
-        self.kinds.extend(read.kinds);
-        for (kind, group) in read.other_kinds {
+        self.found |= !(contents.kinds.is_empty()
+            && contents.objects.is_empty()
+            && contents.updates.is_empty());
+        self.kinds.extend(contents.kinds);
+        for (kind, group) in contents.other_kinds {
             self.others.list(kind, group);
         }
-        for object in read.objects {
+        for object in contents.objects {
             self.object(object);
         }
-        self.newest = self.newest.max(read.at);
-        for update in read.updates {
+        self.newest = self.newest.max(contents.at);
+        for update in contents.updates {
             self.inventory.apply(update);
         }
     }
@@ -160,14 +161,14 @@ impl Builder {
 
     /// Returns the freshness of a kind without data: its file could not be read, or there is no
     /// file.
-    fn why_unread(&self, kind: Kind) -> Freshness {
-        let is_its_file = |one: &&Skipped| {
-            let name = Path::new(&one.file).file_stem();
+    fn freshness_of_missing(&self, kind: Kind) -> Freshness {
+        let is_its_file = |skipped: &&Skipped| {
+            let name = Path::new(&skipped.file).file_stem();
             name.is_some_and(|name| name == kind.resource().plural)
         };
         match self.skipped.iter().find(is_its_file) {
-            Some(one) => Freshness::Unreachable {
-                why: format!("{}: {}", one.file, one.why).into(),
+            Some(skipped) => Freshness::Unreachable {
+                why: format!("{}: {}", skipped.file, skipped.why).into(),
                 retry: None,
             },
             None => Freshness::NotConfigured,
@@ -180,7 +181,7 @@ impl Builder {
         for kind in Kind::ALL.iter().copied() {
             let freshness = match self.kinds.contains(&kind) {
                 true => Freshness::Live(now),
-                false => self.why_unread(kind),
+                false => self.freshness_of_missing(kind),
             };
             self.inventory.apply(Update::Freshness(kind, freshness));
         }
@@ -222,7 +223,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::Pod,
-        sources::kube::{ManifestReader, Pieces},
+        sources::kube::{ManifestReader, SplitList},
     };
 
     /// Writes files below a directory, creating parent directories as needed.
@@ -235,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_must_gather_is_read_and_what_is_broken_is_named() {
+    fn must_gather_is_read_and_broken_files_are_reported() {
         let root = tempfile::tempdir().unwrap();
         let pods = "---\napiVersion: v1\nkind: PodList\nitems:\n- metadata: {name: a-0, namespace: app}\n  status: {phase: Running}\n";
         write(
@@ -266,7 +267,7 @@ mod tests {
         assert!(dump.inventory.pods.find("app", "a-0").is_some());
         assert!(dump.inventory.nodes.find("", "w1").is_some());
         assert_eq!(dump.logs.get("app", "a-0", "a", false), Some(Ok("up\n")));
-        let skipped: Vec<&str> = dump.skipped.iter().map(|one| &*one.file).collect();
+        let skipped: Vec<&str> = dump.skipped.iter().map(|skipped| &*skipped.file).collect();
         assert_eq!(skipped, ["release/cut.json"]);
     }
 
@@ -278,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn kinds_of_one_name_are_kept_apart_by_their_groups() {
+    fn kinds_with_the_same_name_are_distinguished_by_group() {
         let object =
             |version, kind| json!({"apiVersion": version, "kind": kind, "metadata": {"name": "x"}});
         let mut event = object("v1", "Event");
@@ -292,7 +293,10 @@ mod tests {
             event,
         ]))
         .inventory;
-        let kinds: Vec<&str> = inventory.custom_objects().map(|one| &*one.kind).collect();
+        let kinds: Vec<&str> = inventory
+            .custom_objects()
+            .map(|custom| &*custom.kind)
+            .collect();
         assert_eq!(
             kinds,
             [
@@ -310,16 +314,16 @@ mod tests {
             "Node.longhorn.io"
         );
         assert_eq!(
-            inventory.kinds_called("BACKUPS"),
+            inventory.kinds_matching("BACKUPS"),
             ["Backup", "Backup.longhorn.io"]
         );
-        assert_eq!(inventory.kinds_called("service"), ["Service"]);
-        assert_eq!(inventory.kinds_called("deployment.apps"), ["Deployment"]);
-        assert!(inventory.kinds_called("thing").is_empty());
+        assert_eq!(inventory.kinds_matching("service"), ["Service"]);
+        assert_eq!(inventory.kinds_matching("deployment.apps"), ["Deployment"]);
+        assert!(inventory.kinds_matching("thing").is_empty());
     }
 
     #[test]
-    fn the_clock_goes_by_container_states_and_conditions_too() {
+    fn dump_time_includes_container_states_and_conditions() {
         let (created, later) = ("2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z");
         for status in [
             json!({"conditions": [{"type": "Ready", "lastTransitionTime": later}]}),
@@ -350,23 +354,23 @@ mod tests {
     }
 
     #[test]
-    fn a_list_is_the_same_however_it_was_printed_and_saved() {
+    fn list_parses_the_same_in_every_format_and_encoding() {
         let list = list();
         let yaml = serde_yaml::to_string(&list).unwrap();
         // A leading space prevents the list from being split.
         let whole = pods("all.json", format!(" {list}").as_bytes());
         assert_eq!((whole.0.len(), whole.1.len()), (600, 0));
-        for (name, text, cut) in [
+        for (name, text, split) in [
             (
                 "all.json",
                 list.to_string(),
-                printed::json as fn(&[u8]) -> Option<Pieces<'_>>,
+                printed::json as fn(&[u8]) -> Option<SplitList<'_>>,
             ),
             ("all.json", format!("{list:#}\n"), printed::json),
             ("all.yaml", yaml, printed::yaml),
         ] {
-            let pieces = cut(text.as_bytes()).unwrap();
-            let quick = ManifestReader::default().pieces(&pieces).unwrap();
+            let pieces = split(text.as_bytes()).unwrap();
+            let quick = ManifestReader::default().read_split(&pieces).unwrap();
             assert_eq!(quick.objects.len(), 600);
             let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
             let wide: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -377,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_cut_or_a_broken_item_loses_nothing_else() {
+    fn wrong_split_or_broken_item_does_not_lose_other_items() {
         let mut list = list();
         let inner = list["items"][0].clone();
         list["items"][1]["spec"] = json!({"unknown": [inner, inner]});
@@ -392,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_that_ends_early_is_named_and_skipped() {
+    fn truncated_list_is_reported_and_skipped() {
         let list = list();
         let yaml = serde_yaml::to_string(&list).unwrap();
         for (name, text) in [
@@ -414,21 +418,24 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_read_in_stretches_is_whole() {
-        let text = format!("{}{}", " ".repeat(files::STRETCH - 100), list());
+    fn file_read_in_chunks_is_complete() {
+        let text = format!("{}{}", " ".repeat(files::CHUNK_BYTES - 100), list());
         assert_eq!(pods("all.json", text.as_bytes()).0.len(), 600);
     }
 
     #[test]
-    fn a_file_that_is_too_large_is_not_cut_but_said_to_be() {
+    fn oversized_file_is_reported_rather_than_truncated() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("events.json");
         let file = std::fs::File::create(&path).unwrap();
         // A sparse file, which uses no disk space.
         file.set_len((512 << 20) + 1).unwrap();
-        let why = read(&path).unwrap_err().to_string();
-        assert!(why.contains("513 MiB exceeds the limit of 512 MiB"), "{why}");
-        let why = read(root.path()).unwrap_err().to_string();
-        assert!(why.contains("events.json: 513 MiB"), "{why}");
+        let error = read(&path).unwrap_err().to_string();
+        assert!(
+            error.contains("513 MiB exceeds the limit of 512 MiB"),
+            "{error}"
+        );
+        let error = read(root.path()).unwrap_err().to_string();
+        assert!(error.contains("events.json: 513 MiB"), "{error}");
     }
 }

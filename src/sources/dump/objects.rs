@@ -1,6 +1,6 @@
 //! Parses the objects and statistics in the files of a dump.
 
-use super::{Beside, printed, text, yaml};
+use super::{CaptureExtras, printed, text, yaml};
 use crate::{
     domain::{Kind, Object, Time},
     inventory::Update,
@@ -9,7 +9,7 @@ use crate::{
 
 /// The contents of one file.
 #[derive(Debug, Default)]
-pub(super) struct Read {
+pub(super) struct FileContents {
     pub objects: Vec<Object>,
     pub kinds: Vec<Kind>,
     /// Kind and group of lists of other kinds.
@@ -34,22 +34,22 @@ impl Reader {
     ///
     /// # Errors
     /// Returns a message, with line and column if the file is text.
-    pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<Read, String> {
-        let body = text::plain(body);
+    pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<FileContents, String> {
+        let body = text::normalize(body);
         let is_json = super::extension(name) == "json";
-        let cut = if is_json {
+        let split = if is_json {
             printed::json
         } else {
             printed::yaml
         };
-        if let Some(list) = cut(&body).and_then(|pieces| self.manifests.pieces(&pieces)) {
+        if let Some(list) = split(&body).and_then(|pieces| self.manifests.read_split(&pieces)) {
             return Ok(list.into());
         }
-        let text = str::from_utf8(&body).map_err(|why| format!("not valid UTF-8: {why}"))?;
+        let text = str::from_utf8(&body).map_err(|err| format!("not valid UTF-8: {err}"))?;
         if is_json {
             return self.json(text);
         }
-        let mut all = Read::default();
+        let mut all = FileContents::default();
         for document in yaml::documents(text)? {
             let read = self.json(&document)?;
             if read.unfinished {
@@ -67,20 +67,20 @@ impl Reader {
         Ok(all)
     }
 
-    fn json(&mut self, text: &str) -> Result<Read, String> {
+    fn json(&mut self, text: &str) -> Result<FileContents, String> {
         // Kubernetes objects are maps. A top-level array comes from another program, such as etcd
         // in a must-gather.
         if text.trim().is_empty() || text.trim_start().starts_with('[') {
-            return Ok(Read::default());
+            return Ok(FileContents::default());
         }
         let manifest = self.manifests.read(text)?;
         let (foreign, usage) = (manifest.foreign, manifest.usage);
-        let mut read = Read::from(manifest);
+        let mut read = FileContents::from(manifest);
         if foreign {
-            match Beside::read(text)? {
-                Some(beside) => {
-                    read.at = Some(beside.at);
-                    read.updates.extend(beside.updates());
+            match CaptureExtras::read(text)? {
+                Some(extras) => {
+                    read.at = Some(extras.at);
+                    read.updates.extend(extras.updates());
                 }
                 None => read.updates.extend(summary_update(text)),
             }
@@ -91,14 +91,14 @@ impl Reader {
     }
 }
 
-impl From<Manifest> for Read {
+impl From<Manifest> for FileContents {
     fn from(manifest: Manifest) -> Self {
         Self {
             objects: manifest.objects,
             kinds: manifest.kinds,
             other_kinds: manifest.other_kinds,
-            skipped: manifest.broken,
-            unfinished: manifest.unfinished,
+            skipped: manifest.errors,
+            unfinished: manifest.truncated,
             ..Self::default()
         }
     }

@@ -28,13 +28,13 @@ impl OtherKinds {
         let kinds: Vec<_> = self.0.keys().cloned().collect();
         for ((kind, group), objects) in self.0 {
             let all = kinds.iter().map(|(kind, group)| (&**kind, &**group));
-            let known = ApiKind::guessed(&kind_name_among(&kind, &group, all), &group);
+            let api_kind = ApiKind::guessed(&kind_name_among(&kind, &group, all), &group);
             if objects.is_empty() {
-                inventory.put(Object::Custom(known.record(&ReadState::Listed).into()));
+                inventory.put(Object::Custom(api_kind.record(&ReadState::Listed).into()));
             }
             for mut object in objects {
-                if object.kind != known.name {
-                    Arc::make_mut(&mut object).kind = known.name.clone();
+                if object.kind != api_kind.name {
+                    Arc::make_mut(&mut object).kind = api_kind.name.clone();
                 }
                 inventory.put(Object::Custom(object));
             }

@@ -6,13 +6,13 @@ use std::borrow::Cow;
 use memchr::memmem::{find, find_iter, rfind};
 
 use super::{text::spaces, yaml};
-use crate::sources::kube::Pieces;
+use crate::sources::kube::SplitList;
 
 /// Maximum offset of `items` in a single-line list, and of `metadata` in an item.
-const NEAR: usize = 512;
+const SEARCH_WINDOW: usize = 512;
 
 /// Splits a JSON list, either indented as `oc get` prints it or on one line as a server sends it.
-pub(super) fn json(body: &[u8]) -> Option<Pieces<'_>> {
+pub(super) fn json(body: &[u8]) -> Option<SplitList<'_>> {
     match body.strip_prefix(b"{\n") {
         Some(fields) => indented(body, &fields[..spaces(fields)]),
         None => in_one_line(body),
@@ -21,7 +21,7 @@ pub(super) fn json(body: &[u8]) -> Option<Pieces<'_>> {
 
 /// Splits an indented list. JSON strings cannot contain line breaks, so the indentation shows where
 /// each item starts.
-fn indented<'a>(body: &'a [u8], outer: &[u8]) -> Option<Pieces<'a>> {
+fn indented<'a>(body: &'a [u8], outer: &[u8]) -> Option<SplitList<'a>> {
     let from = after(body, &[b"\n", outer, b"\"items\": [\n"].concat())?;
     let to = from + rfind(&body[from..], &[b"\n", outer, b"]"].concat())?;
     let list = &body[from..to];
@@ -29,7 +29,7 @@ fn indented<'a>(body: &'a [u8], outer: &[u8]) -> Option<Pieces<'a>> {
     for item in items.iter_mut().rev().skip(1) {
         *item = item.strip_suffix(b",\n")?;
     }
-    Some(Pieces {
+    Some(SplitList {
         frame: String::from_utf8([&body[..from], &body[to..]].concat()).ok()?,
         items,
         as_json: |item| String::from_utf8(unindented(item)).ok().map(Cow::Owned),
@@ -50,16 +50,16 @@ fn unindented(item: &[u8]) -> Vec<u8> {
 }
 
 /// Splits a single-line list. All items of one kind start like the first one, up to their metadata.
-fn in_one_line(body: &[u8]) -> Option<Pieces<'_>> {
-    let near = |from: usize| &body[from..body.len().min(from + NEAR)];
-    let from = after(near(0), b"\"items\":[")?;
-    let start = &body[from..from + after(near(from), b"\"metadata\":{")?];
+fn in_one_line(body: &[u8]) -> Option<SplitList<'_>> {
+    let window = |from: usize| &body[from..body.len().min(from + SEARCH_WINDOW)];
+    let from = after(window(0), b"\"items\":[")?;
+    let start = &body[from..from + after(window(from), b"\"metadata\":{")?];
     let to = from + rfind(&body[from..], b"]")?;
     let mut items = split(&body[from..to], b"},", start);
     for item in items.iter_mut().rev().skip(1) {
         *item = item.strip_suffix(b",")?;
     }
-    Some(Pieces {
+    Some(SplitList {
         frame: String::from_utf8([&body[..from], &body[to..]].concat()).ok()?,
         items,
         as_json: |item| str::from_utf8(item).ok().map(Cow::Borrowed),
@@ -67,16 +67,16 @@ fn in_one_line(body: &[u8]) -> Option<Pieces<'_>> {
 }
 
 /// Splits a YAML list whose entries start in the first column. Each item keeps its dash.
-pub(super) fn yaml(body: &[u8]) -> Option<Pieces<'_>> {
+pub(super) fn yaml(body: &[u8]) -> Option<SplitList<'_>> {
     let from = after(body, b"\nitems:\n").filter(|from| body[*from..].starts_with(b"- "))?;
     let mut items = split(&body[from..], b"\n", b"- ");
     let last = items.last_mut()?;
-    let is_over = |end: &usize| !matches!(last.get(end + 1), Some(b' ' | b'\n'));
-    let end = memchr::memchr_iter(b'\n', last).find(is_over)?;
-    let (own, rest) = last.split_at(end + 1);
-    *last = own;
+    let ends_item = |end: &usize| !matches!(last.get(end + 1), Some(b' ' | b'\n'));
+    let end = memchr::memchr_iter(b'\n', last).find(ends_item)?;
+    let (item, rest) = last.split_at(end + 1);
+    *last = item;
     let frame = [&body[..from - 1], b" []\n", rest].concat();
-    Some(Pieces {
+    Some(SplitList {
         frame: yaml::document(str::from_utf8(&frame).ok()?)?,
         items,
         as_json: |item| yaml::entry(str::from_utf8(item).ok()?).map(Cow::Owned),
@@ -90,8 +90,8 @@ fn after(body: &[u8], mark: &[u8]) -> Option<usize> {
 
 /// Splits wherever `end` is followed by `start`, between the two.
 fn split<'a>(list: &'a [u8], end: &[u8], start: &[u8]) -> Vec<&'a [u8]> {
-    let seam = [end, start].concat();
-    let ends = find_iter(list, &seam).map(|at| at + end.len());
+    let boundary = [end, start].concat();
+    let ends = find_iter(list, &boundary).map(|at| at + end.len());
     let mut from = 0;
     let piece = |to| &list[std::mem::replace(&mut from, to)..to];
     ends.chain([list.len()]).map(piece).collect()

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 /// Removes the byte order mark and converts CRLF to LF. UTF-16, which `oc get … > file` produces in
 /// Windows PowerShell, is converted to UTF-8.
-pub(super) fn plain(body: &[u8]) -> Cow<'_, [u8]> {
+pub(super) fn normalize(body: &[u8]) -> Cow<'_, [u8]> {
     let body = match body {
-        [0xff, 0xfe, rest @ ..] => narrow(rest, u16::from_le_bytes).into(),
-        [0xfe, 0xff, rest @ ..] => narrow(rest, u16::from_be_bytes).into(),
+        [0xff, 0xfe, rest @ ..] => utf16_to_utf8(rest, u16::from_le_bytes).into(),
+        [0xfe, 0xff, rest @ ..] => utf16_to_utf8(rest, u16::from_be_bytes).into(),
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => Cow::from(rest),
     };
     let first = memchr::memchr(b'\n', &body).map_or(&[][..], |end| &body[..end]);
@@ -15,17 +15,17 @@ pub(super) fn plain(body: &[u8]) -> Cow<'_, [u8]> {
         return body;
     }
     let lines = body.split_inclusive(|byte| *byte == b'\n');
-    let mut fed = Vec::with_capacity(body.len());
+    let mut converted = Vec::with_capacity(body.len());
     for line in lines {
         match line.strip_suffix(b"\r\n") {
-            Some(line) => fed.extend(line.iter().chain(b"\n")),
-            None => fed.extend(line),
+            Some(line) => converted.extend(line.iter().chain(b"\n")),
+            None => converted.extend(line),
         }
     }
-    fed.into()
+    converted.into()
 }
 
-fn narrow(body: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
+fn utf16_to_utf8(body: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
     let units: Vec<u16> = body.as_chunks().0.iter().copied().map(unit).collect();
     String::from_utf16_lossy(&units).into_bytes()
 }

@@ -10,7 +10,7 @@ mod scalar;
 use serde::Deserialize;
 
 /// Maximum nesting depth. The full parser has its own limit.
-const DEEPEST: usize = 100;
+const MAX_DEPTH: usize = 100;
 
 /// Converts each document to JSON. Empty documents are omitted, and `managedFields` may be.
 ///
@@ -18,25 +18,25 @@ const DEEPEST: usize = 100;
 /// When the text is not valid YAML. The message includes the line and column.
 pub(super) fn documents(text: &str) -> Result<Vec<String>, String> {
     let printed = text.strip_prefix("---\n").unwrap_or(text);
-    separate(printed)
-        .map(rewritten)
+    split_documents(printed)
+        .map(convert_subset)
         .collect::<Option<_>>()
-        .map_or_else(|| parsed(text), Ok)
+        .map_or_else(|| convert_with_full_parser(text), Ok)
 }
 
 /// Splits at `---` lines. Each document keeps its final newline.
-fn separate(text: &str) -> impl Iterator<Item = &str> {
+fn split_documents(text: &str) -> impl Iterator<Item = &str> {
     text.split_inclusive("\n---\n")
-        .map(|one| match one.ends_with("\n---\n") {
-            true => &one[..one.len() - "---\n".len()],
-            false => one,
+        .map(|document| match document.ends_with("\n---\n") {
+            true => &document[..document.len() - "---\n".len()],
+            false => document,
         })
 }
 
-fn parsed(text: &str) -> Result<Vec<String>, String> {
+fn convert_with_full_parser(text: &str) -> Result<Vec<String>, String> {
     let mut all = Vec::new();
     for document in serde_yaml::Deserializer::from_str(text) {
-        let value = serde_json::Value::deserialize(document).map_err(|why| why.to_string())?;
+        let value = serde_json::Value::deserialize(document).map_err(|err| err.to_string())?;
         if !value.is_null() {
             all.push(value.to_string());
         }
@@ -52,12 +52,12 @@ pub(super) fn document(text: &str) -> Option<String> {
 
 /// Converts one list entry, including its dash, to JSON.
 pub(super) fn entry(text: &str) -> Option<String> {
-    let mut list = rewritten(text).or_else(|| document(text))?;
+    let mut list = convert_subset(text).or_else(|| document(text))?;
     (list.pop()? == ']' && list.remove(0) == '[').then_some(list)
 }
 
 /// Converts one document to JSON if it uses only the supported subset.
-fn rewritten(text: &str) -> Option<String> {
+fn convert_subset(text: &str) -> Option<String> {
     let mut cursor = Cursor {
         line: "",
         indent: 0,
@@ -120,7 +120,7 @@ impl<'a> Cursor<'a> {
 
     /// Converts the node at the cursor, inside a block at column `outer`.
     fn node(&mut self, outer: usize, depth: usize) -> Option<()> {
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             None
         } else if is_entry(self.line) {
             self.sequence(depth)
@@ -133,9 +133,9 @@ impl<'a> Cursor<'a> {
 
     fn sequence(&mut self, depth: usize) -> Option<()> {
         let column = self.indent;
-        let mut before = '[';
+        let mut separator = '[';
         while self.indent == column && is_entry(self.line) {
-            self.json.push(std::mem::replace(&mut before, ','));
+            self.json.push(std::mem::replace(&mut separator, ','));
             let dash = 1 + spaces(&self.line[1..]);
             (self.line, self.indent) = (&self.line[dash..], column + dash);
             self.node(column, depth + 1)?;
@@ -146,9 +146,9 @@ impl<'a> Cursor<'a> {
 
     fn mapping(&mut self, first: scalar::Key<'a>, depth: usize) -> Option<()> {
         let column = self.indent;
-        let (mut key, mut before) = (first, '{');
+        let (mut key, mut separator) = (first, '{');
         loop {
-            self.json.push(std::mem::replace(&mut before, ','));
+            self.json.push(std::mem::replace(&mut separator, ','));
             key.write(&mut self.json)?;
             self.value(&key, column, depth)?;
             if self.indent != column || self.line.is_empty() {

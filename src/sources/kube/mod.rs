@@ -12,10 +12,10 @@ mod wire;
 
 pub(crate) use client::kubeconfig::connect;
 pub use client::kubeconfig::{
-    ConnectError, KubeSettings, Pointer, context_name, contexts, pointer,
+    ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,
 };
 pub(in crate::sources) use decode::crd::Json;
-pub(crate) use decode::manifest::{Manifest, ManifestReader, Pieces, each_manifest};
+pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::usage_updates;

@@ -9,14 +9,14 @@ use serde_json::Value;
 use super::{
     client::{
         discovery::Served,
-        http::{Getter, JSON, ReadError, url_text, whole},
+        http::{Getter, JSON, ReadError, read_body, url_encode},
     },
     metrics::PATH as METRICS,
     other_kinds::without_secrets,
 };
 use crate::{
     domain::{ApiKind, Kind, ObjectRef, Text, namespace_there},
-    sources::mask::{mask_values, tidy, tidy_but_writers},
+    sources::mask::{mask_values, sanitize, sanitize_keeping_writers},
 };
 
 /// `Accept` header for metadata-only lists.
@@ -80,7 +80,7 @@ impl KubeReader {
         Ok(stream
             .map(|part| match part {
                 Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
-                Err(why) => Err(super::client::kubeconfig::chain(&why)),
+                Err(err) => Err(super::client::kubeconfig::error_chain(&err)),
             })
             .boxed())
     }
@@ -91,26 +91,30 @@ impl KubeReader {
     /// Returns the server's error message.
     pub async fn log(&self, query: &LogQuery) -> Result<String, String> {
         let response = self.open_log(query).await?;
-        let body = whole(response).await.map_err(|why| why.to_string())?;
+        let body = read_body(response).await.map_err(|err| err.to_string())?;
         Ok(String::from_utf8_lossy(&body).into_owned())
     }
 
     /// Opens a log. Rejects JSON and HTML responses, which a proxy may send in place of the server.
     async fn open_log(&self, query: &LogQuery) -> Result<Response<Body>, String> {
         let opened = self.getter.open(&query.path(), "*/*").await;
-        let (_, response) = opened.map_err(|why| match why {
+        let (_, response) = opened.map_err(|err| match err {
             // The message explains why there is no log: the container is waiting or has no previous
             // instance.
-            ReadError::Refused(400, said) => said.to_string(),
-            why => why.to_string(),
+            ReadError::Refused(400, message) => message.to_string(),
+            err => err.to_string(),
         })?;
-        let form = response.headers().get(header::CONTENT_TYPE);
-        let form = form.and_then(|form| form.to_str().ok()).unwrap_or_default();
+        let content_type = response.headers().get(header::CONTENT_TYPE);
+        let content_type = content_type
+            .and_then(|content_type| content_type.to_str().ok())
+            .unwrap_or_default();
         if ["application/json", "text/html"]
             .iter()
-            .any(|other| form.starts_with(other))
+            .any(|other| content_type.starts_with(other))
         {
-            return Err(format!("expected a log, but the response is {form}"));
+            return Err(format!(
+                "expected a log, but the response is {content_type}"
+            ));
         }
         Ok(response)
     }
@@ -123,9 +127,9 @@ impl KubeReader {
         let mut object = self.object_json(reference).await?;
         match self.other_kind(&reference.kind).await {
             Some(kind) => without_secrets(&kind, &mut object),
-            None => tidy(&mut object),
+            None => sanitize(&mut object),
         }
-        serde_yaml::to_string(&object).map_err(|why| why.to_string())
+        serde_yaml::to_string(&object).map_err(|err| err.to_string())
     }
 
     /// Lists all objects of a kind as JSON, page by page, without the contents of Secrets and
@@ -152,7 +156,7 @@ impl KubeReader {
                 .getter
                 .json(&format!("{path}?{query}"))
                 .await
-                .map_err(|why| why.to_string())?;
+                .map_err(|err| err.to_string())?;
             let version = page["apiVersion"].clone();
             if let Some(list) = page["items"].as_array_mut() {
                 for mut item in list.drain(..) {
@@ -161,9 +165,9 @@ impl KubeReader {
                     item["kind"] = kind.as_str().into();
                     match kind {
                         Kind::Deployment | Kind::StatefulSet | Kind::DaemonSet => {
-                            tidy_but_writers(&mut item)
+                            sanitize_keeping_writers(&mut item)
                         }
-                        _ => tidy(&mut item),
+                        _ => sanitize(&mut item),
                     }
                     if kind == Kind::ConfigMap {
                         mask_values(&mut item, &["data", "binaryData"]);
@@ -188,33 +192,36 @@ impl KubeReader {
         path: &str,
         query: &str,
         metadata_only: bool,
-        mut take: impl FnMut(&str),
+        mut visit: impl FnMut(&str),
     ) -> Result<(), String> {
         #[derive(serde::Deserialize)]
         struct Page {
-            metadata: Next,
+            metadata: ContinueToken,
         }
         #[derive(serde::Deserialize)]
-        struct Next {
+        struct ContinueToken {
             #[serde(default, rename = "continue")]
             token: String,
         }
         let accept = if metadata_only { METADATA } else { JSON };
         let mut token = String::new();
         loop {
-            let next = url_text(&token);
-            let asked = format!("{path}?limit=500&continue={next}&{query}");
-            let body = match self.getter.get(&asked, accept).await {
+            let next = url_encode(&token);
+            let page_path = format!("{path}?limit=500&continue={next}&{query}");
+            let body = match self.getter.get(&page_path, accept).await {
                 Ok((_, body)) => body,
                 Err(ReadError::NotFound(_)) => return Ok(()),
                 Err(ReadError::Forbidden(denial, _)) => {
-                    return Err(format!("forbidden: cannot {} {}", denial.verb, denial.resource));
+                    return Err(format!(
+                        "forbidden: cannot {} {}",
+                        denial.verb, denial.resource
+                    ));
                 }
-                Err(why) => return Err(why.to_string()),
+                Err(err) => return Err(err.to_string()),
             };
             let text = String::from_utf8_lossy(&body);
-            let page: Page = serde_json::from_str(&text).map_err(|why| why.to_string())?;
-            take(&text);
+            let page: Page = serde_json::from_str(&text).map_err(|err| err.to_string())?;
+            visit(&text);
             if page.metadata.token.is_empty() {
                 return Ok(());
             }
@@ -252,7 +259,7 @@ impl KubeReader {
     }
 
     async fn object_json(&self, reference: &ObjectRef) -> Result<Value, String> {
-        self.found_json(reference)
+        self.find_json(reference)
             .await?
             .ok_or_else(|| format!("{reference} does not exist"))
     }
@@ -262,7 +269,7 @@ impl KubeReader {
     /// # Errors
     /// Returns the server's error message.
     pub async fn uid(&self, reference: &ObjectRef) -> Result<Option<String>, String> {
-        let found = self.found_json(reference).await?;
+        let found = self.find_json(reference).await?;
         Ok(found.map(|object| {
             object["metadata"]["uid"]
                 .as_str()
@@ -275,7 +282,7 @@ impl KubeReader {
     ///
     /// # Errors
     /// Returns the server's error message.
-    pub(crate) async fn found_json(&self, reference: &ObjectRef) -> Result<Option<Value>, String> {
+    pub(crate) async fn find_json(&self, reference: &ObjectRef) -> Result<Option<Value>, String> {
         // The key of an application may include the Argo CD instance that reports it.
         let namespace = namespace_there(&reference.key);
         let path = match Kind::parse(&reference.kind) {
@@ -295,9 +302,9 @@ impl KubeReader {
             .get(&format!("{path}/{}", reference.key.name), JSON)
             .await
         {
-            Ok((_, body)) => serde_json::from_slice(&body).map_err(|why| why.to_string()),
+            Ok((_, body)) => serde_json::from_slice(&body).map_err(|err| err.to_string()),
             Err(ReadError::NotFound(_)) => Ok(None),
-            Err(why) => Err(why.to_string()),
+            Err(err) => Err(err.to_string()),
         }
     }
 }

@@ -12,16 +12,16 @@ use super::{
     client::{
         access_review,
         discovery::{Served, discover},
-        health::{Doorbell, Health, gone, pause},
+        health::{Health, HealthChecker, pause, wait_for_outage},
         http::{Getter, ReadError},
         kubeconfig::{self, ConnectError, Context, KubeSettings},
-        refresh::{self, Standing},
+        refresh::{self, AuthState},
     },
     metrics,
     other_kinds::OtherKinds,
     reader::KubeReader,
     translate::SharedTranslator,
-    watch::{Partly, Watcher, pod_table},
+    watch::{PartialAccess, Watcher, pod_table},
 };
 use crate::{
     domain::{Freshness, Kind, Text, Time},
@@ -29,12 +29,12 @@ use crate::{
 };
 
 /// Delay before retrying a forbidden or missing kind, because permissions and kinds can change.
-const ASK_AGAIN: Duration = Duration::from_secs(60);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum time that the object lists wait for the pod table of the first screen. Running both at
 /// once would delay that screen.
-const FIRST_SCREEN: Duration = Duration::from_secs(2);
+const FIRST_SCREEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Delay between discovery attempts.
-const DISCOVER_AGAIN: Duration = Duration::from_secs(2);
+const DISCOVERY_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// A cluster that is being watched. Dropping this value stops the watches.
 pub struct KubeSource {
@@ -62,23 +62,23 @@ pub fn follow(
     };
     let context = connection.name.clone();
     let (health_tx, health) = watch::channel(Health::Unknown);
-    let (standing_tx, standing) = watch::channel(Standing::Fine);
+    let (auth_state_tx, auth_state) = watch::channel(AuthState::Accepted);
     let mut tasks = JoinSet::new();
-    tasks.spawn(refresh::keep(
+    tasks.spawn(refresh::keep_logged_in(
         settings.clone(),
         connection.clone(),
         getter.clone(),
-        standing,
+        auth_state,
     ));
-    let doorbell = Doorbell {
+    let health_checker = HealthChecker {
         getter: getter.clone(),
         tx: tx.clone(),
         health: health_tx,
-        standing: standing_tx,
+        standing: auth_state_tx,
         address: connection.server.as_str().into(),
     };
-    tasks.spawn(doorbell.ring());
-    let run = Run {
+    tasks.spawn(health_checker.run());
+    let cluster = ClusterTasks {
         settings,
         connection,
         getter,
@@ -89,7 +89,7 @@ pub fn follow(
         projects: OnceCell::new(),
         discovered: Arc::default(),
     };
-    tasks.spawn(Arc::new(run).all());
+    tasks.spawn(Arc::new(cluster).run());
     Ok(KubeSource {
         reader,
         context,
@@ -97,7 +97,7 @@ pub fn follow(
     })
 }
 
-struct Run {
+struct ClusterTasks {
     settings: KubeSettings,
     connection: Context,
     getter: Getter,
@@ -111,14 +111,17 @@ struct Run {
     projects: OnceCell<Vec<Text>>,
 }
 
-impl Run {
-    async fn all(self: Arc<Self>) {
+impl ClusterTasks {
+    async fn run(self: Arc<Self>) {
         // The kubeconfig already identifies the cluster, whatever the server responds.
-        self.tx.send(Update::Identity(self.place())).await.ok();
+        self.tx
+            .send(Update::Identity(self.initial_identity()))
+            .await
+            .ok();
         let mut tasks = JoinSet::new();
         let (done, shown) = oneshot::channel();
         tasks.spawn(self.clone().first_screen(done));
-        let shown = tokio::time::timeout(FIRST_SCREEN, shown);
+        let shown = tokio::time::timeout(FIRST_SCREEN_TIMEOUT, shown);
         let (served, _) = tokio::join!(self.first_discovery(), shown);
         let Some(served) = served else {
             return;
@@ -141,7 +144,7 @@ impl Run {
         }
         tasks.spawn(self.clone().identify());
         for kind in Kind::ALL.iter().copied() {
-            tasks.spawn(self.clone().kind(kind));
+            tasks.spawn(self.clone().watch_kind(kind));
         }
         tasks.spawn(others.run(self.served.clone(), self.discovered.clone()));
         while tasks.join_next().await.is_some() {}
@@ -151,17 +154,17 @@ impl Run {
         let mut health = self.health.clone();
         loop {
             let found = tokio::select! {
-                why = gone(&mut health) => Err(ReadError::Transport(why)),
+                reason = wait_for_outage(&mut health) => Err(ReadError::Transport(reason)),
                 found = discover(&self.getter) => found,
             };
             match found {
                 Ok(served) => return Some(served),
-                Err(why) => {
-                    let retry = Time::now().checked_add(DISCOVER_AGAIN).ok();
-                    let freshness = match &why {
+                Err(err) => {
+                    let retry = Time::now().checked_add(DISCOVERY_RETRY_DELAY).ok();
+                    let freshness = match &err {
                         ReadError::Forbidden(denial, _) => Freshness::Forbidden(denial.clone()),
-                        why => Freshness::Unreachable {
-                            why: why.to_string().into(),
+                        err => Freshness::Unreachable {
+                            why: err.to_string().into(),
                             retry,
                         },
                     };
@@ -171,7 +174,7 @@ impl Run {
                             .await
                             .ok()?;
                     }
-                    pause(&mut health, DISCOVER_AGAIN).await;
+                    pause(&mut health, DISCOVERY_RETRY_DELAY).await;
                 }
             }
         }
@@ -180,17 +183,17 @@ impl Run {
     /// Waits for the next discovery run, which may find new kinds.
     async fn next_discovery(&self) {
         // Both a notification and a timeout are a reason to check again.
-        drop(tokio::time::timeout(ASK_AGAIN, self.discovered.notified()).await);
+        drop(tokio::time::timeout(RECHECK_INTERVAL, self.discovered.notified()).await);
     }
 
     /// Polls usage once the metrics API is available. It may be installed later or be down at
     /// startup.
     async fn usage(self: Arc<Self>) {
         if !self.settings.metrics {
-            return metrics::none(&self.tx, "disabled").await;
+            return metrics::report_unavailable(&self.tx, "disabled").await;
         }
         while !self.served.read().await.metrics {
-            metrics::none(&self.tx, "the server does not serve metrics.k8s.io").await;
+            metrics::report_unavailable(&self.tx, "the server does not serve metrics.k8s.io").await;
             self.next_discovery().await;
             if self.tx.is_closed() {
                 return;
@@ -208,7 +211,7 @@ impl Run {
     }
 
     /// Returns the context, cluster and namespace, which are known before the user is.
-    fn place(&self) -> Identity {
+    fn initial_identity(&self) -> Identity {
         Identity {
             context: self.connection.name.as_str().into(),
             cluster: self.connection.cluster.as_str().into(),
@@ -218,8 +221,10 @@ impl Run {
     }
 
     async fn identify(self: Arc<Self>) {
-        let (user, groups) = access_review::who(&self.getter).await.unwrap_or_default();
-        let admin = access_review::may(&self.getter, "*", "*", "*", "")
+        let (user, groups) = access_review::current_user(&self.getter)
+            .await
+            .unwrap_or_default();
+        let admin = access_review::can_i(&self.getter, "*", "*", "*", "")
             .await
             .unwrap_or_default();
         let version = self.getter.json("/version").await.ok();
@@ -233,7 +238,7 @@ impl Run {
             groups,
             admin,
             server: self.connection.server.as_str().into(),
-            ..self.place()
+            ..self.initial_identity()
         };
         self.tx.send(Update::Identity(identity)).await.ok();
     }
@@ -246,20 +251,20 @@ impl Run {
     }
 
     /// Watches one kind indefinitely, in all namespaces or in those that the user may read.
-    async fn kind(self: Arc<Self>, kind: Kind) {
+    async fn watch_kind(self: Arc<Self>, watch_kind: Kind) {
         // ConfigMaps and Secrets may contain secrets, and the relevant events name them anyway.
-        if matches!(kind, Kind::ConfigMap | Kind::Secret) {
+        if matches!(watch_kind, Kind::ConfigMap | Kind::Secret) {
             self.tx
-                .send(Update::Freshness(kind, Freshness::NotConfigured))
+                .send(Update::Freshness(watch_kind, Freshness::NotConfigured))
                 .await
                 .ok();
             return;
         }
         loop {
-            let path = self.served.read().await.path(kind, None);
+            let path = self.served.read().await.path(watch_kind, None);
             let denied = match path {
                 Some(path) => {
-                    self.watcher(kind, path, None, Partly::default())
+                    self.watcher(watch_kind, path, None, PartialAccess::default())
                         .run()
                         .await
                 }
@@ -267,10 +272,12 @@ impl Run {
             };
             match denied {
                 None => return,
-                Some(ReadError::Forbidden(denial, _)) => self.by_namespace(kind, denial).await,
+                Some(ReadError::Forbidden(denial, _)) => {
+                    self.watch_by_namespace(watch_kind, denial).await
+                }
                 Some(_) => {
                     self.tx
-                        .send(Update::Freshness(kind, Freshness::NotInstalled))
+                        .send(Update::Freshness(watch_kind, Freshness::NotInstalled))
                         .await
                         .ok();
                     self.next_discovery().await;
@@ -287,13 +294,13 @@ impl Run {
         kind: Kind,
         path: String,
         namespace: Option<Text>,
-        partly: Partly,
+        partial: PartialAccess,
     ) -> Watcher {
-        let live = if partly.namespaces.is_empty() {
-            |now: Time, _: &Partly| Freshness::Live(now)
+        let live = if partial.namespaces.is_empty() {
+            |now: Time, _: &PartialAccess| Freshness::Live(now)
         } else {
-            |_: Time, partly: &Partly| {
-                Freshness::Partial(partly.namespaces.clone(), partly.denial.clone())
+            |_: Time, partial: &PartialAccess| {
+                Freshness::Partial(partial.namespaces.clone(), partial.denial.clone())
             }
         };
         Watcher {
@@ -304,12 +311,12 @@ impl Run {
             tx: self.tx.clone(),
             health: self.health.clone(),
             live,
-            partly,
+            partial,
             translator: self.translator.clone(),
         }
     }
 
-    async fn by_namespace(&self, kind: Kind, denial: crate::domain::Denial) {
+    async fn watch_by_namespace(&self, kind: Kind, denial: crate::domain::Denial) {
         let mut candidates: Vec<Text> = self
             .settings
             .namespaces
@@ -322,9 +329,9 @@ impl Run {
                 .get_or_init(|| access_review::projects(&self.getter));
             candidates.clone_from(projects.await);
         }
-        let own: Text = self.connection.namespace.as_str().into();
-        if !candidates.contains(&own) {
-            candidates.push(own);
+        let own_namespace: Text = self.connection.namespace.as_str().into();
+        if !candidates.contains(&own_namespace) {
+            candidates.push(own_namespace);
         }
         let namespaces = if kind.resource().namespaced {
             access_review::allowed(&self.getter, kind, &candidates).await
@@ -336,10 +343,10 @@ impl Run {
                 .send(Update::Freshness(kind, Freshness::Forbidden(denial)))
                 .await
                 .ok();
-            tokio::time::sleep(ASK_AGAIN).await;
+            tokio::time::sleep(RECHECK_INTERVAL).await;
             return;
         }
-        let partly = Partly {
+        let partial = PartialAccess {
             namespaces: namespaces.clone(),
             denial,
         };
@@ -349,14 +356,14 @@ impl Run {
                 continue;
             };
             watchers.spawn(
-                self.watcher(kind, path, Some(namespace), partly.clone())
+                self.watcher(kind, path, Some(namespace), partial.clone())
                     .run(),
             );
         }
-        let begun = Instant::now();
+        let started = Instant::now();
         // When the first watcher ends (its permission was revoked), restart all of them, but after
         // a delay: a server may deny a request that its access review allows.
         watchers.join_next().await;
-        tokio::time::sleep_until(begun + ASK_AGAIN).await;
+        tokio::time::sleep_until(started + RECHECK_INTERVAL).await;
     }
 }

@@ -17,9 +17,9 @@ use crate::domain::Time;
 /// Accepts any certificate. This is safe because the certificate is only inspected and no data is
 /// sent to the server.
 #[derive(Debug)]
-struct Looks;
+struct AcceptAnyCertificate;
 
-impl ServerCertVerifier for Looks {
+impl ServerCertVerifier for AcceptAnyCertificate {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,
@@ -63,19 +63,19 @@ impl ServerCertVerifier for Looks {
 pub(super) async fn valid_until(stream: TcpStream, host: &str) -> Result<Time, String> {
     let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
-        .map_err(|why| why.to_string())?
+        .map_err(|err| err.to_string())?
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Looks))
+        .with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate))
         .with_no_client_auth();
-    let name = ServerName::try_from(host.to_owned()).map_err(|why| why.to_string())?;
+    let name = ServerName::try_from(host.to_owned()).map_err(|err| err.to_string())?;
     let connected = TlsConnector::from(Arc::new(config))
         .connect(name, stream)
         .await
-        .map_err(|why| format!("TLS handshake failed: {why}"))?;
+        .map_err(|err| format!("TLS handshake failed: {err}"))?;
     let (_, session) = connected.get_ref();
-    let shown = session.peer_certificates().and_then(<[_]>::first);
-    let shown = shown.ok_or("the server presented no certificate")?;
-    let (_, certificate) = x509_parser::parse_x509_certificate(shown)
-        .map_err(|why| format!("its certificate cannot be read: {why}"))?;
-    Time::from_second(certificate.validity().not_after.timestamp()).map_err(|why| why.to_string())
+    let presented = session.peer_certificates().and_then(<[_]>::first);
+    let presented = presented.ok_or("the server presented no certificate")?;
+    let (_, certificate) = x509_parser::parse_x509_certificate(presented)
+        .map_err(|err| format!("its certificate cannot be read: {err}"))?;
+    Time::from_second(certificate.validity().not_after.timestamp()).map_err(|err| err.to_string())
 }

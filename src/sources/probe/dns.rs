@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use tokio::net::UdpSocket;
 
 /// Maximum size of a UDP response without EDNS.
-const LONGEST: usize = 512;
+const MAX_RESPONSE_BYTES: usize = 512;
 
 /// Queries a server for the A records of a name. The inner error is the reason why the response has
 /// no address.
 ///
 /// # Errors
 /// Fails if the query cannot be sent or the response cannot be received.
-pub(super) async fn ask(server: SocketAddr, name: &str) -> std::io::Result<Result<(), String>> {
+pub(super) async fn query(server: SocketAddr, name: &str) -> std::io::Result<Result<(), String>> {
     let id = fastrand::u16(..);
     let local = if server.is_ipv4() {
         "0.0.0.0:0"
@@ -21,19 +21,22 @@ pub(super) async fn ask(server: SocketAddr, name: &str) -> std::io::Result<Resul
     };
     let socket = UdpSocket::bind(local).await?;
     socket.connect(server).await?;
-    socket.send(&question(id, name)).await?;
-    let mut answer = [0; LONGEST];
+    socket.send(&encode_query(id, name)).await?;
+    let mut answer = [0; MAX_RESPONSE_BYTES];
     loop {
         let length = socket.recv(&mut answer).await?;
         // Ignore responses to other queries and keep waiting.
-        if let Some(said) = answer.get(..length).and_then(|answer| read(answer, id)) {
-            return Ok(said.map_err(|why| format!("{name}: {why}")));
+        if let Some(result) = answer
+            .get(..length)
+            .and_then(|answer| parse_response(answer, id))
+        {
+            return Ok(result.map_err(|reason| format!("{name}: {reason}")));
         }
     }
 }
 
 /// Encodes a recursive query for class IN and type A.
-fn question(id: u16, name: &str) -> Vec<u8> {
+fn encode_query(id: u16, name: &str) -> Vec<u8> {
     let mut out = id.to_be_bytes().to_vec();
     out.extend([1, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
     for label in name.split('.').filter(|label| !label.is_empty()) {
@@ -47,15 +50,15 @@ fn question(id: u16, name: &str) -> Vec<u8> {
 }
 
 /// Parses a response. Returns `None` if it is not a response to the query `id`.
-fn read(answer: &[u8], id: u16) -> Option<Result<(), &'static str>> {
-    let [a, b, flags, code, _, _, many, few, ..] = *answer else {
+fn parse_response(answer: &[u8], id: u16) -> Option<Result<(), &'static str>> {
+    let [a, b, flags, code, _, _, answers_high, answers_low, ..] = *answer else {
         return None;
     };
     if u16::from_be_bytes([a, b]) != id || flags & 0x80 == 0 {
         return None;
     }
     Some(match code & 0x0f {
-        0 if (many, few) == (0, 0) => Err("the name has no address"),
+        0 if (answers_high, answers_low) == (0, 0) => Err("the name has no address"),
         0 => Ok(()),
         2 => Err("the server failed (SERVFAIL)"),
         3 => Err("the name does not exist (NXDOMAIN)"),
@@ -69,8 +72,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_question_has_its_name_in_labels() {
-        let bytes = question(0x0102, "a.bc");
+    fn query_encodes_the_name_as_labels() {
+        let bytes = encode_query(0x0102, "a.bc");
         assert_eq!(
             bytes,
             [
@@ -80,15 +83,18 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_told_from_errors_and_from_those_to_others() {
-        let answer = |code: u8, few: u8| [1, 2, 0x81, code, 0, 1, 0, few, 0, 0, 0, 0];
-        assert_eq!(read(&answer(0x80, 1), 0x0102), Some(Ok(())));
-        assert!(matches!(read(&answer(0x80, 0), 0x0102), Some(Err(_))));
+    fn distinguishes_answers_errors_and_unrelated_responses() {
+        let answer = |code: u8, answers: u8| [1, 2, 0x81, code, 0, 1, 0, answers, 0, 0, 0, 0];
+        assert_eq!(parse_response(&answer(0x80, 1), 0x0102), Some(Ok(())));
+        assert!(matches!(
+            parse_response(&answer(0x80, 0), 0x0102),
+            Some(Err(_))
+        ));
         assert!(
-            matches!(read(&answer(0x83, 0), 0x0102), Some(Err(why)) if why.contains("NXDOMAIN"))
+            matches!(parse_response(&answer(0x83, 0), 0x0102), Some(Err(reason)) if reason.contains("NXDOMAIN"))
         );
-        assert_eq!(read(&answer(0x80, 1), 0x0103), None);
-        assert_eq!(read(&question(0x0102, "a"), 0x0102), None);
-        assert_eq!(read(&[1, 2], 0x0102), None);
+        assert_eq!(parse_response(&answer(0x80, 1), 0x0103), None);
+        assert_eq!(parse_response(&encode_query(0x0102, "a"), 0x0102), None);
+        assert_eq!(parse_response(&[1, 2], 0x0102), None);
     }
 }

@@ -17,9 +17,9 @@ use crate::{
 };
 
 /// Number of results kept per endpoint.
-const KEPT: usize = 60;
+const HISTORY_LEN: usize = 60;
 /// Probes that are due within this window run as one batch.
-const TOGETHER: Duration = Duration::from_millis(100);
+const BATCH_WINDOW: Duration = Duration::from_millis(100);
 
 /// An endpoint to probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,13 +41,13 @@ pub struct ProbeSettings {
 }
 
 /// An endpoint, its results, and the time of its next probe.
-struct Watched {
+struct ScheduledProbe {
     endpoint: ProbeSettings,
     state: ProbeState,
     due: Instant,
 }
 
-impl Watched {
+impl ScheduledProbe {
     fn new(endpoint: ProbeSettings) -> Self {
         let state = ProbeState {
             name: endpoint.name.as_str().into(),
@@ -62,14 +62,14 @@ impl Watched {
         }
     }
 
-    async fn look(&mut self) {
+    async fn run(&mut self) {
         self.due = Instant::now() + self.endpoint.interval;
         let (outcome, until) = probe(&self.endpoint).await;
         // Keep the last known expiry time while the endpoint is unreachable.
         self.state.certificate_until = until.or(self.state.certificate_until);
         let at = Time::now();
         self.state.history.push(ProbeResult { at, outcome });
-        if self.state.history.len() > KEPT {
+        if self.state.history.len() > HISTORY_LEN {
             self.state.history.remove(0);
         }
     }
@@ -77,17 +77,17 @@ impl Watched {
 
 /// Probes each endpoint at its own interval until the receiver is dropped.
 pub async fn follow(endpoints: Vec<ProbeSettings>, tx: mpsc::Sender<Update>) {
-    let mut all: Vec<Watched> = endpoints.into_iter().map(Watched::new).collect();
+    let mut probes: Vec<ScheduledProbe> = endpoints.into_iter().map(ScheduledProbe::new).collect();
     loop {
         // Probes that are due at nearly the same time are reported in one update.
-        let now = Instant::now() + TOGETHER;
-        let turn = all.iter_mut().filter(|one| one.due <= now);
-        futures::future::join_all(turn.map(Watched::look)).await;
+        let now = Instant::now() + BATCH_WINDOW;
+        let due = probes.iter_mut().filter(|probe| probe.due <= now);
+        futures::future::join_all(due.map(ScheduledProbe::run)).await;
         let status = SourceStatus {
             state: SourceState::Live(Time::now()),
             ..SourceStatus::default()
         };
-        let states = all.iter().map(|one| one.state.clone()).collect();
+        let states = probes.iter().map(|probe| probe.state.clone()).collect();
         if tx
             .send(Update::Source(SourceId::Probes, status))
             .await
@@ -96,7 +96,7 @@ pub async fn follow(endpoints: Vec<ProbeSettings>, tx: mpsc::Sender<Update>) {
         {
             return;
         }
-        let Some(next) = all.iter().map(|one| one.due).min() else {
+        let Some(next) = probes.iter().map(|probe| probe.due).min() else {
             return;
         };
         tokio::select! {
@@ -108,52 +108,52 @@ pub async fn follow(endpoints: Vec<ProbeSettings>, tx: mpsc::Sender<Update>) {
 
 /// Probes an endpoint once. Also returns the expiry time of the certificate if `tls` is set.
 async fn probe(endpoint: &ProbeSettings) -> (ProbeOutcome, Option<Time>) {
-    let begun = Instant::now();
-    match timeout(endpoint.timeout, reach(endpoint, begun)).await {
+    let started = Instant::now();
+    match timeout(endpoint.timeout, connect(endpoint, started)).await {
         Err(_) => (ProbeOutcome::TimedOut, None),
         Ok(Ok(found)) => found,
-        Ok(Err(why)) => (failure(&why), None),
+        Ok(Err(err)) => (failure(&err), None),
     }
 }
 
-async fn reach(
+async fn connect(
     endpoint: &ProbeSettings,
-    begun: Instant,
+    started: Instant,
 ) -> std::io::Result<(ProbeOutcome, Option<Time>)> {
-    let open = |begun: Instant| ProbeOutcome::Open(begun.elapsed().as_secs_f64() * 1000.0);
-    let place = (endpoint.host.as_str(), endpoint.port);
+    let open = |started: Instant| ProbeOutcome::Open(started.elapsed().as_secs_f64() * 1000.0);
+    let address = (endpoint.host.as_str(), endpoint.port);
     if let Some(name) = &endpoint.dns {
-        let server = tokio::net::lookup_host(place)
+        let server = tokio::net::lookup_host(address)
             .await?
             .next()
             .ok_or_else(|| std::io::Error::other("the host name has no address"))?;
-        let outcome = match dns::ask(server, name).await? {
-            Ok(()) => open(begun),
-            Err(why) => ProbeOutcome::Failed(Text::from(why)),
+        let outcome = match dns::query(server, name).await? {
+            Ok(()) => open(started),
+            Err(reason) => ProbeOutcome::Failed(Text::from(reason)),
         };
         return Ok((outcome, None));
     }
-    let stream = TcpStream::connect(place).await?;
-    let outcome = open(begun);
+    let stream = TcpStream::connect(address).await?;
+    let outcome = open(started);
     if !endpoint.tls {
         return Ok((outcome, None));
     }
     Ok(
         match certificate::valid_until(stream, &endpoint.host).await {
             Ok(until) => (outcome, Some(until)),
-            Err(why) => (ProbeOutcome::Failed(Text::from(why)), None),
+            Err(reason) => (ProbeOutcome::Failed(Text::from(reason)), None),
         },
     )
 }
 
-fn failure(why: &std::io::Error) -> ProbeOutcome {
-    match why.kind() {
+fn failure(err: &std::io::Error) -> ProbeOutcome {
+    match err.kind() {
         ErrorKind::ConnectionRefused => ProbeOutcome::Refused,
         ErrorKind::TimedOut => ProbeOutcome::TimedOut,
-        _ if why.to_string().contains("lookup") => {
-            ProbeOutcome::NoName(Text::from(why.to_string()))
+        _ if err.to_string().contains("lookup") => {
+            ProbeOutcome::NoName(Text::from(err.to_string()))
         }
-        _ => ProbeOutcome::Failed(Text::from(why.to_string())),
+        _ => ProbeOutcome::Failed(Text::from(err.to_string())),
     }
 }
 
@@ -187,30 +187,30 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_name_server_is_asked_for_its_name() {
+    async fn dns_probe_queries_the_configured_name() {
         let server = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         let port = server.local_addr().unwrap().port();
         tokio::spawn(async move {
-            let mut asked = [0; 512];
+            let mut request = [0; 512];
             loop {
-                let (length, from) = server.recv_from(&mut asked).await.unwrap();
-                let known = asked[..length].windows(4).any(|part| part == b"good");
-                let mut answer = asked[..length].to_vec();
+                let (length, from) = server.recv_from(&mut request).await.unwrap();
+                let known = request[..length].windows(4).any(|part| part == b"good");
+                let mut answer = request[..length].to_vec();
                 answer[2] = 0x81;
                 answer[3] = if known { 0x80 } else { 0x83 };
                 answer[7] = u8::from(known);
                 server.send_to(&answer, from).await.unwrap();
             }
         });
-        let asks = |name: &str| ProbeSettings {
+        let dns_probe = |name: &str| ProbeSettings {
             dns: Some(name.into()),
             ..endpoint(port)
         };
         assert!(matches!(
-            probe(&asks("good.example")).await.0,
+            probe(&dns_probe("good.example")).await.0,
             ProbeOutcome::Open(_)
         ));
-        let (bad, _) = probe(&asks("bad.example")).await;
+        let (bad, _) = probe(&dns_probe("bad.example")).await;
         assert!(bad.to_string().contains("NXDOMAIN"), "{bad}");
     }
 
@@ -228,19 +228,19 @@ mod tests {
         let task = tokio::spawn(follow(vec![silent], tx));
         let mut rounds = 0;
         let mut last = Vec::new();
-        while rounds < KEPT + 5 {
+        while rounds < HISTORY_LEN + 5 {
             if let Update::Probes(states) = rx.recv().await.unwrap() {
                 rounds += 1;
                 last = states;
             }
         }
         task.abort();
-        assert_eq!(last[0].history.len(), KEPT);
+        assert_eq!(last[0].history.len(), HISTORY_LEN);
         assert_eq!(last[0].last().unwrap().outcome, ProbeOutcome::TimedOut);
     }
 
     #[tokio::test]
-    async fn each_endpoint_has_its_own_pace() {
+    async fn each_endpoint_has_its_own_interval() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let often = endpoint(listener.local_addr().unwrap().port());
         let seldom = ProbeSettings {

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{
     client::{Client, PveError},
     log::error_summary,
-    look::PATIENCE,
+    poll::DETAIL_TIMEOUT,
     translate,
 };
 use crate::domain::{PveState, PveTask, Text};
@@ -35,7 +35,7 @@ impl BackupTasks {
         let mut failed = Vec::new();
         for node in nodes {
             let path = format!("/nodes/{node}/tasks?typefilter=vzdump&limit={ARCHIVE_LIMIT}");
-            match client.get_within(&path, PATIENCE).await {
+            match client.get_within(&path, DETAIL_TIMEOUT).await {
                 Ok(rows) => self.remember(&translate::tasks(client.name(), &rows)),
                 Err(err) => failed.push(err),
             }

@@ -11,35 +11,35 @@ use serde_json::Value;
 
 use super::{
     client::{Client, PveError},
-    rights,
+    privileges,
     translate::{self, ListedBackup},
 };
 use crate::domain::{Backup, Guest, PveState, PveStorage, Text};
 
 /// A storage on an unreachable share blocks the request for 30 s. This timeout keeps it from
 /// delaying the others.
-const PATIENCE: Duration = Duration::from_secs(8);
+const STORAGE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The last successful backup listing of each storage.
 #[derive(Clone, Default)]
 pub(super) struct Backups {
-    held: BTreeMap<Place, Holding>,
+    listings: BTreeMap<StorageKey, StorageListing>,
     /// Whether every storage that can hold backups returned a complete list.
-    whole: bool,
+    complete: bool,
 }
 
 /// Storage name and node. The node is empty for a shared storage; any other storage is distinct on
 /// each node.
-type Place = (Text, Text);
+type StorageKey = (Text, Text);
 
 /// The backups on one storage.
 #[derive(Clone, Default)]
-struct Holding {
-    of: BTreeMap<u32, Vec<ListedBackup>>,
-    whole: bool,
+struct StorageListing {
+    by_guest: BTreeMap<u32, Vec<ListedBackup>>,
+    complete: bool,
 }
 
-fn place(storage: &PveStorage) -> Place {
+fn storage_key(storage: &PveStorage) -> StorageKey {
     let node = if storage.shared {
         Text::default()
     } else {
@@ -55,51 +55,54 @@ impl Backups {
         &mut self,
         client: &Client,
         state: &PveState,
-        held: &Value,
+        permissions: &Value,
         online: &BTreeSet<&str>,
     ) -> Vec<PveError> {
-        let holders = || {
+        let backup_storages = || {
             let all = state.storages.iter();
-            all.filter(|one| one.content.iter().any(|kind| &**kind == "backup"))
+            all.filter(|storage| storage.content.iter().any(|kind| &**kind == "backup"))
         };
-        let asked = holders().filter(|one| online.contains(&*one.node));
-        let answers = asked.map(|one| async move {
+        let reachable = backup_storages().filter(|storage| online.contains(&*storage.node));
+        let requests = reachable.map(|storage| async move {
             let path = format!(
                 "/nodes/{}/storage/{}/content?content=backup",
-                one.node, one.name
+                storage.node, storage.name
             );
-            (one, client.get_within(&path, PATIENCE).await)
+            (storage, client.get_within(&path, STORAGE_TIMEOUT).await)
         });
         // This future may be cancelled, so change nothing until all responses have arrived.
-        let answers = futures::future::join_all(answers).await;
+        let responses = futures::future::join_all(requests).await;
         let mut failed = Vec::new();
-        for (storage, answer) in answers {
-            match answer {
+        for (storage, response) in responses {
+            match response {
                 Ok(rows) => {
-                    let holding = Holding::new(&storage.name, &rows, held);
-                    self.held.insert(place(storage), holding);
+                    let listing = StorageListing::new(&storage.name, &rows, permissions);
+                    self.listings.insert(storage_key(storage), listing);
                 }
-                Err(why) => {
+                Err(err) => {
                     // Nothing can be restored from an inactive storage, whatever it listed before.
                     if storage.active == Some(false) {
-                        self.held.remove(&place(storage));
+                        self.listings.remove(&storage_key(storage));
                     }
-                    failed.push(why);
+                    failed.push(err);
                 }
             }
         }
-        let known: BTreeSet<Place> = holders().map(place).collect();
-        self.held.retain(|place, _| known.contains(place));
-        self.whole = !known.is_empty()
-            && known.len() == self.held.len()
-            && self.held.values().all(|one| one.whole);
+        let known: BTreeSet<StorageKey> = backup_storages().map(storage_key).collect();
+        self.listings.retain(|key, _| known.contains(key));
+        self.complete = !known.is_empty()
+            && known.len() == self.listings.len()
+            && self.listings.values().all(|listing| listing.complete);
         failed
     }
 
     /// Assigns a guest the backups listed under its ID. The guest is only known to have no usable
     /// backup if every storage could be read.
-    pub(super) fn give(&self, guest: &mut Guest) {
-        let listed = self.held.values().filter_map(|held| held.of.get(&guest.id));
+    pub(super) fn apply_to(&self, guest: &mut Guest) {
+        let listed = self
+            .listings
+            .values()
+            .filter_map(|listing| listing.by_guest.get(&guest.id));
         // Another type's backup is kept, to be shown with its defect, unless it would pass for usable:
         // a storage plugin need not put the type into the name.
         let kept = listed.flatten().filter(|row| {
@@ -110,22 +113,22 @@ impl Backups {
         backups.sort_by_key(|backup| std::cmp::Reverse(backup.at));
         guest.backups = backups;
         let newest = guest.newest_usable_backup();
-        guest.last_backup = (newest.is_some() || self.whole).then_some(newest);
+        guest.last_backup = (newest.is_some() || self.complete).then_some(newest);
     }
 }
 
-impl Holding {
-    fn new(storage: &str, rows: &Value, held: &Value) -> Self {
+impl StorageListing {
+    fn new(storage: &str, rows: &Value, permissions: &Value) -> Self {
         let path = format!("/storage/{storage}");
-        let mut of: BTreeMap<u32, Vec<ListedBackup>> = BTreeMap::new();
+        let mut by_guest: BTreeMap<u32, Vec<ListedBackup>> = BTreeMap::new();
         for (id, backup) in translate::backups(storage, rows) {
-            of.entry(id).or_default().push(backup);
+            by_guest.entry(id).or_default().push(backup);
         }
         Self {
-            of,
-            whole: rights::has(held, &path, "Datastore.Allocate")
-                || (rights::has(held, &path, "Datastore.AllocateSpace")
-                    && rights::has(held, "/vms", "VM.Backup")),
+            by_guest,
+            complete: privileges::has(permissions, &path, "Datastore.Allocate")
+                || (privileges::has(permissions, &path, "Datastore.AllocateSpace")
+                    && privileges::has(permissions, "/vms", "VM.Backup")),
         }
     }
 }

@@ -8,17 +8,17 @@ use serde_json::Value;
 
 use super::{
     ProxmoxSettings,
-    answer::{self, Said},
     credentials::Login,
+    response::{self, PveResponseError},
 };
-use crate::sources::tls::{self, TlsError, Untrusted};
+use crate::sources::tls::{self, CertificateRejection, TlsError};
 
 /// Request timeout, just above the 30 s after which the API proxy gives up on its backend.
-const PATIENCE: Duration = Duration::from_secs(32);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(32);
 /// Timeout for data that the API serves from memory.
-const SOON: Duration = Duration::from_secs(8);
+const CACHED_TIMEOUT: Duration = Duration::from_secs(8);
 /// The server closes idle connections after 5 s.
-const IDLE: Duration = Duration::from_secs(4);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// An error from the Proxmox VE API or the connection to it.
 #[derive(Debug, thiserror::Error)]
@@ -43,7 +43,7 @@ pub(super) enum PveError {
     Forbidden(String),
     /// The backend behind the API proxy did not respond.
     #[error("{0} {1}: the API proxy responds, but its backend does not")]
-    Hop(u16, String),
+    Backend(u16, String),
     /// Any other error status.
     #[error("{0} {1}")]
     Status(u16, String),
@@ -75,11 +75,13 @@ impl PveError {
     /// Returns a troubleshooting hint for errors that retrying may fix.
     const fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Forbidden(_) => Some("grant the role PVEAuditor on / to both the user and the token"),
-            Self::Hop(595, _) => Some(
+            Self::Forbidden(_) => {
+                Some("grant the role PVEAuditor on / to both the user and the token")
+            }
+            Self::Backend(595, _) => Some(
                 "check pvedaemon on that host (systemctl status pvedaemon), and whether the host is up",
             ),
-            Self::Hop(..) => Some(
+            Self::Backend(..) => Some(
                 "the backend is blocked, usually by an unresponsive storage: run pvesm status on that host",
             ),
             Self::Status(500, _) => {
@@ -97,7 +99,7 @@ pub(super) struct Client {
     base: String,
     name: String,
     login: Login,
-    untrusted: Untrusted,
+    untrusted: CertificateRejection,
 }
 
 impl Client {
@@ -107,11 +109,11 @@ impl Client {
         let http = reqwest::Client::builder()
             .tls_backend_preconfigured(config)
             .http1_only()
-            .pool_idle_timeout(IDLE)
+            .pool_idle_timeout(IDLE_TIMEOUT)
             .connect_timeout(Duration::from_secs(4))
-            .timeout(PATIENCE)
+            .timeout(REQUEST_TIMEOUT)
             .build()
-            .map_err(|why| PveError::Client(why.to_string()))?;
+            .map_err(|err| PveError::Client(err.to_string()))?;
         Ok(Self {
             http,
             base: format!("{}/api2/json", settings.url),
@@ -127,7 +129,8 @@ impl Client {
 
     /// Obtains or renews the ticket, if one is needed.
     async fn log_in(&self) -> Result<(), PveError> {
-        let Some((username, password)) = self.login.due(tokio::time::Instant::now()) else {
+        let Some((username, password)) = self.login.login_needed(tokio::time::Instant::now())
+        else {
             return Ok(());
         };
         let form = [
@@ -138,22 +141,22 @@ impl Client {
             .http
             .post(format!("{}/access/ticket", self.base))
             .form(&form);
-        let response = request.send().await.map_err(|why| self.transport(&why))?;
-        let answer = self.taken(response).await.inspect_err(|_| {
+        let response = request.send().await.map_err(|err| self.transport(&err))?;
+        let answer = self.parse_response(response).await.inspect_err(|_| {
             // An old ticket may be rejected, so use the password for the next attempt.
             self.login.forget();
         })?;
         self.login
-            .take(&answer)
-            .map_err(|why| PveError::Refused(why.into()))
+            .store_ticket(&answer)
+            .map_err(|reason| PveError::Refused(reason.into()))
     }
 
     /// Returns the `data` at a path. If the ticket is rejected before it expires (the host's key
     /// changed), logs in again and retries.
     pub(super) async fn get(&self, path: &str) -> Result<Value, PveError> {
-        let held = self.login.is_by_ticket();
+        let had_ticket = self.login.has_ticket();
         match self.get_once(path).await {
-            Err(PveError::Refused(_)) if held => self.get_once(path).await,
+            Err(PveError::Refused(_)) if had_ticket => self.get_once(path).await,
             answer => answer,
         }
     }
@@ -164,8 +167,8 @@ impl Client {
             .http
             .get(format!("{}{path}", self.base))
             .headers(self.login.headers(false));
-        let response = request.send().await.map_err(|why| self.transport(&why))?;
-        let answer = self.taken(response).await;
+        let response = request.send().await.map_err(|err| self.transport(&err))?;
+        let answer = self.parse_response(response).await;
         if matches!(answer, Err(PveError::Refused(_))) {
             self.login.forget();
         }
@@ -174,8 +177,8 @@ impl Client {
 
     /// Like `get`, with a short timeout, for cluster-wide lists. The API serves them from memory,
     /// so it responds immediately or not at all.
-    pub(super) async fn get_soon(&self, path: &str) -> Result<Value, PveError> {
-        tokio::time::timeout(SOON, self.get(path))
+    pub(super) async fn get_cached(&self, path: &str) -> Result<Value, PveError> {
+        tokio::time::timeout(CACHED_TIMEOUT, self.get(path))
             .await
             .unwrap_or_else(|_| Err(PveError::Transport("request timed out".into())))
     }
@@ -184,31 +187,31 @@ impl Client {
     pub(super) async fn get_within(
         &self,
         path: &str,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Value, PveError> {
-        tokio::time::timeout(patience, self.get(path))
+        tokio::time::timeout(timeout, self.get(path))
             .await
-            .unwrap_or_else(|_| Err(PveError::Hop(596, "request timed out".into())))
+            .unwrap_or_else(|_| Err(PveError::Backend(596, "request timed out".into())))
     }
 
     /// Returns the `data` of a response, or the corresponding error.
-    async fn taken(&self, response: Response) -> Result<Value, PveError> {
-        answer::data(response).await.map_err(|said| match said {
-            Said::Broken(why) => self.transport(&why),
-            Said::Garbled(why) => PveError::Transport(why),
-            Said::Status(401, words) => PveError::Refused(words),
-            Said::Status(403, words) => PveError::Forbidden(words),
-            Said::Status(code @ 595..=599, words) => PveError::Hop(code, words),
-            Said::Status(code, words) => PveError::Status(code, words),
+    async fn parse_response(&self, response: Response) -> Result<Value, PveError> {
+        response::data(response).await.map_err(|err| match err {
+            PveResponseError::Broken(err) => self.transport(&err),
+            PveResponseError::InvalidJson(reason) => PveError::Transport(reason),
+            PveResponseError::Status(401, message) => PveError::Refused(message),
+            PveResponseError::Status(403, message) => PveError::Forbidden(message),
+            PveResponseError::Status(code @ 595..=599, message) => PveError::Backend(code, message),
+            PveResponseError::Status(code, message) => PveError::Status(code, message),
         })
     }
 
-    fn transport(&self, why: &reqwest::Error) -> PveError {
-        if let Some(why) = self.untrusted.words() {
-            return PveError::Untrusted(why);
+    fn transport(&self, err: &reqwest::Error) -> PveError {
+        if let Some(reason) = self.untrusted.describe() {
+            return PveError::Untrusted(reason);
         }
-        let mut text = why.without_address();
-        let mut source = std::error::Error::source(why);
+        let mut text = err.without_address();
+        let mut source = std::error::Error::source(err);
         while let Some(cause) = source {
             text = cause.to_string();
             source = cause.source();

@@ -11,7 +11,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 /// A ticket is renewed at half of its lifetime.
-const RENEW: Duration = Duration::from_secs(3600);
+const RENEW_AFTER: Duration = Duration::from_secs(3600);
 /// The header that write requests need in addition to the ticket.
 const CSRF: HeaderName = HeaderName::from_static("csrfpreventiontoken");
 
@@ -69,37 +69,37 @@ impl Login {
         }
     }
 
-    fn held(&self) -> Option<Ticket> {
+    fn current_ticket(&self) -> Option<Ticket> {
         self.ticket
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
     }
 
-    fn keep(&self, ticket: Option<Ticket>) {
+    fn set_ticket(&self, ticket: Option<Ticket>) {
         *self.ticket.lock().unwrap_or_else(PoisonError::into_inner) = ticket;
     }
 
     /// Whether a ticket is cached. It may be rejected at any time, in which case a new one may
     /// still work.
-    pub(crate) fn is_by_ticket(&self) -> bool {
-        self.held().is_some()
+    pub(crate) fn has_ticket(&self) -> bool {
+        self.current_ticket().is_some()
     }
 
     /// Discards a rejected ticket.
     pub(crate) fn forget(&self) {
-        self.keep(None);
+        self.set_ticket(None);
     }
 
     /// Returns the user name and password to log in with before the next request, or `None` for a
     /// token or a recent ticket. An old ticket serves as the password for its renewal.
-    pub(crate) fn due(&self, now: Instant) -> Option<(String, SecretString)> {
+    pub(crate) fn login_needed(&self, now: Instant) -> Option<(String, SecretString)> {
         let Credentials::Password { username, password } = &self.credentials else {
             return None;
         };
-        match self.held() {
+        match self.current_ticket() {
             None => Some((username.clone(), password.clone())),
-            Some(ticket) if now.duration_since(ticket.since) > RENEW => {
+            Some(ticket) if now.duration_since(ticket.since) > RENEW_AFTER => {
                 Some((username.clone(), ticket.cookie))
             }
             Some(_) => None,
@@ -107,14 +107,16 @@ impl Login {
     }
 
     /// Stores the ticket from a login response, or returns the reason why it is unusable.
-    pub(crate) fn take(&self, answer: &Value) -> Result<(), &'static str> {
-        if answer["NeedTFA"].as_i64() == Some(1) {
-            return Err("this user requires two-factor authentication: create an API token for the console");
+    pub(crate) fn store_ticket(&self, response: &Value) -> Result<(), &'static str> {
+        if response["NeedTFA"].as_i64() == Some(1) {
+            return Err(
+                "this user requires two-factor authentication: create an API token for the console",
+            );
         }
-        let part = |name: &str| answer[name].as_str().map(|text| text.to_owned().into());
+        let part = |name: &str| response[name].as_str().map(|text| text.to_owned().into());
         let ticket = part("ticket").zip(part("CSRFPreventionToken"));
         let (cookie, csrf) = ticket.ok_or("the login response contains no ticket")?;
-        self.keep(Some(Ticket {
+        self.set_ticket(Some(Ticket {
             cookie,
             csrf,
             since: Instant::now(),
@@ -128,7 +130,7 @@ impl Login {
         let mut out = HeaderMap::new();
         if let Some(token) = self.credentials.token_header() {
             insert(&mut out, AUTHORIZATION, token.expose_secret());
-        } else if let Some(ticket) = self.held() {
+        } else if let Some(ticket) = self.current_ticket() {
             let value: String =
                 url::form_urlencoded::byte_serialize(ticket.cookie.expose_secret().as_bytes())
                     .collect();
@@ -156,20 +158,26 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_ticket_is_a_cookie_and_writes_need_its_second_half() {
+    fn ticket_is_sent_as_cookie_and_writes_add_the_csrf_token() {
         let login = Login::new(&Credentials::Password {
             username: "root@pam".into(),
             password: "secret".to_owned().into(),
         });
         assert!(login.headers(false).is_empty());
         assert_eq!(
-            login.due(Instant::now()).unwrap().1.expose_secret(),
+            login
+                .login_needed(Instant::now())
+                .unwrap()
+                .1
+                .expose_secret(),
             "secret"
         );
         login
-            .take(&json!({"ticket": "PVE:root@pam:6B::c2l+nZw==", "CSRFPreventionToken": "6B:x"}))
+            .store_ticket(
+                &json!({"ticket": "PVE:root@pam:6B::c2l+nZw==", "CSRFPreventionToken": "6B:x"}),
+            )
             .unwrap();
-        assert!(login.due(Instant::now()).is_none());
+        assert!(login.login_needed(Instant::now()).is_none());
         let cookie = login.headers(false)[COOKIE].clone();
         assert_eq!(
             cookie,
@@ -179,7 +187,7 @@ mod tests {
         assert_eq!(login.headers(true)[CSRF], "6B:x");
         assert!(
             login
-                .take(&json!({"NeedTFA": 1, "ticket": "PVE:!tfa!x"}))
+                .store_ticket(&json!({"NeedTFA": 1, "ticket": "PVE:!tfa!x"}))
                 .is_err()
         );
     }
@@ -191,13 +199,20 @@ mod tests {
             password: "secret".to_owned().into(),
         });
         login
-            .take(&json!({"ticket": "PVE:first", "CSRFPreventionToken": "6B:x"}))
+            .store_ticket(&json!({"ticket": "PVE:first", "CSRFPreventionToken": "6B:x"}))
             .unwrap();
-        let later = Instant::now() + RENEW * 2;
-        assert_eq!(login.due(later).unwrap().1.expose_secret(), "PVE:first");
+        let later = Instant::now() + RENEW_AFTER * 2;
+        assert_eq!(
+            login.login_needed(later).unwrap().1.expose_secret(),
+            "PVE:first"
+        );
         login.forget();
         assert_eq!(
-            login.due(Instant::now()).unwrap().1.expose_secret(),
+            login
+                .login_needed(Instant::now())
+                .unwrap()
+                .1
+                .expose_secret(),
             "secret"
         );
     }

@@ -7,16 +7,16 @@ use serde_json::Value;
 use super::{
     ProxmoxSettings,
     client::{Client, PveError},
-    look::PATIENCE,
+    poll::DETAIL_TIMEOUT,
 };
 use crate::domain::{PveTask, Text};
 
 /// Number of lines per request.
-const PAGE: usize = 500;
+const PAGE_SIZE: usize = 500;
 /// Maximum number of lines searched for errors.
-const LONGEST: usize = 5000;
+const MAX_SEARCHED_LINES: usize = 5000;
 /// Interval between polls of a running task.
-const PAUSE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reads the log of a task from the beginning, and follows it while the task runs. Passes each
 /// chunk to `part`, which returns whether to continue.
@@ -31,7 +31,7 @@ pub async fn task_log<F>(
 where
     F: Future<Output = bool>,
 {
-    let client = Client::new(settings).map_err(|why| why.to_string())?;
+    let client = Client::new(settings).map_err(|err| err.to_string())?;
     // The UPID contains the node that runs the task.
     let node = upid.split(':').nth(1).unwrap_or_default();
     let base = format!("/nodes/{node}/tasks/{upid}");
@@ -42,15 +42,15 @@ where
         let state = client
             .get(&format!("{base}/status"))
             .await
-            .map_err(|why| why.to_string())?;
+            .map_err(|err| err.to_string())?;
         loop {
             let rows = client
-                .get(&format!("{base}/log?start={read}&limit={PAGE}"))
+                .get(&format!("{base}/log?start={read}&limit={PAGE_SIZE}"))
                 .await
-                .map_err(|why| why.to_string())?;
+                .map_err(|err| err.to_string())?;
             let lines = lines(&rows);
             read += lines.len();
-            let full = lines.len() == PAGE;
+            let full = lines.len() == PAGE_SIZE;
             if !lines.is_empty() && !part(lines.join("\n") + "\n").await {
                 return Ok(());
             }
@@ -61,17 +61,17 @@ where
         if state["status"] == "stopped" {
             return Ok(());
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Summarizes the errors in the log of a finished backup task. Empty if there are none.
 pub(super) async fn error_summary(client: &Client, task: &PveTask) -> Result<Text, PveError> {
     let path = format!(
-        "/nodes/{}/tasks/{}/log?limit={LONGEST}",
+        "/nodes/{}/tasks/{}/log?limit={MAX_SEARCHED_LINES}",
         task.node, task.upid
     );
-    let rows = client.get_within(&path, PATIENCE).await?;
+    let rows = client.get_within(&path, DETAIL_TIMEOUT).await?;
     let errors: Vec<&str> = lines(&rows)
         .into_iter()
         .filter_map(|line| line.strip_prefix("ERROR: "))

@@ -1,13 +1,13 @@
 //! The Proxmox VE data source: polls nodes, guests, storages and tasks with read-only credentials.
 
-mod answer;
 mod backup_tasks;
 mod backups;
 mod client;
 mod credentials;
 mod log;
-mod look;
-mod rights;
+mod poll;
+mod privileges;
+mod response;
 mod translate;
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -19,22 +19,22 @@ use crate::{
     domain::{Guest, PveState, Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
 };
-pub(crate) use answer::{Said, data};
 use client::{Client, PveError};
 pub use credentials::Credentials;
 pub(crate) use credentials::Login;
 pub use log::task_log;
-use look::Keep;
+use poll::PollCache;
+pub(crate) use response::{PveResponseError, data};
 
 /// Maximum poll interval while a task is running.
-const BUSY: Duration = Duration::from_secs(3);
+const BUSY_INTERVAL: Duration = Duration::from_secs(3);
 /// Half of the first delay after a failure. The delay doubles with each failure.
-const RETRY: Duration = Duration::from_secs(1);
+const BASE_BACKOFF: Duration = Duration::from_secs(1);
 /// Delay after the credentials were rejected. A tool that monitors the host's log may ban clients
 /// that retry too often.
-const REFUSED: Duration = Duration::from_secs(15);
+const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(15);
 /// Maximum delay after failures.
-const LONGEST: Duration = Duration::from_secs(30);
+const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
 /// One Proxmox VE host or cluster.
 #[derive(Clone, Debug)]
@@ -66,49 +66,53 @@ pub async fn follow(
     mut changed: watch::Receiver<()>,
     tx: mpsc::Sender<Update>,
 ) {
-    let mut teller = Teller {
+    let mut reporter = Reporter {
         name: Text::from(settings.name.as_str()),
         address: Text::from(settings.url.as_str()),
         version: Text::default(),
-        heard: None,
+        last_success: None,
         tx,
     };
     let client = match Client::new(&settings) {
         Ok(client) => client,
-        Err(why) => {
-            teller.tell(failed(&why, None, None)).await;
+        Err(err) => {
+            reporter.send_status(failure_state(&err, None, None)).await;
             return;
         }
     };
-    let mut keep = Keep::default();
+    let mut cache = PollCache::default();
     let mut failures = 0_u32;
     loop {
         let read = tokio::select! {
-            read = look::look(&client, &mut keep) => read,
-            () = news(&mut changed) => continue,
+            read = poll::poll(&client, &mut cache) => read,
+            () = wait_for_change(&mut changed) => continue,
         };
         let pause;
         let sent = match read {
             Ok(state) => {
                 let busy = state.tasks.iter().any(|task| task.ended.is_none());
                 pause = if busy {
-                    BUSY.min(settings.every)
+                    BUSY_INTERVAL.min(settings.every)
                 } else {
                     settings.every
                 };
                 failures = 0;
-                teller.heard(state).await
+                reporter.send_poll_result(state).await
             }
-            Err(why) => {
+            Err(err) => {
                 failures = failures.saturating_add(1);
                 // Add up to 10% of jitter so that several hosts are not polled at the same moment.
-                let calm = if matches!(why, PveError::Refused(_)) {
-                    REFUSED
+                let backoff = if matches!(err, PveError::Refused(_)) {
+                    AUTH_FAILURE_DELAY
                 } else {
-                    RETRY.saturating_mul(1 << failures.min(5)).min(LONGEST)
+                    BASE_BACKOFF
+                        .saturating_mul(1 << failures.min(5))
+                        .min(MAX_BACKOFF)
                 };
-                pause = calm.mul_f64(1.0 + fastrand::f64() / 10.0);
-                teller.tell(failed(&why, teller.heard, Some(pause))).await
+                pause = backoff.mul_f64(1.0 + fastrand::f64() / 10.0);
+                reporter
+                    .send_status(failure_state(&err, reporter.last_success, Some(pause)))
+                    .await
             }
         };
         if !sent {
@@ -116,45 +120,45 @@ pub async fn follow(
         }
         tokio::select! {
             () = tokio::time::sleep(pause) => {}
-            () = news(&mut changed) => {}
-            () = teller.tx.closed() => return,
+            () = wait_for_change(&mut changed) => {}
+            () = reporter.tx.closed() => return,
         }
     }
 }
 
 /// Waits for a change signal. Never returns once all senders are dropped.
-async fn news(changed: &mut watch::Receiver<()>) {
+async fn wait_for_change(changed: &mut watch::Receiver<()>) {
     if changed.changed().await.is_err() {
         std::future::pending::<()>().await;
     }
 }
 
 /// Sends the status and data of an installation to the inventory.
-struct Teller {
+struct Reporter {
     name: Text,
     address: Text,
     version: Text,
-    heard: Option<Time>,
+    last_success: Option<Time>,
     tx: mpsc::Sender<Update>,
 }
 
-impl Teller {
+impl Reporter {
     /// Sends the result of a successful poll. Returns whether the receiver still exists.
-    async fn heard(&mut self, state: PveState) -> bool {
+    async fn send_poll_result(&mut self, state: PveState) -> bool {
         let now = Time::now();
-        self.heard = Some(now);
+        self.last_success = Some(now);
         self.version = state.version.clone();
-        let told = self.tell(standing_of(&state, now)).await;
+        let sent = self.send_status(source_state(&state, now)).await;
         let update = Update::Proxmox(self.name.clone(), Arc::new(state));
-        told && self.tx.send(update).await.is_ok()
+        sent && self.tx.send(update).await.is_ok()
     }
 
-    async fn tell(&self, state: SourceState) -> bool {
+    async fn send_status(&self, state: SourceState) -> bool {
         let status = SourceStatus {
             state,
             version: self.version.clone(),
             address: self.address.clone(),
-            heard: self.heard,
+            heard: self.last_success,
         };
         let id = SourceId::Proxmox(self.name.clone());
         self.tx.send(Update::Source(id, status)).await.is_ok()
@@ -162,19 +166,19 @@ impl Teller {
 }
 
 /// Returns `Live`, or `Limited` with the data that is missing and the reason.
-fn standing_of(state: &PveState, now: Time) -> SourceState {
-    let mut short: Vec<String> = state
+fn source_state(state: &PveState, now: Time) -> SourceState {
+    let mut limitations: Vec<String> = state
         .missing
         .iter()
-        .map(|one| format!("no {} on {}: {}", one.privilege, one.path, one.hides))
+        .map(|right| format!("no {} on {}: {}", right.privilege, right.path, right.hides))
         .collect();
-    short.extend(state.gaps.iter().map(ToString::to_string));
-    if short.is_empty() {
+    limitations.extend(state.gaps.iter().map(ToString::to_string));
+    if limitations.is_empty() {
         return SourceState::Live(now);
     }
     SourceState::Limited {
         at: now,
-        why: short.join("; ").into(),
+        why: limitations.join("; ").into(),
     }
 }
 
@@ -183,16 +187,16 @@ fn standing_of(state: &PveState, now: Time) -> SourceState {
 /// # Errors
 /// Returns the server's error message.
 pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, String> {
-    let client = Client::new(settings).map_err(|why| why.to_string())?;
-    let now = client
+    let client = Client::new(settings).map_err(|err| err.to_string())?;
+    let current = client
         .get(&format!("{path}/status/current"))
         .await
-        .map_err(|why| why.to_string())?;
-    Ok(words(&now))
+        .map_err(|err| err.to_string())?;
+    Ok(describe_state(&current))
 }
 
 /// Describes the state and lock of a guest, given its `status/current`.
-pub(crate) fn words(current: &Value) -> String {
+pub(crate) fn describe_state(current: &Value) -> String {
     let lock = current["lock"].as_str().unwrap_or_default();
     Guest::standing(run_state(current), lock)
 }
@@ -204,10 +208,14 @@ pub(crate) fn run_state(current: &Value) -> &str {
     status.or(current["status"].as_str()).unwrap_or_default()
 }
 
-fn failed(why: &PveError, heard: Option<Time>, pause: Option<Duration>) -> SourceState {
-    if let Some(advice) = why.advice() {
+fn failure_state(
+    err: &PveError,
+    last_success: Option<Time>,
+    pause: Option<Duration>,
+) -> SourceState {
+    if let Some(advice) = err.advice() {
         return SourceState::Refused {
-            why: why.to_string().into(),
+            why: err.to_string().into(),
             advice: advice.into(),
         };
     }
@@ -215,14 +223,18 @@ fn failed(why: &PveError, heard: Option<Time>, pause: Option<Duration>) -> Sourc
         let pause = jiff::SignedDuration::try_from(pause).ok()?;
         Time::now().checked_add(pause).ok()
     });
-    let why = Text::from(why.with_hint());
-    match heard {
-        Some(since) => SourceState::Stale { since, why, retry },
-        None => SourceState::Unreachable { why, retry },
+    let reason = Text::from(err.with_hint());
+    match last_success {
+        Some(since) => SourceState::Stale {
+            since,
+            why: reason,
+            retry,
+        },
+        None => SourceState::Unreachable { why: reason, retry },
     }
 }
 
-fn own_path(guest: &Guest) -> String {
+fn guest_path(guest: &Guest) -> String {
     format!("/nodes/{}/{}/{}", guest.node, guest.kind.as_str(), guest.id)
 }
 

@@ -17,10 +17,10 @@ fn text(value: &Value) -> Text {
 fn count(value: &Value) -> Option<u64> {
     value
         .as_u64()
-        .or_else(|| share(value).map(|number| number.max(0.0).round() as u64))
+        .or_else(|| float(value).map(|number| number.max(0.0).round() as u64))
 }
 
-fn share(value: &Value) -> Option<f64> {
+fn float(value: &Value) -> Option<f64> {
     value.as_f64().or_else(|| value.as_str()?.parse().ok())
 }
 
@@ -28,13 +28,13 @@ fn time(value: &Value) -> Option<Time> {
     Time::from_second(i64::try_from(count(value)?).ok()?).ok()
 }
 
-fn list(value: &Value, by: char) -> Vec<Text> {
+fn list(value: &Value, separator: char) -> Vec<Text> {
     value
         .as_str()
         .unwrap_or_default()
-        .split(by)
+        .split(separator)
         .map(str::trim)
-        .filter(|one| !one.is_empty())
+        .filter(|item| !item.is_empty())
         .map(Text::from)
         .collect()
 }
@@ -69,8 +69,8 @@ fn guest(host: &str, kind: GuestKind, row: &Value) -> Option<Guest> {
         name: text(&row["name"]),
         status: text(&row["status"]),
         template: truthy(&row["template"]),
-        cores: share(&row["maxcpu"]),
-        cpu: share(&row["cpu"]).filter(|_| known),
+        cores: float(&row["maxcpu"]),
+        cpu: float(&row["cpu"]).filter(|_| known),
         memory: count(&row["mem"]).filter(|_| known),
         memory_max: count(&row["maxmem"]),
         disk: count(&row["disk"]).filter(|_| known && kind == GuestKind::Lxc),
@@ -89,7 +89,7 @@ fn node(host: &str, row: &Value) -> PveNode {
         name: text(&row["node"]),
         status: text(&row["status"]),
         cores: count(&row["maxcpu"]),
-        cpu: share(&row["cpu"]),
+        cpu: float(&row["cpu"]),
         memory: count(&row["mem"]),
         memory_max: count(&row["maxmem"]),
         root: count(&row["disk"]).zip(count(&row["maxdisk"])),
@@ -104,7 +104,7 @@ fn storage(host: &str, row: &Value, into: &mut Vec<PveStorage>) {
     let shared = truthy(&row["shared"]);
     let name = text(&row["storage"]);
     let active = row["status"] == "available";
-    let own = PveStorage {
+    let storage = PveStorage {
         host: host.into(),
         node: text(&row["node"]),
         name,
@@ -117,11 +117,11 @@ fn storage(host: &str, row: &Value, into: &mut Vec<PveStorage>) {
     };
     let known = into
         .iter_mut()
-        .find(|held| shared && held.shared && held.name == own.name);
+        .find(|existing| shared && existing.shared && existing.name == storage.name);
     match known {
-        Some(held) if active && held.active != Some(true) => *held = own,
+        Some(existing) if active && existing.active != Some(true) => *existing = storage,
         Some(_) => {}
-        None => into.push(own),
+        None => into.push(storage),
     }
 }
 
@@ -245,12 +245,12 @@ pub(super) fn config(rows: &Value) -> Vec<(Text, Text)> {
 }
 
 /// Updates a guest from its `status/current`, because the cluster-wide lists are up to 20 s old.
-pub(super) fn freshen(guest: &mut Guest, now: &Value) {
-    guest.status = run_state(now).into();
-    guest.lock = text(&now["lock"]);
-    guest.uptime = count(&now["uptime"]);
-    guest.cpu = share(&now["cpu"]);
-    guest.memory = count(&now["mem"]);
+pub(super) fn apply_current_status(guest: &mut Guest, current: &Value) {
+    guest.status = run_state(current).into();
+    guest.lock = text(&current["lock"]);
+    guest.uptime = count(&current["uptime"]);
+    guest.cpu = float(&current["cpu"]);
+    guest.memory = count(&current["mem"]);
 }
 
 /// Adds the fields of `/nodes/N/status` to a node.
@@ -272,32 +272,33 @@ pub(super) fn node_status(node: &mut PveNode, status: &Value) {
 
 /// Returns the addresses of a guest, without loopback and link-local ones.
 pub(super) fn addresses(rows: &Value) -> Vec<Text> {
-    let own = rows
+    let interfaces = rows
         .as_array()
         .into_iter()
         .flatten()
         .filter(|row| row["name"] != "lo");
-    own.flat_map(|row| {
-        let many: Vec<Text> = row["ip-addresses"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter_map(|one| one["ip-address"].as_str())
-            .map(Text::from)
-            .collect();
-        if many.is_empty() {
-            [&row["inet"], &row["inet6"]]
+    interfaces
+        .flat_map(|row| {
+            let addresses: Vec<Text> = row["ip-addresses"]
+                .as_array()
                 .into_iter()
-                .filter_map(|one| one.as_str())
-                .filter_map(|one| one.split('/').next())
+                .flatten()
+                .filter_map(|entry| entry["ip-address"].as_str())
                 .map(Text::from)
-                .collect()
-        } else {
-            many
-        }
-    })
-    .filter(|address: &Text| !address.starts_with("fe80"))
-    .collect()
+                .collect();
+            if addresses.is_empty() {
+                [&row["inet"], &row["inet6"]]
+                    .into_iter()
+                    .filter_map(|address| address.as_str())
+                    .filter_map(|address| address.split('/').next())
+                    .map(Text::from)
+                    .collect()
+            } else {
+                addresses
+            }
+        })
+        .filter(|address: &Text| !address.starts_with("fe80"))
+        .collect()
 }
 
 /// Returns the snapshots, without the `current` pseudo-snapshot.
@@ -318,7 +319,7 @@ pub(super) fn snapshots(rows: &Value) -> Vec<Snapshot> {
             with_memory: truthy(&row["vmstate"]),
         })
         .collect();
-    all.sort_by_key(|one| std::cmp::Reverse(one.at));
+    all.sort_by_key(|snapshot| std::cmp::Reverse(snapshot.at));
     all
 }
 

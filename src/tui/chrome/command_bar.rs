@@ -8,7 +8,7 @@ use ratatui::{
     widgets::Clear,
 };
 
-use super::{footer::upwards, picker};
+use super::{footer::draw_upwards, picker};
 use crate::{
     domain::Kind,
     redbutton::command::is_known_tool,
@@ -19,7 +19,7 @@ use crate::{
         msg::Effect,
         navigation::{open_view, zoom},
         pager::journal,
-        table::{kinds::View, ordering::set_namespace},
+        table::{kinds::TableId, ordering::set_namespace},
         text::{clean, width},
         widgets::entry,
     },
@@ -95,21 +95,21 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
             if input.text.pop().is_none() {
                 app.input = None;
             } else {
-                typed_on(app);
+                on_edit(app);
             }
         }
         KeyCode::Char(letter) if plain => {
             input.text.push(letter);
-            typed_on(app);
+            on_edit(app);
         }
         KeyCode::Char('u') => {
             input.text.clear();
-            typed_on(app);
+            on_edit(app);
         }
         KeyCode::Char('w') => {
             let kept = input.text.trim_end().rfind(' ').map_or(0, |at| at + 1);
             input.text.truncate(kept);
-            typed_on(app);
+            on_edit(app);
         }
         _ => {}
     }
@@ -120,14 +120,14 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 /// open.
 pub(crate) fn paste(app: &mut App, text: &str) {
     if let Some(input) = &mut app.input {
-        let harmless = text.chars().filter(|c| !c.is_control());
-        input.text.extend(harmless.take(500));
-        typed_on(app);
+        let printable = text.chars().filter(|c| !c.is_control());
+        input.text.extend(printable.take(500));
+        on_edit(app);
     }
 }
 
 /// Handles an edit of the line. Filters and searches are applied immediately.
-fn typed_on(app: &mut App) {
+fn on_edit(app: &mut App) {
     let page = app.page;
     let Some(input) = &mut app.input else { return };
     input.completed = None;
@@ -165,7 +165,7 @@ fn finish(app: &mut App) -> Vec<Effect> {
         InputKind::Search => {
             if let Some(Screen::Text(view)) = app.stack.last_mut()
                 // the search already ran while typing; Enter keeps the current match
-                && view.searched() != input.text.to_lowercase()
+                && view.search_term() != input.text.to_lowercase()
             {
                 view.search(&input.text, page);
             }
@@ -277,8 +277,8 @@ fn words() -> impl Iterator<Item = &'static str> {
     let kinds = Kind::ALL
         .iter()
         .map(|kind| kind.resource().plural)
-        .filter(|plural| matches!(View::named(plural), Some(View::Custom(_))));
-    View::words().chain(COMMANDS).chain(kinds)
+        .filter(|plural| matches!(TableId::named(plural), Some(TableId::Custom(_))));
+    TableId::words().chain(COMMANDS).chain(kinds)
 }
 
 /// Runs a command-bar line.
@@ -296,21 +296,21 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
         ("ctx" | "context", "") => picker::contexts(app),
         ("ctx" | "context", name) => return picker::go_to_context(app, name.to_owned()),
         (word, _)
-            if word.starts_with('!') || (View::named(word).is_none() && is_known_tool(word)) =>
+            if word.starts_with('!') || (TableId::named(word).is_none() && is_known_tool(word)) =>
         {
             return command::begin(app, line.trim_start_matches('!').trim());
         }
-        (word, _) => match View::named(word) {
+        (word, _) => match TableId::named(word) {
             Some(view) => {
                 open_view(app, view);
                 if !rest.is_empty() {
                     set_filter(app, rest);
                 }
-                if view == View::Timeline {
+                if view == TableId::Timeline {
                     return vec![Effect::ReadDeeds];
                 }
             }
-            None => app.say(format!(
+            None => app.notify(format!(
                 "unknown table or command `{word}`; press ? for help"
             )),
         },
@@ -321,17 +321,21 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
 /// Limits tables to a typed namespace. An unknown namespace is rejected, unless the list of
 /// namespaces is incomplete and it may still exist.
 fn named_namespace(app: &mut App, name: &str) {
-    let is_known = picker::namespace_names(app).iter().any(|one| one == name);
+    let is_known = picker::namespace_names(app)
+        .iter()
+        .any(|known| known == name);
     let are_all_known = app.inventory.freshness(Kind::Namespace).is_complete();
     if !is_known && are_all_known {
         let key = app.keys.key(Act::Namespace).to_owned();
-        return app.say(format!(
+        return app.notify(format!(
             "namespace {name} not found; press {key} to list namespaces"
         ));
     }
     set_namespace(app, Some(name.to_owned()));
     if !is_known {
-        app.say(format!("showing only namespace {name}, for which there is no data"));
+        app.notify(format!(
+            "showing only namespace {name}, for which there is no data"
+        ));
     }
 }
 
@@ -344,7 +348,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, last: Rect, app: &App) {
     let typed = (input.text.as_str(), Some(usize::MAX));
     let width = usize::from(last.width);
     let lines = entry(&app.theme, mark, typed, app.theme.text(), width);
-    let line = upwards(frame, last, app, lines);
+    let line = draw_upwards(frame, last, app, lines);
     if is_command {
         draw_completions(frame, line, app, input);
     }
@@ -363,14 +367,14 @@ fn draw_completions(frame: &mut Frame<'_>, line: Rect, app: &App, input: &Input)
     let mut spans = vec![Span::raw(" ")];
     let mut used = 0;
     // start at the selected completion so that it is always visible
-    for (nth, text) in found.iter().enumerate().skip(at.unwrap_or(0)) {
+    for (index, text) in found.iter().enumerate().skip(at.unwrap_or(0)) {
         let word = clean(text.rsplit(' ').next().unwrap_or(text)).into_owned();
         used += width(&word) + 2;
         if used > room {
             spans.push(Span::styled("…", app.theme.dim()));
             break;
         }
-        let style = if at == Some(nth) {
+        let style = if at == Some(index) {
             app.theme.accent()
         } else {
             app.theme.dim()
@@ -378,11 +382,11 @@ fn draw_completions(frame: &mut Frame<'_>, line: Rect, app: &App, input: &Input)
         spans.push(Span::styled(word, style));
         spans.push(Span::raw("  "));
     }
-    let place = Rect {
+    let area = Rect {
         y: line.y - 1,
         height: 1,
         ..line
     };
-    frame.render_widget(Clear, place);
-    frame.render_widget(Line::from(spans), place);
+    frame.render_widget(Clear, area);
+    frame.render_widget(Line::from(spans), area);
 }

@@ -14,16 +14,13 @@ use crate::tui::{
 };
 
 /// Suggested commands and their descriptions.
-const WAYS: [(&str, &str); 4] = [
+const SUGGESTIONS: [(&str, &str); 4] = [
     ("redbutton --demo", "a simulated lab; no setup needed"),
     (
         "redbutton --kubeconfig FILE",
         "your own cluster (or set KUBECONFIG)",
     ),
-    (
-        "redbutton --dump PATH",
-        "a must-gather, or `oc get` output",
-    ),
+    ("redbutton --dump PATH", "a must-gather, or `oc get` output"),
     (
         "redbutton config init",
         "a configuration with every option explained",
@@ -31,24 +28,24 @@ const WAYS: [(&str, &str); 4] = [
 ];
 
 /// Draws the empty state.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, why: &str) {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, reason: &str) {
     let theme = &app.theme;
-    let place = centred(area, 84, 16);
-    let y = area.y + (area.height - place.height) / 3;
-    let place = Rect { y, ..place };
-    let inner = panel(frame, place, theme, "redbutton", "", true);
+    let rect = centred(area, 84, 16);
+    let y = area.y + (area.height - rect.height) / 3;
+    let rect = Rect { y, ..rect };
+    let inner = panel(frame, rect, theme, "redbutton", "", true);
     let mut lines = vec![
         Line::raw(""),
         Line::styled("No cluster is connected.", theme.text()),
-        Line::styled(clean(why).into_owned(), theme.dim()),
+        Line::styled(clean(reason).into_owned(), theme.dim()),
         Line::raw(""),
         Line::styled("To get started:", theme.accent()),
         Line::raw(""),
     ];
-    lines.extend(WAYS.map(|(command, what)| {
+    lines.extend(SUGGESTIONS.map(|(command, description)| {
         Line::from(vec![
             Span::styled(format!("  {command:<29}"), theme.text()),
-            Span::styled(what, theme.dim()),
+            Span::styled(description, theme.dim()),
         ])
     }));
     lines.extend([Line::raw(""), Line::styled("q quits", theme.dim())]);

@@ -16,24 +16,24 @@ use crate::tui::{
 };
 
 /// Maximum number of lines for a notice.
-const MOST_LINES: usize = 6;
+const MAX_LINES: usize = 6;
 /// Seconds that a notice stays visible.
-const STAYS: i64 = 8;
+const NOTICE_SECONDS: i64 = 8;
 
 /// Draws the key hints, or a notice in their place. An overlay keeps its key hints, and the notice
 /// is drawn above them.
 pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let said = said(app, area.width);
-    let in_front = key_hints::in_front(app);
-    if !said.is_empty() {
-        let above = u16::from(in_front.is_some());
+    let lines = notice_lines(app, area.width);
+    let overlay_keys = key_hints::dialog_hints(app);
+    if !lines.is_empty() {
+        let above = u16::from(overlay_keys.is_some());
         let last = Rect {
             y: area.y.saturating_sub(above),
             ..area
         };
-        upwards(frame, last, app, said);
+        draw_upwards(frame, last, app, lines);
     }
-    let next = match in_front {
+    let next = match overlay_keys {
         Some(keys) => keys,
         None if notice(app).is_some() => return,
         None => hints(app)
@@ -45,20 +45,20 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// Returns the number of lines above the key hints that a modal must leave free for the notice.
-pub(crate) fn kept(app: &App, width: u16) -> u16 {
-    u16::try_from(said(app, width).len()).unwrap_or_default()
+pub(crate) fn notice_height(app: &App, width: u16) -> u16 {
+    u16::try_from(notice_lines(app, width).len()).unwrap_or_default()
 }
 
 /// Returns the notice, unless it has expired.
 fn notice(app: &App) -> Option<&str> {
-    let (words, at) = app.notice.as_ref()?;
-    (app.now.duration_since(*at).as_secs() < STAYS).then_some(words)
+    let (text, at) = app.notice.as_ref()?;
+    (app.now.duration_since(*at).as_secs() < NOTICE_SECONDS).then_some(text)
 }
 
 /// Returns the notice wrapped to `width`.
-fn said(app: &App, width: u16) -> Vec<Line<'static>> {
+fn notice_lines(app: &App, width: u16) -> Vec<Line<'static>> {
     let width = usize::from(width).saturating_sub(2);
-    let lines = notice(app).map(|words| wrap_within(&clean(words), width, MOST_LINES));
+    let lines = notice(app).map(|text| wrap_within(&clean(text), width, MAX_LINES));
     let lines = lines.into_iter().flatten();
     lines
         .map(|line| Line::styled(format!(" {line}"), app.theme.warning()))
@@ -66,24 +66,24 @@ fn said(app: &App, width: u16) -> Vec<Line<'static>> {
 }
 
 /// Draws lines so that the last one is on the row `last`. Returns the area that they cover.
-pub(super) fn upwards(
+pub(super) fn draw_upwards(
     frame: &mut Frame<'_>,
     last: Rect,
     app: &App,
     mut lines: Vec<Line<'static>>,
 ) -> Rect {
-    let high = u16::try_from(lines.len())
+    let height = u16::try_from(lines.len())
         .unwrap_or(u16::MAX)
         .min(last.y + 1);
-    let place = Rect {
-        y: last.y + 1 - high,
-        height: high,
+    let area = Rect {
+        y: last.y + 1 - height,
+        height: height,
         ..last
     };
-    lines.drain(..lines.len() - usize::from(high));
-    frame.render_widget(Clear, place);
-    frame.render_widget(Paragraph::new(lines).style(app.theme.text()), place);
-    place
+    lines.drain(..lines.len() - usize::from(height));
+    frame.render_widget(Clear, area);
+    frame.render_widget(Paragraph::new(lines).style(app.theme.text()), area);
+    area
 }
 
 /// A key and its description.

@@ -13,9 +13,9 @@ use crate::{
     domain::{App as Application, Freshness, Health, Kind, SyncStatus, Time},
     inventory::{SourceId, SourceState, SourceStatus},
     tui::{
-        app::{App, Opening},
+        app::{App, StartMode},
         overview,
-        table::kinds::goes_to,
+        table::kinds::destination_namespace,
         text::{age, fit, width as cells},
     },
 };
@@ -24,24 +24,24 @@ use crate::{
 /// so that the age does not flicker.
 const QUIET_AFTER: i64 = 120;
 /// Width of the program's name.
-const NAME: usize = 11;
+const NAME_WIDTH: usize = 11;
 /// Maximum width of the namespace indicator.
-const MOST_PLACE: usize = 30;
+const MAX_NAMESPACE_WIDTH: usize = 30;
 
 pub(crate) fn header(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let width = usize::from(area.width);
-    let least = identity(app).last().map_or(0, |text| cells(text));
+    let min_width = identity(app).last().map_or(0, |text| cells(text));
     // shorten the source status before the context name
     let right = [sources(app, true), sources(app, false)]
         .into_iter()
-        .find(|spans| taken(spans) + NAME + least < width)
+        .find(|spans| total_width(spans) + NAME_WIDTH + min_width < width)
         .unwrap_or_else(|| vec![clock(app)]);
-    let room = width.saturating_sub(taken(&right) + NAME + 1);
-    let words = identity(app);
-    let text = words
+    let room = width.saturating_sub(total_width(&right) + NAME_WIDTH + 1);
+    let variants = identity(app);
+    let text = variants
         .iter()
         .find(|text| cells(text) <= room)
-        .or(words.last())
+        .or(variants.last())
         .map_or_else(String::new, |text| fit(text, room));
     let left = Line::from(vec![
         Span::styled(" redbutton ", app.theme.accent()),
@@ -58,7 +58,7 @@ pub(crate) fn header(frame: &mut Frame<'_>, area: Rect, app: &App) {
     health_line(frame, second, app);
 }
 
-fn taken(spans: &[Span<'_>]) -> usize {
+fn total_width(spans: &[Span<'_>]) -> usize {
     spans.iter().map(|span| cells(&span.content)).sum()
 }
 
@@ -66,7 +66,7 @@ fn taken(spans: &[Span<'_>]) -> usize {
 /// is dropped first.
 fn identity(app: &App) -> Vec<String> {
     let identity = &app.inventory.identity;
-    let given = |text: &str, words: String| (!text.is_empty()).then_some(words);
+    let given = |text: &str, label: String| (!text.is_empty()).then_some(label);
     let context = given(&identity.context, identity.context.to_string());
     let openshift = &identity.openshift;
     let kubernetes = identity.kubernetes.trim_start_matches('v');
@@ -78,11 +78,11 @@ fn identity(app: &App) -> Vec<String> {
     ];
     let mut out = Vec::new();
     loop {
-        let mut words = vec![context.clone()];
-        words.extend(version.iter().cloned());
-        words.push(user.clone());
-        let words: Vec<String> = words.into_iter().flatten().collect();
-        out.push(words.join(" · "));
+        let mut parts = vec![context.clone()];
+        parts.extend(version.iter().cloned());
+        parts.push(user.clone());
+        let parts: Vec<String> = parts.into_iter().flatten().collect();
+        out.push(parts.join(" · "));
         if version.pop().is_none() {
             break;
         }
@@ -97,7 +97,7 @@ fn sources(app: &App, ages: bool) -> Vec<Span<'static>> {
     let theme = &app.theme;
     let ago = |at: Time| format!(" {}", age(Some(at), app.now));
     let mut spans = Vec::new();
-    for (id, status) in told(app) {
+    for (id, status) in shown_sources(app) {
         let (symbol, style, note) = match &status.state {
             SourceState::Live(at) | SourceState::Limited { at, .. } => {
                 let quiet = app.now.duration_since(*at).as_secs() >= QUIET_AFTER;
@@ -118,13 +118,13 @@ fn sources(app: &App, ages: bool) -> Vec<Span<'static>> {
             SourceState::Unreachable { .. } => ("✖", theme.broken(), String::new()),
             SourceState::Refused { .. } => ("⊘", theme.warning(), String::new()),
         };
-        let silent = match id {
+        let failed_probes = match id {
             SourceId::Probes => app.inventory.silent_endpoints(),
             _ => 0,
         };
-        let (symbol, style, note) = match silent {
+        let (symbol, style, note) = match failed_probes {
             0 => (symbol, style, note),
-            silent => ("✖", theme.broken(), format!(" {silent}")),
+            count => ("✖", theme.broken(), format!(" {count}")),
         };
         spans.push(Span::styled(format!("{} ", id.word()), theme.dim()));
         spans.push(Span::styled(format!("{symbol}{note}  "), style));
@@ -134,7 +134,7 @@ fn sources(app: &App, ages: bool) -> Vec<Span<'static>> {
 }
 
 /// Returns the sources to show. Of several sources of one type, only the worst is shown.
-fn told(app: &App) -> Vec<(&SourceId, &SourceStatus)> {
+fn shown_sources(app: &App) -> Vec<(&SourceId, &SourceStatus)> {
     let mut out: Vec<(&SourceId, &SourceStatus)> = Vec::new();
     for (id, status) in app.inventory.sources.iter() {
         match out.last_mut() {
@@ -194,7 +194,7 @@ fn lock(app: &App) -> Part {
             format!(" ⚠ GLASS OPEN {:02}:{:02} ", left / 60, left % 60),
             theme.armed(),
         ),
-        None if app.opening == Opening::Dump => ("dump, read-only ".into(), theme.dim()),
+        None if app.opening == StartMode::Dump => ("dump, read-only ".into(), theme.dim()),
         None if app.glass.is_welded() => ("read-only ".into(), theme.dim()),
         None => ("⊘ glass closed ".into(), theme.dim()),
     }
@@ -209,15 +209,20 @@ fn parts(app: &App, long: bool) -> Vec<Part> {
         _ => theme.dim(),
     };
     let figure = |count: Option<usize>| count.map_or_else(|| "?".into(), |count| count.to_string());
-    let troubles = overview::troubles(app);
-    let (broken, warned) = (troubles.map(|one| one.0), troubles.map(|one| one.1));
+    let counts = overview::incident_counts(app);
+    let (broken, warned) = (counts.map(|pair| pair.0), counts.map(|pair| pair.1));
     let word = match (long, warned) {
         (false, _) => "",
         (true, Some(1)) => " warning",
         (true, _) => " warnings",
     };
     let chosen = app.namespace.as_ref();
-    let chosen = chosen.map(|name| (fit(&format!("only {name}"), MOST_PLACE), theme.accent()));
+    let chosen = chosen.map(|name| {
+        (
+            fit(&format!("only {name}"), MAX_NAMESPACE_WIDTH),
+            theme.accent(),
+        )
+    });
     let mut parts: Vec<Part> = chosen.into_iter().collect();
     parts.extend([
         (
@@ -230,8 +235,8 @@ fn parts(app: &App, long: bool) -> Vec<Part> {
         ),
     ]);
     if let Freshness::Partial(namespaces, _) = inventory.freshness(Kind::Pod) {
-        let place = format!("⊘ only {}", namespaces.join(", "));
-        parts.push((fit(&place, MOST_PLACE), theme.warning()));
+        let label = format!("⊘ only {}", namespaces.join(", "));
+        parts.push((fit(&label, MAX_NAMESPACE_WIDTH), theme.warning()));
     }
     parts.extend(shares(app, long));
     parts
@@ -240,28 +245,28 @@ fn parts(app: &App, long: bool) -> Vec<Part> {
 /// Returns the healthy and total counts for each kind.
 fn shares(app: &App, long: bool) -> Vec<Part> {
     let (theme, inventory) = (&app.theme, &app.inventory);
-    let claims = inventory.claims.iter();
-    let claims = claims.filter(|one| app.looks_at(one.meta.namespace()));
-    let claims = claims.map(|one| &*one.phase == "Bound");
+    let pvcs = inventory.claims.iter();
+    let pvcs = pvcs.filter(|pvc| app.shows_namespace(pvc.meta.namespace()));
+    let pvcs = pvcs.map(|pvc| &*pvc.phase == "Bound");
     let apps = inventory.apps.iter();
-    let apps = apps.filter(|one| app.looks_at(goes_to(one)));
-    let is_well = |one: &Arc<Application>| {
-        one.true_health() == Health::Healthy && one.sync == SyncStatus::Synced
+    let apps = apps.filter(|application| app.shows_namespace(destination_namespace(application)));
+    let is_healthy = |application: &Arc<Application>| {
+        application.true_health() == Health::Healthy && application.sync == SyncStatus::Synced
     };
-    let machines = inventory.vms.iter();
-    let machines = machines.filter(|one| app.looks_at(one.meta.namespace()));
-    let machines = machines.map(|vm| &*vm.status == "Running");
+    let vms = inventory.vms.iter();
+    let vms = vms.filter(|vm| app.shows_namespace(vm.meta.namespace()));
+    let vms = vms.map(|vm| &*vm.status == "Running");
     let guests = inventory.proxmox.values().flat_map(|state| &state.guests);
     let guests = guests.filter(|guest| !guest.template);
     let guests = guests.map(|guest| &*guest.status == "running");
     let counts = [
         (app.derived.cluster.ready, "nodes", " ready"),
-        (good(claims), "PVCs", " bound"),
-        (good(apps.map(is_well)), "apps", " healthy"),
-        (good(machines), "VMs", ""),
-        (good(guests), "guests", ""),
+        (count_healthy(pvcs), "PVCs", " bound"),
+        (count_healthy(apps.map(is_healthy)), "apps", " healthy"),
+        (count_healthy(vms), "VMs", ""),
+        (count_healthy(guests), "guests", ""),
     ];
-    let there = counts.into_iter().filter(|((_, all), ..)| *all > 0);
+    let present = counts.into_iter().filter(|((_, all), ..)| *all > 0);
     let part = |((good, all), short, state): ((usize, usize), &str, &str)| {
         let state = if long { state } else { "" };
         let style = if good < all {
@@ -271,11 +276,11 @@ fn shares(app: &App, long: bool) -> Vec<Part> {
         };
         (format!("{good}/{all} {short}{state}"), style)
     };
-    there.map(part).collect()
+    present.map(part).collect()
 }
 
 /// Returns the number of healthy items and the total.
-fn good(each: impl Iterator<Item = bool>) -> (usize, usize) {
+fn count_healthy(each: impl Iterator<Item = bool>) -> (usize, usize) {
     each.fold((0, 0), |(good, all), is_good| {
         (good + usize::from(is_good), all + 1)
     })

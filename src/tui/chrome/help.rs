@@ -10,23 +10,23 @@ use ratatui::{
 
 use crate::tui::{
     app::App,
-    keymap::{Act, Place, defaults::Binding},
-    table::kinds::View,
+    keymap::{Act, KeyScope, defaults::Binding},
+    table::kinds::TableId,
     text::{pad, width, wrap},
-    update::place,
+    update::key_scope,
     widgets::{centred, panel},
 };
 
 /// Width of a key label.
-const KEY: usize = 12;
+const KEY_WIDTH: usize = 12;
 /// Width of a column of keys.
-const COLUMN: u16 = 39;
+const COLUMN_WIDTH: u16 = 39;
 /// Maximum number of columns.
-const COLUMNS: u16 = 3;
+const MAX_COLUMNS: u16 = 3;
 
 /// Returns the scroll offset of the help after a key, or `None` if the key closes it. Every key
 /// that does not scroll closes it.
-pub(crate) fn turned(from: usize, act: Act, page: usize) -> Option<usize> {
+pub(crate) fn scroll(from: usize, act: Act, page: usize) -> Option<usize> {
     match act {
         Act::Up => Some(from.saturating_sub(1)),
         Act::Down => Some(from.saturating_add(1)),
@@ -41,8 +41,8 @@ pub(crate) fn turned(from: usize, act: Act, page: usize) -> Option<usize> {
 /// Draws the help over the screen, scrolled to line `from`. Returns the offset clamped to the
 /// content.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, from: usize) -> usize {
-    let columns = ((area.width.saturating_sub(2)) / COLUMN).clamp(1, COLUMNS);
-    let cells = COLUMN.min(area.width.saturating_sub(2));
+    let columns = ((area.width.saturating_sub(2)) / COLUMN_WIDTH).clamp(1, MAX_COLUMNS);
+    let cells = COLUMN_WIDTH.min(area.width.saturating_sub(2));
     let width = columns * cells + 2;
     let mut lines = side_by_side(keys(app, usize::from(cells)), columns, usize::from(cells));
     lines.extend(notes(app, usize::from(width.saturating_sub(4))));
@@ -116,50 +116,54 @@ const GUIDE: [(Act, &str); 10] = [
 /// One entry of the help.
 struct Entry {
     keys: String,
-    what: &'static str,
+    description: &'static str,
     group: Option<usize>,
 }
 
 /// Returns the keys with their descriptions, those of the current screen first.
 fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
-    let of = |place| entries(app, |one| one.place == place);
+    let entries_for = |place| entries(app, |binding| binding.place == place);
     let everywhere = |without: &[(Act, &str)]| {
-        let is_told = |one: &Binding| without.iter().any(|(act, _)| *act == one.act);
-        entries(app, |one| one.place == Place::Everywhere && !is_told(one))
+        let is_listed = |binding: &Binding| without.iter().any(|(act, _)| *act == binding.act);
+        entries(app, |binding| {
+            binding.place == KeyScope::Everywhere && !is_listed(binding)
+        })
     };
-    let lists = ("In panes, tables and details", of(Place::Lists));
-    let texts = ("In logs and text views", of(Place::Texts));
-    let sections = match place(app) {
-        Place::Guide => vec![
+    let lists = ("In panes, tables and details", entries_for(KeyScope::Lists));
+    let texts = ("In logs and text views", entries_for(KeyScope::Texts));
+    let sections = match key_scope(app) {
+        KeyScope::Guide => vec![
             ("In the guided view", in_guide(app)),
             ("Everywhere", everywhere(&GUIDE)),
         ],
-        Place::Texts => vec![texts, ("Everywhere", everywhere(&[])), lists],
-        Place::Lists | Place::Everywhere => vec![("Everywhere", everywhere(&[])), lists, texts],
+        KeyScope::Texts => vec![texts, ("Everywhere", everywhere(&[])), lists],
+        KeyScope::Lists | KeyScope::Everywhere => {
+            vec![("Everywhere", everywhere(&[])), lists, texts]
+        }
     };
     let bold = app.theme.text().add_modifier(Modifier::BOLD);
     let mut lines = Vec::new();
     for (title, entries) in sections {
         lines.push(Line::styled(format!(" {title}"), bold));
-        let told = entries.iter();
-        lines.extend(told.flat_map(|entry| drawn(app, entry, cells)));
+        let entries = entries.iter();
+        lines.extend(entries.flat_map(|entry| render_entry(app, entry, cells)));
     }
     lines
 }
 
 fn in_guide(app: &App) -> Vec<Entry> {
-    let told = GUIDE.iter().map(|(act, what)| Entry {
+    let entries = GUIDE.iter().map(|(act, description)| Entry {
         keys: short(app.keys.key(*act)),
-        what,
+        description,
         group: None,
     });
-    told.filter(|entry| !entry.keys.is_empty()).collect()
+    entries.filter(|entry| !entry.keys.is_empty()).collect()
 }
 
 /// Returns the entries for the bindings that `include` accepts. Related keys share one entry.
-fn entries(app: &App, is_meant: impl Fn(&Binding) -> bool) -> Vec<Entry> {
+fn entries(app: &App, include: impl Fn(&Binding) -> bool) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
-    for binding in app.keys.help().filter(|one| is_meant(one)) {
+    for binding in app.keys.help().filter(|binding| include(binding)) {
         let key = short(app.keys.key(binding.act));
         let mut groups = GROUPS.iter();
         let group = groups.position(|(names, _)| names.contains(&binding.name));
@@ -168,7 +172,7 @@ fn entries(app: &App, is_meant: impl Fn(&Binding) -> bool) -> Vec<Entry> {
             Some(entry) => entry.keys.push_str(&format!(" {key}")),
             None => entries.push(Entry {
                 keys: key,
-                what: group.map_or(binding.what, |at| GROUPS[at].1),
+                description: group.map_or(binding.description, |at| GROUPS[at].1),
                 group,
             }),
         }
@@ -177,13 +181,13 @@ fn entries(app: &App, is_meant: impl Fn(&Binding) -> bool) -> Vec<Entry> {
 }
 
 /// Renders a key and its description, wrapped to `cells`.
-fn drawn(app: &App, entry: &Entry, cells: usize) -> Vec<Line<'static>> {
-    let head = KEY.max(width(&entry.keys) + 1);
+fn render_entry(app: &App, entry: &Entry, cells: usize) -> Vec<Line<'static>> {
+    let head = KEY_WIDTH.max(width(&entry.keys) + 1);
     let mut key = Some(Span::styled(
         pad(&entry.keys, head, false),
         app.theme.accent(),
     ));
-    let rows = wrap(entry.what, cells.saturating_sub(head + 2)).into_iter();
+    let rows = wrap(entry.description, cells.saturating_sub(head + 2)).into_iter();
     rows.map(|text| {
         Line::from(vec![
             Span::raw(" "),
@@ -201,7 +205,7 @@ fn short(key: &str) -> String {
 
 /// Renders the notes on filter and command syntax.
 fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
-    let words: Vec<&str> = View::words().collect();
+    let words: Vec<&str> = TableId::words().collect();
     let notes = [
         ("/", "word  !word  column:value  -l label=value".to_owned()),
         (
@@ -210,7 +214,8 @@ fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
         ),
         (
             ":",
-            "approved commands need no confirmation; with `redbutton run`, changes need no glass".to_owned(),
+            "approved commands need no confirmation; with `redbutton run`, changes need no glass"
+                .to_owned(),
         ),
         (
             ":",

@@ -2,7 +2,7 @@
 
 use crate::{
     domain::{Kind, ObjectRef},
-    redbutton::Verb,
+    redbutton::Action,
     tui::{
         app::{App, Screen},
         diagnosis::{affected, guide::Guide},
@@ -11,7 +11,7 @@ use crate::{
         navigation::current,
         overview,
         pager::logs::{self, has_log},
-        table::kinds::View,
+        table::kinds::TableId,
     },
 };
 
@@ -24,7 +24,8 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
     match app.stack.last() {
         None => all
             .filter(|(act, _)| {
-                *act != Act::Logs || overview::selected(app).is_some_and(|one| has_log(app, &one))
+                *act != Act::Logs
+                    || overview::selected(app).is_some_and(|object| has_log(app, &object))
             })
             .collect(),
         Some(Screen::Table(table)) => {
@@ -32,7 +33,7 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
             all.filter(|(act, _)| match (act, &object) {
                 (Act::Side, _) => table.has_room,
                 // one key toggles between incidents and their symptoms
-                (Act::Pane(2), _) => matches!(table.view, View::Incidents | View::Symptoms),
+                (Act::Pane(2), _) => matches!(table.view, TableId::Incidents | TableId::Symptoms),
                 (_, None) => !needs_object(*act),
                 (_, Some(object)) => works(app, *act, object),
             })
@@ -47,10 +48,10 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
         Some(Screen::Guide(guide)) => all
             .filter(|(act, _)| match act {
                 Act::Right => guide.scrolls,
-                Act::Order => !affected::held_up(app).is_empty(),
+                Act::Order => !affected::blocked_objects(app).is_empty(),
                 Act::Container => guide.has_command(),
                 Act::Change => current(app).is_some_and(|object| can_change(app, &object)),
-                Act::Logs => guide.logged().is_some() || logs::is_there(app),
+                Act::Logs => guide.log_evidence().is_some() || logs::selection_has_log(app),
                 _ => true,
             })
             .collect(),
@@ -91,9 +92,9 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
 
 fn can_change(app: &App, object: &ObjectRef) -> bool {
     let inventory = &app.inventory;
-    let known = inventory.object(object);
-    let verbs = known.map(|known| Verb::for_object(&known));
-    let verbs = verbs.or_else(|| inventory.guest(object).map(Verb::for_guest));
+    let found = inventory.object(object);
+    let verbs = found.map(|found| Action::for_object(&found));
+    let verbs = verbs.or_else(|| inventory.guest(object).map(Action::for_guest));
     verbs.is_some_and(|verbs| !verbs.is_empty())
 }
 
@@ -199,8 +200,8 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
     match top {
         None => OVERVIEW,
         Some(Screen::Table(table)) => match table.view {
-            View::Findings => FINDINGS,
-            View::Incidents => INCIDENTS,
+            TableId::Findings => FINDINGS,
+            TableId::Incidents => INCIDENTS,
             _ => TABLE,
         },
         Some(Screen::Detail(detail)) if detail.finding.is_some() => FINDING,
@@ -214,7 +215,7 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
     }
 }
 
-const WELL: &[Hint] = &[
+const HEALTHY: &[Hint] = &[
     (Act::Open, "object"),
     (Act::Timeline, "when"),
     (Act::Right, "scroll"),
@@ -254,12 +255,12 @@ const CHECKS: &[Hint] = &[
 ];
 
 fn of_guide(guide: &Guide) -> &'static [Hint] {
-    let causes = match &guide.answer {
-        Some(answer) if answer.fault && !guide.unknown => answer.causes.len(),
-        _ => return WELL,
+    let causes = match &guide.diagnosis {
+        Some(diagnosis) if diagnosis.fault && !guide.unknown => diagnosis.causes.len(),
+        _ => return HEALTHY,
     };
     match causes {
-        _ if guide.aside => CHECKS,
+        _ if guide.checks_focused => CHECKS,
         0 | 1 => ONE_CAUSE,
         _ => SEVERAL_CAUSES,
     }

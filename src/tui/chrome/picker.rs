@@ -25,14 +25,14 @@ use crate::{
             ordering::set_namespace,
         },
         text::{clean, fit_end, fit_middle, pad, width},
-        widgets::{centred, found, marked, panel},
+        widgets::{centred, marked, match_style, panel},
     },
 };
 
 /// A list to choose from.
 pub(crate) struct Picker {
     title: &'static str,
-    what: What,
+    kind: PickerKind,
     choices: Vec<Choice>,
     /// The filter text.
     text: String,
@@ -41,13 +41,13 @@ pub(crate) struct Picker {
 
 /// The type of item that a picker selects.
 #[derive(Clone, Copy)]
-enum What {
+enum PickerKind {
     Namespace,
     Context,
     Column,
     Container,
     /// One of the objects that an incident blocks.
-    Held,
+    Blocked,
 }
 
 struct Choice {
@@ -77,13 +77,18 @@ impl Choice {
 
 impl Picker {
     /// Creates a picker with the cursor on `value`.
-    fn on(title: &'static str, what: What, choices: Vec<Choice>, value: Option<&str>) -> Self {
+    fn new(
+        title: &'static str,
+        kind: PickerKind,
+        choices: Vec<Choice>,
+        value: Option<&str>,
+    ) -> Self {
         let cursor = choices
             .iter()
             .position(|choice| choice.value.as_deref() == value);
         Self {
             title,
-            what,
+            kind,
             cursor: cursor.unwrap_or_default(),
             choices,
             text: String::new(),
@@ -91,10 +96,10 @@ impl Picker {
     }
 
     fn shown(&self) -> Vec<&Choice> {
-        let small = self.text.to_lowercase();
+        let needle = self.text.to_lowercase();
         let choices = self.choices.iter();
         choices
-            .filter(|choice| contains(&choice.label, &small))
+            .filter(|choice| contains(&choice.label, &needle))
             .collect()
     }
 }
@@ -130,30 +135,35 @@ pub(crate) fn namespaces(app: &mut App) {
     let choices = std::iter::once(all).chain(each).collect();
     // preselect "all" if a namespace is set, otherwise the namespace of the selected row
     let row = current(app).map(|object| object.key.namespace.to_string());
-    let here = row.filter(|name| app.namespace.is_none() && !name.is_empty());
-    app.picker = Some(Picker::on(
+    let preselected = row.filter(|name| app.namespace.is_none() && !name.is_empty());
+    app.picker = Some(Picker::new(
         "Namespace",
-        What::Namespace,
+        PickerKind::Namespace,
         choices,
-        here.as_deref(),
+        preselected.as_deref(),
     ));
 }
 
 /// Opens the picker for a kubeconfig context.
 pub(crate) fn contexts(app: &mut App) {
     if app.contexts.is_empty() {
-        return app.say("no kubeconfig contexts are available");
+        return app.notify("no kubeconfig contexts are available");
     }
-    let now = app.inventory.identity.context.to_string();
-    let note = |name: &String| if *name == now { "in use" } else { "" };
+    let active = app.inventory.identity.context.to_string();
+    let note = |name: &String| if *name == active { "in use" } else { "" };
     let names = app.contexts.iter();
     let choices = names.map(|name| Choice::new(name, note(name))).collect();
-    app.picker = Some(Picker::on("Context", What::Context, choices, Some(&now)));
+    app.picker = Some(Picker::new(
+        "Context",
+        PickerKind::Context,
+        choices,
+        Some(&active),
+    ));
 }
 
 /// Requests a switch to another context, which takes a moment.
 pub(super) fn go_to_context(app: &mut App, name: String) -> Vec<Effect> {
-    app.say(format!("switching to context {name}"));
+    app.notify(format!("switching to context {name}"));
     vec![Effect::SwitchContext(name)]
 }
 
@@ -167,27 +177,32 @@ pub(crate) fn columns(app: &mut App) {
         (true, false) => "↑, again: ↓",
         _ => "",
     };
-    let own = Choice::none("default order", "");
+    let default_order = Choice::none("default order", "");
     let each = table
         .columns()
         .into_iter()
         .map(|column| Choice::new(column.name, order(column.name)));
-    let choices = std::iter::once(own).chain(each).collect();
-    app.picker = Some(Picker::on("Sort by", What::Column, choices, table.sort));
+    let choices = std::iter::once(default_order).chain(each).collect();
+    app.picker = Some(Picker::new(
+        "Sort by",
+        PickerKind::Column,
+        choices,
+        table.sort,
+    ));
 }
 
 /// Opens the picker for the objects that the guided view's incident blocks.
-pub(crate) fn held_up(app: &mut App) {
-    let held = affected::held_up(app);
-    if held.is_empty() {
-        return app.say("this incident blocks nothing");
+pub(crate) fn blocked(app: &mut App) {
+    let objects = affected::blocked_objects(app);
+    if objects.is_empty() {
+        return app.notify("this incident blocks nothing");
     }
-    let choices = held.into_iter().map(|object| {
+    let choices = objects.into_iter().map(|object| {
         let (state, _) = state_at(&app.inventory, object).unwrap_or_default();
         Choice::new(&object.short(), state)
     });
     let choices = choices.collect();
-    app.picker = Some(Picker::on("Blocks", What::Held, choices, None));
+    app.picker = Some(Picker::new("Blocks", PickerKind::Blocked, choices, None));
 }
 
 /// Opens the picker for the container whose log is shown.
@@ -209,7 +224,9 @@ pub(crate) fn containers(app: &mut App) {
             _ => String::new(),
         };
         let init = pod.spec.init_containers.iter();
-        let init = init.map(|one| &*one.name).any(|one| one == name);
+        let init = init
+            .map(|container| &*container.name)
+            .any(|container| container == name);
         let restarts = status.map_or(0, |status| status.restarts);
         let restarts = if restarts > 0 {
             format!(", {restarts} restarts")
@@ -220,8 +237,13 @@ pub(crate) fn containers(app: &mut App) {
     };
     let names = log.containers.iter();
     let choices = names.map(|name| Choice::new(name, note(name))).collect();
-    let now = log.containers.get(log.container).map(String::as_str);
-    app.picker = Some(Picker::on("Container", What::Container, choices, now));
+    let active = log.containers.get(log.container).map(String::as_str);
+    app.picker = Some(Picker::new(
+        "Container",
+        PickerKind::Container,
+        choices,
+        active,
+    ));
 }
 
 /// Handles a key while a picker is open.
@@ -266,10 +288,10 @@ fn choose(app: &mut App) -> Vec<Effect> {
     else {
         return Vec::new();
     };
-    match (picker.what, chosen) {
-        (What::Namespace, namespace) => set_namespace(app, namespace),
-        (What::Context, Some(name)) => return go_to_context(app, name),
-        (What::Column, chosen) => {
+    match (picker.kind, chosen) {
+        (PickerKind::Namespace, namespace) => set_namespace(app, namespace),
+        (PickerKind::Context, Some(name)) => return go_to_context(app, name),
+        (PickerKind::Column, chosen) => {
             if let Some(Screen::Table(table)) = app.stack.last_mut() {
                 let columns = table.columns();
                 let name = chosen.and_then(|name| {
@@ -279,22 +301,25 @@ fn choose(app: &mut App) -> Vec<Effect> {
                 table.sort_by(name);
             }
         }
-        (What::Container, Some(name)) => {
+        (PickerKind::Container, Some(name)) => {
             if let Some(Screen::Text(view)) = app.stack.last_mut()
                 && let Some(log) = &mut view.log
-                && let Some(at) = log.containers.iter().position(|one| *one == name)
+                && let Some(at) = log
+                    .containers
+                    .iter()
+                    .position(|container| *container == name)
             {
                 log.container = at;
                 return restart_log(app);
             }
         }
-        (What::Held, Some(name)) => {
-            let mut held = affected::held_up(app).into_iter();
-            let chosen = held.find(|object| object.short() == name).cloned();
+        (PickerKind::Blocked, Some(name)) => {
+            let mut blocked = affected::blocked_objects(app).into_iter();
+            let chosen = blocked.find(|object| object.short() == name).cloned();
             let detail = chosen.map(|object| Screen::Detail(Box::new(Detail::new(object))));
             app.stack.extend(detail);
         }
-        (What::Context | What::Container | What::Held, None) => {}
+        (PickerKind::Context | PickerKind::Container | PickerKind::Blocked, None) => {}
     }
     Vec::new()
 }
@@ -308,13 +333,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let labels = widest(&|choice| width(&clean(&choice.label))).clamp(16, 60);
     let wide = u16::try_from(labels + notes + 6).unwrap_or(u16::MAX);
     let high = u16::try_from(picker.choices.len() + 3).unwrap_or(u16::MAX);
-    let place = centred(area, wide, high.min(area.height * 3 / 4));
+    let rect = centred(area, wide, high.min(area.height * 3 / 4));
     // place the picker a little above the middle
-    let y = area.y + (area.height - place.height) / 3;
-    let place = Rect { y, ..place };
-    frame.render_widget(Clear, place);
+    let y = area.y + (area.height - rect.height) / 3;
+    let rect = Rect { y, ..rect };
+    frame.render_widget(Clear, rect);
     let count = format!("{} of {}", shown.len(), picker.choices.len());
-    let inner = panel(frame, place, &app.theme, picker.title, &count, true);
+    let inner = panel(frame, rect, &app.theme, picker.title, &count, true);
     let room = usize::from(inner.width).saturating_sub(3);
     let typed = Line::from(vec![
         Span::styled(" /", app.theme.accent()),
@@ -324,25 +349,30 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     frame.render_widget(typed, Rect { height: 1, ..inner });
     let visible = usize::from(inner.height.saturating_sub(1)).max(1);
     let offset = (picker.cursor + 1).saturating_sub(visible);
-    let small = picker.text.to_lowercase();
+    let needle = picker.text.to_lowercase();
     let labels = usize::from(inner.width).saturating_sub(notes + 4);
     for (at, choice) in shown.iter().enumerate().skip(offset).take(visible) {
         let label = pad(&fit_middle(&choice.label, labels), labels, false);
-        let marks = literal_marks(&label, &small);
+        let marks = literal_marks(&label, &needle);
         let mut spans = vec![Span::raw(" ")];
-        spans.extend(marked(&label, &marks, app.theme.text(), found(&app.theme)));
+        spans.extend(marked(
+            &label,
+            &marks,
+            app.theme.text(),
+            match_style(&app.theme),
+        ));
         let note = pad(&choice.note, notes, true);
         spans.push(Span::styled(format!("  {note}"), app.theme.dim()));
         let y = inner.y + 1 + u16::try_from(at - offset).unwrap_or_default();
-        let place = Rect {
+        let row = Rect {
             y,
             height: 1,
             ..inner
         };
-        let place = place.intersection(inner);
-        frame.render_widget(Line::from(spans), place);
+        let row = row.intersection(inner);
+        frame.render_widget(Line::from(spans), row);
         if at == picker.cursor {
-            frame.buffer_mut().set_style(place, app.theme.selected());
+            frame.buffer_mut().set_style(row, app.theme.selected());
         }
     }
 }

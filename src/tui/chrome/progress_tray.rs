@@ -20,24 +20,24 @@ use crate::{
 };
 
 /// Seconds that an outcome stays visible: after a success, and after a failure.
-const STAYS: (i64, i64) = (20, 90);
+const VISIBLE_SECONDS: (i64, i64) = (20, 90);
 /// Maximum number of lines for an outcome.
-const LINES: usize = 3;
+const MAX_LINES: usize = 3;
 /// Maximum number of changes shown at once; the newest are shown.
-const MOST: usize = 3;
+const MAX_SHOWN: usize = 3;
 
 /// Width reserved for the symbol before a change and the elapsed time after it.
-const CLOCK: usize = 12;
+const CLOCK_WIDTH: usize = 12;
 /// Minimum width of a command next to a long progress message.
-const SHORTEST: usize = 12;
+const MIN_COMMAND_WIDTH: usize = 12;
 /// Minimum width of the command, and of the message, when they take two lines.
-const LEGIBLE: usize = 30;
+const MIN_WRAPPED_WIDTH: usize = 30;
 
 /// One change.
-struct Deed {
+struct TrayEntry {
     id: u64,
-    what: String,
-    began: Time,
+    command: String,
+    started: Time,
     state: State,
     /// Whether a stop was requested.
     halted: bool,
@@ -45,49 +45,49 @@ struct Deed {
 
 enum State {
     /// In progress, with the latest progress message.
-    Going(String),
+    Running(String),
     /// Finished, with the time and the outcome.
     Ended(Time, Result<Outcome, String>),
 }
 
-impl Deed {
-    const fn is_going(&self) -> bool {
-        matches!(self.state, State::Going(_))
+impl TrayEntry {
+    const fn is_running(&self) -> bool {
+        matches!(self.state, State::Running(_))
     }
 
-    fn is_old(&self, now: Time) -> bool {
+    fn is_expired(&self, now: Time) -> bool {
         let State::Ended(at, outcome) = &self.state else {
             return false;
         };
-        let (good, bad) = STAYS;
-        let stays = if matches!(outcome, Ok(Outcome::Done(_) | Outcome::Waiting(_))) {
-            good
+        let (on_success, on_failure) = VISIBLE_SECONDS;
+        let limit = if matches!(outcome, Ok(Outcome::Done(_) | Outcome::Waiting(_))) {
+            on_success
         } else {
-            bad
+            on_failure
         };
-        now.duration_since(*at).as_secs() >= stays
+        now.duration_since(*at).as_secs() >= limit
     }
 }
 
 /// The changes started from this console.
 #[derive(Default)]
 pub(crate) struct Tray {
-    deeds: Vec<Deed>,
+    entries: Vec<TrayEntry>,
 }
 
 impl Tray {
     /// Adds a plan that was just confirmed.
     pub(crate) fn begin(&mut self, id: u64, plan: &Plan, now: Time) {
         let first = plan.commands.first().map_or("", String::as_str);
-        let what = match plan.commands.len() {
+        let command = match plan.commands.len() {
             0 | 1 => first.to_owned(),
             more => format!("{first} and {} more", more - 1),
         };
-        self.deeds.push(Deed {
+        self.entries.push(TrayEntry {
             id,
-            what,
-            began: now,
-            state: State::Going(String::new()),
+            command,
+            started: now,
+            state: State::Running(String::new()),
             halted: false,
         });
     }
@@ -96,71 +96,74 @@ impl Tray {
     /// already stopping.
     pub(crate) fn halt(&mut self) -> Option<Effect> {
         let id = self.to_halt()?;
-        let mut deeds = self.deeds.iter_mut();
-        deeds.find(|deed| deed.id == id)?.halted = true;
+        let mut entries = self.entries.iter_mut();
+        entries.find(|entry| entry.id == id)?.halted = true;
         Some(Effect::StopChange(id))
     }
 
     /// Returns the ID of the change that `halt` would stop.
     fn to_halt(&self) -> Option<u64> {
-        let newest = self.deeds.iter().rfind(|deed| deed.is_going());
-        newest.filter(|deed| !deed.halted).map(|deed| deed.id)
+        let newest = self.entries.iter().rfind(|entry| entry.is_running());
+        newest.filter(|entry| !entry.halted).map(|entry| entry.id)
     }
 
     /// Returns the number of changes in progress.
-    pub(crate) fn going(&self) -> usize {
-        self.deeds.iter().filter(|deed| deed.is_going()).count()
+    pub(crate) fn running_count(&self) -> usize {
+        self.entries
+            .iter()
+            .filter(|entry| entry.is_running())
+            .count()
     }
 
     /// Updates the progress message of a change.
-    pub(crate) fn progress(&mut self, id: u64, words: String) {
-        if let Some(State::Going(held)) = self.state(id) {
-            *held = words;
+    pub(crate) fn progress(&mut self, id: u64, message: String) {
+        if let Some(State::Running(current)) = self.state(id) {
+            *current = message;
         }
     }
 
     /// Records the outcome of a change.
     pub(crate) fn ended(&mut self, id: u64, outcome: Result<Outcome, String>, now: Time) {
-        let Some(deed) = self.deeds.iter_mut().find(|deed| deed.id == id) else {
+        let Some(entry) = self.entries.iter_mut().find(|entry| entry.id == id) else {
             return;
         };
-        deed.state = State::Ended(now, outcome);
+        entry.state = State::Ended(now, outcome);
     }
 
     fn state(&mut self, id: u64) -> Option<&mut State> {
-        let deed = self.deeds.iter_mut().find(|deed| deed.id == id)?;
-        Some(&mut deed.state)
+        let entry = self.entries.iter_mut().find(|entry| entry.id == id)?;
+        Some(&mut entry.state)
     }
 
     /// Removes all finished changes.
     pub(crate) fn dismiss(&mut self) {
-        self.deeds.retain(Deed::is_going);
+        self.entries.retain(TrayEntry::is_running);
     }
 
     /// Removes the outcomes that have expired.
     pub(crate) fn sweep(&mut self, now: Time) {
-        self.deeds.retain(|deed| !deed.is_old(now));
+        self.entries.retain(|entry| !entry.is_expired(now));
     }
 
     /// Returns the changes to show, oldest first, with the running ones last.
-    fn shown(&self) -> Vec<&Deed> {
-        let mut deeds: Vec<&Deed> = self.deeds.iter().collect();
-        deeds.sort_by_key(|deed| deed.is_going());
-        deeds.split_off(deeds.len().saturating_sub(MOST))
+    fn shown(&self) -> Vec<&TrayEntry> {
+        let mut entries: Vec<&TrayEntry> = self.entries.iter().collect();
+        entries.sort_by_key(|entry| entry.is_running());
+        entries.split_off(entries.len().saturating_sub(MAX_SHOWN))
     }
 }
 
 /// Returns the key hint that follows a change's text, or an empty string if no key applies.
-fn hint(app: &App, deed: &Deed) -> String {
-    let hint = |act: Act, what: &str| match app.keys.key(act) {
+fn hint(app: &App, entry: &TrayEntry) -> String {
+    let hint = |act: Act, label: &str| match app.keys.key(act) {
         "" => String::new(),
-        key => format!(" · {key} {what}"),
+        key => format!(" · {key} {label}"),
     };
-    if deed.halted && deed.is_going() {
+    if entry.halted && entry.is_running() {
         " · stopping".into()
-    } else if app.tray.to_halt() == Some(deed.id) {
+    } else if app.tray.to_halt() == Some(entry.id) {
         hint(Act::Halt, "stops it")
-    } else if app.scribes && app.notes.offers(deed.id) {
+    } else if app.has_progress_log && app.notes.offers(entry.id) {
         hint(Act::Note, "adds it to PROGRESS.md")
     } else {
         String::new()
@@ -168,44 +171,53 @@ fn hint(app: &App, deed: &Deed) -> String {
 }
 
 /// Returns the text of a change, wrapped to fit next to its symbol.
-fn said(app: &App, deed: &Deed, room: usize) -> Vec<String> {
-    let hint = hint(app, deed);
-    let text = match &deed.state {
-        State::Going(words) if words.is_empty() => format!("{}{hint}", deed.what),
+fn entry_text(app: &App, entry: &TrayEntry, room: usize) -> Vec<String> {
+    let hint = hint(app, entry);
+    let text = match &entry.state {
+        State::Running(progress) if progress.is_empty() => format!("{}{hint}", entry.command),
         // the progress message matters more than the end of the command
-        State::Going(words) => {
-            let left = room.saturating_sub(CLOCK + width(words) + 3);
+        State::Running(progress) => {
+            let left = room.saturating_sub(CLOCK_WIDTH + width(progress) + 3);
             // with a second line there is room for both
-            let least = if left < SHORTEST { LEGIBLE } else { SHORTEST };
-            let what = fit(&deed.what, left.max(least));
+            let min_width = if left < MIN_COMMAND_WIDTH {
+                MIN_WRAPPED_WIDTH
+            } else {
+                MIN_COMMAND_WIDTH
+            };
+            let command = fit(&entry.command, left.max(min_width));
             // truncate a long message, never the hint
-            let both = (LINES - 1) * room.saturating_sub(CLOCK + SHORTEST);
-            let most = both.saturating_sub(width(&what) + width(&hint));
-            format!("{what} · {}{hint}", fit(words, most.max(LEGIBLE)))
+            let both = (MAX_LINES - 1) * room.saturating_sub(CLOCK_WIDTH + MIN_COMMAND_WIDTH);
+            let max_width = both.saturating_sub(width(&command) + width(&hint));
+            format!(
+                "{command} · {}{hint}",
+                fit(progress, max_width.max(MIN_WRAPPED_WIDTH))
+            )
         }
         State::Ended(_, Ok(outcome)) => {
             // truncate a long command, never the hint
-            let least = width(&outcome.words()) + width(&hint) + 3;
-            let left = (LINES * room.saturating_sub(4)).saturating_sub(least);
-            let what = fit(&deed.what, left.max(SHORTEST));
-            format!("{} · {what}{hint}", outcome.words())
+            let reserved = width(&outcome.describe()) + width(&hint) + 3;
+            let left = (MAX_LINES * room.saturating_sub(4)).saturating_sub(reserved);
+            let command = fit(&entry.command, left.max(MIN_COMMAND_WIDTH));
+            format!("{} · {command}{hint}", outcome.describe())
         }
-        State::Ended(_, Err(why)) => format!("{why} · {}", deed.what),
+        State::Ended(_, Err(err)) => format!("{err} · {}", entry.command),
     };
     let text = clean(&text).into_owned();
-    let (beside, most) = if deed.is_going() {
-        (CLOCK, LINES - 1)
+    let (reserved, max_lines) = if entry.is_running() {
+        (CLOCK_WIDTH, MAX_LINES - 1)
     } else {
-        (4, LINES)
+        (4, MAX_LINES)
     };
-    wrap_within(&text, room.saturating_sub(beside), most)
+    wrap_within(&text, room.saturating_sub(reserved), max_lines)
 }
 
 /// Returns the number of lines that the tray needs in `area`.
 pub(crate) fn height(area: Rect, app: &App) -> u16 {
     let room = usize::from(area.width);
-    let deeds = app.tray.shown().into_iter();
-    let lines: usize = deeds.map(|deed| said(app, deed, room).len()).sum();
+    let entries = app.tray.shown().into_iter();
+    let lines: usize = entries
+        .map(|entry| entry_text(app, entry, room).len())
+        .sum();
     u16::try_from(lines).unwrap_or(0).min(area.height / 4)
 }
 
@@ -214,36 +226,37 @@ pub(crate) fn height(area: Rect, app: &App) -> u16 {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let room = usize::from(area.width);
     let shown = app.tray.shown().into_iter();
-    let mut told: Vec<Vec<Line<'static>>> = shown.map(|deed| lines(app, deed, room)).collect();
-    let all: usize = told.iter().map(Vec::len).sum();
+    let mut rendered: Vec<Vec<Line<'static>>> =
+        shown.map(|entry| lines(app, entry, room)).collect();
+    let all: usize = rendered.iter().map(Vec::len).sum();
     let mut over = all.saturating_sub(area.height.into());
-    for lines in &mut told {
+    for lines in &mut rendered {
         let kept = lines.len().saturating_sub(over);
         over -= lines.len() - kept;
         lines.truncate(kept);
     }
-    frame.render_widget(Paragraph::new(told.concat()), area);
+    frame.render_widget(Paragraph::new(rendered.concat()), area);
 }
 
 /// Renders a change with its symbol and, while it is running, the elapsed time.
-fn lines(app: &App, deed: &Deed, room: usize) -> Vec<Line<'static>> {
+fn lines(app: &App, entry: &TrayEntry, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    let (mark, style) = match &deed.state {
-        State::Going(_) => ("◌", theme.accent()),
+    let (mark, style) = match &entry.state {
+        State::Running(_) => ("◌", theme.accent()),
         State::Ended(_, Ok(Outcome::Done(_))) => ("●", theme.good()),
         State::Ended(_, Ok(Outcome::Waiting(_) | Outcome::Stopped(_))) => ("◌", theme.warning()),
         State::Ended(_, Ok(Outcome::Unknown(_))) => ("?", theme.warning()),
         State::Ended(..) => ("✖", theme.broken()),
     };
-    let texts = said(app, deed, room).into_iter().enumerate();
-    let line = |(nth, text): (usize, String)| {
+    let texts = entry_text(app, entry, room).into_iter().enumerate();
+    let line = |(index, text): (usize, String)| {
         let taken = width(&text);
         let mut spans = vec![
-            Span::styled(format!(" {} ", if nth == 0 { mark } else { " " }), style),
+            Span::styled(format!(" {} ", if index == 0 { mark } else { " " }), style),
             Span::styled(text, theme.text()),
         ];
-        if nth == 0 && deed.is_going() {
-            let since = app.now.duration_since(deed.began).as_secs().max(0);
+        if index == 0 && entry.is_running() {
+            let since = app.now.duration_since(entry.started).as_secs().max(0);
             let clock = seconds(since.unsigned_abs());
             let gap = room.saturating_sub(taken + width(&clock) + 5);
             spans.push(Span::raw(" ".repeat(gap)));

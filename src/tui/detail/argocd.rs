@@ -13,33 +13,33 @@ use crate::{
         Operation, Phase, SyncResult, SyncStatus, SyncWindows, short_revision,
     },
     insight::capacity::Level,
-    tui::{modal::argocd_forms::past_words, table::kinds::health_word, text::age},
+    tui::{modal::argocd_forms::describe_deployment, table::kinds::health_label, text::age},
 };
 
 /// Maximum number of events listed.
 const EVENTS: usize = 20;
 /// Differences with more lines than this start folded.
-const LONG: usize = 40;
+const FOLD_THRESHOLD: usize = 40;
 /// Maximum number of lines shown of one difference. A 300 kB CRD is better read in Git.
-const LONGEST: usize = 500;
+const MAX_DIFF_LINES: usize = 500;
 
 /// The state of the request for an application's details.
 #[derive(Debug, Default)]
 pub(crate) enum Details {
     /// Not requested yet.
     #[default]
-    NotAsked,
+    NotRequested,
     /// Requested while the application was in this state.
-    Waiting(Standing),
+    Waiting(StatusKey),
     /// The state of the application at the time of the request, and the response or error.
-    Answered(Standing, Result<Box<AppDetails>, String>),
+    Loaded(StatusKey, Result<Box<AppDetails>, String>),
 }
 
 /// The parts of an application's status that change when its details do.
-pub(crate) type Standing = (SyncStatus, Health, Option<Phase>, String);
+pub(crate) type StatusKey = (SyncStatus, Health, Option<Phase>, String);
 
 /// Returns the status key of an application.
-pub(crate) fn standing(app: &App) -> Standing {
+pub(crate) fn status_key(app: &App) -> StatusKey {
     (
         app.sync,
         app.health,
@@ -50,29 +50,29 @@ pub(crate) fn standing(app: &App) -> Standing {
 
 impl Details {
     /// Whether the details must be requested, for the first time or again.
-    pub(crate) fn are_wanted(&self, now: &Standing) -> bool {
+    pub(crate) fn needs_fetch(&self, current: &StatusKey) -> bool {
         match self {
-            Self::NotAsked => true,
+            Self::NotRequested => true,
             Self::Waiting(_) => false,
-            Self::Answered(then, _) => then != now,
+            Self::Loaded(requested_at, _) => requested_at != current,
         }
     }
 
     /// Marks the details as requested. An earlier response is kept until the next one arrives.
-    pub(crate) fn wait(&mut self, now: Standing) {
+    pub(crate) fn mark_requested(&mut self, current: StatusKey) {
         match self {
-            Self::Answered(then, Ok(_)) => *then = now,
-            _ => *self = Self::Waiting(now),
+            Self::Loaded(requested_at, Ok(_)) => *requested_at = current,
+            _ => *self = Self::Waiting(current),
         }
     }
 
     /// Stores a response.
-    pub(crate) fn answer(&mut self, answer: Result<Box<AppDetails>, String>) {
-        let then = match std::mem::take(self) {
-            Self::Waiting(then) | Self::Answered(then, _) => then,
-            Self::NotAsked => return,
+    pub(crate) fn set_response(&mut self, set_response: Result<Box<AppDetails>, String>) {
+        let requested_at = match std::mem::take(self) {
+            Self::Waiting(then) | Self::Loaded(then, _) => then,
+            Self::NotRequested => return,
         };
-        *self = Self::Answered(then, answer);
+        *self = Self::Loaded(requested_at, set_response);
     }
 }
 
@@ -85,15 +85,18 @@ impl Lines<'_> {
                 self.note("Read through Kubernetes: the tree, the diff and the sync windows need Argo CD's own API ([[argocd]] in the configuration).", Level::Ok);
                 self.app_resources(app);
             }
-            Details::NotAsked | Details::Waiting(_) => {
+            Details::NotRequested | Details::Waiting(_) => {
                 self.note("◌ Loading the tree and the diff from Argo CD.", Level::Ok);
                 self.app_resources(app);
             }
-            Details::Answered(_, Err(why)) => {
-                self.note(format!("Cannot load details from Argo CD: {why}"), Level::Warning);
+            Details::Loaded(_, Err(err)) => {
+                self.note(
+                    format!("Cannot load details from Argo CD: {err}"),
+                    Level::Warning,
+                );
                 self.app_resources(app);
             }
-            Details::Answered(_, Ok(details)) => self.app_details(details, toggled, wide),
+            Details::Loaded(_, Ok(details)) => self.app_details(details, toggled, wide),
         }
         self.app_history(app);
     }
@@ -102,8 +105,8 @@ impl Lines<'_> {
         self.head("Status");
         self.field_at(
             "health",
-            format!("{} {}", health_word(app), app.health_message),
-            if health_word(app) == Health::Healthy.as_str() {
+            format!("{} {}", health_label(app), app.health_message),
+            if health_label(app) == Health::Healthy.as_str() {
                 Level::Ok
             } else {
                 crate::tui::table::kinds::app_level(app)
@@ -136,7 +139,7 @@ impl Lines<'_> {
         for url in &app.urls {
             self.field("address", &**url);
         }
-        let set = |auto: AutoSync| {
+        let options = |auto: AutoSync| {
             format!(
                 "{}{}",
                 if auto.prune { ", prunes" } else { "" },
@@ -144,8 +147,8 @@ impl Lines<'_> {
             )
         };
         let auto = match (app.auto_sync, app.resting_sync) {
-            (Some(auto), _) => format!("automatic{}", set(auto)),
-            (None, Some(auto)) => format!("manual; auto-sync is disabled{}", set(auto)),
+            (Some(auto), _) => format!("automatic{}", options(auto)),
+            (None, Some(auto)) => format!("manual; auto-sync is disabled{}", options(auto)),
             (None, None) => "manual".to_owned(),
         };
         self.field("syncs", auto);
@@ -159,12 +162,12 @@ impl Lines<'_> {
             self.field("chart", &*source.chart);
             self.field("tracks", &*source.revision);
         }
-        let (there, in_git) = (
+        let (deployed, in_git) = (
             short_revision(app.deployed()),
             short_revision(&app.revision),
         );
-        let is_other = !in_git.is_empty() && there != in_git;
-        self.field("revision", there);
+        let is_other = !in_git.is_empty() && deployed != in_git;
+        self.field("revision", deployed);
         if is_other {
             self.field("in Git", in_git);
         }
@@ -178,20 +181,20 @@ impl Lines<'_> {
             }
             return;
         };
-        let word = crate::tui::table::kinds::operation_word(app);
+        let word = crate::tui::table::kinds::operation_label(app);
         let level = if word == "-" {
             Level::Ok
         } else {
             Level::Warning
         };
-        let conditions = app.conditions.iter().map(|one| &*one.message);
-        let message = news(&operation.message, conditions);
+        let conditions = app.conditions.iter().map(|condition| &*condition.message);
+        let message = unless_repeated(&operation.message, conditions);
         self.field_at(
             "operation",
             format!("{} {message}", operation.phase.as_str()).trim_end(),
             level,
         );
-        let runs = operation.finished.is_none();
+        let is_running = operation.finished.is_none();
         let who = match (operation.automated, &*operation.by) {
             (true, _) => "automatic",
             (false, "") => "manual",
@@ -207,12 +210,12 @@ impl Lines<'_> {
             0 => String::new(),
             many => format!(", attempt {}", many + 1),
         };
-        let so_far = if runs && done > 0 {
+        let so_far = if is_running && done > 0 {
             format!(", {done} objects so far")
         } else {
             String::new()
         };
-        let verb = if runs { "running" } else { "ended" };
+        let verb = if is_running { "running" } else { "ended" };
         self.field(verb, format!("{when}, {who}{dry}{tries}{so_far}"));
         let heals = self.inventory.self_heals(app);
         if heals > 2 {
@@ -231,20 +234,20 @@ impl Lines<'_> {
             !matches!(&*result.status, "Synced" | "Pruned" | "")
                 || matches!(&*result.hook_phase, "Failed" | "Error") && !result.hook.is_empty()
         };
-        let conditions = app.conditions.iter().map(|one| &*one.message);
+        let conditions = app.conditions.iter().map(|condition| &*condition.message);
         for result in operation.results.iter().filter(is_bad) {
             let hook = if result.hook.is_empty() {
                 String::new()
             } else {
                 format!("{} hook ", result.hook)
             };
-            let said = conditions.clone().chain([&*operation.message]);
-            let message = match news(&result.message, said) {
+            let shown = conditions.clone().chain([&*operation.message]);
+            let message = match unless_repeated(&result.message, shown) {
                 "" => String::new(),
                 message => format!(": {message}"),
             };
-            let what = format!("{hook}{} {}/{}", result.status, result.kind, result.name);
-            self.note(what + &message, Level::Critical);
+            let summary = format!("{hook}{} {}/{}", result.status, result.kind, result.name);
+            self.note(summary + &message, Level::Critical);
         }
     }
 
@@ -254,13 +257,13 @@ impl Lines<'_> {
         resources.sort_by(|a, b| {
             (a.health, a.sync, &a.kind, &a.name).cmp(&(b.health, b.sync, &b.kind, &b.name))
         });
-        for one in resources {
+        for resource in resources {
             let role = format!(
                 "{:9} {}",
-                one.sync.as_str(),
-                one.health.map_or("", Health::as_str)
+                resource.sync.as_str(),
+                resource.health.map_or("", Health::as_str)
             );
-            self.link(&role, &one.kind, &one.namespace, &one.name);
+            self.link(&role, &resource.kind, &resource.namespace, &resource.name);
         }
     }
 
@@ -277,13 +280,16 @@ impl Lines<'_> {
                 "Differences · {}   - {left}, + {right}",
                 details.differences.len()
             ));
-            for one in &details.differences {
-                self.difference(one, toggled, wide);
+            for difference in &details.differences {
+                self.difference(difference, toggled, wide);
             }
         }
         self.head(format!("Tree · {}", details.tree.len()));
-        let differing: BTreeSet<&ObjectRef> =
-            details.differences.iter().map(|one| &one.object).collect();
+        let differing: BTreeSet<&ObjectRef> = details
+            .differences
+            .iter()
+            .map(|difference| &difference.object)
+            .collect();
         self.out
             .extend(tree_lines(&details.tree, toggled, &differing));
         self.app_events(details);
@@ -295,8 +301,8 @@ impl Lines<'_> {
         };
         self.head(format!("Events · {}", events.len()));
         for event in events.iter().take(EVENTS) {
-            let what = (event.count, &*event.reason, &*event.message);
-            self.event(event.at, event.warning, what);
+            let fields = (event.count, &*event.reason, &*event.message);
+            self.event(event.at, event.warning, fields);
         }
     }
 
@@ -308,47 +314,54 @@ impl Lines<'_> {
                 Level::Warning,
             );
         }
-        for one in &windows.windows {
-            let words = format!(
+        for window in &windows.windows {
+            let text = format!(
                 "{} at {} for {}{}{}",
-                one.kind,
-                one.schedule,
-                one.duration,
-                if one.active { ", active now" } else { "" },
-                if one.manual { ", manual sync allowed" } else { "" }
+                window.kind,
+                window.schedule,
+                window.duration,
+                if window.active { ", active now" } else { "" },
+                if window.manual {
+                    ", manual sync allowed"
+                } else {
+                    ""
+                }
             );
-            let holds = one.active && &*one.kind == "deny";
-            let level = if holds { Level::Warning } else { Level::Ok };
-            self.field_at("window", words, level);
+            let blocks = window.active && &*window.kind == "deny";
+            let level = if blocks { Level::Warning } else { Level::Ok };
+            self.field_at("window", text, level);
         }
     }
 
-    fn difference(&mut self, one: &Difference, toggled: &Toggled, wide: bool) {
-        let (word, level) = match one.kind {
+    fn difference(&mut self, difference: &Difference, toggled: &Toggled, wide: bool) {
+        let (word, level) = match difference.kind {
             DifferenceKind::Changed => ("differs", Level::Warning),
             DifferenceKind::Missing => ("missing in the cluster", Level::Critical),
             DifferenceKind::Extra => ("no longer in Git", Level::Warning),
         };
-        let is_long = one.lines.len() > LONG;
-        let folded = is_long != toggled.contains(&(Part::Difference, one.object.clone()));
+        let is_long = difference.lines.len() > FOLD_THRESHOLD;
+        let folded = is_long != toggled.contains(&(Part::Difference, difference.object.clone()));
         self.out.push(DetailLine::Tree {
             part: Part::Difference,
             depth: 0,
-            object: one.object.clone(),
-            below: (!one.lines.is_empty()).then_some((one.lines.len(), folded)),
+            object: difference.object.clone(),
+            below: (!difference.lines.is_empty()).then_some((difference.lines.len(), folded)),
             note: word.into(),
             level,
         });
         if folded {
             return;
         }
-        let shown = one.lines.get(..LONGEST).unwrap_or(&one.lines);
+        let shown = difference
+            .lines
+            .get(..MAX_DIFF_LINES)
+            .unwrap_or(&difference.lines);
         if wide {
             self.out.extend(side_by_side(shown));
         } else {
             self.out.extend(shown.iter().cloned().map(DetailLine::Diff));
         }
-        let more = one.lines.len() - shown.len();
+        let more = difference.lines.len() - shown.len();
         if more > 0 {
             self.note(format!("{more} more lines"), Level::Ok);
         }
@@ -356,21 +369,21 @@ impl Lines<'_> {
 
     fn app_history(&mut self, app: &App) {
         self.head(format!("History · {}", app.history.len()));
-        for (nth, past) in app.history.iter().rev().take(10).enumerate() {
-            let now = if nth == 0 { "current, " } else { "" };
+        for (index, entry) in app.history.iter().rev().take(10).enumerate() {
+            let marker = if index == 0 { "current, " } else { "" };
             self.out.push(DetailLine::Past(
-                past.id,
-                format!("{:>4} ago", age(past.at, self.now)),
-                format!("{:>3}  {now}{}", past.id, past_words(past)),
+                entry.id,
+                format!("{:>4} ago", age(entry.at, self.now)),
+                format!("{:>3}  {marker}{}", entry.id, describe_deployment(entry)),
             ));
         }
     }
 }
 
 /// Returns `message`, or an empty string if one of the messages in `shown` already contains it.
-fn news<'m>(message: &'m str, mut said: impl Iterator<Item = &'m str>) -> &'m str {
+fn unless_repeated<'m>(message: &'m str, mut shown: impl Iterator<Item = &'m str>) -> &'m str {
     let core = message.trim_end_matches('.');
-    if said.any(|one| one.contains(core)) {
+    if shown.any(|other| other.contains(core)) {
         ""
     } else {
         message
@@ -382,9 +395,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_said_is_not_said_again() {
+    fn a_repeated_message_is_dropped() {
         let condition = "Failed last sync attempt to [a]: x is invalid (retried 5 times).";
-        assert_eq!(news("x is invalid", [condition].into_iter()), "");
-        assert_eq!(news("another", [condition].into_iter()), "another");
+        assert_eq!(unless_repeated("x is invalid", [condition].into_iter()), "");
+        assert_eq!(
+            unless_repeated("another", [condition].into_iter()),
+            "another"
+        );
     }
 }

@@ -60,11 +60,11 @@ pub(super) fn tree_lines(
             .get(at + 1..)
             .unwrap_or_default()
             .iter()
-            .take_while(|one| one.depth > node.depth && !one.orphaned)
+            .take_while(|child| child.depth > node.depth && !child.orphaned)
             .collect::<Vec<_>>();
-        let well = below.iter().all(|one| health_level(one) == Level::Ok);
+        let is_healthy = below.iter().all(|child| health_level(child) == Level::Ok);
         let folded =
-            !below.is_empty() && well != toggled.contains(&(Part::Tree, node.object.clone()));
+            !below.is_empty() && is_healthy != toggled.contains(&(Part::Tree, node.object.clone()));
         let differs = differing.contains(&node.object);
         out.push(DetailLine::Tree {
             part: Part::Tree,
@@ -80,14 +80,14 @@ pub(super) fn tree_lines(
 }
 
 fn tree_note(node: &TreeNode, differs: bool) -> String {
-    let words = [
+    let parts = [
         if node.orphaned { "orphaned" } else { "" },
         if differs { "OutOfSync" } else { "" },
         node.health.map_or("", Health::as_str),
         &node.note,
     ];
-    let words = words.into_iter().filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join(" ")
+    let parts = parts.into_iter().filter(|word| !word.is_empty());
+    parts.collect::<Vec<_>>().join(" ")
 }
 
 fn health_level(node: &TreeNode) -> Level {
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_well_is_folded_until_somebody_opens_it() {
+    fn healthy_branches_are_folded_until_toggled() {
         let tree = [
             node(0, "good", Health::Healthy),
             node(1, "good-child", Health::Healthy),
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn changed_lines_stand_against_each_other() {
+    fn changed_lines_are_paired() {
         let lines = [
             DiffLine::Same("a".into()),
             DiffLine::Live("b".into()),

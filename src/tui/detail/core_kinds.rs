@@ -36,8 +36,8 @@ impl Lines<'_> {
             self.link("node", "Node", "", node);
         }
         // a virt-launcher pod links to its VM
-        if let Some(machine) = pod.meta.labels.get("vm.kubevirt.io/name") {
-            self.link("VM", "VirtualMachine", namespace, machine);
+        if let Some(vm) = pod.meta.labels.get("vm.kubevirt.io/name") {
+            self.link("VM", "VirtualMachine", namespace, vm);
         }
         self.head("Containers");
         for status in pod.all_statuses() {
@@ -45,9 +45,9 @@ impl Lines<'_> {
         }
         // an unscheduled pod has no container statuses, only specs
         let specs = pod.spec.all_containers();
-        for spec in specs.filter(|one| pod.status_of(&one.name).is_none()) {
+        for spec in specs.filter(|container| pod.status_of(&container.name).is_none()) {
             self.field(&spec.name, "not started");
-            self.made_of(spec);
+            self.container_spec(spec);
         }
         let claims: Vec<Text> = pod.spec.claims().cloned().collect();
         if !claims.is_empty() {
@@ -110,27 +110,27 @@ impl Lines<'_> {
             self.note(text.trim_end(), Level::Warning);
         }
         if let Some(spec) = pod.spec.container(&status.name) {
-            self.made_of(spec);
+            self.container_spec(spec);
         }
     }
 
     /// Adds a container's image, requests and limits.
-    fn made_of(&mut self, spec: &Container) {
-        let told = |word: &str, list: &ResourceList| {
+    fn container_spec(&mut self, spec: &Container) {
+        let describe = |label: &str, list: &ResourceList| {
             let each = list.iter().map(|(name, quantity)| match &**name {
                 "cpu" => format!("cpu {quantity}"),
                 name => format!("{name} {}", amount(name, quantity)),
             });
             let each: Vec<String> = each.collect();
             match each.as_slice() {
-                [] => format!("no {word}"),
-                some => format!("{word} {}", some.join(", ")),
+                [] => format!("no {label}"),
+                some => format!("{label} {}", some.join(", ")),
             }
         };
-        let requests = told("requests", &spec.requests);
-        let limits = told("limits", &spec.limits);
-        let words = format!("{} · {requests} · {limits}", spec.image);
-        self.note(words, Level::Ok);
+        let requests = describe("requests", &spec.requests);
+        let limits = describe("limits", &spec.limits);
+        let text = format!("{} · {requests} · {limits}", spec.image);
+        self.note(text, Level::Ok);
     }
 
     pub(crate) fn node(&mut self, node: &Node) {
@@ -164,12 +164,12 @@ impl Lines<'_> {
         pods.sort_by_key(|pod| std::cmp::Reverse(pod.request("memory")));
         self.head(format!("Pods · {}", pods.len()));
         for pod in pods {
-            let asks = format!(
+            let requests = format!(
                 "{:>8} {:>6}",
                 bytes(pod.request("memory").value().unsigned_abs()),
                 format!("{}m", pod.request("cpu").milli())
             );
-            self.link(&asks, "Pod", pod.meta.namespace(), pod.meta.name());
+            self.link(&requests, "Pod", pod.meta.namespace(), pod.meta.name());
         }
     }
 
@@ -181,7 +181,7 @@ impl Lines<'_> {
         let forecast = Forecast::of_loss(self.inventory, node.meta.name());
         let loss = &forecast.loss;
         let all = loss.moves.len() + loss.stranded.len();
-        let (level, words) = match forecast.verdict() {
+        let (level, text) = match forecast.verdict() {
             Verdict::Fits => (
                 Level::Ok,
                 format!("all {all} pods to reschedule fit on other nodes"),
@@ -202,19 +202,22 @@ impl Lines<'_> {
                 format!("{} of {all} pods cannot be scheduled", loss.stranded.len()),
             ),
         };
-        self.field_at("if lost", words, level);
+        self.field_at("if lost", text, level);
         let stranded = loss
             .stranded
             .iter()
-            .map(|one| ("no node", &one.pod, one.why.clone()));
+            .map(|stranded| ("no node", &stranded.pod, stranded.why.clone()));
         let tight = forecast
             .tight
             .iter()
             .map(|(pod, reason)| ("tight", pod, reason.clone()));
-        let preempted = forecast
-            .preemptions
-            .iter()
-            .map(|one| ("preempted", &one.victim, format!("by {}", one.by)));
+        let preempted = forecast.preemptions.iter().map(|preemption| {
+            (
+                "preempted",
+                &preemption.victim,
+                format!("by {}", preemption.by),
+            )
+        });
         let moved = tight
             .chain(preempted)
             .filter(|(_, pod, _)| forecast.target(pod).is_some());
@@ -235,13 +238,13 @@ impl Lines<'_> {
                 .pods_on(node.meta.name())
                 .filter(|pod| !pod.is_finished())
         };
-        let asked = [
+        let requested = [
             pods().map(|pod| pod.request("cpu")).sum::<Quantity>(),
             pods().map(|pod| pod.request("memory")).sum::<Quantity>(),
         ];
         let usage = self.inventory.node_usage.get(node.meta.name());
         let used = usage.map(|usage| [usage.cpu, usage.memory]);
-        let words = |quantity: Quantity, cpu: bool| {
+        let render = |quantity: Quantity, cpu: bool| {
             if cpu {
                 format!("{:.1}", quantity.as_f64())
             } else {
@@ -251,10 +254,10 @@ impl Lines<'_> {
         let share = |cpu: bool, all: Quantity| {
             let at = usize::from(!cpu);
             let used = used.map_or_else(String::new, |used| {
-                format!("{} used, ", words(used[at], cpu))
+                format!("{} used, ", render(used[at], cpu))
             });
-            let asked = words(asked[at], cpu);
-            format!("{used}{asked} requested of {}", words(all, cpu))
+            let requested = render(requested[at], cpu);
+            format!("{used}{requested} requested of {}", render(all, cpu))
         };
         let (cpu, memory) = (
             share(true, node.allocatable.cpu()),
@@ -264,22 +267,26 @@ impl Lines<'_> {
         self.field("memory", memory);
     }
 
-    pub(super) fn workload(&mut self, one: &Workload) {
+    pub(super) fn workload(&mut self, workload: &Workload) {
         self.head("Status");
-        let level = crate::tui::table::kinds::workload_level(one);
-        self.field_at("ready", format!("{} of {}", one.ready, one.desired), level);
-        self.field("updated", one.updated.to_string());
-        self.field("strategy", &*one.strategy);
-        for container in one.template.all_containers() {
+        let level = crate::tui::table::kinds::workload_level(workload);
+        self.field_at(
+            "ready",
+            format!("{} of {}", workload.ready, workload.desired),
+            level,
+        );
+        self.field("updated", workload.updated.to_string());
+        self.field("strategy", &*workload.strategy);
+        for container in workload.template.all_containers() {
             self.field(&container.name, &*container.image);
         }
-        self.conditions(&one.conditions);
-        let namespace = one.meta.namespace().clone();
+        self.conditions(&workload.conditions);
+        let namespace = workload.meta.namespace().clone();
         let pods: Vec<Text> = self
             .inventory
             .pods
             .in_namespace(&namespace)
-            .filter(|pod| one.selector.matches(&pod.meta.labels))
+            .filter(|pod| workload.selector.matches(&pod.meta.labels))
             .map(|pod| pod.meta.key.name.clone())
             .collect();
         self.head(format!("Pods · {}", pods.len()));
@@ -295,7 +302,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        domain::{Condition, Key, Object, ObjectRef, Said, Time, Truth},
+        domain::{Condition, ConditionData, ConditionStatus, Key, Object, ObjectRef, Time},
         inventory::Inventory,
         tui::detail::{Detail, DetailLine},
     };
@@ -303,16 +310,16 @@ mod tests {
     #[test]
     fn a_healthy_node_shows_no_warning() {
         let conditions = [
-            ("Ready", Truth::True),
-            ("DiskPressure", Truth::False),
-            ("NetworkUnavailable", Truth::False),
-            ("KernelDeadlock", Truth::False),
+            ("Ready", ConditionStatus::True),
+            ("DiskPressure", ConditionStatus::False),
+            ("NetworkUnavailable", ConditionStatus::False),
+            ("KernelDeadlock", ConditionStatus::False),
         ];
         let conditions = conditions.map(|(kind, status)| Condition {
-            said: Arc::new(Said {
+            said: Arc::new(ConditionData {
                 kind: kind.into(),
                 status,
-                ..Said::default()
+                ..ConditionData::default()
             }),
             ..Condition::default()
         });

@@ -12,11 +12,11 @@ const JOBS: usize = 10;
 
 impl Lines<'_> {
     pub(crate) fn job(&mut self, job: &Job) {
-        let words = format!(
+        let text = format!(
             "{} running, {} done, {} failed",
             job.active, job.succeeded, job.failed
         );
-        self.field("pods", words);
+        self.field("pods", text);
         let pods = self.inventory.pods_owned_by(&job.meta.uid);
         let pods: Vec<Key> = pods.map(|pod| pod.meta.key.clone()).collect();
         for pod in pods {
@@ -25,18 +25,18 @@ impl Lines<'_> {
         self.conditions(&job.conditions);
     }
 
-    pub(super) fn cron_job(&mut self, one: &CronJob) {
+    pub(super) fn cron_job(&mut self, cron_job: &CronJob) {
         self.head("Status");
-        self.field("schedule", &*one.schedule);
-        if one.suspended {
+        self.field("schedule", &*cron_job.schedule);
+        if cron_job.suspended {
             self.field_at("state", "suspended", Level::Warning);
         }
         let ago = |at| format!("{} ago", age(at, self.now));
-        let (ran, done) = (one.last_scheduled, one.last_success);
+        let (ran, done) = (cron_job.last_scheduled, cron_job.last_success);
         let (ran, done) = (ran.map(|_| ago(ran)), done.map(|_| ago(done)));
         self.field("last run", ran.unwrap_or_else(|| "never".into()));
         self.field("succeeded", done.unwrap_or_else(|| "never".into()));
-        for container in one.template.all_containers() {
+        for container in cron_job.template.all_containers() {
             self.field(&container.name, &*container.image);
         }
         let jobs = self.inventory.jobs.iter();
@@ -45,7 +45,7 @@ impl Lines<'_> {
                 job.meta
                     .owners
                     .iter()
-                    .any(|owner| owner.uid == one.meta.uid)
+                    .any(|owner| owner.uid == cron_job.meta.uid)
             })
             .cloned()
             .collect();
@@ -56,51 +56,51 @@ impl Lines<'_> {
         }
     }
 
-    pub(super) fn quota(&mut self, one: &Quota) {
+    pub(super) fn quota(&mut self, quota: &Quota) {
         self.head("Used");
-        for (name, hard) in one.hard.iter() {
-            let used = one.used.of(name);
-            let words = format!("{} of {}", amount(name, used), amount(name, hard));
+        for (name, hard) in quota.hard.iter() {
+            let used = quota.used.of(name);
+            let text = format!("{} of {}", amount(name, used), amount(name, hard));
             let level = Level::of(used.share_of(hard), 0.85, 1.0);
-            self.field_at(name, words, level);
+            self.field_at(name, text, level);
         }
     }
 
-    pub(super) fn budget(&mut self, one: &DisruptionBudget) {
+    pub(super) fn budget(&mut self, budget: &DisruptionBudget) {
         self.head("Status");
-        let level = if one.allowed > 0 {
+        let level = if budget.allowed > 0 {
             Level::Ok
         } else {
             Level::Warning
         };
         self.field_at(
             "can evict",
-            format!("{} of {} pods", one.allowed, one.expected),
+            format!("{} of {} pods", budget.allowed, budget.expected),
             level,
         );
         self.field(
             "healthy",
-            format!("{}, {} required", one.healthy, one.desired),
+            format!("{}, {} required", budget.healthy, budget.desired),
         );
-        self.pods_of(&one.selector, one.meta.namespace());
+        self.pods_of(&budget.selector, budget.meta.namespace());
     }
 
-    pub(crate) fn policy(&mut self, one: &NetworkPolicy) {
+    pub(crate) fn policy(&mut self, policy: &NetworkPolicy) {
         self.head("Traffic");
         for (kind, inbound) in [("Ingress", true), ("Egress", false)] {
-            if !one.types.iter().any(|known| **known == *kind) {
+            if !policy.types.iter().any(|known| **known == *kind) {
                 continue;
             }
-            let peers = one.peers.iter().filter(|peer| peer.inbound == inbound);
-            let words = match peers.count() {
+            let peers = policy.peers.iter().filter(|peer| peer.inbound == inbound);
+            let text = match peers.count() {
                 // this may mean all or none; only the manifest shows which
                 0 => "no peers listed".into(),
                 1 => "1 peer listed".into(),
                 many => format!("{many} peers listed"),
             };
-            self.field(&kind.to_lowercase(), words);
+            self.field(&kind.to_lowercase(), text);
         }
-        self.pods_of(&one.pods, one.meta.namespace());
+        self.pods_of(&policy.pods, policy.meta.namespace());
     }
 
     fn pods_of(&mut self, selector: &Selector, namespace: &Text) {

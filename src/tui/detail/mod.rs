@@ -246,38 +246,42 @@ impl Lines<'_> {
             Object::Claim(claim) => self.claim(claim),
             Object::Volume(volume) => self.volume(volume),
             Object::Node(node) => self.node(node),
-            Object::Workload(one) => self.workload(one),
+            Object::Workload(workload) => self.workload(workload),
             Object::Vm(vm) => self.vm(vm),
             Object::Vmi(vmi) => self.vmi(vmi),
             Object::StorageClass(class) => self.class(class),
-            Object::DataVolume(one) => {
-                self.field("phase", format!("{} {}", one.phase, one.progress));
-                self.field("source", &*one.source);
+            Object::DataVolume(data_volume) => {
+                self.field(
+                    "phase",
+                    format!("{} {}", data_volume.phase, data_volume.progress),
+                );
+                self.field("source", &*data_volume.source);
                 self.link(
                     "PVC",
                     "PersistentVolumeClaim",
                     &meta.key.namespace,
-                    &one.claim,
+                    &data_volume.claim,
                 );
-                self.conditions(&one.conditions);
+                self.conditions(&data_volume.conditions);
             }
             Object::Job(job) => self.job(job),
-            Object::CronJob(one) => self.cron_job(one),
-            Object::Quota(one) => self.quota(one),
-            Object::DisruptionBudget(one) => self.budget(one),
-            Object::NetworkPolicy(one) => self.policy(one),
-            Object::Namespace(one) => {
-                self.field("phase", &*one.phase);
-                self.conditions(&one.conditions);
+            Object::CronJob(cron_job) => self.cron_job(cron_job),
+            Object::Quota(quota) => self.quota(quota),
+            Object::DisruptionBudget(budget) => self.budget(budget),
+            Object::NetworkPolicy(policy) => self.policy(policy),
+            Object::Namespace(namespace) => {
+                self.field("phase", &*namespace.phase);
+                self.conditions(&namespace.conditions);
             }
-            Object::Custom(one) => {
+            Object::Custom(custom) => {
                 self.field(
                     "state",
-                    one.text("status.phase")
-                        .or_else(|| one.text("status.state"))
+                    custom
+                        .text("status.phase")
+                        .or_else(|| custom.text("status.state"))
                         .unwrap_or_default(),
                 );
-                self.conditions(&one.conditions);
+                self.conditions(&custom.conditions);
             }
             _ => {}
         }
@@ -319,20 +323,21 @@ impl Lines<'_> {
             .collect();
         self.field("labels", labels.join("  "));
         // the events of an application come from the Argo CD API instead
-        let told = matches!(object, Object::App(app) if self.inventory.can_ask_about(app));
+        let has_argo_events =
+            matches!(object, Object::App(app) if self.inventory.can_ask_about(app));
         let events: Vec<std::sync::Arc<Event>> = self
             .inventory
             .events_about(kind, meta)
             .into_iter()
-            .filter(|_| !told)
+            .filter(|_| !has_argo_events)
             .cloned()
             .collect();
         if !events.is_empty() {
             self.head(format!("Events · {}", events.len()));
         }
         for event in events.iter().rev().take(50) {
-            let what = (event.count.into(), &*event.reason, &*event.message);
-            self.event(event.last, event.warning, what);
+            let fields = (event.count.into(), &*event.reason, &*event.message);
+            self.event(event.last, event.warning, fields);
         }
     }
 

@@ -26,13 +26,13 @@ impl Lines<'_> {
         self.field("rule", &*finding.id);
         self.field("why", &*finding.why);
         if let Some(accepted) = &finding.suppressed {
-            let words = format!("until {}: {}", accepted.until, accepted.reason);
-            self.field("accepted", words);
+            let text = format!("until {}: {}", accepted.until, accepted.reason);
+            self.field("accepted", text);
         }
         self.head("Evidence");
-        for one in &finding.evidence {
-            self.field("where", &*one.at);
-            self.field("found", &*one.quote);
+        for evidence in &finding.evidence {
+            self.field("where", &*evidence.at);
+            self.field("found", &*evidence.quote);
         }
         self.head("Ownership");
         let object = &finding.object;

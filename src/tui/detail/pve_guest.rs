@@ -13,12 +13,12 @@ const TASKS: usize = 20;
 const BACKUPS: usize = 8;
 
 /// Describes a task type in the past tense, as something done to a guest.
-pub(crate) fn task_words(kind: &str) -> &str {
-    let deed = match kind {
+pub(crate) fn describe_task(kind: &str) -> &str {
+    let action = match kind {
         "qmigrate" => Some("migrate"),
         _ => kind.strip_prefix("qm").or_else(|| kind.strip_prefix("vz")),
     };
-    match deed.unwrap_or(kind) {
+    match action.unwrap_or(kind) {
         "start" => "started",
         "stop" => "stopped",
         "shutdown" => "shut down",
@@ -68,7 +68,7 @@ pub(super) fn task_line(task: &PveTask, now: Time, with_guest: bool) -> DetailLi
         format!(
             "{:>4} ago {}{about}",
             age(task.started, now),
-            task_words(&task.kind)
+            describe_task(&task.kind)
         ),
         ObjectRef::new("task", &task.host, &task.upid),
         format!("{status}{took}, {}", task.user),
@@ -110,7 +110,7 @@ impl Lines<'_> {
         self.field("name", &*guest.name);
         let host = ObjectRef::new("pve-node", &guest.host, &guest.node);
         let state = self.inventory.proxmox.get(&guest.host);
-        let node = state.and_then(|state| state.nodes.iter().find(|one| one.name == guest.node));
+        let node = state.and_then(|state| state.nodes.iter().find(|node| node.name == guest.node));
         let status = node.map_or("unknown", |node| &node.status);
         let level = if status == "online" {
             Level::Ok
@@ -159,7 +159,7 @@ impl Lines<'_> {
                 "last change",
                 format!(
                     "{} {} ago by {}",
-                    task_words(&change.task),
+                    describe_task(&change.task),
                     age(change.at, self.now),
                     change.user
                 ),
@@ -173,14 +173,18 @@ impl Lines<'_> {
             return self.note("Its snapshots cannot be read.", Level::Warning);
         };
         self.head(format!("Snapshots · {}", all.len()));
-        for one in all {
-            let memory = if one.with_memory { "with memory " } else { "" };
+        for snapshot in all {
+            let memory = if snapshot.with_memory {
+                "with memory "
+            } else {
+                ""
+            };
             self.field(
-                &one.name,
+                &snapshot.name,
                 format!(
                     "{} ago {memory}{}",
-                    age(one.at, self.now),
-                    one.description.trim()
+                    age(snapshot.at, self.now),
+                    snapshot.description.trim()
                 )
                 .trim_end(),
             );
@@ -203,34 +207,34 @@ impl Lines<'_> {
             }
             GuestBackup::Usable(_) => self.head(format!("Backups · {}", guest.backups.len())),
         }
-        for one in guest.backups.iter().take(BACKUPS) {
-            let mut text = format!("{} ago", age(one.at, self.now));
-            if let Some(size) = one.size {
+        for backup in guest.backups.iter().take(BACKUPS) {
+            let mut text = format!("{} ago", age(backup.at, self.now));
+            if let Some(size) = backup.size {
                 text.push_str(&format!(" {:>9}", bytes(size)));
             }
-            if one.protected {
+            if backup.protected {
                 text.push_str(" protected");
             }
-            let defect = guest.backup_defect(one);
+            let defect = guest.backup_defect(backup);
             match defect {
                 Some(defect) => text.push_str(&format!(" not usable: it {defect}")),
-                None if one.verified.is_empty() => {}
-                None => text.push_str(&format!(" verified: {}", one.verified)),
+                None if backup.verified.is_empty() => {}
+                None => text.push_str(&format!(" verified: {}", backup.verified)),
             }
             let level = defect.map_or(Level::Ok, |_| Level::Critical);
-            self.field_at(&one.storage, format!("{text}  {}", one.name), level);
+            self.field_at(&backup.storage, format!("{text}  {}", backup.name), level);
         }
     }
 
     fn tasks(&mut self, state: &PveState, object: &ObjectRef) {
-        let own: Vec<&PveTask> = state
+        let tasks: Vec<&PveTask> = state
             .tasks
             .iter()
             .filter(|task| task.about == object.key.name)
             .take(TASKS)
             .collect();
-        self.head(format!("Tasks · {}", own.len()));
-        for task in own {
+        self.head(format!("Tasks · {}", tasks.len()));
+        for task in tasks {
             self.out.push(task_line(task, self.now, false));
         }
     }

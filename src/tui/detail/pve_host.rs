@@ -17,7 +17,7 @@ impl Lines<'_> {
         let state = inventory.proxmox.get(&object.key.namespace);
         let found = state.and_then(|state| {
             let nodes = state.nodes.iter();
-            let node = nodes.clone().find(|one| one.name == object.key.name)?;
+            let node = nodes.clone().find(|node| node.name == object.key.name)?;
             Some((state, node))
         });
         let Some((state, node)) = found else {
@@ -26,14 +26,14 @@ impl Lines<'_> {
         self.node_status(state, node);
         self.storages_of(state, node);
         self.guests_of(state, node);
-        let own: Vec<_> = state
+        let tasks: Vec<_> = state
             .tasks
             .iter()
             .filter(|task| task.node == node.name)
             .take(TASKS)
             .collect();
-        self.head(format!("Tasks · {}", own.len()));
-        for task in own {
+        self.head(format!("Tasks · {}", tasks.len()));
+        for task in tasks {
             self.out.push(task_line(task, self.now, true));
         }
     }
@@ -66,13 +66,13 @@ impl Lines<'_> {
             self.field("cpu", format!("{:.0} % of {cores} threads", cpu * 100.0));
         }
         self.field("load", node.load.join("  "));
-        let of = |pair: Option<(u64, u64)>| {
+        let usage = |pair: Option<(u64, u64)>| {
             pair.map_or_else(String::new, |(used, all)| {
                 format!("{} of {}", bytes(used), bytes(all))
             })
         };
-        self.field("memory", of(node.memory.zip(node.memory_max)));
-        self.field("root disk", of(node.root));
+        self.field("memory", usage(node.memory.zip(node.memory_max)));
+        self.field("root disk", usage(node.root));
         if let Some(up) = node.uptime.filter(|seconds| *seconds > 0) {
             let since = Time::from_second(self.now.as_second() - i64::try_from(up).unwrap_or(0));
             self.field("uptime", age(since.ok(), self.now));
@@ -80,39 +80,39 @@ impl Lines<'_> {
     }
 
     fn storages_of(&mut self, state: &PveState, node: &PveNode) {
-        let own: Vec<_> = state
+        let storages: Vec<_> = state
             .storages
             .iter()
-            .filter(|one| one.shared || one.node == node.name)
+            .filter(|storage| storage.shared || storage.node == node.name)
             .collect();
-        self.head(format!("Storages · {}", own.len()));
-        for one in own {
-            let fill = one.used.zip(one.total).map_or_else(
+        self.head(format!("Storages · {}", storages.len()));
+        for storage in storages {
+            let usage = storage.used.zip(storage.total).map_or_else(
                 || "usage unknown".to_owned(),
                 |(used, total)| format!("{} of {}", bytes(used), bytes(total)),
             );
-            let shared = if one.shared { ", shared" } else { "" };
-            let away = one.active == Some(false);
-            let (words, level) = if away {
+            let shared = if storage.shared { ", shared" } else { "" };
+            let is_unreachable = storage.active == Some(false);
+            let (text, level) = if is_unreachable {
                 (
-                    format!("{}{shared}, cannot be reached", one.kind),
+                    format!("{}{shared}, cannot be reached", storage.kind),
                     Level::Critical,
                 )
             } else {
-                (format!("{fill}, {}{shared}", one.kind), Level::Ok)
+                (format!("{usage}, {}{shared}", storage.kind), Level::Ok)
             };
-            self.field_at(&one.name, words, level);
+            self.field_at(&storage.name, text, level);
         }
     }
 
     fn guests_of(&mut self, state: &PveState, node: &PveNode) {
-        let own: Vec<_> = state
+        let guests: Vec<_> = state
             .guests
             .iter()
             .filter(|guest| guest.node == node.name && !guest.template)
             .collect();
-        self.head(format!("Guests · {}", own.len()));
-        for guest in own {
+        self.head(format!("Guests · {}", guests.len()));
+        for guest in guests {
             let object = ObjectRef::new(guest.kind.as_str(), &guest.host, &guest.id.to_string());
             self.out.push(DetailLine::Link(
                 guest.name.to_string(),

@@ -22,43 +22,44 @@ impl Lines<'_> {
             return self.note("Not found. It may have been deleted.", Level::Warning);
         };
         let name = &*object.key.name;
-        let own: Vec<&PveStorage> = state
+        let storages: Vec<&PveStorage> = state
             .storages
             .iter()
-            .filter(|one| &*one.name == name)
+            .filter(|storage| &*storage.name == name)
             .collect();
-        if own.is_empty() {
+        if storages.is_empty() {
             return self.note("Not found. It may have been deleted.", Level::Warning);
         }
-        for one in own {
-            self.storage_status(one);
+        for storage in storages {
+            self.storage_status(storage);
         }
         self.disks_on(state, name);
         self.backups_on(state, name);
     }
 
-    fn storage_status(&mut self, one: &PveStorage) {
-        self.head(format!("On {}", one.node));
-        match one.active {
+    fn storage_status(&mut self, storage: &PveStorage) {
+        self.head(format!("On {}", storage.node));
+        match storage.active {
             Some(false) => self.field_at("state", "cannot be reached", Level::Critical),
             _ => self.field("state", "active"),
         }
-        if let Some((used, total)) = one.used.zip(one.total) {
+        if let Some((used, total)) = storage.used.zip(storage.total) {
             let free = total.saturating_sub(used);
-            let words = format!("{} of {}, {} free", bytes(used), bytes(total), bytes(free));
-            self.field("used", words);
+            let text = format!("{} of {}, {} free", bytes(used), bytes(total), bytes(free));
+            self.field("used", text);
         }
-        self.field("type", &*one.kind);
-        self.field("shared", if one.shared { "by all hosts" } else { "no" });
-        self.field("content", one.content.join("  "));
+        self.field("type", &*storage.kind);
+        self.field("shared", if storage.shared { "by all hosts" } else { "no" });
+        self.field("content", storage.content.join("  "));
     }
 
     /// Adds the guests whose configuration has disks on this storage.
     fn disks_on(&mut self, state: &PveState, storage: &str) {
         let start = format!("{storage}:");
         let disks = |guest: &Guest| -> Vec<String> {
-            let own = guest.config.iter();
-            own.filter(|(_, value)| value.starts_with(&start))
+            let config = guest.config.iter();
+            config
+                .filter(|(_, value)| value.starts_with(&start))
                 .map(|(name, value)| {
                     let size = value.split(',').find_map(|part| part.strip_prefix("size="));
                     format!("{name} {}", size.unwrap_or_default())
@@ -86,22 +87,22 @@ impl Lines<'_> {
         let mut found: Vec<(&Guest, &Backup)> = state
             .guests
             .iter()
-            .flat_map(|guest| guest.backups.iter().map(move |one| (guest, one)))
-            .filter(|(_, one)| &*one.storage == storage)
+            .flat_map(|guest| guest.backups.iter().map(move |backup| (guest, backup)))
+            .filter(|(_, backup)| &*backup.storage == storage)
             .collect();
         if found.is_empty() {
             return;
         }
-        found.sort_by_key(|(_, one)| std::cmp::Reverse(one.at));
-        let size: u64 = found.iter().filter_map(|(_, one)| one.size).sum();
+        found.sort_by_key(|(_, backup)| std::cmp::Reverse(backup.at));
+        let size: u64 = found.iter().filter_map(|(_, backup)| backup.size).sum();
         self.head(format!("Backups · {} · {}", found.len(), bytes(size)));
-        for (guest, one) in found.into_iter().take(BACKUPS) {
-            let size = one.size.map_or_else(String::new, bytes);
-            let mut words = format!("{:>4} ago {size:>9}", age(one.at, self.now));
-            if let Some(defect) = guest.backup_defect(one) {
-                words.push_str(&format!(" not usable: it {defect}"));
+        for (guest, backup) in found.into_iter().take(BACKUPS) {
+            let size = backup.size.map_or_else(String::new, bytes);
+            let mut text = format!("{:>4} ago {size:>9}", age(backup.at, self.now));
+            if let Some(defect) = guest.backup_defect(backup) {
+                text.push_str(&format!(" not usable: it {defect}"));
             }
-            self.field(&guest.name, words);
+            self.field(&guest.name, text);
         }
     }
 
@@ -109,24 +110,24 @@ impl Lines<'_> {
     pub(super) fn probe(&mut self, object: &ObjectRef) {
         let inventory = self.inventory;
         let mut all = inventory.probes.iter();
-        let Some(one) = all.find(|one| one.name == object.key.name) else {
+        let Some(probe) = all.find(|probe| probe.name == object.key.name) else {
             return self.note("Not found. It may have been deleted.", Level::Warning);
         };
         self.head("Status");
-        self.field("target", &*one.target);
-        self.field("history", probe_past(one));
-        if let Some(until) = one.certificate_until {
+        self.field("target", &*probe.target);
+        self.field("history", probe_past(probe));
+        if let Some(until) = probe.certificate_until {
             let date = until.strftime("%Y-%m-%d").to_string();
             self.field("certificate", format!("valid until {date}"));
         }
-        self.head(format!("Results · {}", one.history.len()));
-        for past in one.history.iter().rev().take(RESULTS) {
-            let level = match past.outcome {
+        self.head(format!("Results · {}", probe.history.len()));
+        for result in probe.history.iter().rev().take(RESULTS) {
+            let level = match result.outcome {
                 ProbeOutcome::Open(_) => Level::Ok,
                 _ => Level::Critical,
             };
-            let when = format!("{:>4} ago", age(Some(past.at), self.now));
-            self.field_at(&when, past.outcome.to_string(), level);
+            let when = format!("{:>4} ago", age(Some(result.at), self.now));
+            self.field_at(&when, result.outcome.to_string(), level);
         }
     }
 }

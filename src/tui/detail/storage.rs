@@ -8,7 +8,7 @@ use crate::{
         capacity::Level,
     },
     tui::{
-        table::kinds::{claim_level, claim_word},
+        table::kinds::{claim_level, claim_status},
         text::bytes,
     },
 };
@@ -18,7 +18,7 @@ impl Lines<'_> {
         let size = |quantity: Quantity| bytes(quantity.value().unsigned_abs());
         self.head("Status");
         let level = claim_level(self.inventory, claim);
-        self.field_at("phase", claim_word(claim), level);
+        self.field_at("phase", claim_status(claim), level);
         self.field(
             "request",
             format!(
@@ -56,15 +56,10 @@ impl Lines<'_> {
             .pods_of_claim(&claim.meta.key)
             .map(|pod| pod.meta.key.clone())
             .collect();
-        let machines = self.inventory.indexes.vmis_by_claim.get(&claim.meta.key);
-        self.head(format!("Used by · {}", pods.len() + machines.len()));
-        for machine in machines {
-            self.link(
-                "VM",
-                "VirtualMachineInstance",
-                &machine.namespace,
-                &machine.name,
-            );
+        let vmis = self.inventory.indexes.vmis_by_claim.get(&claim.meta.key);
+        self.head(format!("Used by · {}", pods.len() + vmis.len()));
+        for vmi in vmis {
+            self.link("VM", "VirtualMachineInstance", &vmi.namespace, &vmi.name);
         }
         for pod in pods {
             self.link("pod", "Pod", &pod.namespace, &pod.name);

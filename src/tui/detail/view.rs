@@ -20,9 +20,9 @@ use crate::{
 };
 
 /// Minimum width for two columns of sections.
-const TWO: u16 = 150;
+const TWO_COLUMN_WIDTH: u16 = 150;
 /// Minimum column width for two manifests side by side.
-const PAIRS: u16 = 90;
+const SIDE_BY_SIDE_WIDTH: u16 = 90;
 /// Maximum number of rows for a value.
 const VALUE_ROWS: usize = 6;
 
@@ -42,14 +42,18 @@ pub(crate) fn draw_side(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &m
 fn draw_in(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail, focus: bool) {
     let title = detail.title();
     let inner = panel(frame, area, &app.theme, &title, "", focus);
-    let two = area.width >= TWO;
-    let column = if two { inner.width / 2 } else { inner.width };
-    detail.wide = column >= PAIRS;
+    let has_two_columns = area.width >= TWO_COLUMN_WIDTH;
+    let column = if has_two_columns {
+        inner.width / 2
+    } else {
+        inner.width
+    };
+    detail.wide = column >= SIDE_BY_SIDE_WIDTH;
     let lines = detail.lines(&app.inventory, &app.profile, app.now);
     detail.cursor = detail.cursor.min(lines.len().saturating_sub(1));
-    if !two {
+    if !has_two_columns {
         let rows = rows(&app.theme, &lines, 0..lines.len(), usize::from(inner.width));
-        return scrolled(frame, inner, app, detail, (&rows, focus));
+        return draw_column(frame, inner, app, detail, (&rows, focus));
     }
     let [left, gap, right] = Layout::horizontal([
         Constraint::Fill(1),
@@ -58,28 +62,34 @@ fn draw_in(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail, fo
     ])
     .areas(inner);
     for y in gap.top()..gap.bottom() {
-        let place = Rect {
+        let cell = Rect {
             y,
             height: 1,
             ..gap
         };
-        frame.render_widget(Span::styled("│", app.theme.border(false)), place);
+        frame.render_widget(Span::styled("│", app.theme.border(false)), cell);
     }
-    let drawn = |range, width: u16| rows(&app.theme, &lines, range, usize::from(width));
-    let at = fold(&lines, |range| drawn(range, left.width).len());
-    scrolled(frame, left, app, detail, (&drawn(0..at, left.width), focus));
-    scrolled(
+    let render = |range, width: u16| rows(&app.theme, &lines, range, usize::from(width));
+    let at = column_break(&lines, |range| render(range, left.width).len());
+    draw_column(
+        frame,
+        left,
+        app,
+        detail,
+        (&render(0..at, left.width), focus),
+    );
+    draw_column(
         frame,
         right,
         app,
         detail,
-        (&drawn(at..lines.len(), right.width), focus),
+        (&render(at..lines.len(), right.width), focus),
     );
 }
 
 /// Returns the index of the heading that starts the right column, chosen so that the columns are as
 /// even as possible.
-fn fold(lines: &[DetailLine], height: impl Fn(std::ops::Range<usize>) -> usize) -> usize {
+fn column_break(lines: &[DetailLine], height: impl Fn(std::ops::Range<usize>) -> usize) -> usize {
     let heads = lines
         .iter()
         .enumerate()
@@ -92,7 +102,7 @@ fn fold(lines: &[DetailLine], height: impl Fn(std::ops::Range<usize>) -> usize) 
 
 /// Draws the rows of a column, scrolled to the cursor if it is in this column. The selected line is
 /// highlighted only with `focus`.
-fn scrolled(
+fn draw_column(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
@@ -107,25 +117,25 @@ fn scrolled(
                 .iter()
                 .rposition(|(line, _)| *line == detail.cursor)
                 .unwrap_or(first);
-            let most = rows.len().saturating_sub(visible);
+            let max_offset = rows.len().saturating_sub(visible);
             detail.offset = detail
                 .offset
                 .max((last + 1).saturating_sub(visible))
                 .min(first)
-                .min(most);
+                .min(max_offset);
             detail.offset
         }
         None => 0,
     };
     for (y, (line, row)) in (area.top()..area.bottom()).zip(rows.iter().skip(offset)) {
-        let place = Rect {
+        let row_area = Rect {
             y,
             height: 1,
             ..area
         };
-        frame.render_widget(row, place);
+        frame.render_widget(row, row_area);
         if focus && *line == detail.cursor {
-            frame.buffer_mut().set_style(place, app.theme.selected());
+            frame.buffer_mut().set_style(row_area, app.theme.selected());
         }
     }
     let below = rows.len().saturating_sub(offset + visible);
@@ -155,7 +165,7 @@ fn rows(
             rows.push((usize::MAX, Line::raw("")));
         }
         rows.extend(
-            drawn(theme, line, names, width)
+            render_line(theme, line, names, width)
                 .into_iter()
                 .map(|row| (at, row)),
         );
@@ -172,7 +182,7 @@ fn value_style(theme: &Theme, level: Level) -> Style {
 }
 
 /// Renders a label and its value, wrapping the value.
-fn named(name: Span<'static>, value: &str, style: Style, room: usize) -> Vec<Line<'static>> {
+fn labelled(name: Span<'static>, value: &str, style: Style, room: usize) -> Vec<Line<'static>> {
     let indent = cells(&name.content);
     let mut name = Some(name);
     wrap_within(&clean(value), room, VALUE_ROWS)
@@ -186,21 +196,21 @@ fn named(name: Span<'static>, value: &str, style: Style, room: usize) -> Vec<Lin
         .collect()
 }
 
-fn drawn(theme: &Theme, line: &DetailLine, names: usize, width: usize) -> Vec<Line<'static>> {
+fn render_line(theme: &Theme, line: &DetailLine, names: usize, width: usize) -> Vec<Line<'static>> {
     let room = width.saturating_sub(names + 5);
     let label = |name: &str| Span::styled(format!("   {} ", pad(name, names, false)), theme.dim());
     vec![match line {
         DetailLine::Head(text) => rule(theme, &fit(text, width - 3), width),
         DetailLine::Field(name, value, level) => {
-            return named(label(name), value, value_style(theme, *level), room);
+            return labelled(label(name), value, value_style(theme, *level), room);
         }
         DetailLine::Note(text, level) => {
-            return named(label(""), text, theme.level(*level), room);
+            return labelled(label(""), text, theme.level(*level), room);
         }
-        DetailLine::Past(_, when, words) => Line::from(vec![
+        DetailLine::Past(_, when, text) => Line::from(vec![
             label(when),
             Span::styled("↶ ", theme.accent()),
-            Span::styled(fit(words, room.saturating_sub(2)), theme.text()),
+            Span::styled(fit(text, room.saturating_sub(2)), theme.text()),
         ]),
         DetailLine::Link(role, object, state, level) => {
             link(theme, label(role), object, (state, *level), room)
@@ -253,12 +263,12 @@ fn link(
     let state = if state.is_empty() {
         String::new()
     } else {
-        let most = if crate::tui::pager::logs::is_task(object) {
+        let max_width = if crate::tui::pager::logs::is_task(object) {
             room.saturating_sub(10)
         } else {
             30
         };
-        format!("  {symbol} {}", fit(state, most))
+        format!("  {symbol} {}", fit(state, max_width))
     };
     // a task's UPID means nothing to the user
     let name = if crate::tui::pager::logs::is_task(object) {
@@ -321,9 +331,9 @@ fn tree(
 fn manifest_line(text: &str, room: usize) -> Vec<String> {
     let text = clean(text);
     let bare = text.trim_start_matches(' ');
-    let deep = (text.len() - bare.len()).min(room / 2);
-    let indent = " ".repeat(deep);
-    wrap_within(bare, room - deep, VALUE_ROWS)
+    let depth = (text.len() - bare.len()).min(room / 2);
+    let indent = " ".repeat(depth);
+    wrap_within(bare, room - depth, VALUE_ROWS)
         .into_iter()
         .map(|piece| format!("{indent}{piece}"))
         .collect()
@@ -369,7 +379,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_line_of_a_manifest_keeps_its_end_and_its_place() {
+    fn a_wrapped_manifest_line_keeps_its_end_and_indentation() {
         let line = "    image: registry.example.com/a/very/long/path/to/an/image:v1.2.3";
         let rows = manifest_line(line, 30);
         assert!(rows.len() > 2 && rows.iter().all(|row| row.starts_with("    ")));
@@ -378,14 +388,14 @@ mod tests {
     }
 
     #[test]
-    fn the_right_column_begins_with_a_section() {
+    fn the_right_column_starts_with_a_heading() {
         let section = |count: usize| {
             let mut lines = vec![DetailLine::Head("x".into())];
             lines.resize(count, DetailLine::Note("y".into(), Level::Ok));
             lines
         };
         let lines: Vec<DetailLine> = [3, 4, 6, 2].into_iter().flat_map(section).collect();
-        assert_eq!(fold(&lines, |range| range.len()), 7);
-        assert_eq!(fold(&lines[..3], |range| range.len()), 3);
+        assert_eq!(column_break(&lines, |range| range.len()), 7);
+        assert_eq!(column_break(&lines[..3], |range| range.len()), 3);
     }
 }

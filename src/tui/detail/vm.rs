@@ -3,15 +3,15 @@
 use super::{DetailLine, Lines};
 use crate::{
     domain::{
-        Conditions, DiskSource, Key, Migration, MigrationState, ObjectRef, Quantity, Truth, Vm,
-        VmSize, VmSpec, Vmi,
+        ConditionStatus, Conditions, DiskSource, Key, Migration, MigrationState, ObjectRef,
+        Quantity, Vm, VmSize, VmSpec, Vmi,
     },
     insight::capacity::Level,
     tui::text::{age, bytes},
 };
 
 /// Maximum number of past migrations to list.
-const MOVES: usize = 5;
+const MAX_MIGRATIONS: usize = 5;
 
 impl Lines<'_> {
     /// Adds the details of a `VirtualMachineInstance`.
@@ -23,7 +23,7 @@ impl Lines<'_> {
         self.size(vmi.size(), &vmi.spec, Some(vmi));
         self.running(vmi);
         self.disks(&namespace, &vmi.spec);
-        self.moves(vmi);
+        self.migrations(vmi);
         self.conditions(&vmi.conditions);
     }
 
@@ -45,7 +45,7 @@ impl Lines<'_> {
         self.disks(&namespace, &vm.spec);
         match &vmi {
             Some(vmi) => {
-                self.moves(vmi);
+                self.migrations(vmi);
                 self.conditions(&vmi.conditions);
             }
             None => self.conditions(&vm.conditions),
@@ -58,22 +58,25 @@ impl Lines<'_> {
             return self.field("size", "unknown");
         };
         let (cores, sockets, threads) = vmi.map_or(spec, |vmi| &vmi.spec).topology;
-        let made_of = match (cores.max(1), sockets.max(1), threads.max(1)) {
+        let topology = match (cores.max(1), sockets.max(1), threads.max(1)) {
             (_, 1, 1) => String::new(),
             (cores, sockets, threads) => {
                 format!(" ({sockets} sockets × {cores} cores × {threads} threads)")
             }
         };
-        self.field("cpu", format!("{vcpus} vCPU{made_of}"));
+        self.field("cpu", format!("{vcpus} vCPU{topology}"));
         let size = |quantity: Quantity| bytes(quantity.value().unsigned_abs());
-        let asks = vmi
+        let request = vmi
             .and_then(|vmi| self.inventory.launchers(vmi).next())
             .map(|pod| pod.request("memory"))
-            .filter(|asks| !asks.is_zero());
-        let beside = asks.map_or_else(String::new, |asks| {
-            format!(", its pod requests {}", size(asks))
+            .filter(|request| !request.is_zero());
+        let pod_request = request.map_or_else(String::new, |request| {
+            format!(", its pod requests {}", size(request))
         });
-        self.field("memory", format!("{} in the guest{beside}", size(memory)));
+        self.field(
+            "memory",
+            format!("{} in the guest{pod_request}", size(memory)),
+        );
     }
 
     fn running(&mut self, vmi: &Vmi) {
@@ -82,8 +85,8 @@ impl Lines<'_> {
             self.field("uptime", age(Some(since), self.now));
         }
         let agent = vmi.conditions.as_slice().condition("AgentConnected");
-        match agent.map(|one| one.status) {
-            Some(Truth::True) => self.field("agent", "connected"),
+        match agent.map(|condition| condition.status) {
+            Some(ConditionStatus::True) => self.field("agent", "connected"),
             _ => self.field_at(
                 "agent",
                 "not connected: guest OS and addresses are unknown",
@@ -112,19 +115,21 @@ impl Lines<'_> {
         self.head(format!("Disks · {}", spec.disks.len()));
         for disk in &spec.disks {
             let Some(name) = disk.source.claim() else {
-                self.field(&disk.name, disk_words(&disk.source));
+                self.field(&disk.name, describe_disk(&disk.source));
                 continue;
             };
             self.link(&disk.name, "PersistentVolumeClaim", namespace, name);
             let key = Key::new(namespace, name);
             if let Some(claim) = self.inventory.claims.get(&key) {
-                let class = claim.class_name().map_or("(default StorageClass)", |name| name);
-                let words = format!(
+                let class = claim
+                    .class_name()
+                    .map_or("(default StorageClass)", |name| name);
+                let summary = format!(
                     "{} {class} {}",
                     bytes(claim.capacity.max(claim.requested).value().unsigned_abs()),
                     claim.short_modes()
                 );
-                self.note(words, Level::Ok);
+                self.note(summary, Level::Ok);
             }
             if let Some(volume) = self.inventory.data_volumes.get(&key)
                 && &*volume.phase != "Succeeded"
@@ -142,11 +147,11 @@ impl Lines<'_> {
     }
 
     /// Adds whether the VM is migratable, and its current and past migrations.
-    fn moves(&mut self, vmi: &Vmi) {
+    fn migrations(&mut self, vmi: &Vmi) {
         self.head("Migration");
         let reasons = vmi.immobile();
-        let can = vmi.conditions.as_slice().holds("LiveMigratable");
-        match (can, reasons.is_empty()) {
+        let migratable = vmi.conditions.as_slice().holds("LiveMigratable");
+        match (migratable, reasons.is_empty()) {
             (true, _) => self.field("migratable", "yes"),
             (false, true) => self.field("migratable", "unknown"),
             (false, false) => self.field_at("migratable", "no", Level::Warning),
@@ -155,47 +160,51 @@ impl Lines<'_> {
             self.note(reason, Level::Warning);
         }
         if let Some(state) = &vmi.migration {
-            let (words, level) = self.move_words(state);
-            self.field_at("latest", words, level);
+            let (summary, level) = self.describe_migration(state);
+            self.field_at("latest", summary, level);
         }
         let namespace = vmi.meta.namespace();
-        let mut own: Vec<&std::sync::Arc<Migration>> = self
+        let mut migrations: Vec<&std::sync::Arc<Migration>> = self
             .inventory
             .migrations
             .in_namespace(namespace)
-            .filter(|one| one.vmi == *vmi.meta.name())
+            .filter(|migration| migration.vmi == *vmi.meta.name())
             .collect();
-        own.sort_by_key(|one| std::cmp::Reverse(one.meta.created.time()));
-        for one in own.into_iter().take(MOVES) {
-            let level = match &*one.phase {
+        migrations.sort_by_key(|migration| std::cmp::Reverse(migration.meta.created.time()));
+        for migration in migrations.into_iter().take(MAX_MIGRATIONS) {
+            let level = match &*migration.phase {
                 "Succeeded" => Level::Ok,
                 "Failed" => Level::Critical,
                 _ => Level::Warning,
             };
             self.out.push(DetailLine::Link(
-                format!("{:>4} ago", age(one.meta.created.time(), self.now)),
+                format!("{:>4} ago", age(migration.meta.created.time(), self.now)),
                 ObjectRef::new(
                     "VirtualMachineInstanceMigration",
                     namespace,
-                    one.meta.name(),
+                    migration.meta.name(),
                 ),
-                one.phase.to_string(),
+                migration.phase.to_string(),
                 level,
             ));
         }
     }
 
-    fn move_words(&self, state: &MigrationState) -> (String, Level) {
-        let way = format!("{} → {}", state.source, state.target);
+    fn describe_migration(&self, state: &MigrationState) -> (String, Level) {
+        let route = format!("{} → {}", state.source, state.target);
         let ago = |at| age(at, self.now);
         match (state.completed, state.failed) {
             (_, true) => (
-                format!("{way} failed {} ago {}", ago(state.finished), state.failure),
+                format!(
+                    "{route} failed {} ago {}",
+                    ago(state.finished),
+                    state.failure
+                ),
                 Level::Critical,
             ),
-            (true, _) => (format!("{way}, {} ago", ago(state.finished)), Level::Ok),
+            (true, _) => (format!("{route}, {} ago", ago(state.finished)), Level::Ok),
             _ => (
-                format!("{way}, for {} {}", ago(state.started), state.mode),
+                format!("{route}, for {} {}", ago(state.started), state.mode),
                 Level::Warning,
             ),
         }
@@ -203,20 +212,20 @@ impl Lines<'_> {
 }
 
 /// Returns the name of a run strategy followed by its meaning.
-fn strategy(word: &str) -> String {
-    let means = match word {
+fn strategy(name: &str) -> String {
+    let meaning = match name {
         "Always" => "restarted whenever it stops",
         "RerunOnFailure" => "restarted when it fails",
         "Manual" => "started and stopped manually",
         "Halted" => "kept stopped",
         "Once" => "runs once",
-        _ => return word.to_owned(),
+        _ => return name.to_owned(),
     };
-    format!("{word}: {means}")
+    format!("{name}: {meaning}")
 }
 
 /// Describes the source of a disk that is not backed by a PVC.
-fn disk_words(source: &DiskSource) -> String {
+fn describe_disk(source: &DiskSource) -> String {
     match source {
         DiskSource::Claim(name) | DiskSource::DataVolume(name) => format!("PVC {name}"),
         DiskSource::Container(image) => format!("image {image}; not persistent"),

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     domain::ObjectRef,
-    insight::incidents::Survey,
+    insight::incidents::Scan,
     tui::{
         app::{App, Screen},
         keymap::Act,
@@ -15,33 +15,37 @@ use crate::{
 };
 
 /// Maximum number of lines in the list.
-const HELD: usize = 8;
+const MAX_LINES: usize = 8;
 
 /// The objects that the guided view's incident blocks.
-pub(crate) fn held_up(app: &App) -> Vec<&ObjectRef> {
-    let (Some(Screen::Guide(guide)), Some(survey)) = (app.stack.last(), &app.surveys.found) else {
+pub(crate) fn blocked_objects(app: &App) -> Vec<&ObjectRef> {
+    let (Some(Screen::Guide(guide)), Some(survey)) = (app.stack.last(), &app.scans.found) else {
         return Vec::new();
     };
-    held_by(survey, &guide.subject)
+    blocked_by(survey, &guide.subject)
 }
 
-fn held_by<'a>(survey: &'a Survey, subject: &ObjectRef) -> Vec<&'a ObjectRef> {
+fn blocked_by<'a>(survey: &'a Scan, subject: &ObjectRef) -> Vec<&'a ObjectRef> {
     let incident = survey.incident_of(subject);
-    incident.map_or_else(Vec::new, |one| one.held_up().collect())
+    incident.map_or_else(Vec::new, |incident| incident.held_up().collect())
 }
 
 /// Renders the blocked objects by name. A long list is truncated.
-pub(crate) fn held(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line<'static>> {
+pub(crate) fn blocked_lines(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    let survey = app.surveys.found.as_ref();
-    let held = survey.map_or_else(Vec::new, |survey| held_by(survey, subject));
-    if held.is_empty() {
+    let survey = app.scans.found.as_ref();
+    let blocked = survey.map_or_else(Vec::new, |survey| blocked_by(survey, subject));
+    if blocked.is_empty() {
         return Vec::new();
     }
-    let title = format!("Blocks · {}", held.len());
+    let title = format!("Blocks · {}", blocked.len());
     let mut lines = vec![Line::raw(""), rule(theme, &title, width)];
-    let shown = if held.len() > HELD { HELD - 1 } else { HELD };
-    lines.extend(held.iter().take(shown).map(|object| {
+    let shown = if blocked.len() > MAX_LINES {
+        MAX_LINES - 1
+    } else {
+        MAX_LINES
+    };
+    lines.extend(blocked.iter().take(shown).map(|object| {
         let (state, level) = state_at(&app.inventory, object).unwrap_or_default();
         let (symbol, style) = theme.symbol(level);
         let room = width.saturating_sub(4);
@@ -53,10 +57,10 @@ pub(crate) fn held(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line<'st
             Span::styled(format!("  {state}"), theme.dim()),
         ])
     }));
-    let more = held.len().saturating_sub(shown);
+    let more = blocked.len().saturating_sub(shown);
     if more > 0 {
-        let words = format!("   and {more} more: {}", app.keys.key(Act::Order));
-        lines.push(Line::styled(words, theme.dim()));
+        let hint = format!("   and {more} more: {}", app.keys.key(Act::Order));
+        lines.push(Line::styled(hint, theme.dim()));
     }
     lines
 }

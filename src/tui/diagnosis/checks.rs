@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     insight::{
-        Stand,
+        StageStatus,
         diagnosis::{CheckResult, Diagnosis},
         storage_path,
     },
@@ -19,9 +19,9 @@ use crate::{
 const DETAIL_LINES: usize = 3;
 
 /// Renders the checks with their results: failed checks first, those that could not be run last.
-pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
+pub(super) fn checks(theme: &Theme, diagnosis: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    let mut checks: Vec<_> = answer.checks.iter().collect();
+    let mut checks: Vec<_> = diagnosis.checks.iter().collect();
     checks.sort_by_key(|check| match check.result {
         CheckResult::Fail => 0,
         CheckResult::Pass => 1,
@@ -38,18 +38,18 @@ pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Lin
         let title_style = if passed { theme.dim() } else { theme.text() };
         let title = clean(&check.title);
         let detail = clean(&check.detail);
-        let beside = cells(&title) + cells(&detail) + 6 <= width;
+        let fits_inline = cells(&title) + cells(&detail) + 6 <= width;
         let mut titles = wrap(&title, width.saturating_sub(4)).into_iter();
         let mut spans = vec![
             Span::styled(format!(" {mark} "), style),
             Span::styled(titles.next().unwrap_or_default(), title_style),
         ];
-        if beside {
+        if fits_inline {
             spans.push(Span::styled(format!("  {detail}"), theme.dim()));
         }
         lines.push(Line::from(spans));
         lines.extend(titles.map(|text| Line::styled(format!("   {text}"), title_style)));
-        if !beside && !detail.is_empty() {
+        if !fits_inline && !detail.is_empty() {
             let rest = wrap_within(&detail, width.saturating_sub(6), DETAIL_LINES);
             lines.extend(
                 rest.into_iter()
@@ -61,39 +61,43 @@ pub(super) fn checks(theme: &Theme, answer: &Diagnosis, width: usize) -> Vec<Lin
 }
 
 /// Renders the provisioning steps of a PVC and marks the one it has reached.
-pub(crate) fn way(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
+pub(crate) fn provisioning_steps(
+    app: &App,
+    diagnosis: &Diagnosis,
+    width: usize,
+) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let claim = app
         .inventory
         .claims
-        .get(&answer.subject.key)
-        .filter(|_| &*answer.subject.kind == "PersistentVolumeClaim");
+        .get(&diagnosis.subject.key)
+        .filter(|_| &*diagnosis.subject.kind == "PersistentVolumeClaim");
     let Some(claim) = claim else {
         return Vec::new();
     };
     let mut lines = Vec::new();
-    for stage in storage_path(&app.inventory, claim, answer) {
-        let (mark, style, words) = match stage.stand {
-            Stand::Passed => ("●", theme.good(), clean(&stage.answer).into_owned()),
-            Stand::Stuck => ("✖", theme.broken(), "no ◀ stuck here".into()),
-            Stand::Waits => ("◌", theme.accent(), "◀ waiting here".into()),
-            Stand::Ahead => ("○", theme.dim(), String::new()),
+    for stage in storage_path(&app.inventory, claim, diagnosis) {
+        let (mark, style, status) = match stage.stand {
+            StageStatus::Passed => ("●", theme.good(), clean(&stage.answer).into_owned()),
+            StageStatus::Stuck => ("✖", theme.broken(), "no ◀ stuck here".into()),
+            StageStatus::Waits => ("◌", theme.accent(), "◀ waiting here".into()),
+            StageStatus::Ahead => ("○", theme.dim(), String::new()),
         };
-        let asked = if stage.stand == Stand::Ahead {
+        let question_style = if stage.stand == StageStatus::Ahead {
             theme.dim()
         } else {
             theme.text()
         };
-        let held = matches!(stage.stand, Stand::Stuck | Stand::Waits);
+        let is_current = matches!(stage.stand, StageStatus::Stuck | StageStatus::Waits);
         lines.push(Line::from(vec![
             Span::styled(format!(" {mark} "), style),
-            Span::styled(format!("{:<19}", stage.question), asked),
+            Span::styled(format!("{:<19}", stage.question), question_style),
             Span::styled(
-                fit(&words, width.saturating_sub(23)),
-                if held { style } else { theme.dim() },
+                fit(&status, width.saturating_sub(23)),
+                if is_current { style } else { theme.dim() },
             ),
         ]));
-        if held {
+        if is_current {
             let rest = wrap_within(&clean(&stage.answer), width.saturating_sub(7), DETAIL_LINES);
             lines.extend(rest.into_iter().enumerate().map(|(at, text)| {
                 let branch = if at == 0 { "└─" } else { "  " };

@@ -7,7 +7,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::guide_view::called;
+use super::guide_view::display_name;
 use crate::{
     insight::{
         certainty::Certainty,
@@ -24,10 +24,10 @@ use crate::{
 /// Maximum number of lines for a quote.
 const QUOTE_LINES: usize = 4;
 /// Minimum width of a field path next to a long object name.
-const PATH: usize = 16;
+const MIN_PATH_WIDTH: usize = 16;
 
 /// Wraps a text to `width` cells. Returns no lines for an empty text.
-pub(crate) fn told(text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
+pub(crate) fn paragraph(text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
     wrap(&clean(text), width.saturating_sub(3))
         .into_iter()
         .filter(|text| !text.is_empty())
@@ -36,7 +36,7 @@ pub(crate) fn told(text: &str, style: Style, width: usize) -> Vec<Line<'static>>
 }
 
 /// Renders the first `count` pieces of evidence.
-pub(crate) fn proof(
+pub(crate) fn evidence_lines(
     theme: &Theme,
     cause: &Cause,
     count: usize,
@@ -50,7 +50,7 @@ pub(crate) fn proof(
 }
 
 /// Renders the evidence that did not fit above the fix.
-pub(super) fn more_proof(
+pub(super) fn more_evidence_lines(
     theme: &Theme,
     cause: &Cause,
     shown: usize,
@@ -70,38 +70,38 @@ pub(super) fn more_proof(
 /// phrase.
 fn quoted(theme: &Theme, evidence: &Evidence, room: usize) -> Vec<Line<'static>> {
     let mut lines = vec![Line::styled(
-        format!(" {}", place(evidence, room)),
+        format!(" {}", source_label(evidence, room)),
         theme.dim(),
     )];
     let quote = clean(&evidence.quote);
-    let telling = telling(evidence);
-    let places = breaks(&quote, room.saturating_sub(2));
-    let at = places
+    let phrase = key_phrase_range(evidence);
+    let ranges = breaks(&quote, room.saturating_sub(2));
+    let at = ranges
         .iter()
-        .position(|place| place.end > telling.start)
-        .filter(|_| !telling.is_empty())
+        .position(|range| range.end > phrase.start)
+        .filter(|_| !phrase.is_empty())
         .unwrap_or(0);
     let first = at
         .saturating_sub(1)
-        .min(places.len().saturating_sub(QUOTE_LINES));
-    let last = places.len().saturating_sub(1);
-    for (nth, place) in places.into_iter().enumerate().skip(first).take(QUOTE_LINES) {
-        let from = telling.start.clamp(place.start, place.end);
-        let to = telling.end.clamp(from, place.end);
-        let plain = |place: Range<usize>| {
+        .min(ranges.len().saturating_sub(QUOTE_LINES));
+    let last = ranges.len().saturating_sub(1);
+    for (nth, range) in ranges.into_iter().enumerate().skip(first).take(QUOTE_LINES) {
+        let from = phrase.start.clamp(range.start, range.end);
+        let to = phrase.end.clamp(from, range.end);
+        let plain = |range: Range<usize>| {
             Span::styled(
-                quote.get(place).unwrap_or_default().to_owned(),
+                quote.get(range).unwrap_or_default().to_owned(),
                 theme.text(),
             )
         };
         lines.push(Line::from(vec![
             Span::styled(" │ ", theme.accent()),
-            plain(place.start..from),
+            plain(range.start..from),
             Span::styled(
                 quote.get(from..to).unwrap_or_default().to_owned(),
                 theme.telling(),
             ),
-            plain(to..place.end),
+            plain(to..range.end),
             Span::styled(
                 if nth < last && nth + 1 == first + QUOTE_LINES {
                     "…"
@@ -117,43 +117,43 @@ fn quoted(theme: &Theme, evidence: &Evidence, room: usize) -> Vec<Line<'static>>
 
 /// Describes the source of a piece of evidence in at most `room` cells. The field path is shortened
 /// before the object name, and keeps its end, which is the most informative part.
-fn place(evidence: &Evidence, room: usize) -> String {
+fn source_label(evidence: &Evidence, room: usize) -> String {
     let object = &evidence.object;
     let reference = &evidence.reference;
-    let own = reference.strip_prefix(&format!("{object} "));
-    let (way, whose) = match (&evidence.log, evidence.from) {
+    let detail = reference.strip_prefix(&format!("{object} "));
+    let (source, owner) = match (&evidence.log, evidence.from) {
         (Some(key), _) => {
-            let before = if key.previous { "previous " } else { "" };
-            let way = format!("{before}log of {}", key.container);
-            (way, format!("{}/{}", key.namespace, key.pod))
+            let previous = if key.previous { "previous " } else { "" };
+            let source = format!("{previous}log of {}", key.container);
+            (source, format!("{}/{}", key.namespace, key.pod))
         }
-        (None, Origin::Event) => match own {
-            Some(reason) => (format!("event {reason}"), called(object)),
+        (None, Origin::Event) => match detail {
+            Some(reason) => (format!("event {reason}"), display_name(object)),
             None => (format!("event {reference}"), String::new()),
         },
         (None, Origin::Probe) => (format!("probe {reference}"), String::new()),
-        (None, _) => match own {
-            Some(field) => (field.to_owned(), called(object)),
+        (None, _) => match detail {
+            Some(field) => (field.to_owned(), display_name(object)),
             None => (reference.clone(), String::new()),
         },
     };
-    let against = evidence.side();
-    if whose.is_empty() {
-        return fit(&format!("{against}{way}"), room);
+    let prefix = evidence.side();
+    if owner.is_empty() {
+        return fit(&format!("{prefix}{source}"), room);
     }
     let is_path = evidence.log.is_none() && evidence.from != Origin::Event;
-    let left = room.saturating_sub(against.len() + width(&whose) + 3);
-    let way = if is_path {
-        fit_end(&way, left.max(PATH))
+    let left = room.saturating_sub(prefix.len() + width(&owner) + 3);
+    let source = if is_path {
+        fit_end(&source, left.max(MIN_PATH_WIDTH))
     } else {
-        way
+        source
     };
-    let left = room.saturating_sub(against.len() + width(&way) + 3);
-    format!("{against}{way} · {}", fit_middle(&whose, left))
+    let left = room.saturating_sub(prefix.len() + width(&source) + 3);
+    format!("{prefix}{source} · {}", fit_middle(&owner, left))
 }
 
 /// Returns the position of the key phrase in the sanitized quote.
-fn telling(evidence: &Evidence) -> Range<usize> {
+fn key_phrase_range(evidence: &Evidence) -> Range<usize> {
     let Some((from, to)) = evidence.telling else {
         return 0..0;
     };
@@ -177,21 +177,24 @@ pub(crate) fn fix(
 ) -> Vec<Line<'static>> {
     let room = width.saturating_sub(3);
     let mut lines = Vec::new();
-    lines.extend(suspect.map_or_else(Vec::new, |suspect| changed(theme, suspect, room)));
-    let way = match cause.fix.via {
+    lines.extend(suspect.map_or_else(Vec::new, |suspect| suspect_lines(theme, suspect, room)));
+    let heading = match cause.fix.via {
         Via::Git => "Fix in Git",
         Via::Ansible => "Fix with a playbook",
         Via::BreakGlass => "Fix manually",
     };
-    let place = fit(&called(&cause.object), width.saturating_sub(way.len() + 8));
-    lines.push(rule(theme, &format!("{way} · at {place}"), width));
-    let (by_hand, first): (Vec<&str>, Vec<&str>) = cause
+    let target = fit(
+        &display_name(&cause.object),
+        width.saturating_sub(heading.len() + 8),
+    );
+    lines.push(rule(theme, &format!("{heading} · at {target}"), width));
+    let (manual_steps, regular_steps): (Vec<&str>, Vec<&str>) = cause
         .fix
         .steps
         .iter()
         .map(String::as_str)
         .partition(|step| step.starts_with("Break-glass: "));
-    for (nth, step) in first.iter().enumerate() {
+    for (nth, step) in regular_steps.iter().enumerate() {
         let head = Span::styled(format!(" {}  ", nth + 1), theme.accent());
         lines.extend(hanging(theme, head, step, room, false));
     }
@@ -200,15 +203,15 @@ pub(crate) fn fix(
         command += 1;
         lines.extend(hanging(theme, head, text, room, copied == command));
     };
-    if !by_hand.is_empty() {
+    if !manual_steps.is_empty() {
         lines.push(rule(theme, "Manual · breaks the glass", width));
-        for step in by_hand {
+        for step in manual_steps {
             let step = step.trim_start_matches("Break-glass: ");
             mark(&mut lines, step, Span::styled(" !  ", theme.warning()));
         }
     }
     lines.push(rule(theme, "Verify", width));
-    lines.extend(told(
+    lines.extend(paragraph(
         "◌  rechecked on every change; turns green when resolved",
         theme.dim(),
         width,
@@ -230,8 +233,8 @@ pub(crate) fn fix(
 }
 
 /// Renders the change that came just before the first symptom.
-fn changed(theme: &Theme, suspect: &Suspect, room: usize) -> Vec<Line<'static>> {
-    let words = format!(
+fn suspect_lines(theme: &Theme, suspect: &Suspect, room: usize) -> Vec<Line<'static>> {
+    let message = format!(
         "▲ changed {} before the first symptom ({}): {}",
         seconds(suspect.before.unsigned_abs()),
         // Timing alone confirms nothing.
@@ -239,9 +242,9 @@ fn changed(theme: &Theme, suspect: &Suspect, room: usize) -> Vec<Line<'static>> 
             Certainty::Possible => "possibly related",
             _ => "likely related",
         },
-        suspect.words(),
+        suspect.describe(),
     );
-    wrap_within(&clean(&words), room, 3)
+    wrap_within(&clean(&message), room, 3)
         .into_iter()
         .map(|text| Line::styled(format!(" {text}"), theme.warning()))
         .collect()
@@ -294,7 +297,8 @@ mod tests {
     }
 
     fn highlighted(evidence: &Evidence, room: usize) -> String {
-        let theme = Theme::named("dark", Path::new("/nowhere"), crate::tui::Ground::Dark).unwrap();
+        let theme =
+            Theme::named("dark", Path::new("/nowhere"), crate::tui::Background::Dark).unwrap();
         quoted(&theme, evidence, room)
             .iter()
             .flat_map(|line| &line.spans)
@@ -307,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn the_telling_phrase_is_shown_across_lines_and_deep_in_a_long_quote() {
+    fn key_phrase_is_highlighted_across_lines_and_deep_in_a_long_quote() {
         let long = format!(
             "{}connect ETIMEDOUT 172.16.160.100:443 and more",
             "before it ".repeat(60)

@@ -13,13 +13,13 @@ pub(crate) struct Guide {
     /// The object being diagnosed.
     pub subject: ObjectRef,
     /// The diagnosis, once it is available.
-    pub answer: Option<Diagnosis>,
+    pub diagnosis: Option<Diagnosis>,
     /// Whether the object is unknown or no longer exists.
     pub unknown: bool,
     /// Index of the selected cause.
     pub cause: usize,
     /// Whether the checks pane has the focus instead of the evidence pane.
-    pub aside: bool,
+    pub checks_focused: bool,
     /// Scroll offset of the focused pane, in lines.
     pub offset: usize,
     /// Whether the focused pane has more lines than fit on the screen.
@@ -27,7 +27,7 @@ pub(crate) struct Guide {
     /// The change that came just before the first symptom.
     pub suspect: Option<Suspect>,
     /// When the fault cleared, if an earlier diagnosis had one.
-    pub well_since: Option<Time>,
+    pub healthy_since: Option<Time>,
     /// Number of commands already copied, which is the index of the next one.
     pub copied: usize,
 }
@@ -37,75 +37,82 @@ impl Guide {
     pub fn new(subject: ObjectRef) -> Self {
         Self {
             subject,
-            answer: None,
+            diagnosis: None,
             unknown: false,
             cause: 0,
-            aside: false,
+            checks_focused: false,
             offset: 0,
             scrolls: false,
             suspect: None,
-            well_since: None,
+            healthy_since: None,
             copied: 0,
         }
     }
 
     /// Stores a new diagnosis. The selected cause stays selected if it is still present.
-    pub fn take(&mut self, answer: Diagnosis, now: Time) {
+    pub fn set_diagnosis(&mut self, diagnosis: Diagnosis, now: Time) {
         // several causes can share an id, each for a different object
         let name = |cause: &Cause| (cause.id.clone(), cause.object.clone());
         let before = self.current().map(name);
-        let was_fault = self.answer.as_ref().is_some_and(|one| one.fault);
+        let was_fault = self
+            .diagnosis
+            .as_ref()
+            .is_some_and(|diagnosis| diagnosis.fault);
         // the period that must pass without a fault starts once the pods are ready
-        let was_waiting = self.answer.as_ref().is_some_and(|one| one.on_its_way);
-        let well_since = match self.well_since {
+        let was_waiting = self
+            .diagnosis
+            .as_ref()
+            .is_some_and(|diagnosis| diagnosis.on_its_way);
+        let healthy_since = match self.healthy_since {
             Some(_) if was_waiting => Some(now),
             since => since.or(was_fault.then_some(now)),
         };
-        self.well_since = well_since.filter(|_| !answer.fault);
-        let mut causes = answer.causes.iter();
+        self.healthy_since = healthy_since.filter(|_| !diagnosis.fault);
+        let mut causes = diagnosis.causes.iter();
         self.cause = causes
             .position(|cause| before.as_ref() == Some(&name(cause)))
             .unwrap_or(0);
         self.unknown = false;
-        self.answer = Some(answer);
+        self.diagnosis = Some(diagnosis);
         if before != self.current().map(name) {
-            self.begin();
+            self.reset_position();
         }
     }
 
     /// Scrolls to the top and resets the count of copied commands.
-    const fn begin(&mut self) {
+    const fn reset_position(&mut self) {
         self.offset = 0;
         self.copied = 0;
     }
 
     /// Returns the selected cause.
     pub fn current(&self) -> Option<&Cause> {
-        self.answer.as_ref()?.causes.get(self.cause)
+        self.diagnosis.as_ref()?.causes.get(self.cause)
     }
 
     /// Moves the selection by `by` causes.
-    pub fn go(&mut self, by: isize) {
+    pub fn move_selection(&mut self, by: isize) {
         let last = self
-            .answer
+            .diagnosis
             .as_ref()
-            .map_or(0, |one| one.causes.len().saturating_sub(1));
+            .map_or(0, |diagnosis| diagnosis.causes.len().saturating_sub(1));
         let cause = self.cause.saturating_add_signed(by).min(last);
         if cause != self.cause {
             self.cause = cause;
-            self.begin();
+            self.reset_position();
         }
     }
 
     /// Switches the focus between the checks pane and the evidence pane.
-    pub fn turn(&mut self) {
-        self.aside = !self.aside;
+    pub fn toggle_pane(&mut self) {
+        self.checks_focused = !self.checks_focused;
         self.offset = 0;
     }
 
     /// Whether the selected cause has a command to copy.
     pub fn has_command(&self) -> bool {
-        self.current().is_some_and(|one| !commands(one).is_empty())
+        self.current()
+            .is_some_and(|cause| !commands(cause).is_empty())
     }
 
     /// Returns the next command to copy, wrapping around after the last one.
@@ -117,21 +124,21 @@ impl Guide {
     }
 
     /// Returns the strongest evidence that comes from a log.
-    pub fn logged(&self) -> Option<&Evidence> {
+    pub fn log_evidence(&self) -> Option<&Evidence> {
         let evidence = &self.current()?.evidence;
-        evidence.iter().find(|one| one.log.is_some())
+        evidence.iter().find(|evidence| evidence.log.is_some())
     }
 }
 
 /// Returns the commands of a cause in display order, ready to paste.
 fn commands(cause: &Cause) -> Vec<String> {
-    let by_hand = cause
+    let manual = cause
         .fix
         .steps
         .iter()
         .filter_map(|step| step.strip_prefix("Break-glass: "))
         .map(|line| line.split("   #").next().unwrap_or(line).to_owned());
-    by_hand.chain(cause.fix.verify.iter().cloned()).collect()
+    manual.chain(cause.fix.verify.iter().cloned()).collect()
 }
 
 #[cfg(test)]
@@ -140,7 +147,7 @@ mod tests {
     use crate::insight::diagnosis::Fix;
 
     /// Returns a diagnosis with one cause of this id for each pod.
-    fn answer(id: &str, pods: &[&str]) -> Diagnosis {
+    fn diagnosis(id: &str, pods: &[&str]) -> Diagnosis {
         let fix = Fix {
             steps: vec![
                 "Change it in Git".into(),
@@ -172,16 +179,16 @@ mod tests {
     }
 
     #[test]
-    fn the_chosen_cause_stays_and_another_one_is_read_from_its_top() {
+    fn selection_survives_an_update_and_a_new_cause_resets_the_position() {
         let mut guide = Guide::new(ObjectRef::new("Pod", "a", "b"));
-        guide.take(answer("x", &["b", "c"]), Time::UNIX_EPOCH);
-        guide.go(1);
+        guide.set_diagnosis(diagnosis("x", &["b", "c"]), Time::UNIX_EPOCH);
+        guide.move_selection(1);
         (guide.offset, guide.copied) = (3, 1);
         // there is no cause below the last one
-        guide.go(1);
-        guide.take(answer("x", &["b", "c"]), Time::UNIX_EPOCH);
+        guide.move_selection(1);
+        guide.set_diagnosis(diagnosis("x", &["b", "c"]), Time::UNIX_EPOCH);
         assert_eq!((guide.cause, guide.offset, guide.copied), (1, 3, 1));
-        guide.take(answer("y", &["b"]), Time::UNIX_EPOCH);
+        guide.set_diagnosis(diagnosis("y", &["b"]), Time::UNIX_EPOCH);
         assert_eq!((guide.cause, guide.offset, guide.copied), (0, 0, 0));
     }
 
@@ -189,7 +196,7 @@ mod tests {
     fn each_press_copies_the_next_command() {
         let mut guide = Guide::new(ObjectRef::new("Pod", "a", "b"));
         assert_eq!(guide.next_command(), None);
-        guide.take(answer("x", &["b"]), Time::UNIX_EPOCH);
+        guide.set_diagnosis(diagnosis("x", &["b"]), Time::UNIX_EPOCH);
         let copied: Vec<_> = (0..3).filter_map(|_| guide.next_command()).collect();
         assert_eq!(
             copied,

@@ -9,11 +9,11 @@ use ratatui::{
 };
 
 use super::{
-    affected::held,
-    checks::{checks, way},
-    evidence::{fix, more_proof, proof, told},
+    affected::blocked_lines,
+    checks::{checks, provisioning_steps},
+    evidence::{evidence_lines, fix, more_evidence_lines, paragraph},
     guide::Guide,
-    healthy::{unknown, well},
+    healthy::{draw_healthy, unknown},
 };
 use crate::{
     domain::{Object, ObjectRef},
@@ -31,43 +31,54 @@ use crate::{
 };
 
 /// Minimum width at which causes and checks are shown beside the evidence.
-const TWO: u16 = 110;
+const TWO_COLUMN_WIDTH: u16 = 110;
 /// Maximum number of pieces of evidence shown before the fix.
-const PROOFS: usize = 4;
+const MAX_EVIDENCE: usize = 4;
 /// Maximum number of lines for the causes when they are above the evidence.
-const MOST_ABOVE: usize = 4;
+const MAX_CAUSE_LINES: usize = 4;
 
 /// Draws the guided view.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Guide) {
     let theme = &app.theme;
-    let Some(answer) = guide.answer.as_ref().filter(|_| !guide.unknown) else {
+    let Some(diagnosis) = guide.diagnosis.as_ref().filter(|_| !guide.unknown) else {
         guide.scrolls = false;
         return unknown(frame, area, theme, guide);
     };
     let mut offset = guide.offset;
-    let draw = if answer.fault { ill } else { well };
-    let hidden = draw(frame, area, app, (&*guide, answer), &mut offset);
+    let draw = if diagnosis.fault {
+        draw_faulty
+    } else {
+        draw_healthy
+    };
+    let hidden = draw(frame, area, app, (&*guide, diagnosis), &mut offset);
     (guide.offset, guide.scrolls) = (offset, hidden > 0);
 }
 
 /// Draws the view for an object with a fault. Returns the number of lines of the focused pane that
 /// do not fit.
-fn ill(
+fn draw_faulty(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
-    (guide, answer): (&Guide, &Diagnosis),
+    (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
     let [head, area] = Layout::vertical([Constraint::Length(1), Constraint::Min(5)]).areas(area);
-    frame.render_widget(headline(app, guide, answer, usize::from(head.width)), head);
-    let draw = if area.width >= TWO { wide } else { narrow };
-    draw(frame, area, app, (guide, answer), offset)
+    frame.render_widget(
+        headline(app, guide, diagnosis, usize::from(head.width)),
+        head,
+    );
+    let draw = if area.width >= TWO_COLUMN_WIDTH {
+        wide
+    } else {
+        narrow
+    };
+    draw(frame, area, app, (guide, diagnosis), offset)
 }
 
 /// Returns the title of the causes pane.
-fn heading(answer: &Diagnosis) -> String {
-    format!("Causes · {}", answer.causes.len())
+fn heading(diagnosis: &Diagnosis) -> String {
+    format!("Causes · {}", diagnosis.causes.len())
 }
 
 /// Draws the causes and checks beside the evidence and fix. Returns the number of lines of the
@@ -76,24 +87,42 @@ fn wide(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
-    (guide, answer): (&Guide, &Diagnosis),
+    (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
     let sides = [Constraint::Fill(2), Constraint::Fill(3)];
     let [left, right] = Layout::horizontal(sides).areas(area);
     let width = inside(left).0;
-    let (mut known, _) = causes(&app.theme, guide, answer, width, false);
-    known.extend(held(app, &guide.subject, width));
-    known.extend(beside(app, answer, width));
-    let told = story(app, guide, inside(right), true);
-    let (of_left, of_right) = if guide.aside {
+    let (mut left_lines, _) = causes(&app.theme, guide, diagnosis, width, false);
+    left_lines.extend(blocked_lines(app, &guide.subject, width));
+    left_lines.extend(check_sections(app, diagnosis, width));
+    let right_lines = evidence_and_fix(app, guide, inside(right), true);
+    let (left_offset, right_offset) = if guide.checks_focused {
         (Some(offset), None)
     } else {
         (None, Some(offset))
     };
-    let of_known = side(frame, left, app, &heading(answer), known, of_left);
-    let of_told = side(frame, right, app, "Evidence and fix", told, of_right);
-    if guide.aside { of_known } else { of_told }
+    let left_overflow = draw_pane(
+        frame,
+        left,
+        app,
+        &heading(diagnosis),
+        left_lines,
+        left_offset,
+    );
+    let right_overflow = draw_pane(
+        frame,
+        right,
+        app,
+        "Evidence and fix",
+        right_lines,
+        right_offset,
+    );
+    if guide.checks_focused {
+        left_overflow
+    } else {
+        right_overflow
+    }
 }
 
 /// Draws the causes above the focused pane, which shows either the evidence and fix or the checks.
@@ -102,35 +131,38 @@ fn narrow(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
-    (guide, answer): (&Guide, &Diagnosis),
+    (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
     let theme = &app.theme;
-    let (known, chosen) = causes(theme, guide, answer, inside(area).0, true);
-    let room = known.len().clamp(1, MOST_ABOVE);
-    let high = u16::try_from(room + 2).unwrap_or(u16::MAX);
-    let parts = [Constraint::Length(high), Constraint::Min(5)];
+    let (cause_lines, chosen) = causes(theme, guide, diagnosis, inside(area).0, true);
+    let room = cause_lines.len().clamp(1, MAX_CAUSE_LINES);
+    let height = u16::try_from(room + 2).unwrap_or(u16::MAX);
+    let parts = [Constraint::Length(height), Constraint::Min(5)];
     let [top, below] = Layout::vertical(parts).areas(area);
-    let inner = panel(frame, top, theme, &heading(answer), "", false);
+    let inner = panel(frame, top, theme, &heading(diagnosis), "", false);
     let above = chosen.end.saturating_sub(room).min(chosen.start);
-    let hidden = known.len().saturating_sub(above + room);
-    let shown: Vec<Line<'static>> = known.into_iter().skip(above).collect();
+    let hidden = cause_lines.len().saturating_sub(above + room);
+    let shown: Vec<Line<'static>> = cause_lines.into_iter().skip(above).collect();
     frame.render_widget(Paragraph::new(shown), inner);
     if hidden > 0 {
-        let words = format!(" {hidden} more, {} ", app.keys.key(Act::Down));
-        on_border(frame, inner, &words, theme.dim());
+        let hint = format!(" {hidden} more, {} ", app.keys.key(Act::Down));
+        on_border(frame, inner, &hint, theme.dim());
     }
-    let (title, told) = if guide.aside {
+    let (title, lines) = if guide.checks_focused {
         let width = inside(below).0;
-        let mut told = held(app, &guide.subject, width);
-        told.extend(beside(app, answer, width));
+        let mut lines = blocked_lines(app, &guide.subject, width);
+        lines.extend(check_sections(app, diagnosis, width));
         // drop the leading blank line: here a border already separates these lines from the causes
-        told.drain(..told.len().min(1));
-        ("What was checked", told)
+        lines.drain(..lines.len().min(1));
+        ("What was checked", lines)
     } else {
-        ("Evidence and fix", story(app, guide, inside(below), false))
+        (
+            "Evidence and fix",
+            evidence_and_fix(app, guide, inside(below), false),
+        )
     };
-    side(frame, below, app, title, told, Some(offset))
+    draw_pane(frame, below, app, title, lines, Some(offset))
 }
 
 /// Returns the width and height inside a border.
@@ -141,7 +173,7 @@ fn inside(area: Rect) -> (usize, usize) {
 
 /// Draws one pane. Only the focused pane has a scroll `offset`. The border shows how many lines are
 /// hidden and the key that reveals them. Returns the number of lines that do not fit.
-pub(crate) fn side(
+pub(crate) fn draw_pane(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
@@ -149,45 +181,45 @@ pub(crate) fn side(
     lines: Vec<Line<'static>>,
     offset: Option<&mut usize>,
 ) -> usize {
-    let read = offset.is_some();
-    let inner = panel(frame, area, &app.theme, title, "", read);
-    let most = lines.len().saturating_sub(usize::from(inner.height));
+    let focused = offset.is_some();
+    let inner = panel(frame, area, &app.theme, title, "", focused);
+    let overflow = lines.len().saturating_sub(usize::from(inner.height));
     let above = offset.map_or(0, |offset| {
-        *offset = (*offset).min(most);
+        *offset = (*offset).min(overflow);
         *offset
     });
-    let below = most - above;
+    let below = overflow - above;
     let shown: Vec<Line<'static>> = lines.into_iter().skip(above).collect();
     frame.render_widget(Paragraph::new(shown), inner);
     if below > 0 {
-        let act = if read { Act::Right } else { Act::NextPane };
-        let words = format!(" {below} more, {} ", app.keys.key(act));
-        on_border(frame, inner, &words, app.theme.dim());
+        let act = if focused { Act::Right } else { Act::NextPane };
+        let hint = format!(" {below} more, {} ", app.keys.key(act));
+        on_border(frame, inner, &hint, app.theme.dim());
     }
-    most
+    overflow
 }
 
 /// Returns the severity of the subject, matching the list that the view was opened from.
 fn level(app: &App, subject: &ObjectRef) -> Level {
-    let survey = app.surveys.found.as_ref();
+    let survey = app.scans.found.as_ref();
     let incident = survey.and_then(|survey| survey.incident_of(subject));
-    let mut troubles = app.derived.troubles.iter();
-    let trouble = troubles.find(|one| one.object == *subject);
-    match (incident, trouble) {
+    let mut symptoms = app.derived.symptoms.iter();
+    let symptom = symptoms.find(|symptom| symptom.object == *subject);
+    match (incident, symptom) {
         (Some(incident), _) if incident.subject == *subject => incident_level(incident),
-        (_, Some(trouble)) => trouble.level,
+        (_, Some(symptom)) => symptom.level,
         (Some(incident), None) => incident_level(incident),
         (None, None) => Level::Critical,
     }
 }
 
 /// Renders the subject, its state and, if it fits, the date on which the cause was seen before.
-fn headline(app: &App, guide: &Guide, answer: &Diagnosis, width: usize) -> Line<'static> {
+fn headline(app: &App, guide: &Guide, diagnosis: &Diagnosis, width: usize) -> Line<'static> {
     let theme = &app.theme;
     let level = level(app, &guide.subject);
     let (symbol, style) = theme.symbol(level);
-    let name = called(&guide.subject);
-    let state = clean(&answer.state).into_owned();
+    let name = display_name(&guide.subject);
+    let state = clean(&diagnosis.state).into_owned();
     let about = about(app, &guide.subject);
     let mut left = vec![
         Span::styled(format!(" {symbol} "), style),
@@ -208,14 +240,14 @@ fn headline(app: &App, guide: &Guide, answer: &Diagnosis, width: usize) -> Line<
         .iter()
         .find_map(|seen| day(seen))
         .map(|day| format!("seen before: {day} ({}) ", seen.len()))
-        .filter(|words| cells(words) + 3 <= room)
-        .map(|words| Span::styled(words, theme.accent()));
+        .filter(|label| cells(label) + 3 <= room)
+        .map(|label| Span::styled(label, theme.accent()));
     spread(left, right.into_iter().collect(), width)
 }
 
 /// Returns the short name of an object. A task is named after what it did, because its own name is
 /// not informative.
-pub(crate) fn called(object: &ObjectRef) -> String {
+pub(crate) fn display_name(object: &ObjectRef) -> String {
     if is_task(object) {
         format!("task {}", task_title(object))
     } else {
@@ -235,7 +267,7 @@ fn about(app: &App, subject: &ObjectRef) -> String {
             claim.short_modes()
         ),
         Some(Object::Pod(pod)) => pod.node.as_deref().unwrap_or_default().to_owned(),
-        Some(Object::App(one)) => one.path().to_owned(),
+        Some(Object::App(application)) => application.path().to_owned(),
         _ => String::new(),
     }
 }
@@ -253,7 +285,7 @@ fn day(seen: &str) -> Option<&str> {
 /// Renders the evidence and fix of the selected cause, with as much evidence before the fix as
 /// leaves room for the fix. `title` is false when the list of causes is directly above and already
 /// shows the title.
-fn story(
+fn evidence_and_fix(
     app: &App,
     guide: &Guide,
     (width, height): (usize, usize),
@@ -261,47 +293,52 @@ fn story(
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let Some(cause) = guide.current() else {
-        let verdict = guide.answer.as_ref().and_then(Diagnosis::verdict);
-        return told(verdict.unwrap_or_default(), theme.text(), width);
+        let verdict = guide.diagnosis.as_ref().and_then(Diagnosis::verdict);
+        return paragraph(verdict.unwrap_or_default(), theme.text(), width);
     };
     let below = fix(theme, cause, guide.suspect.as_ref(), guide.copied, width);
     let mut lines = Vec::new();
     if title {
         let bold = theme.text().add_modifier(Modifier::BOLD);
-        lines.extend(told(&cause.title, bold, width));
+        lines.extend(paragraph(&cause.title, bold, width));
     }
-    let why = told(&cause.why, theme.dim(), width);
-    let all = cause.evidence.len().min(PROOFS);
+    let explanation = paragraph(&cause.why, theme.dim(), width);
+    let all = cause.evidence.len().min(MAX_EVIDENCE);
     let room = height.saturating_sub(lines.len() + below.len());
-    let fits = |why: usize| {
+    let fits = |explanation_height: usize| {
         let mut counts = (1..=all).rev();
-        counts.find(|count| why + proof(theme, cause, *count, width).len() <= room)
+        counts.find(|count| {
+            explanation_height + evidence_lines(theme, cause, *count, width).len() <= room
+        })
     };
     // the evidence and the fix take priority over the explanation
-    let first = fits(why.len());
+    let first = fits(explanation.len());
     let count = first.or_else(|| fits(0)).unwrap_or(1);
     let (before, after) = if first.is_some() {
-        (why, Vec::new())
+        (explanation, Vec::new())
     } else {
-        (Vec::new(), why)
+        (Vec::new(), explanation)
     };
     lines.extend(before);
-    lines.extend(proof(theme, cause, count, width));
+    lines.extend(evidence_lines(theme, cause, count, width));
     lines.extend(below);
     if !after.is_empty() {
         lines.push(rule(theme, "Why", width));
         lines.extend(after);
     }
-    lines.extend(more_proof(theme, cause, count, width));
+    lines.extend(more_evidence_lines(theme, cause, count, width));
     lines
 }
 
 /// Renders the checks and, for a PVC, its provisioning steps.
-pub(crate) fn beside(app: &App, answer: &Diagnosis, width: usize) -> Vec<Line<'static>> {
+pub(crate) fn check_sections(app: &App, diagnosis: &Diagnosis, width: usize) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     let parts = [
-        ("Checks", checks(&app.theme, answer, width)),
-        ("Provisioning steps", way(app, answer, width)),
+        ("Checks", checks(&app.theme, diagnosis, width)),
+        (
+            "Provisioning steps",
+            provisioning_steps(app, diagnosis, width),
+        ),
     ];
     for (title, part) in parts.into_iter().filter(|(_, part)| !part.is_empty()) {
         lines.extend([Line::raw(""), rule(&app.theme, title, width)]);
@@ -318,13 +355,13 @@ const CAUSE_HEAD: usize = 13;
 fn causes(
     theme: &Theme,
     guide: &Guide,
-    answer: &Diagnosis,
+    diagnosis: &Diagnosis,
     width: usize,
     brief: bool,
 ) -> (Vec<Line<'static>>, std::ops::Range<usize>) {
     let mut lines = Vec::new();
-    let mut place = 0..0;
-    for (at, cause) in answer.causes.iter().enumerate() {
+    let mut selected_range = 0..0;
+    for (at, cause) in diagnosis.causes.iter().enumerate() {
         let chosen = at == guide.cause;
         let (mark, line_style) = if chosen {
             ("▶", theme.selected())
@@ -334,8 +371,8 @@ fn causes(
         let title_style = if chosen { theme.text() } else { theme.dim() };
         let room = width.saturating_sub(CAUSE_HEAD + 1);
         let from = lines.len();
-        let most = if brief && !chosen { 1 } else { usize::MAX };
-        let titles = wrap_within(&clean(&cause.title), room, most);
+        let max_lines = if brief && !chosen { 1 } else { usize::MAX };
+        let titles = wrap_within(&clean(&cause.title), room, max_lines);
         for (nth, text) in titles.into_iter().enumerate() {
             let head = if nth == 0 {
                 format!(" {mark} {:<9} ", cause.certainty())
@@ -351,10 +388,10 @@ fn causes(
             );
         }
         if chosen {
-            place = from..lines.len();
+            selected_range = from..lines.len();
         }
     }
-    (lines, place)
+    (lines, selected_range)
 }
 
 #[cfg(test)]
@@ -362,7 +399,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_is_known_by_its_day() {
+    fn day_returns_the_leading_date_of_a_record() {
         assert_eq!(day("2026-01-11 annotation too long"), Some("2026-01-11"));
         assert_eq!(day("Prometheus out of disk"), None);
     }

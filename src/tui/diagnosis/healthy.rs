@@ -4,8 +4,8 @@ use ratatui::{Frame, layout::Rect, text::Line, widgets::Paragraph};
 
 use super::{
     guide::Guide,
-    guide_view::{beside, called, side},
-    scan::stays_away,
+    guide_view::{check_sections, display_name, draw_pane},
+    scan::is_resolved,
 };
 use crate::{
     insight::{
@@ -23,13 +23,13 @@ use crate::{
 
 /// Draws the view for an object that is unknown or not yet diagnosed.
 pub(crate) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &Guide) {
-    let inner = panel(frame, area, theme, &called(&guide.subject), "", true);
-    let words = match (guide.unknown, &guide.answer) {
+    let inner = panel(frame, area, theme, &display_name(&guide.subject), "", true);
+    let message = match (guide.unknown, &guide.diagnosis) {
         (false, _) => "◌ Diagnosing.",
         (true, Some(_)) => "● This object no longer exists.",
         (true, None) => "? Not checked: the object does not exist, or its kind is not read.",
     };
-    let lines = wrap(words, usize::from(inner.width).saturating_sub(2));
+    let lines = wrap(message, usize::from(inner.width).saturating_sub(2));
     let lines = lines
         .into_iter()
         .map(|text| Line::styled(format!(" {text}"), theme.dim()));
@@ -38,55 +38,59 @@ pub(crate) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &
 
 /// Returns the incident whose subject or root is this object.
 fn own_incident<'a>(app: &'a App, guide: &Guide) -> Option<&'a Incident> {
-    let incident = app.surveys.found.as_ref()?.incident_of(&guide.subject)?;
+    let incident = app.scans.found.as_ref()?.incident_of(&guide.subject)?;
     (incident.subject == guide.subject || incident.root == guide.subject).then_some(incident)
 }
 
 /// Draws the view for an object without a fault. Returns the number of lines that do not fit.
-pub(crate) fn well(
+pub(crate) fn draw_healthy(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
-    (guide, answer): (&Guide, &Diagnosis),
+    (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
     let theme = &app.theme;
-    let title = format!("{} · {}", called(&guide.subject), clean(&answer.state));
+    let title = format!(
+        "{} · {}",
+        display_name(&guide.subject),
+        clean(&diagnosis.state)
+    );
     let title = title.trim_end_matches(" · ");
     let width = usize::from(area.width.saturating_sub(2));
     let mut lines = vec![Line::raw("")];
-    let mut say = |text: &str, style| {
+    let mut push_text = |text: &str, style| {
         for text in wrap(&clean(text), width.saturating_sub(4)) {
             lines.push(Line::styled(format!(" {text}"), style));
         }
     };
-    if answer.on_its_way {
-        let words = "◌ Its pods are starting: no fault so far, but not all are ready yet.";
-        say(words, theme.text());
-    } else if let Some(since) = guide.well_since {
-        if stays_away(since, app.now) {
-            let words = "● Resolved: the fault is gone.";
-            say(words, theme.good());
+    if diagnosis.on_its_way {
+        let message = "◌ Its pods are starting: no fault so far, but not all are ready yet.";
+        push_text(message, theme.text());
+    } else if let Some(since) = guide.healthy_since {
+        if is_resolved(since, app.now) {
+            let message = "● Resolved: the fault is gone.";
+            push_text(message, theme.good());
         } else {
-            let words = "◌ The fault has just cleared; waiting to see whether it returns.";
-            say(words, theme.text());
+            let message = "◌ The fault has just cleared; waiting to see whether it returns.";
+            push_text(message, theme.text());
         }
     } else if let Some(incident) = own_incident(app, guide) {
         let (symbol, style) = theme.symbol(incident_level(incident));
-        say(&format!("{symbol} {}", incident.title), style);
-        say(&incident.evidence, theme.text());
-        say(&incident.cause_label(), theme.dim());
-    } else if let Some(verdict) = answer.verdict() {
-        if answer.has_check(CheckResult::Pass) {
-            say(&format!("● {verdict}"), theme.good());
+        push_text(&format!("{symbol} {}", incident.title), style);
+        push_text(&incident.evidence, theme.text());
+        push_text(&incident.cause_label(), theme.dim());
+    } else if let Some(verdict) = diagnosis.verdict() {
+        if diagnosis.has_check(CheckResult::Pass) {
+            push_text(&format!("● {verdict}"), theme.good());
         } else {
-            say(&format!("? {verdict}"), theme.warning());
+            push_text(&format!("? {verdict}"), theme.warning());
         }
     }
-    for cause in &answer.causes {
-        say(&format!("Note: {}", cause.title), theme.text());
-        say(&format!("  {}", cause.why), theme.text());
+    for cause in &diagnosis.causes {
+        push_text(&format!("Note: {}", cause.title), theme.text());
+        push_text(&format!("  {}", cause.why), theme.text());
     }
-    lines.extend(beside(app, answer, width));
-    side(frame, area, app, title, lines, Some(offset))
+    lines.extend(check_sections(app, diagnosis, width));
+    draw_pane(frame, area, app, title, lines, Some(offset))
 }

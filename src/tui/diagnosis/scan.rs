@@ -7,49 +7,49 @@ use crate::{
     domain::{Freshness, Kind, Object, ObjectRef, Text, Time},
     insight::{
         diagnosis::Diagnosis,
-        incidents::{Incident, Survey},
+        incidents::{Incident, Scan},
         timeline::{TimedChange, suspect, timeline},
     },
     inventory::Inventory,
     tui::{
-        app::{App, Opening, PANES, Screen},
+        app::{App, PANES, Screen, StartMode},
         msg::Effect,
         navigation::current,
-        table::{kinds::View, screen::TableScreen},
+        table::{kinds::TableId, screen::TableScreen},
     },
 };
 
 /// Seconds after which a change in resource usage alone triggers a scan. On a large cluster, a scan
 /// takes much of 100 ms of CPU time.
-const AMOUNTS_AFTER: i64 = 60;
+const USAGE_RESCAN_SECS: i64 = 60;
 /// Seconds after which a scan runs even if nothing changed: an object that stays in progress for
 /// too long becomes a problem.
-const TIME_AFTER: i64 = 30;
+const IDLE_RESCAN_SECS: i64 = 30;
 /// Pause after a scan, as a multiple of its duration. On a cluster that changes constantly, scans
 /// then use 0.5% of a core.
-const REST: u32 = 200;
+const PAUSE_FACTOR: u32 = 200;
 /// Maximum pause between scans.
-const LONGEST_REST: Duration = Duration::from_secs(3);
+const MAX_PAUSE: Duration = Duration::from_secs(3);
 /// Maximum delay of the first scan after the first pods arrive, in seconds.
-const FIRST_WITHIN: i64 = 30;
+const FIRST_SCAN_TIMEOUT_SECS: i64 = 30;
 /// Seconds for which a resolved incident is still shown.
-const SAID_FOR: i64 = 600;
+const SHOW_RESOLVED_SECS: i64 = 600;
 /// Seconds for which a problem must be absent before it counts as resolved. An object that is being
 /// changed often looks healthy for a moment.
-const AWAY_FOR: i64 = 15;
+const RESOLVE_AFTER_SECS: i64 = 15;
 
 /// Results of the scans, and the state that decides when the next one is due.
 #[derive(Default)]
-pub(crate) struct Surveys {
+pub(crate) struct ScanState {
     /// Result of the last scan; `None` before the first one.
-    pub found: Option<Survey>,
+    pub found: Option<Scan>,
     /// Recently resolved incidents, newest first.
-    pub closed: Vec<Closed>,
+    pub closed: Vec<ResolvedIncident>,
     /// Incidents that recent scans no longer found, but that are not yet resolved.
-    away: Vec<Away>,
+    absent: Vec<AbsentIncident>,
     /// Input of the last or the running scan.
-    last: Option<Surveyed>,
-    under_way: bool,
+    last: Option<ScanInput>,
+    running: bool,
     /// When the first pods arrived and the first scan started to wait for the other kinds.
     loading: Option<Time>,
     /// Duration of the last scan.
@@ -58,74 +58,75 @@ pub(crate) struct Surveys {
 
 /// Version of the inventory that a scan used.
 #[derive(Clone, Copy)]
-struct Surveyed {
+struct ScanInput {
     version: u64,
     facts: u64,
     at: Time,
 }
 
 /// A resolved incident.
-pub(crate) struct Closed {
+pub(crate) struct ResolvedIncident {
     pub id: Text,
     pub title: String,
     pub at: Time,
 }
 
 /// An incident that scans no longer find, and the time it disappeared.
-struct Away {
+struct AbsentIncident {
     incident: Incident,
     since: Time,
 }
 
 /// Whether a problem that has been absent since `since` counts as resolved.
-pub(super) fn stays_away(since: Time, now: Time) -> bool {
-    now.duration_since(since).as_secs() >= AWAY_FOR
+pub(super) fn is_resolved(since: Time, now: Time) -> bool {
+    now.duration_since(since).as_secs() >= RESOLVE_AFTER_SECS
 }
 
 /// Whether the last scan is out of date.
 fn is_due(app: &App) -> bool {
-    let Some(last) = app.surveys.last else {
+    let Some(last) = app.scans.last else {
         return true;
     };
     let age = app.now.duration_since(last.at).as_secs();
-    let rest = (app.surveys.took * REST).min(LONGEST_REST).as_secs();
-    (last.facts != app.inventory.facts() && age.unsigned_abs() >= rest)
-        || (last.version != app.inventory.substance() && age >= AMOUNTS_AFTER)
-        || (age >= TIME_AFTER && app.opening == Opening::Live)
+    let pause = (app.scans.took * PAUSE_FACTOR).min(MAX_PAUSE).as_secs();
+    (last.facts != app.inventory.facts() && age.unsigned_abs() >= pause)
+        || (last.version != app.inventory.version_without_repeats() && age >= USAGE_RESCAN_SECS)
+        || (age >= IDLE_RESCAN_SECS && app.opening == StartMode::Live)
 }
 
 /// Whether the first scan must wait. Objects that are not loaded yet would appear to be missing.
 fn is_loading(app: &mut App) -> bool {
     // a dump is always fully loaded
-    if app.opening == Opening::Dump {
+    if app.opening == StartMode::Dump {
         return false;
     }
     let inventory = &app.inventory;
-    let is_unheard = |kind: &Kind| {
+    let is_pending = |kind: &Kind| {
         let freshness = inventory.freshness(*kind);
         matches!(freshness, Freshness::Waiting | Freshness::Loading(..))
     };
     // without permission to read pods, none will ever arrive
-    if inventory.pods.is_empty() && is_unheard(&Kind::Pod) {
-        app.surveys.loading = None;
+    if inventory.pods.is_empty() && is_pending(&Kind::Pod) {
+        app.scans.loading = None;
         return true;
     }
-    let since = *app.surveys.loading.get_or_insert(app.now);
-    app.now.duration_since(since).as_secs() < FIRST_WITHIN && Kind::ALL.iter().any(is_unheard)
+    let since = *app.scans.loading.get_or_insert(app.now);
+    app.now.duration_since(since).as_secs() < FIRST_SCAN_TIMEOUT_SECS
+        && Kind::ALL.iter().any(is_pending)
 }
 
 /// Requests a scan if the last one is out of date.
-pub(crate) fn survey(app: &mut App) -> Vec<Effect> {
-    close(app);
-    let unanswered = app.stack.iter().any(
-        |screen| matches!(screen, Screen::Guide(guide) if guide.answer.is_none() && !guide.unknown),
+pub(crate) fn scan_if_due(app: &mut App) -> Vec<Effect> {
+    resolve_absent(app);
+    let awaits_diagnosis = app.stack.iter().any(
+        |screen| matches!(screen, Screen::Guide(guide) if guide.diagnosis.is_none() && !guide.unknown),
     );
-    if app.surveys.under_way || !(is_due(app) || unanswered) || is_loading(app) {
+    if app.scans.running || !(is_due(app) || awaits_diagnosis) || is_loading(app) {
         return Vec::new();
     }
-    app.surveys.under_way = true;
-    app.surveys.last = Some(Surveyed {
-        version: app.inventory.substance(),
+    app.scans.running = true;
+    app.scans.last = Some(ScanInput {
+        version: app.inventory.version_without_repeats(),
         facts: app.inventory.facts(),
         at: app.now,
     });
@@ -145,45 +146,47 @@ pub(crate) fn survey(app: &mut App) -> Vec<Effect> {
 }
 
 /// Applies the result of a scan that took `took`, and tracks the incidents that have disappeared.
-pub(crate) fn surveyed(app: &mut App, found: Survey, took: Duration) {
-    app.surveys.under_way = false;
-    app.surveys.took = took;
-    miss(app, &found);
+pub(crate) fn apply_scan(app: &mut App, scan: Scan, took: Duration) {
+    app.scans.running = false;
+    app.scans.took = took;
+    track_absent(app, &scan);
     for screen in &mut app.stack {
         if let Screen::Guide(guide) = screen {
-            match found.diagnoses.get(&guide.subject) {
-                Some(answer) => take(guide, answer, &app.inventory, &app.deeds, app.now),
+            match scan.diagnoses.get(&guide.subject) {
+                Some(diagnosis) => {
+                    update_guide(guide, diagnosis, &app.inventory, &app.actions, app.now)
+                }
                 // deleted, or not diagnosable: another scan would give the same result
-                None if found.unknown.contains(&guide.subject) => guide.unknown = true,
-                None if guide.answer.is_none() => app.surveys.last = None,
+                None if scan.unknown.contains(&guide.subject) => guide.unknown = true,
+                None if guide.diagnosis.is_none() => app.scans.last = None,
                 None => {}
             }
         }
     }
-    app.take_survey(found);
+    app.set_scan(scan);
 }
 
 /// Updates a guided view with a diagnosis and the change that came just before the first symptom.
-fn take(
+fn update_guide(
     guide: &mut Guide,
-    answer: &Diagnosis,
+    diagnosis: &Diagnosis,
     inventory: &Inventory,
-    deeds: &[TimedChange],
+    actions: &[TimedChange],
     now: Time,
 ) {
-    guide.take(answer.clone(), now);
-    guide.suspect = suspect(&timeline(inventory, Some(&guide.subject), deeds));
+    guide.set_diagnosis(diagnosis.clone(), now);
+    guide.suspect = suspect(&timeline(inventory, Some(&guide.subject), actions));
 }
 
 /// Returns the objects for a timeline: the selected object and, for an incident, its cause.
-fn story(app: &App) -> Vec<ObjectRef> {
+fn timeline_scope(app: &App) -> Vec<ObjectRef> {
     let (subject, is_incident) = match app.stack.last() {
         Some(Screen::Guide(guide)) => (Some(guide.subject.clone()), true),
-        Some(Screen::Table(table)) => (current(app), table.view == View::Incidents),
-        None => (current(app), PANES[app.pane] == View::Incidents),
+        Some(Screen::Table(table)) => (current(app), table.view == TableId::Incidents),
+        None => (current(app), PANES[app.pane] == TableId::Incidents),
         _ => (current(app), false),
     };
-    let found = app.surveys.found.as_ref().filter(|_| is_incident);
+    let found = app.scans.found.as_ref().filter(|_| is_incident);
     let cause = found
         .zip(subject.as_ref())
         .and_then(|(found, subject)| found.diagnoses.get(subject)?.first())
@@ -193,8 +196,8 @@ fn story(app: &App) -> Vec<ObjectRef> {
 }
 
 /// Opens the timeline of the selected object, or of all objects.
-pub(crate) fn timeline_of(app: &mut App) -> Vec<Effect> {
-    let scope = story(app);
+pub(crate) fn open_timeline(app: &mut App) -> Vec<Effect> {
+    let scope = timeline_scope(app);
     let table = TableScreen::timeline(scope);
     app.stack.push(Screen::Table(Box::new(table)));
     vec![Effect::ReadDeeds]
@@ -202,38 +205,44 @@ pub(crate) fn timeline_of(app: &mut App) -> Vec<Effect> {
 
 /// Records the incidents that the scan no longer found. An incident that returns counts as never
 /// resolved.
-fn miss(app: &mut App, found: &Survey) {
-    let is_open = |id: &str| found.incidents.iter().any(|one| &*one.id == id);
-    let is_gone = |old: &Incident| !is_open(&old.id) && !is_told_otherwise(found, old);
-    let surveys = &mut app.surveys;
-    surveys.closed.retain(|one| !is_open(&one.id));
-    surveys.away.retain(|one| is_gone(&one.incident));
-    let before = surveys.found.iter().flat_map(|one| &one.incidents);
-    let gone = before.filter(|old| is_gone(old)).map(|old| Away {
+fn track_absent(app: &mut App, scan: &Scan) {
+    let is_open = |id: &str| scan.incidents.iter().any(|incident| &*incident.id == id);
+    let is_gone = |old: &Incident| !is_open(&old.id) && !continues_as_other_incident(scan, old);
+    let surveys = &mut app.scans;
+    surveys.closed.retain(|resolved| !is_open(&resolved.id));
+    surveys.absent.retain(|absent| is_gone(&absent.incident));
+    let before = surveys
+        .found
+        .iter()
+        .flat_map(|previous| &previous.incidents);
+    let gone = before.filter(|old| is_gone(old)).map(|old| AbsentIncident {
         incident: old.clone(),
         since: app.now,
     });
-    surveys.away.extend(gone);
+    surveys.absent.extend(gone);
 }
 
 /// Resolves and announces the incidents that have been absent long enough.
-fn close(app: &mut App) {
+fn resolve_absent(app: &mut App) {
     let now = app.now;
-    let is_busy =
-        |one: &Away| is_being_changed(app, &one.incident) || waits_for_pods(app, &one.incident);
-    let is_over = |one: &Away| stays_away(one.since, now) && !is_busy(one);
-    let over: Vec<bool> = app.surveys.away.iter().map(is_over).collect();
-    let surveys = &mut app.surveys;
-    let recent = |one: &Closed| now.duration_since(one.at).as_secs() < SAID_FOR;
+    let is_busy = |absent: &AbsentIncident| {
+        is_being_changed(app, &absent.incident) || waits_for_pods(app, &absent.incident)
+    };
+    let is_done = |absent: &AbsentIncident| is_resolved(absent.since, now) && !is_busy(absent);
+    let over: Vec<bool> = app.scans.absent.iter().map(is_done).collect();
+    let surveys = &mut app.scans;
+    let recent = |resolved: &ResolvedIncident| {
+        now.duration_since(resolved.at).as_secs() < SHOW_RESOLVED_SECS
+    };
     surveys.closed.retain(recent);
-    let away = std::mem::take(&mut surveys.away).into_iter().zip(over);
+    let away = std::mem::take(&mut surveys.absent).into_iter().zip(over);
     let (over, away): (Vec<_>, Vec<_>) = away.partition(|(_, over)| *over);
-    surveys.away = away.into_iter().map(|(one, _)| one).collect();
-    let over: Vec<Closed> = over
+    surveys.absent = away.into_iter().map(|(absent, _)| absent).collect();
+    let over: Vec<ResolvedIncident> = over
         .into_iter()
-        .map(|(one, _)| Closed {
-            id: one.incident.id,
-            title: one.incident.title,
+        .map(|(absent, _)| ResolvedIncident {
+            id: absent.incident.id,
+            title: absent.incident.title,
             at: now,
         })
         .collect();
@@ -242,9 +251,9 @@ fn close(app: &mut App) {
         0 => String::new(),
         more => format!(" (and {more} more)"),
     };
-    let words = format!("● resolved: {}{more}", first.title);
+    let message = format!("● resolved: {}{more}", first.title);
     surveys.closed.splice(0..0, over);
-    app.say(words);
+    app.notify(message);
 }
 
 /// Whether Argo CD is running an operation on an application of the incident, or has only just
@@ -252,33 +261,45 @@ fn close(app: &mut App) {
 fn is_being_changed(app: &App, incident: &Incident) -> bool {
     let objects = [&incident.subject, &incident.root].into_iter();
     let mut apps = objects.filter_map(|object| match app.inventory.object(object)? {
-        Object::App(one) => one.operation.clone(),
+        Object::App(application) => application.operation.clone(),
         _ => None,
     });
-    apps.any(|one| one.finished.is_none_or(|at| !stays_away(at, app.now)))
+    apps.any(|operation| {
+        operation
+            .finished
+            .is_none_or(|at| !is_resolved(at, app.now))
+    })
 }
 
 /// Whether a workload of the incident has new pods that are not ready yet. They may fail like their
 /// predecessors.
 fn waits_for_pods(app: &App, incident: &Incident) -> bool {
-    let Some(found) = &app.surveys.found else {
+    let Some(found) = &app.scans.found else {
         return false;
     };
-    let own = [&incident.subject, &incident.root].into_iter();
-    own.chain(incident.held_up())
+    let objects = [&incident.subject, &incident.root].into_iter();
+    objects
+        .chain(incident.held_up())
         .filter_map(|object| found.diagnoses.get(object))
-        .any(|one| one.on_its_way)
+        .any(|diagnosis| diagnosis.on_its_way)
 }
 
 /// Whether the problem persists but is now reported as another incident. Reading a log can move a
 /// problem to its root cause, and a failed pod is replaced by a new one.
-fn is_told_otherwise(found: &Survey, old: &Incident) -> bool {
-    let is_ill = |object: &ObjectRef| found.diagnoses.get(object).is_some_and(|one| one.fault);
-    let words = |one: &Incident| one.title.replace(|c: char| c.is_ascii_digit(), "");
-    let names_it = |new: &Incident| {
-        new.root == old.root || new.subject == old.subject || words(new) == words(old)
+fn continues_as_other_incident(scan: &Scan, old: &Incident) -> bool {
+    let has_fault = |object: &ObjectRef| {
+        scan.diagnoses
+            .get(object)
+            .is_some_and(|diagnosis| diagnosis.fault)
     };
-    is_ill(&old.subject) || found.incidents.iter().any(names_it)
+    let title_pattern =
+        |incident: &Incident| incident.title.replace(|c: char| c.is_ascii_digit(), "");
+    let matches_old = |new: &Incident| {
+        new.root == old.root
+            || new.subject == old.subject
+            || title_pattern(new) == title_pattern(old)
+    };
+    has_fault(&old.subject) || scan.incidents.iter().any(matches_old)
 }
 
 /// Opens the guided view of an object.
@@ -287,18 +308,18 @@ pub(crate) fn diagnose(app: &mut App) -> Vec<Effect> {
         return Vec::new();
     };
     let mut guide = Guide::new(object.clone());
-    if let Some(answer) = app
-        .surveys
+    if let Some(diagnosis) = app
+        .scans
         .found
         .as_ref()
         .and_then(|survey| survey.diagnoses.get(&object))
     {
-        take(&mut guide, answer, &app.inventory, &app.deeds, app.now);
+        update_guide(&mut guide, diagnosis, &app.inventory, &app.actions, app.now);
     }
     app.stack.push(Screen::Guide(Box::new(guide)));
     // the next survey adds what was seen before to the diagnosis that is on the screen
-    app.surveys.last = None;
-    let mut effects = survey(app);
+    app.scans.last = None;
+    let mut effects = scan_if_due(app);
     effects.push(Effect::ReadDeeds);
     effects
 }

@@ -59,7 +59,7 @@ pub(super) enum Act {
 
 /// The screens on which a binding applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(super) enum Place {
+pub(super) enum KeyScope {
     Everywhere,
     /// Panes, tables, details.
     Lists,
@@ -69,9 +69,9 @@ pub(super) enum Place {
     Guide,
 }
 
-impl Place {
+impl KeyScope {
     /// Whether the scopes overlap, so that a key cannot have a different action in each.
-    fn meets(self, other: Self) -> bool {
+    fn overlaps(self, other: Self) -> bool {
         self == other || self == Self::Everywhere || other == Self::Everywhere
     }
 }
@@ -95,7 +95,7 @@ pub enum KeyError {
 /// Maps keys to actions.
 #[derive(Clone, Debug)]
 pub struct Keymap {
-    by_key: BTreeMap<Code, Vec<(Place, Act)>>,
+    by_key: BTreeMap<Code, Vec<(KeyScope, Act)>>,
     shown: BTreeMap<Act, String>,
 }
 
@@ -116,17 +116,17 @@ impl Keymap {
             shown: BTreeMap::new(),
         };
         // bind the user's keys first, so that they win over conflicting defaults
-        let (own, other): (Vec<_>, Vec<_>) = BINDINGS
+        let (overridden, defaults): (Vec<_>, Vec<_>) = BINDINGS
             .iter()
             .partition(|binding| changes.contains_key(binding.name));
-        for binding in own {
+        for binding in overridden {
             let key = changes.get(binding.name).map_or("", String::as_str);
             if let Some(taken) = map.bind(binding, key)? {
                 let (taken, name) = (taken.to_owned(), binding.name.to_owned());
                 return Err(KeyError::Taken(key.into(), taken, name));
             }
         }
-        for binding in other {
+        for binding in defaults {
             for key in binding.keys {
                 map.bind(binding, key)?;
             }
@@ -137,14 +137,16 @@ impl Keymap {
     /// Binds a key to an action. If the key is taken, returns the name of the action that has it.
     fn bind(&mut self, binding: &Binding, key: &str) -> Result<Option<&'static str>, KeyError> {
         let code = parse(key).ok_or_else(|| KeyError::Key(key.into()))?;
-        let held = self.by_key.entry(code).or_default();
-        let taken = held.iter().find(|(place, _)| place.meets(binding.place));
+        let existing = self.by_key.entry(code).or_default();
+        let taken = existing
+            .iter()
+            .find(|(place, _)| place.overlaps(binding.place));
         if let Some((_, act)) = taken {
             let mut all = BINDINGS.iter();
             let other = all.find(|other| other.act == *act);
             return Ok(Some(other.map_or("", |other| other.name)));
         }
-        held.push((binding.place, binding.act));
+        existing.push((binding.place, binding.act));
         let shown = self.shown.entry(binding.act);
         shown.or_insert_with(|| key.to_owned());
         Ok(None)
@@ -159,11 +161,11 @@ impl Keymap {
     }
 
     /// Returns the action of a key in a scope.
-    pub(super) fn act(&self, key: KeyEvent, place: Place) -> Option<Act> {
-        let held = self.by_key.get(&of_event(key)?)?;
-        let at = |place: Place| held.iter().find(move |(at, _)| at.meets(place));
+    pub(super) fn act(&self, key: KeyEvent, place: KeyScope) -> Option<Act> {
+        let bindings = self.by_key.get(&of_event(key)?)?;
+        let at = |place: KeyScope| bindings.iter().find(move |(at, _)| at.overlaps(place));
         let here = match place {
-            Place::Guide => at(Place::Lists).or_else(|| at(Place::Texts)),
+            KeyScope::Guide => at(KeyScope::Lists).or_else(|| at(KeyScope::Texts)),
             place => at(place),
         };
         here.map(|(_, act)| *act)
@@ -197,7 +199,7 @@ mod tests {
         )
     }
 
-    fn pressed(keys: &Keymap, letter: char, place: Place) -> Option<Act> {
+    fn pressed(keys: &Keymap, letter: char, place: KeyScope) -> Option<Act> {
         keys.act(
             KeyEvent::new(KeyCode::Char(letter), KeyModifiers::NONE),
             place,
@@ -205,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn no_key_has_two_meanings_in_one_place() {
+    fn default_bindings_do_not_conflict() {
         let mut map = Keymap {
             by_key: BTreeMap::new(),
             shown: BTreeMap::new(),
@@ -218,13 +220,16 @@ mod tests {
     }
 
     #[test]
-    fn a_key_may_mean_another_thing_in_a_text() {
+    fn key_can_have_another_action_in_text_views() {
         let keys = map(&[]).unwrap();
-        assert_eq!(pressed(&keys, 'N', Place::Lists), Some(Act::Namespace));
-        assert_eq!(pressed(&keys, 'N', Place::Texts), Some(Act::SearchPrevious));
-        assert_eq!(pressed(&keys, 'n', Place::Lists), None);
-        assert_eq!(pressed(&keys, 'c', Place::Guide), Some(Act::Container));
-        assert_eq!(pressed(&keys, 'w', Place::Guide), Some(Act::WhatIf));
+        assert_eq!(pressed(&keys, 'N', KeyScope::Lists), Some(Act::Namespace));
+        assert_eq!(
+            pressed(&keys, 'N', KeyScope::Texts),
+            Some(Act::SearchPrevious)
+        );
+        assert_eq!(pressed(&keys, 'n', KeyScope::Lists), None);
+        assert_eq!(pressed(&keys, 'c', KeyScope::Guide), Some(Act::Container));
+        assert_eq!(pressed(&keys, 'w', KeyScope::Guide), Some(Act::WhatIf));
         assert!(map(&[("wrap", "s")]).is_ok(), "s sorts in tables only");
         assert!(matches!(
             map(&[("wrap", "q"), ("quit", "q")]),
@@ -238,28 +243,28 @@ mod tests {
         assert_eq!(
             keys.act(
                 KeyEvent::new(KeyCode::Char('q'), KeyModifiers::CONTROL),
-                Place::Lists
+                KeyScope::Lists
             ),
             Some(Act::Quit)
         );
         assert_eq!(
             keys.act(
                 KeyEvent::new(KeyCode::Char('q'), KeyModifiers::NONE),
-                Place::Lists
+                KeyScope::Lists
             ),
             None
         );
         assert_eq!(
             keys.act(
                 KeyEvent::new(KeyCode::Char('G'), KeyModifiers::SHIFT),
-                Place::Lists
+                KeyScope::Lists
             ),
             Some(Act::Bottom)
         );
         assert_eq!(
             keys.act(
                 KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT),
-                Place::Lists
+                KeyScope::Lists
             ),
             Some(Act::PreviousPane)
         );

@@ -40,8 +40,8 @@ pub(crate) fn parse(text: &str) -> Option<Code> {
         .strip_prefix('f')
         .and_then(|number| number.parse::<u8>().ok())
         .is_some_and(|number| (1..=12).contains(&number));
-    let known = rest.chars().count() == 1 || NAMES.contains(&rest) || function;
-    known.then(|| (rest.to_owned(), modifiers.bits()))
+    let is_valid = rest.chars().count() == 1 || NAMES.contains(&rest) || function;
+    is_valid.then(|| (rest.to_owned(), modifiers.bits()))
 }
 
 /// Returns the name and modifiers of a key event.

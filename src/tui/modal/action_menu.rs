@@ -3,10 +3,10 @@
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
 
-use super::{Modal, Wish, argocd_forms, want};
+use super::{ActionRequest, Modal, argocd_forms, request_action};
 use crate::{
     domain::ObjectRef,
-    redbutton::{Refusal, Tier, Verb, plan},
+    redbutton::{Action, Refusal, Tier, plan},
     tui::{
         app::App,
         msg::Effect,
@@ -29,39 +29,45 @@ pub(crate) struct Menu {
 
 /// One action in the menu.
 struct Entry {
-    verb: Verb,
-    words: String,
+    verb: Action,
+    label: String,
     /// Risk tier, as the confirmation dialog will show it. `None` if the action must be done
     /// elsewhere.
     tier: Option<Tier>,
 }
 
 impl Entry {
-    fn new(app: &App, objects: &[ObjectRef], verb: Verb, exact: bool) -> Self {
+    fn new(app: &App, objects: &[ObjectRef], action: Action, exact: bool) -> Self {
         let guest = match objects {
-            [one] => app.inventory.guest(one),
+            [object] => app.inventory.guest(object),
             _ => None,
         };
-        let words = match (verb, guest) {
-            (Verb::Sync(_), _) => "sync …".into(),
-            (Verb::Rollback(_), _) if !exact => "roll back …".into(),
-            (Verb::RemoveFinalizers(Some(nth)), _) => {
-                let object = objects.first().and_then(|one| app.inventory.object(one));
-                let name = object.and_then(|one| one.meta().finalizers.get(nth).cloned());
+        let label = match (action, guest) {
+            (Action::Sync(_), _) => "sync …".into(),
+            (Action::Rollback(_), _) if !exact => "roll back …".into(),
+            (Action::RemoveFinalizers(Some(nth)), _) => {
+                let object = objects
+                    .first()
+                    .and_then(|target| app.inventory.object(target));
+                let name = object.and_then(|object| object.meta().finalizers.get(nth).cloned());
                 name.map_or_else(
-                    || verb.words(),
+                    || action.describe(),
                     |name| format!("remove finalizer {}", clean(&name)),
                 )
             }
-            (verb, Some(guest)) => verb.words_for(guest, app.now),
-            (verb, None) => verb.words(),
+            (action, Some(guest)) => action.words_for(guest, app.now),
+            (action, None) => action.describe(),
         };
-        let tier = match plan(&app.inventory, &app.profile, verb, objects, app.now) {
+        let tier = match plan(&app.inventory, &app.profile, action, objects, app.now) {
             Ok(plan) => Some(app.rules.applied_to(plan).tier),
             Err(Refusal::Elsewhere(..)) => None,
-            Err(_) => Some(app.rules.tier(verb)),
+            Err(_) => Some(app.rules.tier(action)),
         };
-        Self { verb, words, tier }
+        Self {
+            verb: action,
+            label,
+            tier,
+        }
     }
 }
 
@@ -69,19 +75,19 @@ impl Entry {
 const DIGITS: usize = 6;
 
 /// Returns the number in an action: replicas or GiB.
-fn number(verb: Verb) -> Option<u32> {
-    match verb {
-        Verb::Scale(replicas) => u32::try_from(replicas).ok(),
-        Verb::Expand(size) => Some(size),
+fn number(action: Action) -> Option<u32> {
+    match action {
+        Action::Scale(replicas) => u32::try_from(replicas).ok(),
+        Action::Expand(size) => Some(size),
         _ => None,
     }
 }
 
 /// Returns the action with its number replaced.
-fn renumbered(verb: Verb, number: u32) -> Verb {
-    match verb {
-        Verb::Scale(_) => Verb::Scale(i32::try_from(number).unwrap_or(i32::MAX)),
-        Verb::Expand(_) => Verb::Expand(number.max(1)),
+fn renumbered(action: Action, number: u32) -> Action {
+    match action {
+        Action::Scale(_) => Action::Scale(i32::try_from(number).unwrap_or(i32::MAX)),
+        Action::Expand(_) => Action::Expand(number.max(1)),
         other => other,
     }
 }
@@ -97,10 +103,10 @@ impl Menu {
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
         if let Some(entry) = chosen.filter(|_| alone)
-            && let Some(now) = number(entry.verb)
+            && let Some(current) = number(entry.verb)
         {
-            let verb = renumbered(entry.verb, change(now));
-            *entry = Entry::new(app, &self.objects, verb, self.exact);
+            let action = renumbered(entry.verb, change(current));
+            *entry = Entry::new(app, &self.objects, action, self.exact);
         }
     }
 
@@ -112,7 +118,7 @@ impl Menu {
         self.renumber(app, |_| typed);
     }
 
-    fn go(&mut self, to: usize) {
+    fn select(&mut self, to: usize) {
         self.cursor = Some(to.min(self.entries.len().saturating_sub(1)));
     }
 
@@ -135,43 +141,43 @@ impl Menu {
 
 /// Opens the menu for the marked rows or the object under the cursor.
 pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>) {
-    let mut verbs: Option<Vec<Verb>> = None;
+    let mut verbs: Option<Vec<Action>> = None;
     for object in &objects {
-        let own = app
+        let supported = app
             .inventory
             .object(object)
-            .map(|one| Verb::for_object(&one))
-            .or_else(|| app.inventory.guest(object).map(Verb::for_guest))
+            .map(|found| Action::for_object(&found))
+            .or_else(|| app.inventory.guest(object).map(Action::for_guest))
             .unwrap_or_default();
         verbs = Some(match verbs {
-            None => own,
-            Some(held) => both(held, &own),
+            None => supported,
+            Some(common) => common_actions(common, &supported),
         });
     }
     match verbs {
         Some(verbs) if !verbs.is_empty() => show(app, objects, &verbs, false),
-        _ => app.say("no actions are available for this selection"),
+        _ => app.notify("no actions are available for this selection"),
     }
 }
 
 /// Returns the actions in both lists. A batch applies one action to all objects, so actions whose
 /// meaning depends on the object are left out.
-fn both(mut held: Vec<Verb>, own: &[Verb]) -> Vec<Verb> {
-    held.retain(|verb| {
-        let differs = match verb {
-            Verb::Scale(replicas) => *replicas != 0,
-            Verb::Expand(_) | Verb::Rollback(_) | Verb::RemoveFinalizers(Some(_)) => true,
+fn common_actions(mut common: Vec<Action>, supported: &[Action]) -> Vec<Action> {
+    common.retain(|action| {
+        let differs = match action {
+            Action::Scale(replicas) => *replicas != 0,
+            Action::Expand(_) | Action::Rollback(_) | Action::RemoveFinalizers(Some(_)) => true,
             _ => false,
         };
-        !differs && own.contains(verb)
+        !differs && supported.contains(action)
     });
-    held
+    common
 }
 
 /// Shows the menu as a modal.
-fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Verb], exact: bool) {
+fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Action], exact: bool) {
     let entries = verbs.iter();
-    let entries = entries.map(|verb| Entry::new(app, &objects, *verb, exact));
+    let entries = entries.map(|action| Entry::new(app, &objects, *action, exact));
     let mut entries: Vec<Entry> = entries.collect();
     entries.sort_by_key(|entry| (entry.tier.is_none(), entry.tier));
     let first = entries.first().and_then(|entry| entry.tier);
@@ -185,11 +191,11 @@ fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Verb], exact: bool) {
 }
 
 /// Opens the menu for an application, including a rollback to the past deployment `id`.
-pub(crate) fn open_past(app: &mut App, object: ObjectRef, id: i64) {
-    let known = app.inventory.object(&object);
-    let mut verbs = known.map_or_else(Vec::new, |one| Verb::for_object(&one));
-    verbs.retain(|verb| !matches!(verb, Verb::Rollback(_)));
-    verbs.push(Verb::Rollback(id));
+pub(crate) fn open_with_rollback(app: &mut App, object: ObjectRef, id: i64) {
+    let found = app.inventory.object(&object);
+    let mut verbs = found.map_or_else(Vec::new, |application| Action::for_object(&application));
+    verbs.retain(|action| !matches!(action, Action::Rollback(_)));
+    verbs.push(Action::Rollback(id));
     show(app, vec![object], &verbs, true);
 }
 
@@ -202,16 +208,20 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
     }
     menu.digits.clear();
     match key.code {
-        KeyCode::Left | KeyCode::Char('-') => menu.renumber(app, |now| now.saturating_sub(1)),
-        KeyCode::Right | KeyCode::Char('+') => menu.renumber(app, |now| now.saturating_add(1)),
-        KeyCode::Up | KeyCode::Char('k') => menu.go(menu.cursor.unwrap_or(0).saturating_sub(1)),
-        KeyCode::Down | KeyCode::Char('j') => menu.go(menu.cursor.map_or(0, |at| at + 1)),
-        KeyCode::Home | KeyCode::Char('g') => menu.go(0),
-        KeyCode::End | KeyCode::Char('G') => menu.go(usize::MAX),
+        KeyCode::Left | KeyCode::Char('-') => {
+            menu.renumber(app, |current| current.saturating_sub(1))
+        }
+        KeyCode::Right | KeyCode::Char('+') => {
+            menu.renumber(app, |current| current.saturating_add(1))
+        }
+        KeyCode::Up | KeyCode::Char('k') => menu.select(menu.cursor.unwrap_or(0).saturating_sub(1)),
+        KeyCode::Down | KeyCode::Char('j') => menu.select(menu.cursor.map_or(0, |at| at + 1)),
+        KeyCode::Home | KeyCode::Char('g') => menu.select(0),
+        KeyCode::End | KeyCode::Char('G') => menu.select(usize::MAX),
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
         KeyCode::Enter => match menu.chosen().map(|entry| entry.verb) {
-            Some(verb) => return chosen(app, verb, menu.objects, menu.exact),
-            None => app.say("nothing is selected: press ↓ to select the first entry"),
+            Some(action) => return start_action(app, action, menu.objects, menu.exact),
+            None => app.notify("nothing is selected: press ↓ to select the first entry"),
         },
         _ => {}
     }
@@ -220,15 +230,20 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
 }
 
 /// Starts the selected action. Some actions open a form for their options first.
-fn chosen(app: &mut App, verb: Verb, mut objects: Vec<ObjectRef>, exact: bool) -> Vec<Effect> {
-    match verb {
-        Verb::Sync(_) => argocd_forms::sync(app, objects),
-        Verb::Rollback(_) if !exact => {
+fn start_action(
+    app: &mut App,
+    action: Action,
+    mut objects: Vec<ObjectRef>,
+    exact: bool,
+) -> Vec<Effect> {
+    match action {
+        Action::Sync(_) => argocd_forms::open_sync(app, objects),
+        Action::Rollback(_) if !exact => {
             if let Some(object) = objects.pop() {
-                argocd_forms::past(app, object);
+                argocd_forms::open_rollback(app, object);
             }
         }
-        _ => return want(app, Wish::of(verb, objects)),
+        _ => return request_action(app, ActionRequest::new(action, objects)),
     }
     Vec::new()
 }
@@ -236,17 +251,17 @@ fn chosen(app: &mut App, verb: Verb, mut objects: Vec<ObjectRef>, exact: bool) -
 /// Returns the title and at most `height` lines of the menu.
 pub(crate) fn lines(app: &App, menu: &Menu, height: usize) -> (String, Vec<Line<'static>>) {
     let title = match menu.objects.as_slice() {
-        [one] => match app.inventory.guest(one) {
+        [object] => match app.inventory.guest(object) {
             Some(guest) => format!("{} {}", guest.id, guest.name),
-            None => one.short(),
+            None => object.short(),
         },
         many => format!("{} objects", many.len()),
     };
-    let widths = menu.entries.iter().map(|entry| width(&entry.words));
+    let widths = menu.entries.iter().map(|entry| width(&entry.label));
     let column = widths.max().unwrap_or_default();
     // if all actions are locked, say so before the user selects one
     let seal = app.glass.seal();
-    let seal = seal.map(|why| Line::styled(format!(" ⊘ {why}"), app.theme.warning()));
+    let seal = seal.map(|reason| Line::styled(format!(" ⊘ {reason}"), app.theme.warning()));
     let height = height.saturating_sub(usize::from(seal.is_some()));
     let skip = menu.cursor.map_or(0, |at| (at + 1).saturating_sub(height));
     let entries = menu.entries.iter().enumerate().skip(skip).take(height);
@@ -266,9 +281,9 @@ fn line(app: &App, entry: &Entry, chosen: bool, column: usize) -> Line<'static> 
         Some(tier) => (tier.as_str(), theme.dim()),
         None => ("not from here", theme.dim()),
     };
-    let words = pad(&clean(&entry.words), column, false);
+    let label = pad(&clean(&entry.label), column, false);
     Line::from(vec![
-        Span::styled(format!(" {mark} {words}  "), style),
+        Span::styled(format!(" {mark} {label}  "), style),
         Span::styled(risk, risk_style),
     ])
 }

@@ -8,10 +8,10 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{Modal, Wish, want};
+use super::{ActionRequest, Modal, request_action};
 use crate::{
     domain::{App as Application, AppResource, Deployed, ObjectRef, SyncStatus, short_revision},
-    redbutton::{Refusal, SyncOptions, Tier, Verb},
+    redbutton::{Action, Refusal, SyncOptions, Tier},
     tui::{
         app::App,
         msg::Effect,
@@ -31,7 +31,7 @@ const OPTIONS: [(char, &str, &str); 4] = [
     ('r', "replace", "replace objects instead of patching them"),
 ];
 /// Number of lines in the form other than the resource list.
-const FRAME: usize = 9;
+const FIXED_LINES: usize = 9;
 
 /// State of the sync form.
 pub(crate) struct SyncForm {
@@ -45,23 +45,24 @@ pub(crate) struct SyncForm {
 }
 
 /// The list of past deployments to roll back to.
-pub(crate) struct PastList {
+pub(crate) struct RollbackList {
     object: ObjectRef,
     /// Newest first.
-    past: Vec<Deployed>,
+    history: Vec<Deployed>,
     cursor: usize,
     /// Whether automated sync is on, in which case a rollback would be refused.
     pub automated: bool,
 }
 
 /// Opens the sync form.
-pub(crate) fn sync(app: &mut App, objects: Vec<ObjectRef>) {
+pub(crate) fn open_sync(app: &mut App, objects: Vec<ObjectRef>) {
     let mut resources = match objects.as_slice() {
-        [one] => held(app, one).map_or_else(Vec::new, |held| held.resources.clone()),
+        [object] => find_application(app, object)
+            .map_or_else(Vec::new, |application| application.resources.clone()),
         _ => Vec::new(),
     };
-    resources.retain(|one| !one.hook);
-    resources.sort_by_key(|one| (one.sync, !one.prune));
+    resources.retain(|resource| !resource.hook);
+    resources.sort_by_key(|resource| (resource.sync, !resource.prune));
     app.modal = Some(Modal::Sync(Box::new(SyncForm {
         objects,
         options: SyncOptions::default(),
@@ -72,22 +73,24 @@ pub(crate) fn sync(app: &mut App, objects: Vec<ObjectRef>) {
 }
 
 /// Opens the list of deployments that an application can roll back to.
-pub(crate) fn past(app: &mut App, object: ObjectRef) {
-    let known = held(app, &object);
-    let automated = known.as_ref().is_some_and(|held| held.auto_sync.is_some());
-    let mut past = known.map_or_else(Vec::new, |held| held.history.clone());
-    past.reverse();
+pub(crate) fn open_rollback(app: &mut App, object: ObjectRef) {
+    let application = find_application(app, &object);
+    let automated = application
+        .as_ref()
+        .is_some_and(|application| application.auto_sync.is_some());
+    let mut history = application.map_or_else(Vec::new, |application| application.history.clone());
+    history.reverse();
     // the newest entry is the current deployment
-    let cursor = usize::from(past.len() > 1);
-    app.modal = Some(Modal::Past(Box::new(PastList {
+    let cursor = usize::from(history.len() > 1);
+    app.modal = Some(Modal::Rollback(Box::new(RollbackList {
         object,
-        past,
+        history,
         cursor,
         automated,
     })));
 }
 
-fn held(app: &App, object: &ObjectRef) -> Option<std::sync::Arc<Application>> {
+fn find_application(app: &App, object: &ObjectRef) -> Option<std::sync::Arc<Application>> {
     app.inventory.apps.get(&object.key).cloned()
 }
 
@@ -99,8 +102,8 @@ impl SyncForm {
             1 => options.prune = !options.prune,
             2 => options.force = !options.force,
             3 => options.replace = !options.replace,
-            more => {
-                let nth = more - OPTIONS.len();
+            index => {
+                let nth = index - OPTIONS.len();
                 if nth < self.resources.len() && !self.marked.remove(&nth) {
                     self.marked.insert(nth);
                 }
@@ -118,31 +121,31 @@ impl SyncForm {
     }
 
     /// Marks all out-of-sync resources, or clears the marks if exactly those are marked.
-    fn mark_differing(&mut self) {
-        let differing: BTreeSet<usize> = self
+    fn toggle_out_of_sync(&mut self) {
+        let out_of_sync: BTreeSet<usize> = self
             .resources
             .iter()
             .enumerate()
-            .filter(|(_, one)| one.sync == SyncStatus::OutOfSync)
+            .filter(|(_, resource)| resource.sync == SyncStatus::OutOfSync)
             .map(|(nth, _)| nth)
             .collect();
-        self.marked = if self.marked == differing {
+        self.marked = if self.marked == out_of_sync {
             BTreeSet::new()
         } else {
-            differing
+            out_of_sync
         };
     }
 
-    fn wish(self) -> Wish {
-        Wish {
-            verb: Verb::Sync(self.options),
+    fn into_request(self) -> ActionRequest {
+        ActionRequest {
+            verb: Action::Sync(self.options),
             objects: self.objects,
             resources: self
                 .resources
                 .into_iter()
                 .enumerate()
                 .filter(|(nth, _)| self.marked.contains(nth))
-                .map(|(_, one)| one)
+                .map(|(_, resource)| resource)
                 .collect(),
         }
     }
@@ -153,13 +156,13 @@ pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) ->
     let last = OPTIONS.len() + form.resources.len() - 1;
     match key.code {
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
-        KeyCode::Enter => return want(app, form.wish()),
+        KeyCode::Enter => return request_action(app, form.into_request()),
         KeyCode::Up | KeyCode::Char('k') => form.cursor = form.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => form.cursor = (form.cursor + 1).min(last),
         KeyCode::PageDown => form.cursor = (form.cursor + 10).min(last),
         KeyCode::PageUp => form.cursor = form.cursor.saturating_sub(10),
         KeyCode::Char(' ' | 'm') => form.toggle(form.cursor),
-        KeyCode::Char('a') => form.mark_differing(),
+        KeyCode::Char('a') => form.toggle_out_of_sync(),
         KeyCode::Char(letter) => {
             if let Some(at) = OPTIONS.iter().position(|(key, ..)| *key == letter) {
                 form.toggle(at);
@@ -172,25 +175,36 @@ pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) ->
 }
 
 /// Handles a key in the rollback list.
-pub(super) fn past_key(app: &mut App, key: KeyEvent, mut list: Box<PastList>) -> Vec<Effect> {
-    let last = list.past.len().saturating_sub(1);
+pub(super) fn rollback_key(
+    app: &mut App,
+    key: KeyEvent,
+    mut list: Box<RollbackList>,
+) -> Vec<Effect> {
+    let last = list.history.len().saturating_sub(1);
     match key.code {
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
         KeyCode::Up | KeyCode::Char('k') => list.cursor = list.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => list.cursor = (list.cursor + 1).min(last),
         // refuse now, so that the user does not break the glass for nothing
         KeyCode::Enter if list.automated => {
-            app.say(Refusal::Automated(list.object.clone()).to_string());
+            app.notify(Refusal::Automated(list.object.clone()).to_string());
         }
         KeyCode::Enter => {
-            let Some(id) = list.past.get(list.cursor).map(|past| past.id) else {
+            let Some(id) = list
+                .history
+                .get(list.cursor)
+                .map(|deployment| deployment.id)
+            else {
                 return Vec::new();
             };
-            return want(app, Wish::of(Verb::Rollback(id), vec![list.object]));
+            return request_action(
+                app,
+                ActionRequest::new(Action::Rollback(id), vec![list.object]),
+            );
         }
         _ => {}
     }
-    app.modal = Some(Modal::Past(list));
+    app.modal = Some(Modal::Rollback(list));
     Vec::new()
 }
 
@@ -203,13 +217,13 @@ pub(super) fn sync_lines(
 ) -> (String, Vec<Line<'static>>) {
     let theme = &app.theme;
     let title = match form.objects.as_slice() {
-        [one] => format!("sync {}", one.short()),
+        [object] => format!("sync {}", object.short()),
         many => format!("sync {} applications", many.len()),
     };
     let mut lines: Vec<Line<'static>> = OPTIONS
         .iter()
         .enumerate()
-        .map(|(at, (key, name, what))| {
+        .map(|(at, (key, name, description))| {
             let chosen = form.cursor == at;
             let style = if chosen {
                 theme.selected()
@@ -217,7 +231,7 @@ pub(super) fn sync_lines(
                 theme.text()
             };
             let on = if form.is_on(at) { "x" } else { " " };
-            let note = fit(what, width.saturating_sub(24));
+            let note = fit(description, width.saturating_sub(24));
             Line::from(vec![
                 Span::styled(format!(" {} ", if chosen { "▶" } else { " " }), style),
                 Span::styled(format!("{key} "), theme.accent()),
@@ -232,30 +246,33 @@ pub(super) fn sync_lines(
         app,
         form,
         width,
-        height.saturating_sub(FRAME),
+        height.saturating_sub(FIXED_LINES),
     ));
     lines.push(Line::raw(""));
-    let tier = Verb::Sync(form.options).tier();
-    let loud: Style = if tier >= Tier::Destroy {
+    let tier = Action::Sync(form.options).tier();
+    let tier_style: Style = if tier >= Tier::Destroy {
         theme.broken()
     } else {
         theme.dim()
     };
-    lines.push(Line::styled(format!(" tier: {}", tier.as_str()), loud));
+    lines.push(Line::styled(
+        format!(" tier: {}", tier.as_str()),
+        tier_style,
+    ));
     (title, lines)
 }
 
 fn resource_head(form: &SyncForm) -> String {
     let all = form.resources.len();
-    let differing = form
+    let out_of_sync = form
         .resources
         .iter()
-        .filter(|one| one.sync == SyncStatus::OutOfSync)
+        .filter(|resource| resource.sync == SyncStatus::OutOfSync)
         .count();
     match (all, form.marked.len()) {
         (0, _) => " all resources of each application".to_owned(),
-        (_, 0) => format!(" all {all} resources, {differing} out of sync"),
-        (_, some) => format!(" only the {some} marked of {all} resources, without hooks"),
+        (_, 0) => format!(" all {all} resources, {out_of_sync} out of sync"),
+        (_, marked) => format!(" only the {marked} marked of {all} resources, without hooks"),
     }
 }
 
@@ -272,7 +289,7 @@ fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<
         .enumerate()
         .skip(skip)
         .take(room)
-        .map(|(nth, one)| {
+        .map(|(nth, resource)| {
             let chosen = at == Some(nth);
             let style = if chosen {
                 theme.selected()
@@ -280,30 +297,30 @@ fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<
                 theme.text()
             };
             let on = if form.marked.contains(&nth) { "x" } else { " " };
-            let (word, word_style) = match (one.prune, one.sync) {
+            let (status, status_style) = match (resource.prune, resource.sync) {
                 (true, _) if form.options.prune => ("deleted", theme.broken()),
                 (true, _) => ("not in Git", theme.warning()),
                 (_, SyncStatus::OutOfSync) => ("OutOfSync", theme.warning()),
                 (_, SyncStatus::Unknown) => ("unknown", theme.warning()),
                 _ => ("Synced", theme.dim()),
             };
-            let name = format!("{} {}/{}", one.kind, one.namespace, one.name);
+            let name = format!("{} {}/{}", resource.kind, resource.namespace, resource.name);
             Line::from(vec![
                 Span::styled(
                     format!(" {} [{on}] ", if chosen { "▶" } else { " " }),
                     style,
                 ),
                 Span::styled(pad(&name, width.saturating_sub(20), false), style),
-                Span::styled(format!(" {word}"), word_style),
+                Span::styled(format!(" {status}"), status_style),
             ])
         })
         .collect()
 }
 
 /// Returns the title and lines of the rollback list.
-pub(super) fn past_lines(
+pub(super) fn rollback_lines(
     app: &App,
-    list: &PastList,
+    list: &RollbackList,
     width: usize,
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
@@ -312,12 +329,12 @@ pub(super) fn past_lines(
     let room = height.saturating_sub(below);
     let skip = list.cursor.saturating_sub(room.saturating_sub(1));
     let mut lines: Vec<Line<'static>> = list
-        .past
+        .history
         .iter()
         .enumerate()
         .skip(skip)
         .take(room)
-        .map(|(nth, past)| {
+        .map(|(nth, deployment)| {
             let chosen = list.cursor == nth;
             let style = if chosen {
                 theme.selected()
@@ -325,41 +342,41 @@ pub(super) fn past_lines(
                 theme.text()
             };
             let note = if nth == 0 { "current, " } else { "" };
-            let words = format!("{note}{}", past_words(past));
+            let summary = format!("{note}{}", describe_deployment(deployment));
             Line::from(vec![
                 Span::styled(
                     format!(
                         " {} {:>4}  {:>5} ago  ",
                         if chosen { "▶" } else { " " },
-                        past.id,
-                        age(past.at, app.now)
+                        deployment.id,
+                        age(deployment.at, app.now)
                     ),
                     style,
                 ),
-                Span::styled(fit(&clean(&words), width.saturating_sub(22)), theme.dim()),
+                Span::styled(fit(&clean(&summary), width.saturating_sub(22)), theme.dim()),
             ])
         })
         .collect();
     if list.automated {
-        let words = " auto-sync is on: turn it off first";
+        let warning = " auto-sync is on: turn it off first";
         lines.push(Line::raw(""));
-        lines.push(Line::styled(fit(words, width), theme.warning()));
+        lines.push(Line::styled(fit(warning, width), theme.warning()));
     }
     (format!("roll back {}", list.object.short()), lines)
 }
 
 /// Describes a past deployment: its revision, who started it, and its source path.
-pub(crate) fn past_words(past: &Deployed) -> String {
-    let by = if past.by.is_empty() {
+pub(crate) fn describe_deployment(deployment: &Deployed) -> String {
+    let by = if deployment.by.is_empty() {
         "automatic"
     } else {
-        &past.by
+        &deployment.by
     };
-    let revision = short_revision(&past.revision);
-    let path = if past.path.is_empty() {
+    let revision = short_revision(&deployment.revision);
+    let path = if deployment.path.is_empty() {
         String::new()
     } else {
-        format!(" from {}", past.path)
+        format!(" from {}", deployment.path)
     };
     format!("{revision} by {by}{path}")
 }

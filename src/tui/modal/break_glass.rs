@@ -3,13 +3,13 @@
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::Line;
 
-use super::{Modal, Then, confirm::command, try_dry, want};
+use super::{Modal, PendingAction, confirm::command, request_action, start_dry_run};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
     tui::{
         app::App,
-        keymap::{Act, Place},
+        keymap::{Act, KeyScope},
         msg::Effect,
         text::{clean, wrap},
         widgets::text_area::Draft,
@@ -17,34 +17,34 @@ use crate::{
 };
 
 /// The dialog that asks why the glass is to be broken, and the action that resumes afterwards.
-pub(crate) struct Reason {
+pub(crate) struct ReasonDialog {
     pub draft: Draft,
-    then: Option<Then>,
+    pending: Option<PendingAction>,
 }
 
 /// Opens the dialog that asks for the reason.
-pub(crate) fn ask(app: &mut App, then: Option<Then>) {
-    app.modal = Some(Modal::Reason(Box::new(Reason {
+pub(crate) fn ask_reason(app: &mut App, pending: Option<PendingAction>) {
+    app.modal = Some(Modal::Reason(Box::new(ReasonDialog {
         draft: Draft::default(),
-        then,
+        pending,
     })));
 }
 
 /// Whether `key` is bound to the glass action.
 pub(super) fn is_glass_key(app: &App, key: KeyEvent) -> bool {
-    app.keys.act(key, Place::Lists) == Some(Act::Glass)
+    app.keys.act(key, KeyScope::Lists) == Some(Act::Glass)
 }
 
 /// Handles the glass key: asks for a reason if the glass is closed, or offers to close or extend it
 /// if it is open.
-pub(crate) fn glass(app: &mut App) {
+pub(crate) fn open_dialog(app: &mut App) {
     let context = app.inventory.identity.context.to_string();
-    if let Some(why) = app.glass.seal() {
-        app.say(why.to_string());
+    if let Some(reason) = app.glass.seal() {
+        app.notify(reason.to_string());
     } else if app.glass.open_for(&context, app.now).is_some() {
         app.modal = Some(Modal::Glass);
     } else {
-        ask(app, None);
+        ask_reason(app, None);
     }
 }
 
@@ -54,22 +54,22 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     match key.code {
         code if code == KeyCode::Char('c') || is_glass_key(app, key) => {
             app.glass.close();
-            app.say("the glass is closed");
+            app.notify("the glass is closed");
             vec![record(app, &context, "closed by hand")]
         }
         KeyCode::Char('e') => {
             let until = until(app);
             match app.glass.extend(&context, until, app.now) {
                 Ok(()) => {
-                    app.say(format!(
+                    app.notify(format!(
                         "the glass stays open for {} minutes",
                         app.glass_minutes
                     ));
-                    let why = format!("kept open: {}", app.glass.reason());
-                    vec![record(app, &context, &why)]
+                    let reason = format!("kept open: {}", app.glass.reason());
+                    vec![record(app, &context, &reason)]
                 }
-                Err(why) => {
-                    app.say(why.to_string());
+                Err(err) => {
+                    app.notify(err.to_string());
                     Vec::new()
                 }
             }
@@ -99,7 +99,7 @@ fn record(app: &App, context: &str, reason: &str) -> Effect {
 }
 
 /// Handles a key in the reason dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<Reason>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -> Vec<Effect> {
     if key.code == KeyCode::Esc {
         return Vec::new();
     }
@@ -107,32 +107,32 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<Reason>) -> Vec<
         app.modal = Some(Modal::Reason(reason));
         return Vec::new();
     }
-    let words = reason.draft.line();
+    let text = reason.draft.line();
     let context = app.inventory.identity.context.to_string();
     let until = until(app);
-    if let Err(why) = app.glass.smash(&context, &words, until) {
-        app.say(why.to_string());
+    if let Err(err) = app.glass.smash(&context, &text, until) {
+        app.notify(err.to_string());
         app.modal = Some(Modal::Reason(reason));
         return Vec::new();
     }
-    let mut effects = vec![record(app, &context, words.trim())];
-    match reason.then {
-        Some(Then::Change(wish)) => effects.extend(want(app, wish)),
+    let mut effects = vec![record(app, &context, text.trim())];
+    match reason.pending {
+        Some(PendingAction::Change(request)) => effects.extend(request_action(app, request)),
         // the plan may have gone stale while the glass was closed
-        Some(Then::Plan(plan)) => effects.extend(try_dry(app, *plan)),
-        Some(Then::Command(line)) => effects.extend(command::ask(app, &line)),
+        Some(PendingAction::Plan(plan)) => effects.extend(start_dry_run(app, *plan)),
+        Some(PendingAction::Command(line)) => effects.extend(command::ask(app, &line)),
         None => {}
     }
     effects
 }
 
 /// Renders the reason dialog.
-pub(crate) fn lines(app: &App, reason: &Reason, room: usize) -> Vec<Line<'static>> {
-    let words = format!(
+pub(crate) fn lines(app: &App, reason: &ReasonDialog, room: usize) -> Vec<Line<'static>> {
+    let prompt = format!(
         "Breaking the glass unlocks {} for {} minutes. Reason?",
         app.inventory.identity.context, app.glass_minutes
     );
-    let mut lines = wrapped(app, &words, room);
+    let mut lines = wrapped(app, &prompt, room);
     lines.push(Line::raw(""));
     lines.extend(reason.draft.lines(&app.theme, room));
     lines
@@ -142,17 +142,17 @@ pub(crate) fn lines(app: &App, reason: &Reason, room: usize) -> Vec<Line<'static
 pub(super) fn glass_lines(app: &App, room: usize) -> Vec<Line<'static>> {
     let context = &app.inventory.identity.context;
     let left = app.glass.open_for(context, app.now).unwrap_or_default();
-    let words = format!(
+    let message = format!(
         "{context} is unlocked for another {} min {:02} s. Reason: {}",
         left / 60,
         left % 60,
         app.glass.reason()
     );
-    wrapped(app, &words, room)
+    wrapped(app, &message, room)
 }
 
-fn wrapped(app: &App, words: &str, room: usize) -> Vec<Line<'static>> {
-    let lines = wrap(&clean(words), room.saturating_sub(2)).into_iter();
+fn wrapped(app: &App, text: &str, room: usize) -> Vec<Line<'static>> {
+    let lines = wrap(&clean(text), room.saturating_sub(2)).into_iter();
     lines
         .map(|line| Line::styled(format!(" {line}"), app.theme.text()))
         .collect()

@@ -18,57 +18,57 @@ use crate::{
 };
 
 /// The interrupted changes and the result of rechecking each.
-pub(crate) struct Unsettled {
+pub(crate) struct InterruptedChanges {
     intents: Vec<Record>,
-    settled: Vec<Settled>,
-    looking: bool,
+    results: Vec<Settled>,
+    checking: bool,
 }
 
-impl Unsettled {
+impl InterruptedChanges {
     /// Whether the outcome of every change is now in the journal.
-    pub(super) fn is_settled(&self) -> bool {
-        !self.settled.is_empty() && self.settled.iter().all(|one| one.recorded)
+    pub(super) fn all_recorded(&self) -> bool {
+        !self.results.is_empty() && self.results.iter().all(|result| result.recorded)
     }
 }
 
 /// Opens the dialog if there are interrupted changes.
 pub(crate) fn open(app: &mut App, intents: Vec<Record>) {
     if !intents.is_empty() {
-        app.modal = Some(Modal::Unsettled(Box::new(Unsettled {
+        app.modal = Some(Modal::Interrupted(Box::new(InterruptedChanges {
             intents,
-            settled: Vec::new(),
-            looking: false,
+            results: Vec::new(),
+            checking: false,
         })));
     }
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<Unsettled>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<InterruptedChanges>) -> Vec<Effect> {
     match key.code {
         KeyCode::Esc => return Vec::new(),
-        KeyCode::Char('r') if !list.looking && !list.is_settled() => {
-            list.looking = true;
+        KeyCode::Char('r') if !list.checking && !list.all_recorded() => {
+            list.checking = true;
             let effect = Effect::Settle(list.intents.clone());
-            app.modal = Some(Modal::Unsettled(list));
+            app.modal = Some(Modal::Interrupted(list));
             return vec![effect];
         }
-        _ => app.modal = Some(Modal::Unsettled(list)),
+        _ => app.modal = Some(Modal::Interrupted(list)),
     }
     Vec::new()
 }
 
 /// Stores the results of the recheck.
-pub(crate) fn settled(app: &mut App, found: Vec<Settled>) {
-    if let Some(Modal::Unsettled(list)) = &mut app.modal {
-        list.looking = false;
-        list.settled = found;
+pub(crate) fn on_rechecked(app: &mut App, results: Vec<Settled>) {
+    if let Some(Modal::Interrupted(list)) = &mut app.modal {
+        list.checking = false;
+        list.results = results;
     }
 }
 
 /// Renders the dialog within `width` and `height`.
 pub(crate) fn lines(
     app: &App,
-    list: &Unsettled,
+    list: &InterruptedChanges,
     width: usize,
     height: usize,
 ) -> Vec<Line<'static>> {
@@ -83,50 +83,62 @@ pub(crate) fn lines(
         ),
         Line::raw(""),
     ];
-    let kept = list.settled.iter().filter(|one| !one.recorded).count();
+    let unresolved = list
+        .results
+        .iter()
+        .filter(|result| !result.recorded)
+        .count();
     let room = height.saturating_sub(out.len() + 3);
     let intents = list.intents.iter();
-    let mut told: Vec<Line<'static>> = intents
-        .flat_map(|intent| one(theme, list, intent, width))
+    let mut entries: Vec<Line<'static>> = intents
+        .flat_map(|intent| change_lines(theme, list, intent, width))
         .collect();
-    let more = told.len().saturating_sub(room);
-    told.truncate(room);
-    out.extend(told);
+    let more = entries.len().saturating_sub(room);
+    entries.truncate(room);
+    out.extend(entries);
     if more > 0 {
         out.push(Line::styled(format!("   {more} more lines"), theme.dim()));
     }
-    if kept > 0 {
-        let words = format!(" {kept} could not be resolved and will be shown again");
+    if unresolved > 0 {
+        let message = format!(" {unresolved} could not be resolved and will be shown again");
         out.push(Line::raw(""));
-        out.push(Line::styled(fit(&words, width), theme.warning()));
+        out.push(Line::styled(fit(&message, width), theme.warning()));
     }
     out
 }
 
 /// Renders a change, who started it, and the result of its recheck.
-fn one(theme: &Theme, list: &Unsettled, intent: &Record, width: usize) -> Vec<Line<'static>> {
+fn change_lines(
+    theme: &Theme,
+    list: &InterruptedChanges,
+    intent: &Record,
+    width: usize,
+) -> Vec<Line<'static>> {
     let room = width.saturating_sub(4);
-    let settled = list.settled.iter().find(|one| one.id == intent.id);
+    let settled = list.results.iter().find(|result| result.id == intent.id);
     let mark = if settled.is_some() { " ● " } else { " ? " };
     let when = intent.moment();
-    let who: Vec<&str> = [&when, &intent.who, &intent.reason]
+    let details: Vec<&str> = [&when, &intent.who, &intent.reason]
         .into_iter()
         .map(String::as_str)
-        .filter(|word| !word.is_empty())
+        .filter(|field| !field.is_empty())
         .collect();
     let mut lines = vec![
         Line::from(vec![
             Span::styled(mark, theme.warning()),
             Span::styled(fit(&intent.command, room), theme.text()),
         ]),
-        Line::styled(format!("   {}", fit(&who.join(" · "), room)), theme.dim()),
+        Line::styled(
+            format!("   {}", fit(&details.join(" · "), room)),
+            theme.dim(),
+        ),
     ];
-    let words = match settled {
+    let status = match settled {
         Some(settled) => settled.words.as_str(),
-        None if list.looking => "◌ checking",
+        None if list.checking => "◌ checking",
         None => return lines,
     };
-    let words = wrap(&clean(words), room).into_iter();
-    lines.extend(words.map(|line| Line::styled(format!("   {line}"), theme.accent())));
+    let wrapped = wrap(&clean(status), room).into_iter();
+    lines.extend(wrapped.map(|line| Line::styled(format!("   {line}"), theme.accent())));
     lines
 }

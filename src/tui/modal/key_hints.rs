@@ -4,7 +4,7 @@ use super::Modal;
 use crate::tui::{app::App, chrome::footer::Key, keymap::Act};
 
 /// Hints for a confirmation dialog that needs no typed text.
-const ANSWERS: [(&str, &str); 4] = [
+const CONFIRM: [(&str, &str); 4] = [
     ("tab", "Cancel or Proceed"),
     ("y", "run"),
     ("↑↓", "scroll"),
@@ -23,7 +23,7 @@ const LIST: [(&str, &str); 4] = [
 
 /// Returns the key hints of the open dialog, if any. The most important comes first, and the last
 /// one closes the dialog.
-pub(crate) fn in_front(app: &App) -> Option<Vec<Key<'_>>> {
+pub(crate) fn dialog_hints(app: &App) -> Option<Vec<Key<'_>>> {
     match &app.modal {
         _ if app.help.is_some() => Some(owned(&HELP)),
         _ if app.picker.is_some() => Some(owned(&LIST)),
@@ -32,9 +32,11 @@ pub(crate) fn in_front(app: &App) -> Option<Vec<Key<'_>>> {
     }
 }
 
-fn owned<'a>(told: &[(&'a str, &str)]) -> Vec<Key<'a>> {
-    let told = told.iter();
-    told.map(|(key, word)| (*key, (*word).to_owned())).collect()
+fn owned<'a>(hints: &[(&'a str, &str)]) -> Vec<Key<'a>> {
+    let hints = hints.iter();
+    hints
+        .map(|(key, label)| (*key, (*label).to_owned()))
+        .collect()
 }
 
 /// Returns the hints for a confirmation dialog after the glass has closed.
@@ -48,7 +50,7 @@ fn behind_glass(app: &App) -> Vec<Key<'_>> {
 }
 
 fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
-    let told: &[(&'static str, &str)] = match modal {
+    let pairs: &[(&'static str, &str)] = match modal {
         Modal::Menu(menu) => return owned(&menu.keys()),
         Modal::Reason(_) => &[
             ("enter", "break it"),
@@ -70,28 +72,30 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("↑↓", "choose"),
             ("esc", "cancel"),
         ],
-        Modal::Past(list) if list.automated => &[("↑↓", "choose"), ("esc", "cancel")],
-        Modal::Past(_) => &[
+        Modal::Rollback(list) if list.automated => &[("↑↓", "choose"), ("esc", "cancel")],
+        Modal::Rollback(_) => &[
             ("enter", "plan the rollback"),
             ("↑↓", "choose"),
             ("esc", "cancel"),
         ],
         Modal::Waiting(_) => &[("esc", "cancel: nothing was changed")],
-        Modal::Ask(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),
+        Modal::Confirm(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),
         Modal::Command(ask) if ask.is_behind_glass(app) => return behind_glass(app),
-        Modal::Ask(ask) if ask.is_refused() => &[("↑↓", "scroll"), ("esc", "back")],
-        Modal::Ask(ask) if ask.is_mild() => &[("y", "run"), ("↑↓", "scroll"), ("esc", "cancel")],
-        Modal::Ask(ask) if !ask.wants_words() => &ANSWERS,
-        Modal::Command(ask) if !ask.wants_words() => &ANSWERS,
-        Modal::Ask(_) | Modal::Command(_) => &[
+        Modal::Confirm(ask) if ask.is_refused() => &[("↑↓", "scroll"), ("esc", "back")],
+        Modal::Confirm(ask) if ask.is_low_risk() => {
+            &[("y", "run"), ("↑↓", "scroll"), ("esc", "cancel")]
+        }
+        Modal::Confirm(ask) if !ask.needs_typed_text() => &CONFIRM,
+        Modal::Command(ask) if !ask.needs_typed_text() => &CONFIRM,
+        Modal::Confirm(_) | Modal::Command(_) => &[
             ("tab", "Cancel or Proceed"),
             ("y", "run"),
             ("↑↓", "scroll"),
             ("ctrl-u", "clear the input"),
             ("esc", "cancel"),
         ],
-        Modal::Unsettled(list) if list.is_settled() => &[("esc", "close")],
-        Modal::Unsettled(_) => &[
+        Modal::Interrupted(list) if list.all_recorded() => &[("esc", "close")],
+        Modal::Interrupted(_) => &[
             ("r", "recheck all"),
             ("esc", "later: shown again at next start"),
         ],
@@ -108,5 +112,5 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("esc", "back"),
         ],
     };
-    owned(told)
+    owned(pairs)
 }

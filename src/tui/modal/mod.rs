@@ -15,19 +15,19 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{app::App, msg::Effect, widgets::debounce::Calm};
+use super::{app::App, msg::Effect, widgets::debounce::Debounce};
 use crate::{
     domain::{AppResource, ObjectRef},
-    redbutton::{DryRun, Plan, Tier, Verb, plan, plan_part},
+    redbutton::{Action, DryRun, Plan, Tier, plan, plan_part},
 };
 use action_menu::Menu;
-use argocd_forms::{PastList, SyncForm};
-use break_glass::Reason;
+use argocd_forms::{RollbackList, SyncForm};
+use break_glass::ReasonDialog;
 use confirm::{
-    command::{self, CommandAsk},
-    plan_dialog::{self, Ask},
+    command::{self, CommandDialog},
+    plan_dialog::{self, PlanDialog},
 };
-use interrupted::Unsettled;
+use interrupted::InterruptedChanges;
 use progress_note::Note;
 use what_if::WhatIf;
 
@@ -35,28 +35,28 @@ use what_if::WhatIf;
 /// such gap.
 const QUIET: Duration = Duration::from_millis(500);
 /// The same for text fields that Enter submits. Nobody types this fast, and a paste is faster.
-const TYPED: Duration = Duration::from_millis(40);
+const TEXT_QUIET: Duration = Duration::from_millis(40);
 
 /// The dialog that is open over the screen.
 pub(super) enum Modal {
     /// The action menu.
     Menu(Box<Menu>),
     /// The prompt for a reason to break the glass.
-    Reason(Box<Reason>),
+    Reason(Box<ReasonDialog>),
     /// The choice to close or extend the open glass.
     Glass,
     /// The sync options of an application.
     Sync(Box<SyncForm>),
     /// The rollback targets of an application.
-    Past(Box<PastList>),
+    Rollback(Box<RollbackList>),
     /// The dry run is in progress.
     Waiting(Box<Plan>),
     /// The confirmation of a plan.
-    Ask(Box<Ask>),
+    Confirm(Box<PlanDialog>),
     /// The confirmation of a typed command.
-    Command(Box<CommandAsk>),
+    Command(Box<CommandDialog>),
     /// Changes whose outcome was never recorded.
-    Unsettled(Box<Unsettled>),
+    Interrupted(Box<InterruptedChanges>),
     /// An entry for PROGRESS.md.
     Note(Box<Note>),
     /// The capacity simulation for additional workloads.
@@ -64,9 +64,9 @@ pub(super) enum Modal {
 }
 
 /// The action to resume once the glass is broken.
-pub(super) enum Then {
+pub(super) enum PendingAction {
     /// A change.
-    Change(Wish),
+    Change(ActionRequest),
     /// A plan that was awaiting confirmation when the glass closed.
     Plan(Box<Plan>),
     /// A typed command.
@@ -74,17 +74,17 @@ pub(super) enum Then {
 }
 
 /// An action that the user requested, and its targets.
-pub(super) struct Wish {
-    pub verb: Verb,
+pub(super) struct ActionRequest {
+    pub verb: Action,
     pub objects: Vec<ObjectRef>,
     /// Selected resources of an application; empty means all.
     pub resources: Vec<AppResource>,
 }
 
-impl Wish {
-    pub(super) const fn of(verb: Verb, objects: Vec<ObjectRef>) -> Self {
+impl ActionRequest {
+    pub(super) const fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
         Self {
-            verb,
+            verb: action,
             objects,
             resources: Vec::new(),
         }
@@ -103,18 +103,18 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         Modal::Reason(reason) => break_glass::key(app, key, reason),
         Modal::Glass => break_glass::glass_key(app, key),
         Modal::Sync(form) => argocd_forms::sync_key(app, key, form),
-        Modal::Past(list) => argocd_forms::past_key(app, key, list),
+        Modal::Rollback(list) => argocd_forms::rollback_key(app, key, list),
         Modal::Waiting(plan) => {
             if key.code == KeyCode::Esc {
-                app.say("cancelled: nothing was changed");
+                app.notify("cancelled: nothing was changed");
             } else {
                 app.modal = Some(Modal::Waiting(plan));
             }
             Vec::new()
         }
-        Modal::Ask(ask) => plan_dialog::key(app, key, ask),
+        Modal::Confirm(ask) => plan_dialog::key(app, key, ask),
         Modal::Command(ask) => command::key(app, key, ask),
-        Modal::Unsettled(list) => interrupted::key(app, key, list),
+        Modal::Interrupted(list) => interrupted::key(app, key, list),
         Modal::Note(note) => progress_note::key(app, key, note),
         Modal::WhatIf(form) => what_if::key(app, key, form),
     }
@@ -122,35 +122,43 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 
 /// Starts a requested action: plans it, asks to break the glass, then starts the dry run. Planning
 /// comes first, so that nobody breaks the glass for an impossible action.
-pub(super) fn want(app: &mut App, wish: Wish) -> Vec<Effect> {
+pub(super) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
-    if let Some(why) = app.glass.seal() {
-        app.say(why.to_string());
+    if let Some(reason) = app.glass.seal() {
+        app.notify(reason.to_string());
         return Vec::new();
     }
     let (inventory, profile) = (&app.inventory, &app.profile);
-    let (objects, resources) = (&wish.objects, &wish.resources);
+    let (objects, resources) = (&request.objects, &request.resources);
     let planned = if resources.is_empty() {
-        plan(inventory, profile, wish.verb, objects, app.now)
+        plan(inventory, profile, request.verb, objects, app.now)
     } else {
-        plan_part(inventory, profile, wish.verb, objects, resources, app.now)
+        plan_part(
+            inventory,
+            profile,
+            request.verb,
+            objects,
+            resources,
+            app.now,
+        )
     };
     let plan = match planned {
         Ok(plan) => app.rules.applied_to(plan),
-        Err(why) => {
-            app.say(why.to_string());
+        Err(refusal) => {
+            app.notify(refusal.to_string());
             return Vec::new();
         }
     };
-    if app.rules.tier(wish.verb) > Tier::Nudge && app.glass.open_for(&context, app.now).is_none() {
-        break_glass::ask(app, Some(Then::Change(wish)));
+    if app.rules.tier(request.verb) > Tier::Nudge && app.glass.open_for(&context, app.now).is_none()
+    {
+        break_glass::ask_reason(app, Some(PendingAction::Change(request)));
         return Vec::new();
     }
-    try_dry(app, plan)
+    start_dry_run(app, plan)
 }
 
 /// Starts the dry run of a plan.
-pub(super) fn try_dry(app: &mut App, plan: Plan) -> Vec<Effect> {
+pub(super) fn start_dry_run(app: &mut App, plan: Plan) -> Vec<Effect> {
     app.modal = Some(Modal::Waiting(Box::new(plan.clone())));
     vec![Effect::Preflight(Box::new(plan))]
 }
@@ -158,10 +166,10 @@ pub(super) fn try_dry(app: &mut App, plan: Plan) -> Vec<Effect> {
 /// Handles the end of the dry run. An outdated plan is rebuilt and checked again.
 pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Effect> {
     match app.modal.take() {
-        Some(Modal::Waiting(held)) if held.is_of_same(&plan) => {
+        Some(Modal::Waiting(pending)) if pending.is_of_same(&plan) => {
             if let Some(revised) = plan.revised(&app.inventory, &app.profile, app.now) {
                 let revised = app.rules.applied_to(revised);
-                return try_dry(app, revised);
+                return start_dry_run(app, revised);
             }
             plan_dialog::open(app, plan, dry_run);
         }
@@ -174,12 +182,12 @@ pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Eff
 impl Modal {
     /// For dialogs in which a key confirms something, returns the debounce state and the idle time
     /// that it needs.
-    const fn calm(&mut self) -> Option<(&mut Calm, Duration)> {
+    const fn debounce(&mut self) -> Option<(&mut Debounce, Duration)> {
         match self {
-            Self::Ask(ask) => Some((&mut ask.answer.calm, QUIET)),
-            Self::Command(ask) => Some((&mut ask.answer.calm, QUIET)),
-            Self::Reason(reason) => Some((&mut reason.draft.calm, TYPED)),
-            Self::Note(note) => Some((&mut note.draft.calm, TYPED)),
+            Self::Confirm(ask) => Some((&mut ask.answer.debounce, QUIET)),
+            Self::Command(ask) => Some((&mut ask.answer.debounce, QUIET)),
+            Self::Reason(reason) => Some((&mut reason.draft.debounce, TEXT_QUIET)),
+            Self::Note(note) => Some((&mut note.draft.debounce, TEXT_QUIET)),
             _ => None,
         }
     }
@@ -188,10 +196,10 @@ impl Modal {
     /// need it.
     pub(super) fn quiet_after(&mut self) -> Option<Duration> {
         if let Self::WhatIf(form) = self {
-            return form.waits().then_some(QUIET);
+            return form.is_incomplete().then_some(QUIET);
         }
-        let (calm, moment) = self.calm()?;
-        (!calm.is_steady()).then_some(moment)
+        let (debounce, idle) = self.debounce()?;
+        (!debounce.is_steady()).then_some(idle)
     }
 }
 
@@ -201,14 +209,14 @@ pub(super) fn paste(app: &mut App, text: &str) {
         Some(Modal::Reason(reason)) => reason.draft.paste(text),
         Some(Modal::Note(note)) => note.draft.paste(text),
         Some(Modal::WhatIf(_)) => what_if::paste(app, text),
-        _ => app.say("cannot paste here"),
+        _ => app.notify("cannot paste here"),
     }
 }
 
 /// Handles a pause in keyboard input.
 pub(super) fn quiet(app: &mut App) {
-    if let Some((calm, _)) = app.modal.as_mut().and_then(Modal::calm) {
-        calm.quiet();
+    if let Some((debounce, _)) = app.modal.as_mut().and_then(Modal::debounce) {
+        debounce.quiet();
     }
-    what_if::look_again(app);
+    what_if::refresh(app);
 }

@@ -9,7 +9,7 @@ use ratatui::{
 
 use super::{
     Modal, action_menu, argocd_forms, break_glass,
-    confirm::{command_view, dialog::breadth, plan_view},
+    confirm::{command_view, dialog::dialog_width, plan_view},
     interrupted, progress_note, what_if,
 };
 use crate::{
@@ -22,17 +22,17 @@ use crate::{
 };
 
 /// Maximum width of a dialog.
-const WIDEST: u16 = 96;
+const MAX_WIDTH: u16 = 96;
 
 /// Draws the modal over the screen. Only its scroll offset is modified.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Modal) {
     match modal {
-        Modal::Ask(ask) => return plan_view::draw(frame, area, app, ask),
+        Modal::Confirm(ask) => return plan_view::draw(frame, area, app, ask),
         Modal::Command(ask) => return command_view::draw(frame, area, app, ask),
         _ => {}
     }
-    let wide = breadth(area, WIDEST);
-    let room = usize::from(wide.saturating_sub(2));
+    let width = dialog_width(area, MAX_WIDTH);
+    let room = usize::from(width.saturating_sub(2));
     let height = usize::from(area.height.saturating_sub(2));
     let (title, lines) = match modal {
         Modal::Menu(menu) => action_menu::lines(app, menu, height),
@@ -45,20 +45,20 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
             break_glass::glass_lines(app, room),
         ),
         Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
-        Modal::Past(list) => argocd_forms::past_lines(app, list, room, height),
+        Modal::Rollback(list) => argocd_forms::rollback_lines(app, list, room, height),
         Modal::Waiting(plan) => ("waiting for server".into(), waiting_lines(app, plan, room)),
-        Modal::Ask(_) | Modal::Command(_) => return,
-        Modal::Unsettled(list) => (
+        Modal::Confirm(_) | Modal::Command(_) => return,
+        Modal::Interrupted(list) => (
             "outcome unknown".into(),
             interrupted::lines(app, list, room, height),
         ),
         Modal::Note(note) => ("PROGRESS.md".into(), progress_note::lines(app, note, room)),
         Modal::WhatIf(form) => ("what if".into(), what_if::lines(app, form, room, height)),
     };
-    let high = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
-    let place = centred(area, wide, high);
-    frame.render_widget(Clear, place);
-    let inner = panel(frame, place, &app.theme, &title, "", true);
+    let outer_height = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
+    let rect = centred(area, width, outer_height);
+    frame.render_widget(Clear, rect);
+    let inner = panel(frame, rect, &app.theme, &title, "", true);
     frame.render_widget(Paragraph::new(lines), inner);
 }
 

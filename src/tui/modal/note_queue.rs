@@ -45,7 +45,7 @@ impl NoteQueue {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
-        let action = plan.verb.words();
+        let action = plan.verb.describe();
         let (head, rest) = action.split_at(action.chars().next().map_or(0, char::len_utf8));
         self.changes.push(Change {
             id,
@@ -77,7 +77,7 @@ impl NoteQueue {
         change.result = match outcome {
             Ok(Outcome::Done(state)) => Some(format!("now {state}")),
             Ok(Outcome::Failed(_)) if !change.is_batch => return self.remove(id),
-            Ok(outcome) => Some(outcome.words()),
+            Ok(outcome) => Some(outcome.describe()),
             Err(_) => return self.remove(id),
         };
     }
@@ -129,33 +129,33 @@ mod tests {
     use super::*;
     use crate::{
         domain::ObjectRef,
-        redbutton::{Target, Verb},
+        redbutton::{Action, Target},
     };
 
-    fn plan(verb: Verb, names: &[&str]) -> Plan {
+    fn plan(action: Action, names: &[&str]) -> Plan {
         let target = |name: &&str| Target::new(ObjectRef::new("Node", "", name), *name, "1");
         Plan {
             targets: names.iter().map(target).collect(),
-            ..Plan::new(verb, "lab".into())
+            ..Plan::new(action, "lab".into())
         }
     }
 
     #[test]
-    fn offers_what_finished_and_may_have_changed_something() {
+    fn offers_finished_changes_that_may_have_had_an_effect() {
         let failed = || Some(Ok(Outcome::Failed("403".into())));
         let stopped = Some(Ok(Outcome::Stopped("2 pods left".into())));
         let done = || Some(Ok(Outcome::Done("cordoned".into())));
         let mut queue = NoteQueue::default();
-        for (id, (verb, names, outcome)) in (1..).zip([
-            (Verb::Cordon, &["a"][..], done()),
-            (Verb::Drain, &["b"], stopped),
-            (Verb::Cordon, &["c", "d"], failed()),
-            (Verb::Cordon, &["refused"], failed()),
-            (Verb::Cordon, &["unsent"], Some(Err("no journal".into()))),
-            (Verb::Cordon, &["running"], None),
-            (Verb::Refresh, &["routine"], done()),
+        for (id, (action, names, outcome)) in (1..).zip([
+            (Action::Cordon, &["a"][..], done()),
+            (Action::Drain, &["b"], stopped),
+            (Action::Cordon, &["c", "d"], failed()),
+            (Action::Cordon, &["refused"], failed()),
+            (Action::Cordon, &["unsent"], Some(Err("no journal".into()))),
+            (Action::Cordon, &["running"], None),
+            (Action::Refresh, &["routine"], done()),
         ]) {
-            queue.begin_plan(id, &plan(verb, names), &format!("reason {id}"));
+            queue.begin_plan(id, &plan(action, names), &format!("reason {id}"));
             if let Some(outcome) = outcome {
                 queue.finish(id, &outcome);
             }

@@ -65,11 +65,11 @@ fn show(app: &mut App, note: Option<Note>) {
 
 /// Opens the dialog on the newest change.
 pub(crate) fn open(app: &mut App) {
-    if !app.scribes {
-        return app.say("no PROGRESS.md is configured: set [journal] progress");
+    if !app.has_progress_log {
+        return app.notify("no PROGRESS.md is configured: set [journal] progress");
     }
     match Note::new(app.notes.proposals()) {
-        None => app.say("no changes need a note"),
+        None => app.notify("no changes need a note"),
         note => show(app, note),
     }
 }
@@ -89,7 +89,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) -> Vec<Effe
 fn append(app: &mut App, note: Box<Note>) -> Vec<Effect> {
     let line = note.draft.line();
     let Some((task, description)) = line.split_once(" - ") else {
-        app.say("expected format: what was done - how and why");
+        app.notify("expected format: what was done - how and why");
         app.modal = Some(Modal::Note(note));
         return Vec::new();
     };

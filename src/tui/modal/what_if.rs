@@ -8,7 +8,8 @@ use super::Modal;
 use crate::{
     domain::Kind,
     insight::capacity::{
-        Answer, Blade, Footprint, Landing, Level, Reason, Share, Wish, sizes, what_if, with_reserve,
+        Answer, Footprint, Level, NodeCapacity, Placement, Reason, Share, WorkloadRequest, sizes,
+        what_if, with_reserve,
     },
     tui::{
         app::App,
@@ -20,12 +21,12 @@ use crate::{
 };
 
 /// Width of `100→100%` with a leading space.
-const FIGURES: usize = 9;
+const PERCENT_WIDTH: usize = 9;
 /// Lines reserved for the reasons, so that the key hints below do not move.
-const REASONS: usize = 5;
+const REASON_LINES: usize = 5;
 
 /// Maximum number of characters accepted from a paste.
-const LONGEST: usize = 200;
+const MAX_PASTE_CHARS: usize = 200;
 
 /// The query and its result.
 pub(crate) struct WhatIf {
@@ -37,14 +38,14 @@ pub(crate) struct WhatIf {
     /// Inventory version from which the result was computed.
     facts: u64,
     /// Whether the result includes the simulated loss of each node.
-    whole: bool,
+    complete: bool,
 }
 
 /// Opens the dialog with the smallest size.
 pub(crate) fn open(app: &mut App) {
     let has_rows = |kind| app.inventory.freshness(kind).has_rows();
     if !has_rows(Kind::Node) || !has_rows(Kind::Pod) {
-        return app.say("cannot simulate: the nodes and their pods are not known");
+        return app.notify("cannot simulate: the nodes and their pods are not known");
     }
     let size = sizes(&app.profile).into_iter().next();
     let mut form = WhatIf {
@@ -52,55 +53,58 @@ pub(crate) fn open(app: &mut App) {
         picked: true,
         answer: Err(String::new()),
         facts: 0,
-        whole: false,
+        complete: false,
     };
-    form.ask(app, false);
+    form.simulate(app, false);
     app.modal = Some(Modal::WhatIf(Box::new(form)));
 }
 
 impl WhatIf {
     /// Whether part of the result is deferred until the keyboard is idle.
-    pub(crate) const fn waits(&self) -> bool {
-        !self.whole
+    pub(crate) const fn is_incomplete(&self) -> bool {
+        !self.complete
     }
 
-    fn wish(&self, app: &App) -> Result<Wish, String> {
-        let wish = Wish::parse(&self.text, &app.profile)?;
+    fn request(&self, app: &App) -> Result<WorkloadRequest, String> {
+        let request = WorkloadRequest::parse(&self.text, &app.profile)?;
         let namespace = app.namespace.as_deref().unwrap_or_default().into();
-        Ok(Wish { namespace, ..wish })
+        Ok(WorkloadRequest {
+            namespace,
+            ..request
+        })
     }
 
-    fn ask(&mut self, app: &App, whole: bool) {
-        let reckon = if whole { with_reserve } else { what_if };
-        let wish = self.wish(app);
-        self.whole = whole || wish.is_err();
-        self.answer = wish.map(|wish| reckon(&app.inventory, &app.profile, &wish));
+    fn simulate(&mut self, app: &App, complete: bool) {
+        let compute = if complete { with_reserve } else { what_if };
+        let request = self.request(app);
+        self.complete = complete || request.is_err();
+        self.answer = request.map(|request| compute(&app.inventory, &app.profile, &request));
         self.facts = app.inventory.facts();
     }
 
     /// Replaces the text with a request that was picked with the keys.
-    fn pick(&mut self, wish: &Wish) {
-        self.text = wish.to_string();
+    fn pick(&mut self, request: &WorkloadRequest) {
+        self.text = request.to_string();
         self.picked = true;
     }
 
     /// Changes the replica count by `change`.
     fn count(&mut self, app: &App, change: i64) {
-        if let Ok(mut wish) = self.wish(app) {
-            let count = i64::from(wish.count) + change;
-            wish.count = u32::try_from(count.max(1)).unwrap_or(1);
-            self.pick(&wish);
+        if let Ok(mut request) = self.request(app) {
+            let count = i64::from(request.count) + change;
+            request.count = u32::try_from(count.max(1)).unwrap_or(1);
+            self.pick(&request);
         }
     }
 
     /// Selects the next or the previous size of the profile.
     fn size(&mut self, app: &App, back: bool) {
         let sizes = sizes(&app.profile);
-        let mut wish = self.wish(app).unwrap_or(Wish {
+        let mut request = self.request(app).unwrap_or(WorkloadRequest {
             count: 1,
-            ..Wish::default()
+            ..WorkloadRequest::default()
         });
-        let at = sizes.iter().position(|size| *size == wish.size);
+        let at = sizes.iter().position(|size| *size == request.size);
         let next = match (at, back) {
             (None, false) => 0,
             (None | Some(0), true) => sizes.len().saturating_sub(1),
@@ -108,8 +112,8 @@ impl WhatIf {
             (Some(at), false) => (at + 1) % sizes.len(),
         };
         if let Some(size) = sizes.into_iter().nth(next) {
-            wish.size = size;
-            self.pick(&wish);
+            request.size = size;
+            self.pick(&request);
         }
     }
 
@@ -123,19 +127,19 @@ impl WhatIf {
 }
 
 /// Calls `edit` on the form if it is open.
-fn with_form(app: &mut App, how: impl FnOnce(&mut WhatIf, &App)) {
-    let is_form = |one: &mut Modal| matches!(one, Modal::WhatIf(_));
+fn with_form(app: &mut App, edit: impl FnOnce(&mut WhatIf, &App)) {
+    let is_form = |modal: &mut Modal| matches!(modal, Modal::WhatIf(_));
     if let Some(Modal::WhatIf(mut form)) = app.modal.take_if(is_form) {
-        how(&mut form, app);
+        edit(&mut form, app);
         app.modal = Some(Modal::WhatIf(form));
     }
 }
 
 /// Completes the result once the keyboard is idle, and recomputes it if the cluster has changed.
-pub(crate) fn look_again(app: &mut App) {
+pub(crate) fn refresh(app: &mut App) {
     with_form(app, |form, app| {
-        if form.waits() || form.facts != app.inventory.facts() {
-            form.ask(app, true);
+        if form.is_incomplete() || form.facts != app.inventory.facts() {
+            form.simulate(app, true);
         }
     });
 }
@@ -143,11 +147,11 @@ pub(crate) fn look_again(app: &mut App) {
 /// Inserts pasted text as if it were typed.
 pub(crate) fn paste(app: &mut App, text: &str) {
     with_form(app, |form, app| {
-        let harmless = text.chars().filter(|letter| !letter.is_control());
-        for letter in harmless.take(LONGEST) {
+        let printable = text.chars().filter(|letter| !letter.is_control());
+        for letter in printable.take(MAX_PASTE_CHARS) {
             form.type_letter(letter);
         }
-        form.ask(app, false);
+        form.simulate(app, false);
     });
 }
 
@@ -170,7 +174,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Ef
         KeyCode::Char(letter) if plain => form.type_letter(letter),
         _ => {}
     }
-    form.ask(app, false);
+    form.simulate(app, false);
     app.modal = Some(Modal::WhatIf(form));
     Vec::new()
 }
@@ -182,21 +186,26 @@ pub(crate) fn lines(app: &App, form: &WhatIf, room: usize, height: usize) -> Vec
     lines.extend([choices(app, form, room), Line::raw("")]);
     // the lines above, the header, the total and a blank line
     let fixed = lines.len() + 4;
-    let most = height.saturating_sub(fixed + REASONS).max(1);
+    let max_nodes = height.saturating_sub(fixed + REASON_LINES).max(1);
     match &form.answer {
         Ok(answer) => {
             lines.push(verdict(theme, answer, room));
             lines.push(Line::raw(""));
-            lines.extend(blades(app, answer, room, most));
+            lines.extend(node_lines(app, answer, room, max_nodes));
             let left = height.saturating_sub(lines.len());
-            lines.extend(reasons(theme, &answer.reasons, room, left.min(REASONS)));
+            lines.extend(reasons(
+                theme,
+                &answer.reasons,
+                room,
+                left.min(REASON_LINES),
+            ));
         }
-        Err(why) => {
-            let why = wrap(&clean(why), room.saturating_sub(4));
-            let said = why.into_iter().map(|line| format!("   {line}"));
-            lines.extend(said.map(|line| Line::styled(line, theme.warning())));
-            let blades = app.derived.blades.len().min(most);
-            lines.resize(fixed + blades + REASONS, Line::raw(""));
+        Err(err) => {
+            let wrapped = wrap(&clean(err), room.saturating_sub(4));
+            let indented = wrapped.into_iter().map(|line| format!("   {line}"));
+            lines.extend(indented.map(|line| Line::styled(line, theme.warning())));
+            let node_count = app.derived.nodes.len().min(max_nodes);
+            lines.resize(fixed + node_count + REASON_LINES, Line::raw(""));
         }
     }
     lines
@@ -215,13 +224,13 @@ fn typed(theme: &Theme, form: &WhatIf, room: usize) -> Vec<Line<'static>> {
 /// Renders the available sizes and highlights the selected one.
 fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
     let theme = &app.theme;
-    let chosen = form.wish(app).ok().map(|wish| wish.size);
+    let chosen = form.request(app).ok().map(|request| request.size);
     let mut spans = vec![Span::styled(" pods", theme.dim())];
-    let mut machines = false;
+    let mut has_vm_label = false;
     for size in sizes(&app.profile) {
-        if size.machine && !machines {
+        if size.machine && !has_vm_label {
             spans.push(Span::styled("    VMs", theme.dim()));
-            machines = true;
+            has_vm_label = true;
         }
         let style = if chosen.as_ref() == Some(&size) {
             theme.accent()
@@ -232,9 +241,9 @@ fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
     }
     if let Some(size) = chosen.filter(|size| !size.name.is_empty()) {
         let taken: usize = spans.iter().map(|span| width(&span.content)).sum();
-        let words = amounts(&size);
-        if taken + width(&words) + 4 <= room {
-            spans.push(Span::styled(format!("    {words}"), theme.dim()));
+        let summary = amounts(&size);
+        if taken + width(&summary) + 4 <= room {
+            spans.push(Span::styled(format!("    {summary}"), theme.dim()));
         }
     }
     Line::from(spans)
@@ -249,56 +258,63 @@ fn amounts(size: &Footprint) -> String {
 fn verdict(theme: &Theme, answer: &Answer, room: usize) -> Line<'static> {
     let (symbol, style) = theme.symbol(answer.level);
     let memory = bytes(answer.each[1].value().unsigned_abs());
-    let takes = format!("uses {}", answer.consumes());
+    let total = format!("uses {}", answer.consumes());
     let each = format!("   each requests {} CPU, {memory}", answer.each[0]);
-    let words = match width(&takes) + width(&each) + 14 <= room {
-        true => takes + &each,
-        false => takes,
+    let summary = match width(&total) + width(&each) + 14 <= room {
+        true => total + &each,
+        false => total,
     };
     let style = style.add_modifier(ratatui::style::Modifier::BOLD);
     Line::from(vec![
         Span::styled(format!(" {symbol} {:8}", answer.verdict()), style),
-        Span::styled(format!(" {words}"), theme.text()),
+        Span::styled(format!(" {summary}"), theme.text()),
     ])
 }
 
 /// Renders each node before and after, then the total. If not all nodes fit, those that receive the
 /// most replicas come first.
-fn blades(app: &App, answer: &Answer, room: usize, most: usize) -> Vec<Line<'static>> {
+fn node_lines(app: &App, answer: &Answer, room: usize, max_nodes: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    let mut landings: Vec<&Landing> = answer.landings.iter().collect();
-    if landings.len() > most {
-        landings.sort_by_key(|one| std::cmp::Reverse(one.count));
+    let mut placements: Vec<&Placement> = answer.landings.iter().collect();
+    if placements.len() > max_nodes {
+        placements.sort_by_key(|placement| std::cmp::Reverse(placement.count));
     }
-    let hidden = landings.len().saturating_sub(most);
-    landings.truncate(most);
-    let labels = landings.iter().map(|one| width(&one.before.label));
+    let hidden = placements.len().saturating_sub(max_nodes);
+    placements.truncate(max_nodes);
+    let labels = placements
+        .iter()
+        .map(|placement| width(&placement.before.label));
     let names = labels.max().unwrap_or(0).clamp(5, 16);
-    let taken = 3 + names + 1 + 2 * FIGURES + 2 + 6;
+    let taken = 3 + names + 1 + 2 * PERCENT_WIDTH + 2 + 6;
     let cells = (room.saturating_sub(taken) / 2).clamp(4, 30);
     let head = format!(
         "{}{}{}",
         " ".repeat(names + 4),
-        pad("cpu  ▓ now ▒ new", cells + FIGURES + 2, false),
-        pad("memory", cells + FIGURES, false),
+        pad("cpu  ▓ now ▒ new", cells + PERCENT_WIDTH + 2, false),
+        pad("memory", cells + PERCENT_WIDTH, false),
     );
     let mut lines = vec![Line::styled(head, theme.dim())];
     let bounds = &app.profile.thresholds;
-    for one in landings {
-        let share = |of: fn(&Blade) -> &Share| {
+    for placement in placements {
+        let share = |of: fn(&NodeCapacity) -> &Share| {
             let bounds = [bounds.blade_warning, bounds.blade_critical];
-            change(theme, cells, [of(&one.before), of(&one.after)], bounds)
+            change_bar(
+                theme,
+                cells,
+                [of(&placement.before), of(&placement.after)],
+                bounds,
+            )
         };
-        let level = one.after.level.min(Level::Warning);
-        let shares = [share(|blade| &blade.cpu), share(|blade| &blade.memory)];
-        let name = pad(&one.after.label, names, false);
-        lines.push(row(theme, level, name, shares, one.count));
+        let level = placement.after.level.min(Level::Warning);
+        let shares = [share(|node| &node.cpu), share(|node| &node.memory)];
+        let name = pad(&placement.after.label, names, false);
+        lines.push(row(theme, level, name, shares, placement.count));
     }
     let bounds = [bounds.cluster_warning, bounds.cluster_critical];
     let (before, after) = (&answer.before, &answer.after);
     let shares = [
-        change(theme, cells, [&before.cpu, &after.cpu], bounds),
-        change(theme, cells, [&before.memory, &after.memory], bounds),
+        change_bar(theme, cells, [&before.cpu, &after.cpu], bounds),
+        change_bar(theme, cells, [&before.memory, &after.memory], bounds),
     ];
     let name = if hidden > 0 {
         "all incl. hidden"
@@ -327,17 +343,17 @@ fn row(
     spans.extend(cpu);
     spans.push(Span::raw("  "));
     spans.extend(memory);
-    let came = if count > 0 {
+    let added = if count > 0 {
         format!("+{count}")
     } else {
         String::new()
     };
-    spans.push(Span::styled(pad(&came, 6, true), theme.accent()));
+    spans.push(Span::styled(pad(&added, 6, true), theme.accent()));
     Line::from(spans)
 }
 
 /// Renders a bar of the current and the additional requests, followed by both percentages.
-fn change(
+fn change_bar(
     theme: &Theme,
     cells: usize,
     [before, after]: [&Share; 2],
@@ -354,14 +370,19 @@ fn change(
     };
     let level = Level::of(then, warning, critical).min(Level::Warning);
     spans.push(Span::styled(
-        pad(&figures, FIGURES, true),
+        pad(&figures, PERCENT_WIDTH, true),
         theme.level(level),
     ));
     spans
 }
 
 /// Renders the reasons for the verdict on a fixed number of lines, so that nothing below moves.
-fn reasons(theme: &Theme, reasons: &[Reason], room: usize, most: usize) -> Vec<Line<'static>> {
+fn reasons(
+    theme: &Theme,
+    reasons: &[Reason],
+    room: usize,
+    line_count: usize,
+) -> Vec<Line<'static>> {
     let mut lines = vec![Line::raw("")];
     for reason in reasons {
         let (symbol, style) = match reason.level {
@@ -376,6 +397,6 @@ fn reasons(theme: &Theme, reasons: &[Reason], room: usize, most: usize) -> Vec<L
             ]));
         }
     }
-    lines.resize(most, Line::raw(""));
+    lines.resize(line_count, Line::raw(""));
     lines
 }

@@ -11,57 +11,85 @@ use crate::{
     inventory::{Inventory, SourceId, SourceState},
     tui::{
         app::App,
-        table::kinds::{app_level, goes_to, health_word, operation_word},
+        table::kinds::{app_level, destination_namespace, health_label, operation_label},
         text::{age, fit, pad},
         widgets::{fresh_mark, fresh_message},
     },
 };
 
-pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
+pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     let apps = app.inventory.apps.iter();
-    let apps: Vec<_> = apps.filter(|one| app.looks_at(goes_to(one))).collect();
+    let apps: Vec<_> = apps
+        .filter(|application| app.shows_namespace(destination_namespace(application)))
+        .collect();
     let freshness = &freshness(&app.inventory);
-    let is_bad = |one: &&Arc<Application>| app_level(one) > Level::Ok;
-    let (mut bad, fine): (Vec<&Arc<Application>>, Vec<&Arc<Application>>) =
-        apps.iter().copied().partition(is_bad);
-    bad.sort_by_key(|one| std::cmp::Reverse(app_level(one)));
-    let healthy = fine.len();
-    let listed = bad.iter().chain(fine.iter().take(most));
+    let needs_attention = |application: &&Arc<Application>| app_level(application) > Level::Ok;
+    let (mut unhealthy, others): (Vec<&Arc<Application>>, Vec<&Arc<Application>>) =
+        apps.iter().copied().partition(needs_attention);
+    unhealthy.sort_by_key(|application| std::cmp::Reverse(app_level(application)));
+    let healthy = others.len();
+    let listed = unhealthy.iter().chain(others.iter().take(limit));
     let widths = [
-        column(listed.map(|one| called(app, one)), 6, 26) + 1,
-        column(bad.iter().map(|one| one.sync.as_str()), 6, 12) + 1,
-        column(bad.iter().map(|one| health_word(one)), 7, 12) + 1,
+        column(
+            listed.map(|application| display_name(app, application)),
+            6,
+            26,
+        ) + 1,
+        column(
+            unhealthy
+                .iter()
+                .map(|application| application.sync.as_str()),
+            6,
+            12,
+        ) + 1,
+        column(
+            unhealthy
+                .iter()
+                .map(|application| health_label(application)),
+            7,
+            12,
+        ) + 1,
     ];
     let mut lines = source_status::pane_lines(app, source_status::argo, width);
-    let told = lines.len();
-    lines.extend(bad.into_iter().map(|one| line(app, one, widths, width)));
+    let status_lines = lines.len();
+    lines.extend(
+        unhealthy
+            .into_iter()
+            .map(|application| line(app, application, widths, width)),
+    );
     if healthy > 0 {
-        let word = if lines.len() == told {
+        let label = if lines.len() == status_lines {
             " healthy, in sync"
         } else {
             " healthy"
         };
         lines.push(PaneLine::plain(Line::from(vec![
             Span::styled(" ● ", app.theme.good()),
-            Span::styled(format!("{healthy}{word}"), app.theme.dim()),
+            Span::styled(format!("{healthy}{label}"), app.theme.dim()),
         ])));
     }
-    let told = lines.len();
-    let others = fine.into_iter().take(most);
-    lines.extend(others.map(|one| line(app, one, widths, width)));
-    let spare = lines.len() - told;
-    let by_api = apps.iter().filter(|one| one.via == AppVia::Api).count();
+    let required = lines.len();
+    let optional = others.into_iter().take(limit);
+    lines.extend(optional.map(|application| line(app, application, widths, width)));
+    let spare = lines.len() - required;
+    let by_api = apps
+        .iter()
+        .filter(|application| application.via == AppVia::Api)
+        .count();
     let via = match (by_api, apps.len()) {
         (_, 0) => String::new(),
         (0, _) => " · Kubernetes".into(),
-        (some, all) if some == all => " · API".into(),
-        (some, _) => format!(" · {some} by API"),
+        (count, all) if count == all => " · API".into(),
+        (count, _) => format!(" · {count} by API"),
     };
     Pane {
         title: titled(&format!("Argo CD{via}"), freshness, &apps.len().to_string()),
         mark: source_status::mark(app, source_status::argo)
             .unwrap_or_else(|| fresh_mark(freshness, app.now)),
-        brief: tally(&app.theme, apps.iter().map(|one| app_level(one))),
+        brief: tally(
+            &app.theme,
+            apps.iter().map(|application| app_level(application)),
+        ),
         lines,
         spare,
         more: 0,
@@ -82,28 +110,38 @@ pub(in crate::tui) fn freshness(inventory: &Inventory) -> Freshness {
             SourceState::Connecting => Freshness::Waiting,
             SourceState::Live(_) | SourceState::Limited { .. } if are_awaited => Freshness::Waiting,
             SourceState::Live(at) | SourceState::Limited { at, .. } => Freshness::Live(*at),
-            SourceState::Stale { since, why, retry } => Freshness::Stale {
+            SourceState::Stale {
+                since,
+                why: reason,
+                retry,
+            } => Freshness::Stale {
                 since: *since,
-                why: why.clone(),
+                why: reason.clone(),
                 retry: *retry,
             },
-            SourceState::Unreachable { why, retry } => Freshness::Unreachable {
-                why: why.clone(),
+            SourceState::Unreachable { why: reason, retry } => Freshness::Unreachable {
+                why: reason.clone(),
                 retry: *retry,
             },
-            SourceState::Refused { why, advice } => {
-                let why = format!("{why}; {advice}").into();
+            SourceState::Refused {
+                why: reason,
+                advice,
+            } => {
+                let message = format!("{reason}; {advice}").into();
                 match status.heard {
                     Some(since) => Freshness::Stale {
                         since,
-                        why,
+                        why: message,
                         retry: None,
                     },
-                    None => Freshness::Unreachable { why, retry: None },
+                    None => Freshness::Unreachable {
+                        why: message,
+                        retry: None,
+                    },
                 }
             }
         })
-        .max_by_key(|one| match one {
+        .max_by_key(|freshness| match freshness {
             Freshness::Live(_) => 0,
             Freshness::Waiting => 1,
             Freshness::Stale { .. } => 2,
@@ -113,7 +151,7 @@ pub(in crate::tui) fn freshness(inventory: &Inventory) -> Freshness {
 }
 
 /// Returns the name of an application, prefixed with its Argo CD instance if there are several.
-fn called(app: &App, one: &Application) -> String {
+fn display_name(app: &App, application: &Application) -> String {
     let several = app
         .inventory
         .sources
@@ -121,74 +159,81 @@ fn called(app: &App, one: &Application) -> String {
         .filter(|id| source_status::argo(id).is_some())
         .count()
         > 1;
-    if several && !one.instance.is_empty() {
-        format!("{}/{}", one.instance, one.meta.name())
+    if several && !application.instance.is_empty() {
+        format!("{}/{}", application.instance, application.meta.name())
     } else {
-        one.meta.name().to_string()
+        application.meta.name().to_string()
     }
 }
 
-fn line(app: &App, one: &Application, widths: [usize; 3], width: u16) -> PaneLine {
+fn line(app: &App, application: &Application, widths: [usize; 3], width: u16) -> PaneLine {
     let [names, syncs, healths] = widths;
-    let level = app_level(one);
+    let level = app_level(application);
     let (symbol, style) = app.theme.symbol(level);
-    let object = Kind::App.at(&one.meta.key);
+    let object = Kind::App.at(&application.meta.key);
     let rest = usize::from(width).saturating_sub(3 + names + syncs + healths);
-    let drifted = one.sync != SyncStatus::Synced;
-    let ill = health_word(one) != Health::Healthy.as_str();
+    let drifted = application.sync != SyncStatus::Synced;
+    let unhealthy = health_label(application) != Health::Healthy.as_str();
     let line = Line::from(vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(
-            pad(&fit(&called(app, one), names - 1), names, false),
+            pad(
+                &fit(&display_name(app, application), names - 1),
+                names,
+                false,
+            ),
             app.theme.text(),
         ),
         Span::styled(
-            pad(one.sync.as_str(), syncs, false),
+            pad(application.sync.as_str(), syncs, false),
             app.theme
                 .level(if drifted { Level::Warning } else { Level::Ok }),
         ),
         Span::styled(
-            pad(health_word(one), healths, false),
-            app.theme.level(if ill { level } else { Level::Ok }),
+            pad(health_label(application), healths, false),
+            app.theme.level(if unhealthy { level } else { Level::Ok }),
         ),
-        Span::styled(fit(&tail(app, one, &object), rest), app.theme.dim()),
+        Span::styled(
+            fit(&explanation(app, application, &object), rest),
+            app.theme.dim(),
+        ),
     ]);
     PaneLine::about(line, object)
 }
 
 /// Explains why an application needs attention: the result of its sync, or its unhealthy resource.
-fn tail(app: &App, one: &Application, object: &ObjectRef) -> String {
-    let operation = one.operation.as_ref();
-    if one.error().is_some() || operation_word(one) != "-" {
+fn explanation(app: &App, application: &Application, object: &ObjectRef) -> String {
+    let operation = application.operation.as_ref();
+    if application.error().is_some() || operation_label(application) != "-" {
         let since = operation.and_then(|operation| operation.finished.or(operation.started));
         let ago = since.map_or_else(String::new, |at| format!(" {}", age(Some(at), app.now)));
         let cause = app
-            .surveys
+            .scans
             .found
             .as_ref()
             .and_then(|survey| survey.diagnoses.get(object)?.first())
             .map(|cause| cause.title.clone());
-        let why = cause.or_else(|| Some(one.error()?.message.to_string()));
-        let word = match (one.error(), operation_word(one)) {
+        let reason = cause.or_else(|| Some(application.error()?.message.to_string()));
+        let summary = match (application.error(), operation_label(application)) {
             (Some(error), _) if &*error.kind == "SyncError" => "sync failed".to_owned(),
-            (Some(error), _) => in_words(&error.kind),
-            (None, word) => format!("sync {}", word.to_lowercase()),
+            (Some(error), _) => humanize(&error.kind),
+            (None, phase) => format!("sync {}", phase.to_lowercase()),
         };
-        return format!("{word}{ago}: {}", why.unwrap_or_default())
+        return format!("{summary}{ago}: {}", reason.unwrap_or_default())
             .trim_end_matches([' ', ':'])
             .to_owned();
     }
-    if let Some(ill) = ill_part(app, one) {
-        return ill;
+    if let Some(resource) = unhealthy_resource(app, application) {
+        return resource;
     }
-    match app.inventory.self_heals(one) {
+    match app.inventory.self_heals(application) {
         count @ 3.. => format!("self-heal ×{count}"),
-        _ => one.health_message.to_string(),
+        _ => application.health_message.to_string(),
     }
 }
 
 /// Converts `ComparisonError` to `comparison error`.
-fn in_words(kind: &str) -> String {
+fn humanize(kind: &str) -> String {
     let mut words = String::new();
     for c in kind.chars() {
         if c.is_uppercase() && !words.is_empty() {
@@ -201,37 +246,37 @@ fn in_words(kind: &str) -> String {
 
 /// Finds the resource that makes an application unhealthy: by resource health, by Argo CD's health
 /// message, or by a workload that is not ready.
-fn ill_part(app: &App, one: &Application) -> Option<String> {
-    if matches!(one.true_health(), Health::Healthy | Health::Unknown) {
+fn unhealthy_resource(app: &App, application: &Application) -> Option<String> {
+    if matches!(application.true_health(), Health::Healthy | Health::Unknown) {
         return None;
     }
     let by_health = || {
-        let ill: Vec<_> = one
+        let unhealthy: Vec<_> = application
             .resources
             .iter()
-            .filter(|part| matches!(part.health, Some(Health::Degraded | Health::Missing)))
+            .filter(|resource| matches!(resource.health, Some(Health::Degraded | Health::Missing)))
             .collect();
-        let first = ill.first()?;
-        let more = match ill.len() - 1 {
+        let first = unhealthy.first()?;
+        let more = match unhealthy.len() - 1 {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
         Some(format!("{} {}{more}", first.kind, first.name))
     };
     let by_message = || {
-        let object = one.health_message.strip_prefix("Caused by ")?;
+        let object = application.health_message.strip_prefix("Caused by ")?;
         let (kind, name) = object.split_once(':')?;
         let kind = kind.rsplit('/').next()?;
         let name = name.rsplit('/').next()?;
         Some(format!("{kind} {name}"))
     };
     let by_workload = || {
-        one.resources.iter().find_map(|part| {
-            let object = ObjectRef::new(&part.kind, &part.namespace, &part.name);
+        application.resources.iter().find_map(|resource| {
+            let object = ObjectRef::new(&resource.kind, &resource.namespace, &resource.name);
             match app.inventory.object(&object)? {
                 Object::Workload(found) if found.ready < found.desired => Some(format!(
                     "{} {} {}/{} ready",
-                    part.kind, part.name, found.ready, found.desired
+                    resource.kind, resource.name, found.ready, found.desired
                 )),
                 _ => None,
             }
@@ -245,10 +290,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kinds_of_conditions_are_said_in_words() {
-        assert_eq!(in_words("ComparisonError"), "comparison error");
+    fn condition_types_are_humanized() {
+        assert_eq!(humanize("ComparisonError"), "comparison error");
         assert_eq!(
-            in_words("OrphanedResourceWarning"),
+            humanize("OrphanedResourceWarning"),
             "orphaned resource warning"
         );
     }

@@ -7,12 +7,12 @@ use crate::{
     domain::{Freshness, Kind, ObjectRef, Time},
     insight::{
         capacity::Level,
-        incidents::{Incident, Severity, Survey},
-        troubles::Trouble,
+        incidents::{Incident, Scan, Severity},
+        symptoms::Symptom,
     },
     tui::{
         app::App,
-        table::kinds::{concerns, incident_level as level, place},
+        table::kinds::{concerns, incident_level as level, namespace_of},
         text::{age, clean, width as cells, wrap},
         widgets::{fresh_mark, fresh_message},
     },
@@ -25,22 +25,22 @@ const INDENT: usize = 3;
 
 /// Builds the pane with at most `limit` incidents. With `show_fixes`, each also shows the first
 /// step of its fix.
-pub(super) fn pane(app: &App, width: u16, most: usize, roomy: bool) -> Pane {
+pub(super) fn pane(app: &App, width: u16, limit: usize, show_fixes: bool) -> Pane {
     let width = usize::from(width);
-    let (count, mut lines) = match &app.surveys.found {
+    let (count, mut lines) = match &app.scans.found {
         Some(survey) => (
             incidents(app, survey).count(),
-            surveyed(app, survey, (width, most), roomy),
+            incident_lines(app, survey, (width, limit), show_fixes),
         ),
-        None => (troubles(app).count(), unsurveyed(app, (width, most))),
+        None => (symptoms(app).count(), symptom_lines(app, (width, limit))),
     };
-    if let Some(line) = closed(app, width) {
+    if let Some(line) = resolved_line(app, width) {
         lines.insert(0, PaneLine::plain(line));
     }
     let title = format!("Incidents{}", counted(app).unwrap_or_default());
     Pane {
         title,
-        mark: if app.surveys.found.is_none() && !app.inventory.pods.is_empty() {
+        mark: if app.scans.found.is_none() && !app.inventory.pods.is_empty() {
             "◌ first scan".into()
         } else {
             fresh_mark(app.inventory.freshness(Kind::Pod), app.now)
@@ -48,21 +48,21 @@ pub(super) fn pane(app: &App, width: u16, most: usize, roomy: bool) -> Pane {
         brief: worst(app),
         lines,
         spare: 0,
-        more: count.saturating_sub(most),
+        more: count.saturating_sub(limit),
         empty: empty(app),
     }
 }
 
 /// Returns the incidents in the selected namespace, or all incidents if none is selected.
-fn incidents<'a>(app: &'a App, survey: &'a Survey) -> impl Iterator<Item = &'a Incident> {
+fn incidents<'a>(app: &'a App, survey: &'a Scan) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
-    all.filter(|one| concerns(one, app.namespace.as_deref()))
+    all.filter(|incident| concerns(incident, app.namespace.as_deref()))
 }
 
 /// Returns the symptoms that the cluster reports in the selected namespace.
-fn troubles(app: &App) -> impl Iterator<Item = &Trouble> {
-    let all = app.derived.troubles.iter();
-    all.filter(|one| app.looks_at(place(&one.object)))
+fn symptoms(app: &App) -> impl Iterator<Item = &Symptom> {
+    let all = app.derived.symptoms.iter();
+    all.filter(|symptom| app.shows_namespace(namespace_of(&symptom.object)))
 }
 
 /// Formats the number of critical incidents and warnings for a title.
@@ -75,33 +75,33 @@ pub(in crate::tui) fn counted(app: &App) -> Option<String> {
 /// Counts the critical incidents and the warnings. Returns `None` if there is no data to count from
 /// yet.
 pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
-    let (broken, all) = match &app.surveys.found {
+    let (broken, all) = match &app.scans.found {
         Some(survey) => {
             let all = || incidents(app, survey);
-            let broken = all().filter(|one| one.severity == Severity::Critical);
+            let broken = all().filter(|incident| incident.severity == Severity::Critical);
             (broken.count(), all().count())
         }
         // symptoms are not yet grouped into incidents: one problem would be counted many times
         None if !app.inventory.pods.is_empty() => return None,
         None => {
-            let broken = troubles(app).filter(|one| one.level == Level::Critical);
-            (broken.count(), troubles(app).count())
+            let broken = symptoms(app).filter(|symptom| symptom.level == Level::Critical);
+            (broken.count(), symptoms(app).count())
         }
     };
-    let seen = match app.inventory.freshness(Kind::Pod) {
+    let checked = match app.inventory.freshness(Kind::Pod) {
         // the pods loaded so far say nothing about the rest
         Freshness::Loading(..) => false,
         // report zero problems only after the first scan
         freshness => {
-            freshness.has_rows() && (app.surveys.found.is_some() || app.inventory.pods.is_empty())
+            freshness.has_rows() && (app.scans.found.is_some() || app.inventory.pods.is_empty())
         }
     };
-    (all > 0 || seen).then_some((broken, all - broken))
+    (all > 0 || checked).then_some((broken, all - broken))
 }
 
 /// Renders the most severe incident, for the one-line summary.
 fn worst(app: &App) -> Vec<Span<'static>> {
-    let survey = app.surveys.found.as_ref();
+    let survey = app.scans.found.as_ref();
     let Some(first) = survey.and_then(|survey| incidents(app, survey).next()) else {
         return Vec::new();
     };
@@ -113,9 +113,9 @@ fn worst(app: &App) -> Vec<Span<'static>> {
 }
 
 /// Renders the most recently resolved incident.
-fn closed(app: &App, width: usize) -> Option<Line<'static>> {
-    let first = app.surveys.closed.first()?;
-    let more = match app.surveys.closed.len() - 1 {
+fn resolved_line(app: &App, width: usize) -> Option<Line<'static>> {
+    let first = app.scans.closed.first()?;
+    let more = match app.scans.closed.len() - 1 {
         0 => String::new(),
         more => format!("+{more}  "),
     };
@@ -132,25 +132,25 @@ fn closed(app: &App, width: usize) -> Option<Line<'static>> {
 }
 
 /// Renders the incidents, each with the objects that it blocks.
-fn surveyed(
+fn incident_lines(
     app: &App,
-    survey: &Survey,
-    (width, most): (usize, usize),
-    roomy: bool,
+    survey: &Scan,
+    (width, limit): (usize, usize),
+    show_fixes: bool,
 ) -> Vec<PaneLine> {
     let mut lines = Vec::new();
-    for one in incidents(app, survey).take(most) {
+    for incident in incidents(app, survey).take(limit) {
         lines.extend(title(
             app,
-            level(one),
-            &one.title,
-            one.since,
-            &one.subject,
+            level(incident),
+            &incident.title,
+            incident.since,
+            &incident.subject,
             width,
         ));
-        lines.push(PaneLine::plain(second(app, survey, one, width)));
-        if roomy {
-            lines.extend(remedy(app, survey, one, width).map(PaneLine::plain));
+        lines.push(PaneLine::plain(detail_line(app, survey, incident, width)));
+        if show_fixes {
+            lines.extend(fix_line(app, survey, incident, width).map(PaneLine::plain));
         }
     }
     lines
@@ -204,22 +204,23 @@ fn title(
 
 /// Renders the second line: what an incident blocks, or else its evidence, and its cause with the
 /// certainty.
-fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Line<'static> {
-    let held = one.holds_up_words();
-    let whose = whose(survey, one);
-    let left = match (held.as_str(), &one.evidence) {
+fn detail_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> Line<'static> {
+    let blocked = incident.holds_up_words();
+    let owner = evidence_owner(survey, incident);
+    let left = match (blocked.as_str(), &incident.evidence) {
         // a single word of evidence tells the reader nothing
         ("", evidence) if !evidence.contains(' ') => String::new(),
-        ("", evidence) => format!("{whose}{}", clean(evidence)),
-        (held, _) => format!("blocks {held}"),
+        ("", evidence) => format!("{owner}{}", clean(evidence)),
+        (blocked, _) => format!("blocks {blocked}"),
     };
-    let label = one.cause_label();
+    let label = incident.cause_label();
     let fits = INDENT + 2 + cells(&left) + 2 + cells(&label) <= width;
-    let label = if fits || one.known_cause().is_none() || held.is_empty() && whose.is_empty() {
-        label
-    } else {
-        one.certainty().to_owned()
-    };
+    let label =
+        if fits || incident.known_cause().is_none() || blocked.is_empty() && owner.is_empty() {
+            label
+        } else {
+            incident.certainty().to_owned()
+        };
     let dim = app.theme.dim();
     let left = vec![Span::styled(
         format!("{}{left}", " ".repeat(INDENT + 2)),
@@ -230,15 +231,15 @@ fn second(app: &App, survey: &Survey, one: &Incident, width: usize) -> Line<'sta
 
 /// Returns the name of the Kubernetes object that an incident's evidence is about, as a prefix.
 /// Empty if that is the incident's own object.
-fn whose(survey: &Survey, one: &Incident) -> String {
+fn evidence_owner(survey: &Scan, incident: &Incident) -> String {
     let cause = survey
         .diagnoses
-        .get(&one.subject)
-        .and_then(|one| one.first());
+        .get(&incident.subject)
+        .and_then(|diagnosis| diagnosis.first());
     let evidence = cause.and_then(|cause| cause.evidence.first());
     let object = evidence.map(|evidence| &evidence.object);
     let is_other = |object: &&ObjectRef| {
-        let is_own = **object == one.subject || **object == one.root;
+        let is_own = **object == incident.subject || **object == incident.root;
         !is_own && Kind::parse(&object.kind).is_some()
     };
     let other = object.filter(is_other);
@@ -248,22 +249,29 @@ fn whose(survey: &Survey, one: &Incident) -> String {
 }
 
 /// Renders the first step of the fix.
-fn remedy(app: &App, survey: &Survey, one: &Incident, width: usize) -> Option<Line<'static>> {
-    let fix = &survey.diagnoses.get(&one.subject)?.first()?.fix;
+fn fix_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> Option<Line<'static>> {
+    let fix = &survey.diagnoses.get(&incident.subject)?.first()?.fix;
     let text = format!("{}→ {}", " ".repeat(INDENT + 2), clean(&fix.summary));
     let left = vec![Span::styled(text, app.theme.dim())];
     (!fix.summary.is_empty()).then(|| spread(left, Vec::new(), width))
 }
 
 /// Renders the symptoms that the cluster reports, until the first scan finishes.
-fn unsurveyed(app: &App, (width, most): (usize, usize)) -> Vec<PaneLine> {
+fn symptom_lines(app: &App, (width, limit): (usize, usize)) -> Vec<PaneLine> {
     let mut lines = Vec::new();
-    for one in troubles(app).take(most) {
-        let words = format!("{} {}", one.object.short(), one.what);
-        lines.extend(title(app, one.level, &words, one.since, &one.object, width));
-        if !one.why.is_empty() {
-            let why = format!("{}{}", " ".repeat(INDENT + 2), clean(&one.why));
-            let left = vec![Span::styled(why, app.theme.dim())];
+    for symptom in symptoms(app).take(limit) {
+        let summary = format!("{} {}", symptom.object.short(), symptom.what);
+        lines.extend(title(
+            app,
+            symptom.level,
+            &summary,
+            symptom.since,
+            &symptom.object,
+            width,
+        ));
+        if !symptom.why.is_empty() {
+            let reason = format!("{}{}", " ".repeat(INDENT + 2), clean(&symptom.why));
+            let left = vec![Span::styled(reason, app.theme.dim())];
             lines.push(PaneLine::plain(spread(left, Vec::new(), width)));
         }
     }

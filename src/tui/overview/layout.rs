@@ -6,59 +6,64 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{INCIDENTS, Pane, Place, draw, enough, incidents, pane};
+use super::{INCIDENTS, Pane, PaneArea, draw, incidents, object_limit, pane};
 use crate::tui::{
     app::{App, PANES},
     text::{fit, pad, width as cells, wrap},
 };
 
 /// Minimum width for two columns.
-const TWO: u16 = 110;
+const TWO_COLUMN_WIDTH: u16 = 110;
 /// Minimum width for three columns.
-const THREE: u16 = 170;
+const THREE_COLUMN_WIDTH: u16 = 170;
 /// Below this height the panes are stacked, whatever the width.
-const TALL: u16 = 24;
+const MIN_GRID_HEIGHT: u16 = 24;
 /// Minimum height of a pane, including its border.
-const LEAST: u16 = 4;
+const MIN_PANE_HEIGHT: u16 = 4;
 
 /// The position of each pane.
-type Places = Vec<Place>;
+type PaneAreas = Vec<PaneArea>;
 
 /// Draws all panes and returns their positions. On a narrow screen, the focused pane is large and
 /// the others get one line each.
-pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> Places {
-    if area.width < TWO || area.height < TALL {
+pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> PaneAreas {
+    if area.width < TWO_COLUMN_WIDTH || area.height < MIN_GRID_HEIGHT {
         return stacked(frame, area, app);
     }
-    let wide = area.width >= THREE;
+    let wide = area.width >= THREE_COLUMN_WIDTH;
     let shares: &[u16] = if wide { &[33, 34, 33] } else { &[46, 54] };
-    let places =
+    let columns =
         Layout::horizontal(shares.iter().map(|share| Constraint::Fill(*share))).split(area);
-    let told = |numbers: &[usize], place: &Rect| -> Vec<(usize, Pane)> {
-        let width = inside(place);
-        let tell = |number: &usize| {
-            let most = enough(app, *number, area.height);
-            (*number, pane(app, *number, width, most))
+    let build_panes = |numbers: &[usize], column_area: &Rect| -> Vec<(usize, Pane)> {
+        let width = inside(column_area);
+        let build = |number: &usize| {
+            let limit = object_limit(app, *number, area.height);
+            (*number, pane(app, *number, width, limit))
         };
-        numbers.iter().map(tell).collect()
+        numbers.iter().map(build).collect()
     };
-    let mut drawn = Places::new();
-    if let [left, middle, right] = places[..] {
-        drawn.extend(column(frame, left, app, told(&[0, 2, 4], &left)));
-        drawn.extend(column(frame, middle, app, told(&[INCIDENTS], &middle)));
-        drawn.extend(column(frame, right, app, told(&[3, 5], &right)));
-    } else if let [left, right] = places[..] {
-        let mut first = told(&[0, 2, 4], &left);
-        let mut second = told(&[INCIDENTS, 3], &right);
+    let mut drawn = PaneAreas::new();
+    if let [left, middle, right] = columns[..] {
+        drawn.extend(column(frame, left, app, build_panes(&[0, 2, 4], &left)));
+        drawn.extend(column(
+            frame,
+            middle,
+            app,
+            build_panes(&[INCIDENTS], &middle),
+        ));
+        drawn.extend(column(frame, right, app, build_panes(&[3, 5], &right)));
+    } else if let [left, right] = columns[..] {
+        let mut first = build_panes(&[0, 2, 4], &left);
+        let mut second = build_panes(&[INCIDENTS, 3], &right);
         // put the last pane in the column with more room left
         let spare = |panes: &[(usize, Pane)], width: u16| {
-            let needs = panes.iter().map(|(_, pane)| need(pane, width));
+            let needs = panes.iter().map(|(_, pane)| preferred_height(pane, width));
             area.height.saturating_sub(needs.sum())
         };
         if spare(&first, left.width) > spare(&second, right.width) {
-            first.extend(told(&[5], &left));
+            first.extend(build_panes(&[5], &left));
         } else {
-            second.extend(told(&[5], &right));
+            second.extend(build_panes(&[5], &right));
         }
         drawn.extend(column(frame, left, app, first));
         drawn.extend(column(frame, right, app, second));
@@ -72,19 +77,24 @@ const fn inside(area: &Rect) -> u16 {
 }
 
 /// Draws panes in a column, each as tall as it needs.
-fn column(frame: &mut Frame<'_>, area: Rect, app: &App, mut panes: Vec<(usize, Pane)>) -> Places {
-    let need = |pane: &Pane| need(pane, area.width);
+fn column(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    app: &App,
+    mut panes: Vec<(usize, Pane)>,
+) -> PaneAreas {
+    let need = |pane: &Pane| preferred_height(pane, area.width);
     let needed: u16 = panes.iter().map(|(_, pane)| need(pane)).sum();
     if let Some((_, pane)) = panes.iter_mut().find(|(number, _)| *number == INCIDENTS) {
-        let most = enough(app, INCIDENTS, area.height);
-        let roomy = incidents::pane(app, inside(&area), most, true);
-        if needed - need(pane) + need(&roomy) <= area.height {
-            *pane = roomy;
+        let limit = object_limit(app, INCIDENTS, area.height);
+        let with_fixes = incidents::pane(app, inside(&area), limit, true);
+        if needed - need(pane) + need(&with_fixes) <= area.height {
+            *pane = with_fixes;
         }
     }
-    let needs: Vec<Need> = panes
+    let needs: Vec<HeightRequest> = panes
         .iter()
-        .map(|(number, pane)| Need {
+        .map(|(number, pane)| HeightRequest {
             rows: need(pane),
             spare: u16::try_from(pane.spare).unwrap_or(u16::MAX),
             // incidents may take twice the space of any other pane
@@ -92,17 +102,17 @@ fn column(frame: &mut Frame<'_>, area: Rect, app: &App, mut panes: Vec<(usize, P
         })
         .collect();
     let mut y = area.y;
-    let mut drawn = Places::new();
+    let mut drawn = PaneAreas::new();
     for ((number, pane), height) in panes.iter().zip(heights(&needs, area.height)) {
-        let place = Rect { y, height, ..area };
-        drawn.push(draw(frame, place, app, *number, pane));
+        let pane_area = Rect { y, height, ..area };
+        drawn.push(draw(frame, pane_area, app, *number, pane));
         y += height;
     }
     drawn
 }
 
 /// Returns the preferred height of a pane.
-fn need(pane: &Pane, width: u16) -> u16 {
+fn preferred_height(pane: &Pane, width: u16) -> u16 {
     let lines = match pane.lines.len() - pane.spare {
         0 => wrap(&pane.empty, usize::from(width).saturating_sub(4)).len(),
         lines => lines,
@@ -112,7 +122,7 @@ fn need(pane: &Pane, width: u16) -> u16 {
 }
 
 /// The height that a pane requests.
-struct Need {
+struct HeightRequest {
     /// Preferred rows, including the border.
     rows: u16,
     /// Additional rows that the pane can fill.
@@ -122,17 +132,20 @@ struct Need {
 
 /// Distributes the rows. Small requests are met in full and the other panes share the rest by
 /// weight. Leftover rows go to panes that can fill them, and then to the last pane.
-fn heights(needs: &[Need], room: u16) -> Vec<u16> {
-    let mut given: Vec<u16> = needs.iter().map(|need| LEAST.min(need.rows)).collect();
+fn heights(needs: &[HeightRequest], room: u16) -> Vec<u16> {
+    let mut given: Vec<u16> = needs
+        .iter()
+        .map(|need| MIN_PANE_HEIGHT.min(need.rows))
+        .collect();
     let mut left = room.saturating_sub(given.iter().sum());
     while left > 0 {
-        let poorest = |most: fn(&Need) -> u16| {
+        let most_starved = |limit: fn(&HeightRequest) -> u16| {
             (0..needs.len())
-                .filter(|at| given[*at] < most(&needs[*at]))
+                .filter(|at| given[*at] < limit(&needs[*at]))
                 .min_by_key(|at| given[*at] * 2 / needs[*at].weight)
         };
-        let wanted = poorest(|need| need.rows)
-            .or_else(|| poorest(|need| need.rows.saturating_add(need.spare)));
+        let wanted = most_starved(|need| need.rows)
+            .or_else(|| most_starved(|need| need.rows.saturating_add(need.spare)));
         let Some(at) = wanted.or(needs.len().checked_sub(1)) else {
             break;
         };
@@ -144,17 +157,17 @@ fn heights(needs: &[Need], room: u16) -> Vec<u16> {
 }
 
 /// Draws the focused pane, and one line for each of the others.
-fn stacked(frame: &mut Frame<'_>, area: Rect, app: &App) -> Places {
+fn stacked(frame: &mut Frame<'_>, area: Rect, app: &App) -> PaneAreas {
     let others = u16::try_from(PANES.len() - 1).unwrap_or(5);
     let height = area
         .height
         .saturating_sub(others)
-        .max(LEAST)
+        .max(MIN_PANE_HEIGHT)
         .min(area.height);
-    let most = enough(app, app.pane, area.height);
-    let focused = pane(app, app.pane, inside(&area), most);
-    let place = Rect { height, ..area };
-    let mut drawn = vec![draw(frame, place, app, app.pane, &focused)];
+    let limit = object_limit(app, app.pane, area.height);
+    let focused = pane(app, app.pane, inside(&area), limit);
+    let pane_area = Rect { height, ..area };
+    let mut drawn = vec![draw(frame, pane_area, app, app.pane, &focused)];
     let lines = (0..PANES.len()).filter(|number| *number != app.pane);
     for (y, number) in (area.y + height..area.bottom()).zip(lines) {
         let line = Rect {
@@ -163,7 +176,7 @@ fn stacked(frame: &mut Frame<'_>, area: Rect, app: &App) -> Places {
             ..area
         };
         frame.render_widget(brief(app, number, area.width), line);
-        drawn.push(Place {
+        drawn.push(PaneArea {
             number,
             area: line,
             rows: Vec::new(),
@@ -197,7 +210,7 @@ mod tests {
     use super::*;
 
     fn shared(needs: &[(u16, u16, u16)], room: u16) -> Vec<u16> {
-        let needs = needs.iter().map(|(rows, spare, weight)| Need {
+        let needs = needs.iter().map(|(rows, spare, weight)| HeightRequest {
             rows: *rows,
             spare: *spare,
             weight: *weight,
@@ -206,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn who_needs_little_gets_it_and_the_others_share_the_rest() {
+    fn small_requests_are_met_and_other_panes_share_the_rest() {
         assert_eq!(shared(&[(8, 0, 1), (30, 0, 1), (5, 0, 1)], 36), [8, 23, 5]);
         assert_eq!(
             shared(&[(40, 0, 2), (20, 0, 1), (20, 0, 1)], 40),
@@ -216,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_needs_goes_to_who_can_fill_it() {
+    fn leftover_rows_go_to_panes_that_can_fill_them() {
         assert_eq!(shared(&[(6, 0, 1), (6, 0, 1)], 20), [6, 14]);
         assert_eq!(shared(&[(6, 9, 1), (6, 0, 1)], 18), [12, 6]);
         assert_eq!(shared(&[(6, 2, 1), (6, 0, 1)], 18), [8, 10]);

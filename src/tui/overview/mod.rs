@@ -16,7 +16,7 @@ use ratatui::{
     widgets::{Paragraph, Wrap},
 };
 
-pub(super) use incidents::{counted, counts as troubles};
+pub(super) use incidents::{counted, counts as incident_counts};
 pub(super) use layout::overview;
 
 use super::{
@@ -69,12 +69,12 @@ const INCIDENTS: usize = 1;
 
 /// Builds the pane with this zero-based index for `width` cells. Long lists stop at `limit`
 /// objects, so that invisible lines are not laid out.
-pub(super) fn pane(app: &App, number: usize, width: u16, most: usize) -> Pane {
+pub(super) fn pane(app: &App, number: usize, width: u16, limit: usize) -> Pane {
     match number {
-        0 => nodes::pane(app, width, most),
-        INCIDENTS => incidents::pane(app, width, most, false),
-        2 => storage::pane(app, width, most),
-        3 => argocd::pane(app, width, most),
+        0 => nodes::pane(app, width, limit),
+        INCIDENTS => incidents::pane(app, width, limit, false),
+        2 => storage::pane(app, width, limit),
+        3 => argocd::pane(app, width, limit),
         4 => vms::pane(app, width),
         _ => proxmox::pane(app, width),
     }
@@ -86,8 +86,8 @@ pub(super) fn objects(app: &App, number: usize) -> Vec<ObjectRef> {
 }
 
 /// Returns at least the first `limit` selectable objects, if the pane has that many.
-fn first_objects(app: &App, number: usize, most: usize) -> Vec<ObjectRef> {
-    let lines = pane(app, number, 80, most).lines.into_iter();
+fn first_objects(app: &App, number: usize, limit: usize) -> Vec<ObjectRef> {
+    let lines = pane(app, number, 80, limit).lines.into_iter();
     lines.filter_map(|line| line.object).collect()
 }
 
@@ -100,7 +100,7 @@ pub(super) fn selected(app: &App) -> Option<ObjectRef> {
 }
 
 /// The position at which a pane was drawn.
-pub(super) struct Place {
+pub(super) struct PaneArea {
     /// Zero-based index of the pane.
     pub number: usize,
     /// Area of the pane, including its border.
@@ -109,7 +109,7 @@ pub(super) struct Place {
     rows: Vec<Option<usize>>,
 }
 
-impl Place {
+impl PaneArea {
     /// Returns the index of the object at screen row `y`.
     pub(super) fn object_at(&self, y: u16) -> Option<usize> {
         let row = y.checked_sub(self.area.y + 1)?;
@@ -118,8 +118,8 @@ impl Place {
 }
 
 /// Draws a pane.
-fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane) -> Place {
-    let mut place = Place {
+fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane) -> PaneArea {
+    let mut drawn = PaneArea {
         number,
         area,
         rows: Vec::new(),
@@ -136,7 +136,7 @@ fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane
         let text = Line::styled(pane.empty.clone(), app.theme.dim());
         let text = Paragraph::new(text).wrap(Wrap { trim: true });
         frame.render_widget(text, room);
-        return place;
+        return drawn;
     }
     let cursor = selected_line(pane, app.cursors[number]);
     let visible = usize::from(inner.height);
@@ -145,7 +145,7 @@ fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane
             .saturating_sub(visible)
             .min(pane.lines.len().saturating_sub(visible))
     });
-    place.rows = rows(pane, offset, visible);
+    drawn.rows = rows(pane, offset, visible);
     for (line, content) in pane.lines.iter().enumerate().skip(offset).take(visible) {
         let y = inner.y + u16::try_from(line - offset).unwrap_or_default();
         let row = Rect {
@@ -167,7 +167,7 @@ fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, number: usize, pane: &Pane
     if hidden > 0 && area.width > 20 {
         on_border(frame, inner, &format!(" {hidden} more "), app.theme.dim());
     }
-    place
+    drawn
 }
 
 /// Counts the objects below the visible lines. An object counts once, however many lines it takes.
@@ -206,7 +206,7 @@ fn selected_line(pane: &Pane, cursor: usize) -> Option<usize> {
 }
 
 /// Returns how many objects are needed to fill `height` lines around the cursor of a pane.
-fn enough(app: &App, number: usize, height: u16) -> usize {
+fn object_limit(app: &App, number: usize, height: u16) -> usize {
     app.cursors[number] + usize::from(height)
 }
 
@@ -220,12 +220,12 @@ fn titled(name: &str, freshness: &Freshness, count: &str) -> String {
 }
 
 /// Returns the width of a column that holds these texts, clamped to `min..=max`.
-fn column<T: AsRef<str>>(texts: impl Iterator<Item = T>, least: usize, most: usize) -> usize {
+fn column<T: AsRef<str>>(texts: impl Iterator<Item = T>, min: usize, max: usize) -> usize {
     texts
         .map(|text| cells(text.as_ref()))
         .max()
         .unwrap_or(0)
-        .clamp(least, most)
+        .clamp(min, max)
 }
 
 /// Aligns `left` and `right` on one line. If both do not fit, the last span on the left is
@@ -255,17 +255,20 @@ pub(super) fn spread(
 
 /// Joins as many items as fit, without truncating any. An item that does not fit may be shortened
 /// to the part before its colon.
-fn whole(words: impl Iterator<Item = String>, room: usize) -> String {
+fn join_fitting(items: impl Iterator<Item = String>, room: usize) -> String {
     let mut out = String::new();
-    for word in words {
+    for item in items {
         let gap = if out.is_empty() { "" } else { "  " };
         let room = room.saturating_sub(cells(&out) + gap.len());
-        let brief = word.split(": ").next().unwrap_or_default();
-        let Some(fitting) = [&word, brief].into_iter().find(|word| cells(word) <= room) else {
+        let brief = item.split(": ").next().unwrap_or_default();
+        let Some(fitting) = [&item, brief]
+            .into_iter()
+            .find(|candidate| cells(candidate) <= room)
+        else {
             break;
         };
         out = format!("{out}{gap}{fitting}");
-        if fitting.len() < word.len() {
+        if fitting.len() < item.len() {
             break;
         }
     }
@@ -296,17 +299,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_whole_or_not_there() {
-        let words = |room| {
-            let words = ["not migratable: a disk is not shared", "no agent", "10.128.1.9"];
-            whole(words.into_iter().map(str::to_owned), room)
+    fn items_are_never_truncated() {
+        let joined = |room| {
+            let items = [
+                "not migratable: a disk is not shared",
+                "no agent",
+                "10.128.1.9",
+            ];
+            join_fitting(items.into_iter().map(str::to_owned), room)
         };
         assert_eq!(
-            words(60),
+            joined(60),
             "not migratable: a disk is not shared  no agent  10.128.1.9"
         );
-        assert_eq!(words(46), "not migratable: a disk is not shared  no agent");
-        assert_eq!(words(24), "not migratable");
-        assert_eq!(words(9), "");
+        assert_eq!(joined(46), "not migratable: a disk is not shared  no agent");
+        assert_eq!(joined(24), "not migratable");
+        assert_eq!(joined(9), "");
     }
 }

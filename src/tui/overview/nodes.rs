@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{Pane, PaneLine, column, titled};
 use crate::{
     domain::{Kind, ObjectRef},
-    insight::capacity::{Blade, Level, Share},
+    insight::capacity::{Level, NodeCapacity, Share},
     tui::{
         app::App,
         text::{bytes, fit, pad, percent},
@@ -16,52 +16,52 @@ use crate::{
 /// Width of the pods column, as in ` 48/250`.
 const PODS: usize = 8;
 /// Minimum pane width for the status text beside a node.
-const WORDY: u16 = 84;
+const STATUS_TEXT_WIDTH: u16 = 84;
 
 /// Column widths shared by all lines.
 struct Columns {
     names: usize,
     bar: u16,
-    words: usize,
+    status: usize,
 }
 
 impl Columns {
     fn new(app: &App, width: u16) -> Self {
-        let blades = &app.derived.blades;
-        let names = column(blades.iter().map(|blade| blade.label.as_str()), 5, 16);
-        let words = if width >= WORDY { 16 } else { 0 };
+        let nodes = &app.derived.nodes;
+        let names = column(nodes.iter().map(|node| node.label.as_str()), 5, 16);
+        let status = if width >= STATUS_TEXT_WIDTH { 16 } else { 0 };
         // symbol 3, link speed 5, two percentages of 6 with a gap between them
-        let fixed = names + 3 + 5 + 2 * 6 + 1 + PODS + words.max(1);
+        let fixed = names + 3 + 5 + 2 * 6 + 1 + PODS + status.max(1);
         let room = usize::from(width).saturating_sub(fixed) / 2;
         Self {
             names,
             bar: u16::try_from(room).unwrap_or(30).clamp(4, 30),
-            words,
+            status,
         }
     }
 }
 
-pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
+pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     let freshness = app.inventory.freshness(Kind::Node);
-    let blades = &app.derived.blades;
+    let nodes = &app.derived.nodes;
     let columns = Columns::new(app, width);
     let mut lines: Vec<PaneLine> = Vec::new();
-    if !blades.is_empty() {
+    if !nodes.is_empty() {
         lines.push(PaneLine::plain(head(app, &columns)));
     }
-    let shown = blades.iter().take(most);
-    lines.extend(shown.map(|blade| line(app, blade, &columns)));
-    if blades.len() > 1 {
+    let shown = nodes.iter().take(limit);
+    lines.extend(shown.map(|node| line(app, node, &columns)));
+    if nodes.len() > 1 {
         lines.push(PaneLine::plain(sum(app, width)));
     }
     lines.extend(loss(app, width));
     Pane {
-        title: titled("Nodes", freshness, &blades.len().to_string()),
+        title: titled("Nodes", freshness, &nodes.len().to_string()),
         mark: fresh_mark(freshness, app.now),
         brief: brief(app),
         lines,
         spare: 0,
-        more: blades.len().saturating_sub(most),
+        more: nodes.len().saturating_sub(limit),
         empty: fresh_message(freshness, "nodes", app.now),
     }
 }
@@ -70,23 +70,26 @@ fn brief(app: &App) -> Vec<Span<'static>> {
     let cluster = &app.derived.cluster;
     let mut spans = super::tally(
         &app.theme,
-        app.derived.blades.iter().map(|one| standing(app, one).0),
+        app.derived
+            .nodes
+            .iter()
+            .map(|node| node_status(app, node).0),
     );
-    if !app.derived.blades.is_empty() {
-        let words = format!(
+    if !app.derived.nodes.is_empty() {
+        let summary = format!(
             "cpu {}  memory {} requested",
             percent(cluster.cpu.requested_share()).trim(),
             percent(cluster.memory.requested_share()).trim()
         );
-        spans.push(Span::styled(words, app.theme.level(cluster.level)));
+        spans.push(Span::styled(summary, app.theme.level(cluster.level)));
     }
     spans
 }
 
 /// Returns the level of a node and, if it is not healthy, the reason.
-fn standing(app: &App, blade: &Blade) -> (Level, String) {
-    let node = app.inventory.nodes.find("", &blade.node);
-    let ailment = node.and_then(|node| node.ailments().next());
+fn node_status(app: &App, capacity: &NodeCapacity) -> (Level, String) {
+    let node = app.inventory.nodes.find("", &capacity.node);
+    let problem = node.and_then(|node| node.ailments().next());
     let bounds = &app.profile.thresholds;
     let over = |share: &Share| {
         Level::of(
@@ -95,12 +98,12 @@ fn standing(app: &App, blade: &Blade) -> (Level, String) {
             bounds.blade_critical,
         ) > Level::Ok
     };
-    match (blade.ready, blade.cordoned, ailment) {
+    match (capacity.ready, capacity.cordoned, problem) {
         (false, ..) => (Level::Critical, "not ready".into()),
-        (_, _, Some(one)) => (Level::Warning, one.kind.to_string()),
+        (_, _, Some(condition)) => (Level::Warning, condition.kind.to_string()),
         (_, true, _) => (Level::Warning, "cordoned".into()),
-        _ if over(&blade.memory) => (Level::Warning, "mem requests".into()),
-        _ if over(&blade.cpu) => (Level::Warning, "cpu requests".into()),
+        _ if over(&capacity.memory) => (Level::Warning, "mem requests".into()),
+        _ if over(&capacity.cpu) => (Level::Warning, "cpu requests".into()),
         _ => (Level::Ok, String::new()),
     }
 }
@@ -123,35 +126,38 @@ fn head(app: &App, columns: &Columns) -> Line<'static> {
     Line::styled(text, app.theme.dim())
 }
 
-fn line(app: &App, blade: &Blade, columns: &Columns) -> PaneLine {
+fn line(app: &App, node: &NodeCapacity, columns: &Columns) -> PaneLine {
     let theme = &app.theme;
-    let (level, why) = standing(app, blade);
+    let (level, reason) = node_status(app, node);
     let (symbol, style) = theme.symbol(level);
-    let link = match blade.link_gbit {
+    let link = match node.link_gbit {
         0 => String::new(),
         gbit => format!("{gbit}G"),
     };
     let mut spans = vec![
         Span::styled(format!(" {symbol} "), style),
-        Span::styled(pad(&blade.label, columns.names, false), theme.text()),
+        Span::styled(pad(&node.label, columns.names, false), theme.text()),
         Span::styled(format!("{} ", pad(&link, 4, true)), theme.dim()),
     ];
-    spans.extend(share(app, &blade.cpu, columns.bar));
+    spans.extend(share(app, &node.cpu, columns.bar));
     spans.push(Span::raw(" "));
-    spans.extend(share(app, &blade.memory, columns.bar));
-    let (pods, most) = blade.pods;
-    let full = Level::of(ratio(pods, most), 0.9, 0.95);
+    spans.extend(share(app, &node.memory, columns.bar));
+    let (pods, max_pods) = node.pods;
+    let full = Level::of(ratio(pods, max_pods), 0.9, 0.95);
     // without room for the status text, a reason that blocks scheduling replaces the pod count
-    let instead = columns.words == 0 && matches!(why.as_str(), "not ready" | "cordoned");
+    let instead = columns.status == 0 && matches!(reason.as_str(), "not ready" | "cordoned");
     if instead {
-        spans.push(Span::styled(pad(&why, PODS + 1, true), theme.level(level)));
+        spans.push(Span::styled(
+            pad(&reason, PODS + 1, true),
+            theme.level(level),
+        ));
     } else {
-        let text = pad(&format!("{pods}/{most}"), PODS, true);
+        let text = pad(&format!("{pods}/{max_pods}"), PODS, true);
         spans.push(Span::styled(text, theme.level(full)));
-        let words = fit(&why, columns.words.saturating_sub(2));
-        spans.push(Span::styled(format!("  {words}"), theme.level(level)));
+        let status = fit(&reason, columns.status.saturating_sub(2));
+        spans.push(Span::styled(format!("  {status}"), theme.level(level)));
     }
-    PaneLine::about(Line::from(spans), ObjectRef::new("Node", "", &blade.node))
+    PaneLine::about(Line::from(spans), ObjectRef::new("Node", "", &node.node))
 }
 
 #[allow(clippy::cast_precision_loss)] // only a ratio
@@ -162,17 +168,17 @@ fn ratio(part: usize, all: i64) -> Option<f64> {
 /// Renders a bar and its percentage.
 fn share(app: &App, share: &Share, cells: u16) -> Vec<Span<'static>> {
     let bounds = &app.profile.thresholds;
-    let asked = share.requested_share();
-    let level = Level::of(asked, bounds.blade_warning, bounds.blade_critical);
+    let requested = share.requested_share();
+    let level = Level::of(requested, bounds.blade_warning, bounds.blade_critical);
     let mut spans = bar(
         &app.theme,
         cells,
-        asked,
+        requested,
         share.used_share(),
         bounds.blade_critical,
     );
     spans.push(Span::styled(
-        format!(" {} ", percent(asked)),
+        format!(" {} ", percent(requested)),
         app.theme.level(level.min(Level::Warning)),
     ));
     spans
@@ -206,21 +212,21 @@ fn sum(app: &App, width: u16) -> Line<'static> {
 
 /// Renders the node whose loss would have the greatest impact.
 fn loss(app: &App, width: u16) -> Option<PaneLine> {
-    let losses = &app.surveys.found.as_ref()?.losses;
+    let losses = &app.scans.found.as_ref()?.losses;
     let worst = losses
         .iter()
         .max_by_key(|loss| (loss.stranded.len(), loss.tight_pods()))?;
     let label = app
         .derived
-        .blades
+        .nodes
         .iter()
-        .find(|blade| blade.node == worst.node)
-        .map_or(&*worst.node, |blade| blade.label.as_str());
+        .find(|node| node.node == worst.node)
+        .map_or(&*worst.node, |node| node.label.as_str());
     let room = usize::from(width);
-    let unchecked = app.derived.blades.len().saturating_sub(losses.len());
+    let unchecked = app.derived.nodes.len().saturating_sub(losses.len());
     let (text, style) = if !worst.stranded.is_empty() {
         (
-            format!(" ▲ lose {label} → no room for {}", worst.words()),
+            format!(" ▲ lose {label} → no room for {}", worst.describe()),
             app.theme.warning(),
         )
     } else if worst.tight_pods() > 0 {

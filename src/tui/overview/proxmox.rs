@@ -8,21 +8,21 @@ use crate::{
     insight::capacity::Level,
     tui::{
         app::App,
-        detail::pve_guest::task_words,
-        table::kinds::{guest_level, part, pve_level, storage_fill},
+        detail::pve_guest::describe_task,
+        table::kinds::{guest_level, pve_level, storage_fill, used_fraction},
         text::{age, bytes, fit, pad, percent, seconds, width as text_width},
         widgets::bar,
     },
 };
 
 /// Minimum pane width for showing the cores and memory of guests.
-const ROOMY: u16 = 62;
+const SHOW_SIZE_WIDTH: u16 = 62;
 /// Width of a host's usage figure without its bar, as in `cpu   30%`.
 const SHARE: usize = 9;
 /// Gap after each usage figure.
 const GAP: usize = 2;
 /// Minimum width of a useful bar.
-const LEAST_BAR: usize = 4;
+const MIN_BAR_WIDTH: usize = 4;
 
 pub(super) fn pane(app: &App, width: u16) -> Pane {
     let mut guests: Vec<(&Text, &Guest)> = app
@@ -79,7 +79,7 @@ fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
             let hosts = state.nodes.iter();
             let hosts = hosts.map(|node| host_line(app, state, node, width));
             let storages = state.storages.iter();
-            hosts.chain(storages.filter_map(|one| storage_line(app, one, width)))
+            hosts.chain(storages.filter_map(|storage| storage_line(app, storage, width)))
         })
         .collect()
 }
@@ -92,11 +92,11 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
     } else {
         &node.version
     };
-    let memory = part(node.memory, node.memory_max);
+    let memory = used_fraction(node.memory, node.memory_max);
     let level = pve_level(&app.profile, node);
     let (symbol, style) = theme.symbol(level);
     let object = ObjectRef::new("pve-node", &node.host, &node.name);
-    let name = fit(&place(app, &node.host, &node.name), 24);
+    let name = fit(&qualified_name(app, &node.host, &node.name), 24);
     let mut spans = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(format!("{name}  "), theme.text()),
@@ -117,7 +117,7 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
         None => left,
     };
     let cells = match left / 2 {
-        room @ LEAST_BAR.. => room.min(12),
+        room @ MIN_BAR_WIDTH.. => room.min(12),
         _ => 0,
     };
     spans.extend(share(app, "cpu", node.cpu, cells));
@@ -131,10 +131,10 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
 }
 
 /// Renders the usage of one host resource, with a bar `cells` wide.
-fn share(app: &App, word: &str, share: Option<f64>, cells: usize) -> Vec<Span<'static>> {
+fn share(app: &App, label: &str, share: Option<f64>, cells: usize) -> Vec<Span<'static>> {
     let (theme, bounds) = (&app.theme, &app.profile.thresholds);
     let cells = u16::try_from(cells).unwrap_or_default();
-    let mut spans = vec![Span::styled(format!("{word} "), theme.dim())];
+    let mut spans = vec![Span::styled(format!("{label} "), theme.dim())];
     spans.extend(bar(theme, cells, share, share, bounds.blade_critical));
     let level = Level::of(share, bounds.blade_warning, bounds.blade_critical);
     spans.push(Span::styled(
@@ -145,21 +145,21 @@ fn share(app: &App, word: &str, share: Option<f64>, cells: usize) -> Vec<Span<'s
 }
 
 /// Renders a storage if it is nearly full or unreachable.
-fn storage_line(app: &App, one: &PveStorage, width: u16) -> Option<PaneLine> {
-    let (share, level) = storage_fill(&app.profile, one);
+fn storage_line(app: &App, storage: &PveStorage, width: u16) -> Option<PaneLine> {
+    let (share, level) = storage_fill(&app.profile, storage);
     if level == Level::Ok {
         return None;
     }
     let (symbol, style) = app.theme.symbol(level);
-    let words = match (one.active, share) {
+    let status = match (storage.active, share) {
         (Some(false), _) => "unreachable".to_owned(),
         (_, Some(share)) => format!("{:.0} % full", share * 100.0),
         _ => String::new(),
     };
     let text = format!(
-        "storage {} on {}: {words}",
-        one.name,
-        place(app, &one.host, &one.node)
+        "storage {} on {}: {status}",
+        storage.name,
+        qualified_name(app, &storage.host, &storage.node)
     );
     let text = fit(&text, usize::from(width).saturating_sub(3));
     Some(PaneLine::plain(Line::from(vec![
@@ -184,7 +184,7 @@ fn state(app: &App) -> (String, String) {
 }
 
 /// Prefixes a name with its installation if there are several installations.
-fn place(app: &App, host: &str, name: &str) -> String {
+fn qualified_name(app: &App, host: &str, name: &str) -> String {
     if app.inventory.proxmox.len() > 1 && host != name {
         format!("{host}/{name}")
     } else {
@@ -207,18 +207,19 @@ fn line(
         .cores
         .map_or_else(|| "-".into(), |cores| format!("{cores:.0}c"));
     // in a narrow pane, the address of a guest matters more than its size
-    let made_of = if width < ROOMY {
+    let size = if width < SHOW_SIZE_WIDTH {
         String::new()
     } else {
         format!("{}{}", pad(&cores, 4, true), pad(&memory, 8, true))
     };
     let several = app.inventory.proxmox.len() > 1;
-    let of = if several {
+    let installation = if several {
         pad(&fit(host, 14), 15, false)
     } else {
         String::new()
     };
-    let rest = usize::from(width).saturating_sub(names + statuses + 12 + made_of.len() + of.len());
+    let rest =
+        usize::from(width).saturating_sub(names + statuses + 12 + size.len() + installation.len());
     let tail_style = if level == Level::Ok {
         theme.dim()
     } else {
@@ -232,7 +233,7 @@ fn line(
             pad(guest.status_label(), statuses + 1, false),
             theme.level(level),
         ),
-        Span::styled(format!("{of}{made_of}"), theme.dim()),
+        Span::styled(format!("{installation}{size}"), theme.dim()),
         Span::styled(
             format!("  {}", fit(&tail(app, guest, rest), rest)),
             tail_style,
@@ -268,13 +269,13 @@ fn tail(app: &App, guest: &Guest, room: usize) -> String {
         (_, Some(change)) => {
             let when = format!(
                 "{} {} ago",
-                task_words(&change.task),
+                describe_task(&change.task),
                 age(change.at, app.now)
             );
             // show the user in full or not at all
-            let whole = format!("{when} by {}", change.user);
-            if text_width(&whole) <= room {
-                whole
+            let with_user = format!("{when} by {}", change.user);
+            if text_width(&with_user) <= room {
+                with_user
             } else {
                 when
             }

@@ -9,18 +9,18 @@ use crate::{
     inventory::{SourceId, SourceState, SourceStatus},
     tui::{
         app::App,
-        table::kinds::View,
+        table::kinds::TableId,
         text::{age, clean, wrap_within},
     },
 };
 
 /// Maximum number of rows for one problem.
-const ROWS: usize = 5;
+const MAX_ROWS: usize = 5;
 /// Maximum number of rows for a problem in the banner at the top of the screen.
-const ROWS_ABOVE: usize = 2;
+const MAX_BANNER_ROWS: usize = 2;
 
 /// Selects one type of source: returns the name of a matching source.
-pub(in crate::tui) type Of = fn(&SourceId) -> Option<&Text>;
+pub(in crate::tui) type SourceFilter = fn(&SourceId) -> Option<&Text>;
 
 /// Selects Argo CD instances.
 pub(in crate::tui) const fn argo(id: &SourceId) -> Option<&Text> {
@@ -39,10 +39,10 @@ pub(in crate::tui) const fn proxmox(id: &SourceId) -> Option<&Text> {
 }
 
 /// Returns the sources other than Kubernetes that the rows of a table come from.
-pub(in crate::tui) const fn of_view(view: View) -> Option<Of> {
+pub(in crate::tui) const fn of_view(view: TableId) -> Option<SourceFilter> {
     match view {
-        View::Apps => Some(argo),
-        View::Guests | View::Tasks | View::PveStorages | View::Hosts => Some(proxmox),
+        TableId::Apps => Some(argo),
+        TableId::Guests | TableId::Tasks | TableId::PveStorages | TableId::Hosts => Some(proxmox),
         _ => None,
     }
 }
@@ -52,22 +52,23 @@ pub(in crate::tui) const fn of_view(view: View) -> Option<Of> {
 pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
     let sources = &app.inventory.sources;
     let status = sources.get(&SourceId::Kube);
-    let has_rows = sources.values().any(|one| one.heard.is_some());
+    let has_rows = sources.values().any(|source| source.heard.is_some());
     let Some(status) = status.filter(|_| has_rows) else {
         return Vec::new();
     };
-    let matters = matters(SourceId::Kube.word(), status, None, app.now);
-    let told = matters.iter();
-    told.flat_map(|(symbol, words)| laid_out(app, symbol, words, width, ROWS_ABOVE))
+    let found = problems(SourceId::Kube.word(), status, None, app.now);
+    let entries = found.iter();
+    entries
+        .flat_map(|(symbol, message)| problem_lines(app, symbol, message, width, MAX_BANNER_ROWS))
         .collect()
 }
 
 /// Returns the title marker for the source in the worst state. It is empty if all sources are
 /// healthy, and `None` if none is configured.
-pub(in crate::tui) fn mark(app: &App, of: Of) -> Option<String> {
+pub(in crate::tui) fn mark(app: &App, filter: SourceFilter) -> Option<String> {
     let all = app.inventory.sources.iter();
     let (_, status) = all
-        .filter(|(id, _)| of(id).is_some())
+        .filter(|(id, _)| filter(id).is_some())
         .max_by_key(|(_, status)| status.state.weight())?;
     Some(match &status.state {
         SourceState::Live(_) => String::new(),
@@ -80,23 +81,29 @@ pub(in crate::tui) fn mark(app: &App, of: Of) -> Option<String> {
 }
 
 /// Renders the problems of the matching sources for `width` cells.
-pub(in crate::tui) fn lines(app: &App, of: Of, width: u16) -> Vec<Line<'static>> {
+pub(in crate::tui) fn lines(app: &App, filter: SourceFilter, width: u16) -> Vec<Line<'static>> {
     let mut out = Vec::new();
     for (id, status) in app.inventory.sources.iter() {
-        let Some(name) = of(id) else { continue };
+        let Some(name) = filter(id) else { continue };
         let state = app.inventory.proxmox.get(name);
         let state = state.filter(|_| proxmox(id).is_some());
-        for (symbol, words) in matters(name, status, state.map(|state| &**state), app.now) {
-            out.extend(laid_out(app, symbol, &words, width, ROWS));
+        for (symbol, message) in problems(name, status, state.map(|state| &**state), app.now) {
+            out.extend(problem_lines(app, symbol, &message, width, MAX_ROWS));
         }
     }
     out
 }
 
 /// Renders one problem on at most `max_rows` rows.
-fn laid_out(app: &App, symbol: &str, words: &str, width: u16, most: usize) -> Vec<Line<'static>> {
+fn problem_lines(
+    app: &App,
+    symbol: &str,
+    message: &str,
+    width: u16,
+    max_rows: usize,
+) -> Vec<Line<'static>> {
     let room = usize::from(width).saturating_sub(4);
-    let rows = wrap_within(&clean(words), room, most);
+    let rows = wrap_within(&clean(message), room, max_rows);
     let row = |(nth, row): (usize, String)| {
         let mark = if nth == 0 { symbol } else { " " };
         Line::styled(format!(" {mark} {row}"), app.theme.warning())
@@ -105,20 +112,20 @@ fn laid_out(app: &App, symbol: &str, words: &str, width: u16, most: usize) -> Ve
 }
 
 /// Like [`lines`], but returns pane lines.
-pub(super) fn pane_lines(app: &App, of: Of, width: u16) -> Vec<PaneLine> {
-    let lines = lines(app, of, width);
+pub(super) fn pane_lines(app: &App, filter: SourceFilter, width: u16) -> Vec<PaneLine> {
+    let lines = lines(app, filter, width);
     lines.into_iter().map(PaneLine::plain).collect()
 }
 
 /// Returns a symbol and a message for each problem of a source.
-fn matters(
+fn problems(
     name: &str,
     status: &SourceStatus,
     state: Option<&PveState>,
     now: Time,
 ) -> Vec<(&'static str, String)> {
-    let old = status.heard.map_or_else(String::new, |heard| {
-        format!(" (data from {} ago)", age(Some(heard), now))
+    let data_age = status.heard.map_or_else(String::new, |updated| {
+        format!(" (data from {} ago)", age(Some(updated), now))
     });
     let next = |retry: &Option<Time>| {
         retry.map_or_else(String::new, |at| match at.duration_since(now).as_secs() {
@@ -128,17 +135,22 @@ fn matters(
     };
     match &status.state {
         SourceState::Live(_) | SourceState::Connecting => Vec::new(),
-        SourceState::Stale { why, retry, .. } => {
-            vec![("?", format!("{name}{old}: {why}{}", next(retry)))]
+        SourceState::Stale {
+            why: reason, retry, ..
+        } => {
+            vec![("?", format!("{name}{data_age}: {reason}{}", next(retry)))]
         }
-        SourceState::Unreachable { why, retry } => {
-            vec![("?", format!("{name} unreachable: {why}{}", next(retry)))]
+        SourceState::Unreachable { why: reason, retry } => {
+            vec![("?", format!("{name} unreachable: {reason}{}", next(retry)))]
         }
-        SourceState::Refused { why, advice } => {
-            vec![("⊘", format!("{name}{old}: {why} → {advice}"))]
+        SourceState::Refused {
+            why: reason,
+            advice,
+        } => {
+            vec![("⊘", format!("{name}{data_age}: {reason} → {advice}"))]
         }
-        SourceState::Limited { why, .. } => match state {
-            None => vec![("⊘", format!("{name}: {why}"))],
+        SourceState::Limited { why: reason, .. } => match state {
+            None => vec![("⊘", format!("{name}: {reason}"))],
             Some(state) => limits(name, state),
         },
     }
@@ -149,66 +161,69 @@ fn matters(
 fn limits(name: &str, state: &PveState) -> Vec<(&'static str, String)> {
     // privileges that one grant provides are listed together
     let mut grants: Vec<(String, Vec<&MissingRight>)> = Vec::new();
-    for right in &state.missing {
-        let grant = right.grant();
-        match grants.iter_mut().find(|(known, _)| *known == grant) {
-            Some((_, rights)) => rights.push(right),
-            None => grants.push((grant, vec![right])),
+    for missing in &state.missing {
+        let grant = missing.grant();
+        match grants.iter_mut().find(|(existing, _)| *existing == grant) {
+            Some((_, group)) => group.push(missing),
+            None => grants.push((grant, vec![missing])),
         }
     }
-    let rights = grants.into_iter().map(|(grant, rights)| {
-        let listed = |word: fn(&MissingRight) -> String, by: &str| {
-            let words: Vec<String> = rights.iter().map(|right| word(right)).collect();
-            words.join(by)
+    let group = grants.into_iter().map(|(grant, group)| {
+        let listed = |format_item: fn(&MissingRight) -> String, separator: &str| {
+            let items: Vec<String> = group.iter().map(|missing| format_item(missing)).collect();
+            items.join(separator)
         };
-        let lacks = listed(|one| format!("{} on {}", one.privilege, one.path), ", ");
-        let hides = listed(|one| one.hides.to_string(), "; ");
+        let lacks = listed(
+            |missing| format!("{} on {}", missing.privilege, missing.path),
+            ", ",
+        );
+        let hides = listed(|missing| missing.hides.to_string(), "; ");
         ("⊘", format!("{name}: {hides} → {grant} (missing {lacks})"))
     });
     let gaps = state.gaps.iter().map(|gap| ("?", format!("{name}: {gap}")));
-    rights.chain(gaps).collect()
+    group.chain(gaps).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn said(state: SourceState, told: Option<&PveState>) -> Vec<String> {
+    fn messages(state: SourceState, pve: Option<&PveState>) -> Vec<String> {
         let status = SourceStatus {
             state,
             heard: Some(Time::from_second(1_000).unwrap()),
             ..SourceStatus::default()
         };
         let now = Time::from_second(1_180).unwrap();
-        let all = matters("prox", &status, told, now);
-        all.into_iter().map(|(_, words)| words).collect()
+        let all = problems("prox", &status, pve, now);
+        all.into_iter().map(|(_, message)| message).collect()
     }
 
     #[test]
-    fn a_silent_source_is_told_with_the_age_of_its_rows_and_the_next_try() {
+    fn stale_source_shows_data_age_and_next_retry() {
         let state = SourceState::Stale {
             since: Time::from_second(1_000).unwrap(),
             why: "no answer in time".into(),
             retry: Time::from_second(1_188).ok(),
         };
         assert_eq!(
-            said(state, None),
+            messages(state, None),
             ["prox (data from 3m ago): no answer in time; retry in 8 s"]
         );
-        assert!(said(SourceState::Live(Time::UNIX_EPOCH), None).is_empty());
+        assert!(messages(SourceState::Live(Time::UNIX_EPOCH), None).is_empty());
     }
 
     #[test]
-    fn each_missing_right_is_told_with_what_it_hides_and_how_it_is_granted() {
-        let right = |privilege: &str, path: &str, hides: &str| MissingRight {
+    fn missing_privileges_show_their_effect_and_how_to_grant_them() {
+        let missing = |privilege: &str, path: &str, hides: &str| MissingRight {
             path: path.into(),
             privilege: privilege.into(),
             hides: hides.into(),
         };
-        let told = PveState {
+        let pve = PveState {
             missing: vec![
-                right("VM.Audit", "/vms", "no guest is shown"),
-                right("Sys.Audit", "/nodes", "the host's load is hidden"),
+                missing("VM.Audit", "/vms", "no guest is shown"),
+                missing("Sys.Audit", "/nodes", "the host's load is hidden"),
             ],
             gaps: vec!["wow-prox2 is offline".into()],
             ..PveState::default()
@@ -217,11 +232,11 @@ mod tests {
             at: Time::UNIX_EPOCH,
             why: "".into(),
         };
-        let words = said(limited, Some(&told));
+        let lines = messages(limited, Some(&pve));
         assert_eq!(
-            words[0],
+            lines[0],
             "prox: no guest is shown; the host's load is hidden → grant the role PVEAuditor on / to the user and to its token (missing VM.Audit on /vms, Sys.Audit on /nodes)"
         );
-        assert_eq!(words[1], "prox: wow-prox2 is offline");
+        assert_eq!(lines[1], "prox: wow-prox2 is offline");
     }
 }

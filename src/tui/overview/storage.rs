@@ -2,13 +2,13 @@
 
 use ratatui::{style::Style, text::Span};
 
-use super::{Pane, PaneLine, column, spread, tally, titled, whole};
+use super::{Pane, PaneLine, column, join_fitting, spread, tally, titled};
 use crate::{
     domain::{Claim, Kind, ObjectRef, Time, VolumeUsage, counted},
     insight::capacity::{ClassUse, Level},
     tui::{
         app::App,
-        table::kinds::{claim_level, claim_word},
+        table::kinds::{claim_level, claim_status},
         text::{age, bytes, fit, pad, percent, width as cells},
         widgets::{bar, fresh_mark, fresh_message},
     },
@@ -19,12 +19,12 @@ const BAR: u16 = 10;
 /// Number of the fullest PVCs that are listed even if they are healthy.
 const FULLEST: usize = 3;
 
-pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
+pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     let inventory = &app.inventory;
     let freshness = inventory.freshness(Kind::Claim);
     let claims = inventory.claims.iter();
     let claims: Vec<_> = claims
-        .filter(|claim| app.looks_at(claim.meta.namespace()))
+        .filter(|claim| app.shows_namespace(claim.meta.namespace()))
         .collect();
     let bound = claims.iter().filter(|claim| &*claim.phase == "Bound");
     let width = usize::from(width);
@@ -43,9 +43,9 @@ pub(super) fn pane(app: &App, width: u16, most: usize) -> Pane {
         let (fullest, others) = by_fill(app);
         let line = |usage: &VolumeUsage| full_line(app, usage, width);
         lines.extend(fullest.into_iter().map(line));
-        let told = lines.len();
-        lines.extend(others.into_iter().take(most).map(line));
-        spare = lines.len() - told;
+        let required = lines.len();
+        lines.extend(others.into_iter().take(limit).map(line));
+        spare = lines.len() - required;
     }
     Pane {
         title: titled(
@@ -77,11 +77,14 @@ impl Columns {
     /// A narrow pane first shortens or drops the bar, then drops the access modes, so that problems
     /// stay visible.
     fn new(classes: &[ClassUse], width: usize) -> Self {
-        let names = column(classes.iter().map(|one| &*one.class), 6, 20) + 1;
-        let bars = classes.iter().any(|one| one.fill.is_some());
+        let names = column(classes.iter().map(|class_use| &*class_use.class), 6, 20) + 1;
+        let bars = classes.iter().any(|class_use| class_use.fill.is_some());
         let amount = if bars { 17 } else { 13 };
-        let wrong = classes.iter().map(|one| cells(&pending(one))).max();
-        let room = width.saturating_sub(3 + names + amount + wrong.unwrap_or(0));
+        let pending_width = classes
+            .iter()
+            .map(|class_use| cells(&pending(class_use)))
+            .max();
+        let room = width.saturating_sub(3 + names + amount + pending_width.unwrap_or(0));
         let modes = if room >= 8 || !bars && room >= 4 {
             4
         } else {
@@ -104,7 +107,7 @@ impl Columns {
 fn pending(class: &ClassUse) -> String {
     match class.unbound {
         0 => String::new(),
-        some => format!("  ▲ {some} pending"),
+        count => format!("  ▲ {count} pending"),
     }
 }
 
@@ -156,10 +159,10 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
         many => format!("{many} PVCs"),
     };
     let taken: usize = left.iter().map(|span| cells(&span.content)).sum();
-    let words = std::iter::once(claims).chain(traits(app, &class.class));
-    let words = whole(words, width.saturating_sub(taken + 2));
-    if !words.is_empty() {
-        left.push(Span::styled(format!("  {words}"), theme.dim()));
+    let items = std::iter::once(claims).chain(traits(app, &class.class));
+    let details = join_fitting(items, width.saturating_sub(taken + 2));
+    if !details.is_empty() {
+        left.push(Span::styled(format!("  {details}"), theme.dim()));
     }
     PaneLine::about(
         spread(left, Vec::new(), width),
@@ -171,15 +174,15 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
 fn traits(app: &App, class: &str) -> impl Iterator<Item = String> {
     let facts = app.profile.storage.get(class);
     let default = app.inventory.default_class();
-    let is_default = default.is_some_and(|one| **one.meta.name() == *class);
+    let is_default = default.is_some_and(|default| **default.meta.name() == *class);
     [
-        (facts.is_some_and(|one| one.local), "local"),
-        (facts.is_some_and(|one| one.shared), "shared"),
+        (facts.is_some_and(|settings| settings.local), "local"),
+        (facts.is_some_and(|settings| settings.shared), "shared"),
         (is_default, "default"),
     ]
     .into_iter()
-    .filter(|(holds, _)| *holds)
-    .map(|(_, word)| word.to_owned())
+    .filter(|(applies, _)| *applies)
+    .map(|(_, label)| label.to_owned())
 }
 
 /// Returns the PVCs that should be bound but are not.
@@ -188,7 +191,7 @@ fn stuck(app: &App) -> impl Iterator<Item = &Claim> {
         .claims
         .iter()
         .map(|claim| &**claim)
-        .filter(|claim| app.looks_at(claim.meta.namespace()))
+        .filter(|claim| app.shows_namespace(claim.meta.namespace()))
         .filter(|claim| claim_level(&app.inventory, claim) > Level::Ok)
 }
 
@@ -196,11 +199,13 @@ fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
     let theme = &app.theme;
     let object = Kind::Claim.at(&claim.meta.key);
     let (symbol, style) = theme.symbol(claim_level(&app.inventory, claim));
-    let class = claim.class_name().map_or("default StorageClass", |class| class);
+    let class = claim
+        .class_name()
+        .map_or("default StorageClass", |class| class);
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(format!("{} ", claim.meta.key), theme.text()),
-        Span::styled(format!("{} {class}", claim_word(claim)), theme.dim()),
+        Span::styled(format!("{} {class}", claim_status(claim)), theme.dim()),
     ];
     PaneLine::about(
         spread(
@@ -226,7 +231,7 @@ fn by_fill(app: &App) -> (Vec<&VolumeUsage>, Vec<&VolumeUsage>) {
         .inventory
         .volume_usage
         .values()
-        .filter(|usage| usage.share().is_some() && app.looks_at(&usage.claim.namespace))
+        .filter(|usage| usage.share().is_some() && app.shows_namespace(&usage.claim.namespace))
         .collect();
     usage.sort_by(|a, b| share(b).total_cmp(&share(a)));
     let over = usage
@@ -292,14 +297,14 @@ fn backups(app: &App, width: usize) -> Option<PaneLine> {
     let (symbol, style) = theme.symbol(level);
     let ago = at.map_or_else(String::new, |at| format!("{} ago", age(Some(at), app.now)));
     // the age of a backup already implies that it completed
-    let words = match phase {
+    let status = match phase {
         "Completed" => ago,
         phase => format!("{phase} {ago}"),
     };
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(
-            format!("backup {words} {}", fit(newest.meta.name(), 24)),
+            format!("backup {status} {}", fit(newest.meta.name(), 24)),
             theme.level(level),
         ),
     ];

@@ -2,7 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Pane, PaneLine, column, tally, titled, whole};
+use super::{Pane, PaneLine, column, join_fitting, tally, titled};
 use crate::{
     domain::{Conditions, Kind, Vm, Vmi},
     insight::capacity::Level,
@@ -15,45 +15,45 @@ use crate::{
 };
 
 /// A VM with its node and status.
-struct Machine<'a> {
+struct VmRow<'a> {
     vm: &'a Vm,
     vmi: Option<&'a Vmi>,
     level: Level,
-    blade: String,
+    node: String,
     size: String,
 }
 
 pub(super) fn pane(app: &App, width: u16) -> Pane {
     let freshness = app.inventory.freshness(Kind::Vm);
-    let mut machines: Vec<Machine<'_>> = app
+    let mut rows: Vec<VmRow<'_>> = app
         .inventory
         .vms
         .iter()
-        .filter(|vm| app.looks_at(vm.meta.namespace()))
-        .map(|vm| machine(app, vm))
+        .filter(|vm| app.shows_namespace(vm.meta.namespace()))
+        .map(|vm| vm_row(app, vm))
         .collect();
-    machines.sort_by_key(|one| std::cmp::Reverse(one.level));
-    let running = machines
+    rows.sort_by_key(|row| std::cmp::Reverse(row.level));
+    let running = rows
         .iter()
-        .filter(|one| &*one.vm.status == "Running")
+        .filter(|row| &*row.vm.status == "Running")
         .count();
     let widths = [
-        column(machines.iter().map(|one| &**one.vm.meta.name()), 4, 24),
-        column(machines.iter().map(|one| &*one.vm.status), 7, 14),
-        column(machines.iter().map(|one| one.blade.as_str()), 4, 12),
-        column(machines.iter().map(|one| one.size.as_str()), 4, 12),
+        column(rows.iter().map(|row| &**row.vm.meta.name()), 4, 24),
+        column(rows.iter().map(|row| &*row.vm.status), 7, 14),
+        column(rows.iter().map(|row| row.node.as_str()), 4, 12),
+        column(rows.iter().map(|row| row.size.as_str()), 4, 12),
     ];
-    let count = match machines.len() {
+    let count = match rows.len() {
         0 => "none".to_owned(),
         all => format!("{running}/{all} running"),
     };
     Pane {
         title: titled("Virtual machines", freshness, &count),
         mark: fresh_mark(freshness, app.now),
-        brief: tally(&app.theme, machines.iter().map(|one| one.level)),
-        lines: machines
+        brief: tally(&app.theme, rows.iter().map(|row| row.level)),
+        lines: rows
             .iter()
-            .map(|one| line(app, one, widths, width))
+            .map(|row| line(app, row, widths, width))
             .collect(),
         spare: 0,
         more: 0,
@@ -61,15 +61,17 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
     }
 }
 
-fn machine<'a>(app: &'a App, vm: &'a Vm) -> Machine<'a> {
+fn vm_row<'a>(app: &'a App, vm: &'a Vm) -> VmRow<'a> {
     let vmi = app.inventory.vmis.get(&vm.meta.key).map(|vmi| &**vmi);
     let node = vmi.map_or("", |vmi| &vmi.node);
-    let known = app.profile.blades.get(node);
-    Machine {
+    let node_profile = app.profile.blades.get(node);
+    VmRow {
         vm,
         vmi,
         level: vm_level(vm, vmi),
-        blade: known.map_or(node, |blade| blade.label.as_str()).to_owned(),
+        node: node_profile
+            .map_or(node, |profile| profile.label.as_str())
+            .to_owned(),
         size: app.inventory.vm_size(vm).map_or_else(
             || "size unknown".into(),
             |size| {
@@ -94,27 +96,27 @@ fn notes(vmi: Option<&Vmi>) -> (Vec<String>, bool) {
         notes.push(format!("migrating to {}", state.target));
     }
     if conditions.fails("LiveMigratable") {
-        let why = conditions
+        let reason = conditions
             .condition("LiveMigratable")
-            .map(|one| &*one.reason);
-        notes.push(match why.and_then(immobile) {
-            Some(why) => format!("not migratable: {why}"),
+            .map(|condition| &*condition.reason);
+        notes.push(match reason.and_then(describe_blocker) {
+            Some(description) => format!("not migratable: {description}"),
             None => "not migratable".into(),
         });
     }
     if !conditions.holds("AgentConnected") {
         notes.push("no agent".into());
     }
-    let bad = !notes.is_empty();
-    notes.extend(vmi.addresses.first().map(|one| one.to_string()));
+    let has_warning = !notes.is_empty();
+    notes.extend(vmi.addresses.first().map(|address| address.to_string()));
     if !vmi.guest_os.is_empty() {
         notes.push(vmi.guest_os.to_string());
     }
-    (notes, bad)
+    (notes, has_warning)
 }
 
 /// Translates a reason of KubeVirt's `LiveMigratable` condition.
-fn immobile(reason: &str) -> Option<&'static str> {
+fn describe_blocker(reason: &str) -> Option<&'static str> {
     Some(match reason {
         "DisksNotLiveMigratable" => "a disk is not shared",
         "InterfaceNotLiveMigratable" => "network binding",
@@ -127,27 +129,31 @@ fn immobile(reason: &str) -> Option<&'static str> {
     })
 }
 
-fn line(app: &App, one: &Machine<'_>, widths: [usize; 4], width: u16) -> PaneLine {
+fn line(app: &App, row: &VmRow<'_>, widths: [usize; 4], width: u16) -> PaneLine {
     let theme = &app.theme;
-    let (symbol, style) = theme.symbol(one.level);
-    let (notes, bad) = notes(one.vmi);
-    let [name, status, blade, size] = widths;
+    let (symbol, style) = theme.symbol(row.level);
+    let (notes, has_warning) = notes(row.vmi);
+    let [name, status, node, size] = widths;
     let rest = usize::from(width).saturating_sub(3 + widths.iter().sum::<usize>() + 5);
     let line = Line::from(vec![
         Span::styled(format!(" {symbol} "), style),
-        Span::styled(pad(one.vm.meta.name(), name + 1, false), theme.text()),
+        Span::styled(pad(row.vm.meta.name(), name + 1, false), theme.text()),
         Span::styled(
-            pad(&one.vm.status, status + 1, false),
-            theme.level(status_level(one.vm)),
+            pad(&row.vm.status, status + 1, false),
+            theme.level(status_level(row.vm)),
         ),
-        Span::styled(pad(&one.blade, blade, false), theme.dim()),
-        Span::styled(pad(&one.size, size + 1, true), theme.dim()),
+        Span::styled(pad(&row.node, node, false), theme.dim()),
+        Span::styled(pad(&row.size, size + 1, true), theme.dim()),
         Span::styled(
-            format!("  {}", whole(notes.into_iter(), rest)),
-            if bad { theme.warning() } else { theme.dim() },
+            format!("  {}", join_fitting(notes.into_iter(), rest)),
+            if has_warning {
+                theme.warning()
+            } else {
+                theme.dim()
+            },
         ),
     ]);
-    PaneLine::about(line, Kind::Vm.at(&one.vm.meta.key))
+    PaneLine::about(line, Kind::Vm.at(&row.vm.meta.key))
 }
 
 #[cfg(test)]
@@ -155,16 +161,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_machine_that_does_not_run_has_nothing_to_note() {
+    fn stopped_vm_has_no_notes() {
         assert_eq!(notes(None), (Vec::new(), false));
     }
 
     #[test]
-    fn why_a_machine_cannot_move_is_said_in_words() {
+    fn migration_blockers_are_translated() {
         assert_eq!(
-            immobile("DisksNotLiveMigratable"),
+            describe_blocker("DisksNotLiveMigratable"),
             Some("a disk is not shared")
         );
-        assert_eq!(immobile("SomethingNew"), None);
+        assert_eq!(describe_blocker("SomethingNew"), None);
     }
 }

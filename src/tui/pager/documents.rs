@@ -22,7 +22,7 @@ use crate::{
 
 pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
     let Some(object) = current(app).filter(|object| Kind::parse(&object.kind).is_some()) else {
-        app.say("this item has no YAML");
+        app.notify("this item has no YAML");
         return Vec::new();
     };
     app.stack.push(Screen::Text(Box::new(TextView::new(
@@ -34,21 +34,21 @@ pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
 
 /// Returns the first text view that matches `predicate`. Other screens may have been opened on top
 /// of it.
-fn text_where(app: &mut App, is: impl Fn(&TextView) -> bool) -> Option<&mut TextView> {
+fn find_text_view(app: &mut App, predicate: impl Fn(&TextView) -> bool) -> Option<&mut TextView> {
     app.stack.iter_mut().find_map(|screen| match screen {
-        Screen::Text(view) if is(view) => Some(&mut **view),
+        Screen::Text(view) if predicate(view) => Some(&mut **view),
         _ => None,
     })
 }
 
 /// Handles a fetched document: the YAML of an object or the text of the journal.
-pub(crate) fn yaml_came(app: &mut App, object: &ObjectRef, result: Result<String, String>) {
-    let is_meant = |view: &TextView| view.waiting && view.log.is_none() && view.about == *object;
-    match (text_where(app, is_meant), result) {
+pub(crate) fn on_document(app: &mut App, object: &ObjectRef, result: Result<String, String>) {
+    let is_target = |view: &TextView| view.waiting && view.log.is_none() && view.about == *object;
+    match (find_text_view(app, is_target), result) {
         (Some(view), Ok(text)) => view.set(&text),
-        (Some(view), Err(why)) => {
+        (Some(view), Err(err)) => {
             view.waiting = false;
-            view.end = Some(why);
+            view.end = Some(err);
         }
         (None, _) => {}
     }
@@ -56,10 +56,10 @@ pub(crate) fn yaml_came(app: &mut App, object: &ObjectRef, result: Result<String
 
 /// Applies `change` to the view of the log with this id, when a chunk or the end of the log
 /// arrives.
-pub(crate) fn of_log(app: &mut App, id: u64, change: impl FnOnce(&mut TextView, usize)) {
+pub(crate) fn update_log(app: &mut App, id: u64, change: impl FnOnce(&mut TextView, usize)) {
     let page = app.page;
-    let is_meant = |view: &TextView| view.log.as_ref().is_some_and(|log| log.id == id);
-    if let Some(view) = text_where(app, is_meant) {
+    let is_target = |view: &TextView| view.log.as_ref().is_some_and(|log| log.id == id);
+    if let Some(view) = find_text_view(app, is_target) {
         change(view, page);
     }
 }
@@ -85,10 +85,10 @@ pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
             view.sideways = 0;
         }
         Act::SearchNext | Act::SearchPrevious => {
-            if view.searched().is_empty() {
-                app.say("no search term yet");
+            if view.search_term().is_empty() {
+                app.notify("no search term yet");
             } else if !view.find(act == Act::SearchNext, page) {
-                app.say("no match");
+                app.notify("no match");
             }
         }
         act => return log_act(app, act),
@@ -102,8 +102,8 @@ fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
         return Vec::new();
     };
     // a task has one log, which is always followed; a command must not be rerun for its output
-    let is_one = is_task(&view.about) || is_output(&view.about);
-    let Some(log) = view.log.as_mut().filter(|_| !is_one) else {
+    let is_fixed = is_task(&view.about) || is_output(&view.about);
+    let Some(log) = view.log.as_mut().filter(|_| !is_fixed) else {
         return Vec::new();
     };
     match act {
@@ -124,7 +124,7 @@ fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
 
 pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
     if let Some(patch) = policy::patch(app) {
-        app.say("copied the patch");
+        app.notify("copied the patch");
         return vec![Effect::Copy(patch)];
     }
     let text = match app.stack.last_mut() {
@@ -138,7 +138,7 @@ pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
         _ => current(app).map(|object| object.key.to_string()),
     };
     let Some(text) = text else { return Vec::new() };
-    app.say(format!("copied {}", fit(&text, 60)));
+    app.notify(format!("copied {}", fit(&text, 60)));
     vec![Effect::Copy(text)]
 }
 
@@ -164,5 +164,5 @@ pub(crate) fn save(app: &mut App) -> Vec<Effect> {
             }
         })
         .collect();
-    vec![Effect::Save(format!("{safe}.{kind}"), view.whole())]
+    vec![Effect::Save(format!("{safe}.{kind}"), view.full_text())]
 }

@@ -21,7 +21,7 @@ pub(super) fn is_journal(about: &ObjectRef) -> bool {
 }
 
 /// Returns the time of the selected timeline entry, if it is an action taken with this program.
-pub(crate) fn deed(app: &App) -> Option<Time> {
+pub(crate) fn selected_action(app: &App) -> Option<Time> {
     let Some(Screen::Table(table)) = app.stack.last() else {
         return None;
     };

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// Maximum number of bytes of a log to keep. Older lines are dropped and counted.
-const KEPT: usize = 4 * 1024 * 1024;
+const MAX_LOG_BYTES: usize = 4 * 1024 * 1024;
 
 /// A full-screen text view.
 pub(crate) struct TextView {
@@ -42,7 +42,7 @@ pub(crate) struct TextView {
 #[derive(Default)]
 struct Search {
     /// The search term in lowercase; empty if there is no search.
-    wanted: String,
+    term: String,
     /// Number of matching lines.
     hits: usize,
     /// Line of the current match.
@@ -87,7 +87,7 @@ impl TextView {
     pub(crate) fn set(&mut self, text: &str) {
         self.lines = text.lines().map(str::to_owned).collect();
         self.waiting = false;
-        self.count();
+        self.count_hits();
     }
 
     /// Resets the view for a new text.
@@ -106,7 +106,7 @@ impl TextView {
     /// Appends a chunk of a log.
     pub(crate) fn add(&mut self, part: &str, page: usize) {
         self.waiting = false;
-        let at_end = self.offset >= self.last(page);
+        let at_end = self.offset >= self.max_offset(page);
         self.partial.push_str(part);
         while let Some(end) = self.partial.find('\n') {
             let line: String = self.partial.drain(..=end).collect();
@@ -118,7 +118,7 @@ impl TextView {
             self.line(line);
         }
         if at_end && self.log.as_ref().is_some_and(|log| log.follow) {
-            self.offset = self.last(page);
+            self.offset = self.max_offset(page);
         }
     }
 
@@ -126,35 +126,35 @@ impl TextView {
         self.bytes += line.len() + 1;
         self.search.hits += usize::from(self.is_hit(&line));
         self.lines.push_back(line);
-        while self.bytes > KEPT {
-            let Some(gone) = self.lines.pop_front() else {
+        while self.bytes > MAX_LOG_BYTES {
+            let Some(oldest) = self.lines.pop_front() else {
                 break;
             };
-            self.bytes -= gone.len() + 1;
+            self.bytes -= oldest.len() + 1;
             self.dropped += 1;
             self.offset = self.offset.saturating_sub(1);
-            self.search.hits -= usize::from(self.is_hit(&gone));
+            self.search.hits -= usize::from(self.is_hit(&oldest));
             self.search.at = self.search.at.and_then(|at| at.checked_sub(1));
         }
     }
 
     /// Marks the end of the log.
-    pub(crate) fn finish(&mut self, why: Option<String>, page: usize) {
+    pub(crate) fn finish(&mut self, reason: Option<String>, page: usize) {
         if !self.partial.is_empty() {
             let line = std::mem::take(&mut self.partial);
-            let at_end = self.offset >= self.last(page);
+            let at_end = self.offset >= self.max_offset(page);
             self.line(line);
             if at_end {
-                self.offset = self.last(page);
+                self.offset = self.max_offset(page);
             }
         }
         self.waiting = false;
-        self.end = why;
+        self.end = reason;
         if let Some(log) = &mut self.log {
             log.ended = true;
         }
         if std::mem::take(&mut self.seek) {
-            self.count();
+            self.count_hits();
             self.search.at = None;
             self.offset = 0;
             self.find(false, page);
@@ -162,12 +162,15 @@ impl TextView {
     }
 
     /// Scrolls by `by` lines.
-    pub(crate) fn go(&mut self, by: isize, page: usize) {
-        self.offset = self.offset.saturating_add_signed(by).min(self.last(page));
+    pub(crate) fn scroll(&mut self, by: isize, page: usize) {
+        self.offset = self
+            .offset
+            .saturating_add_signed(by)
+            .min(self.max_offset(page));
     }
 
     /// Returns the offset at which the last line is at the bottom of the page.
-    fn last(&self, page: usize) -> usize {
+    fn max_offset(&self, page: usize) -> usize {
         let mut room = page.max(1);
         let mut first = self.lines.len();
         for line in self.lines.iter().rev() {
@@ -192,29 +195,29 @@ impl TextView {
     }
 
     /// Returns the search term in lowercase.
-    pub(crate) fn searched(&self) -> &str {
-        &self.search.wanted
+    pub(crate) fn search_term(&self) -> &str {
+        &self.search.term
     }
 
     fn is_hit(&self, line: &str) -> bool {
-        !self.search.wanted.is_empty() && contains(line, &self.search.wanted)
+        !self.search.term.is_empty() && contains(line, &self.search.term)
     }
 
-    fn count(&mut self) {
+    fn count_hits(&mut self) {
         self.search.hits = self.lines.iter().filter(|line| self.is_hit(line)).count();
     }
 
     /// Jumps to the last line that contains `term`, once the text is fully loaded.
-    pub(super) fn seek(&mut self, wanted: &str) {
-        self.search.wanted = wanted.to_lowercase();
+    pub(super) fn seek(&mut self, term: &str) {
+        self.search.term = term.to_lowercase();
         self.seek = true;
     }
 
     /// Starts a new search from the top of the screen. Returns whether there is a match.
-    pub(crate) fn search(&mut self, wanted: &str, page: usize) -> bool {
-        self.search.wanted = wanted.to_lowercase();
+    pub(crate) fn search(&mut self, term: &str, page: usize) -> bool {
+        self.search.term = term.to_lowercase();
         self.search.at = self.offset.checked_sub(1);
-        self.count();
+        self.count_hits();
         if self.search.at.is_none() && self.lines.front().is_some_and(|line| self.is_hit(line)) {
             self.search.at = Some(0);
             return true;
@@ -262,7 +265,7 @@ impl TextView {
 
     /// Returns a label such as `match 3 of 17` while a search is active.
     pub(super) fn hits(&self) -> Option<String> {
-        if self.search.wanted.is_empty() {
+        if self.search.term.is_empty() {
             return None;
         }
         let Some(at) = self.search.at else {
@@ -284,7 +287,7 @@ impl TextView {
     }
 
     /// Returns the whole text, for saving.
-    pub(crate) fn whole(&self) -> String {
+    pub(crate) fn full_text(&self) -> String {
         let mut text = String::with_capacity(self.bytes);
         for line in &self.lines {
             text.push_str(line);
@@ -303,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_put_together_from_parts_and_the_oldest_go() {
+    fn chunks_are_joined_into_lines_and_old_lines_are_dropped() {
         let mut view = log();
         view.add("one\ntw", 10);
         view.add("o\nthree", 10);
@@ -314,12 +317,12 @@ mod tests {
         for _ in 0..5000 {
             view.add(&long, 10);
         }
-        assert!(view.bytes <= KEPT && view.dropped > 0);
+        assert!(view.bytes <= MAX_LOG_BYTES && view.dropped > 0);
         assert_eq!(view.dropped + view.lines.len(), 5003);
     }
 
     #[test]
-    fn a_line_that_is_sought_is_shown_when_the_log_is_there() {
+    fn seek_jumps_to_the_last_match_once_the_log_is_loaded() {
         let mut view = log();
         view.seek("needle");
         let text: String = (0..100)
@@ -341,17 +344,20 @@ mod tests {
         // each takes three rows
         view.add(&format!("{}\n", "x".repeat(25)).repeat(20), 9);
         assert_eq!(view.offset, 17);
-        view.go(-1, 9);
+        view.scroll(-1, 9);
         view.add("short\n", 9);
-        assert_eq!(view.offset, 16, "a view that is scrolled up does not follow");
-        view.go(100, 9);
+        assert_eq!(
+            view.offset, 16,
+            "a view that is scrolled up does not follow"
+        );
+        view.scroll(100, 9);
         assert_eq!(view.offset, 18);
         view.add(&format!("{}\n", "y".repeat(200)), 9);
         assert_eq!(view.offset, 21, "a line longer than a page");
     }
 
     #[test]
-    fn search_goes_round_and_counts() {
+    fn search_wraps_around_and_counts_matches() {
         let mut view = log();
         view.set("a\nneedle\nb\nneedle\n");
         assert!(view.search("NEEDLE", 10));
@@ -368,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn the_count_of_matches_goes_with_a_growing_log() {
+    fn match_count_tracks_a_growing_log() {
         let mut view = log();
         view.add("needle\n", 10);
         assert!(view.search("needle", 10));

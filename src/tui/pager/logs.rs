@@ -18,9 +18,9 @@ use crate::{
 fn pod_of(inventory: &Inventory, object: &ObjectRef) -> Option<Arc<Pod>> {
     match inventory.object(object)? {
         Object::Pod(pod) => Some(pod),
-        Object::Workload(one) => {
-            let mut pods = inventory.pods.in_namespace(one.meta.namespace());
-            pods.find(|pod| one.selector.matches(&pod.meta.labels))
+        Object::Workload(workload) => {
+            let mut pods = inventory.pods.in_namespace(workload.meta.namespace());
+            pods.find(|pod| workload.selector.matches(&pod.meta.labels))
                 .cloned()
         }
         Object::Job(job) => inventory.pods_owned_by(&job.meta.uid).next().cloned(),
@@ -55,85 +55,85 @@ fn show(app: &mut App, mut view: TextView, log: LogState) -> Vec<Effect> {
 }
 
 /// The source of an object's log.
-enum Behind {
+enum LogSource {
     Pod(Arc<Pod>),
     /// A Proxmox VE task.
     Task(ObjectRef),
 }
 
-fn behind(inventory: &Inventory, object: &ObjectRef) -> Option<Behind> {
+fn log_source(inventory: &Inventory, object: &ObjectRef) -> Option<LogSource> {
     if is_task(object) {
-        return Some(Behind::Task(object.clone()));
+        return Some(LogSource::Task(object.clone()));
     }
-    let pod = pod_of(inventory, object).map(Behind::Pod);
-    pod.or_else(|| failed_task(inventory, object).map(Behind::Task))
+    let pod = pod_of(inventory, object).map(LogSource::Pod);
+    pod.or_else(|| failed_task(inventory, object).map(LogSource::Task))
 }
 
 /// Returns the task that makes a Proxmox VE guest or host unhealthy: the last task of a guest or
 /// the last backup of a host, if it failed.
 fn failed_task(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
     let (host, name) = (&object.key.namespace, &object.key.name);
-    let is_meant = |task: &&PveTask| match &*object.kind {
+    let is_relevant = |task: &&PveTask| match &*object.kind {
         "pve-node" => task.node == *name && &*task.kind == "vzdump",
         _ => object.is_guest() && task.about == *name,
     };
     let mut ended = inventory.proxmox.get(host)?.tasks.iter();
-    let newest = ended.find(|task| task.ended.is_some() && is_meant(task))?;
+    let newest = ended.find(|task| task.ended.is_some() && is_relevant(task))?;
     let task = ObjectRef::new("task", host, &newest.upid);
     newest.failed().then_some(task)
 }
 
 /// Whether an object has a log.
 pub(crate) fn has_log(app: &App, object: &ObjectRef) -> bool {
-    behind(&app.inventory, object).is_some()
+    log_source(&app.inventory, object).is_some()
 }
 
 /// Whether the selected object has a log.
-pub(crate) fn is_there(app: &App) -> bool {
-    meant(app).is_some()
+pub(crate) fn selection_has_log(app: &App) -> bool {
+    selected_log_source(app).is_some()
 }
 
 /// Returns the log source of the selected object. In the guided view, falls back to the subject if
 /// the cause is an object without a log.
-fn meant(app: &App) -> Option<Behind> {
+fn selected_log_source(app: &App) -> Option<LogSource> {
     let subject = match app.stack.last() {
         Some(Screen::Guide(guide)) => Some(guide.subject.clone()),
         _ => None,
     };
     let mut objects = current(app).into_iter().chain(subject);
-    objects.find_map(|object| behind(&app.inventory, &object))
+    objects.find_map(|object| log_source(&app.inventory, &object))
 }
 
 /// Returns the most relevant container: a failing one, or else the first that has run. Returns
 /// `None` if none has run.
-fn telling(pod: &Pod) -> Option<String> {
+fn default_container(pod: &Pod) -> Option<String> {
     let ran = |status: &&ContainerStatus| {
         status.last.is_some() || !matches!(status.state, ContainerState::Waiting { .. })
     };
     let mains = pod.statuses.iter().filter(ran);
     let failing = (pod.all_statuses()).find(|status| !status.ready && status.restarts > 0);
-    let first = failing.or_else(|| mains.min_by_key(|status| place(pod, status)));
+    let first = failing.or_else(|| mains.min_by_key(|status| container_index(pod, status)));
     let any = first.or_else(|| pod.all_statuses().filter(ran).last());
     any.map(|status| status.name.to_string())
 }
 
 /// Returns the index of a container in its pod.
-fn place(pod: &Pod, status: &ContainerStatus) -> usize {
+fn container_index(pod: &Pod, status: &ContainerStatus) -> usize {
     let mut containers = pod.spec.containers.iter();
-    let at = containers.position(|one| one.name == status.name);
+    let at = containers.position(|container| container.name == status.name);
     at.unwrap_or(usize::MAX)
 }
 
 /// Explains why a pod has no log.
-fn why_silent(pod: &Pod) -> String {
+fn no_log_reason(pod: &Pod) -> String {
     let name = pod.meta.name();
-    let waits = pod.all_statuses().find_map(|status| match &status.state {
+    let waiting = pod.all_statuses().find_map(|status| match &status.state {
         ContainerState::Waiting { reason, message } if !reason.is_empty() => {
             Some((&status.name, reason, message))
         }
         _ => None,
     });
-    match waits {
+    match waiting {
         Some((container, reason, message)) if message.is_empty() => {
             format!("{name} has no log: {container} never started ({reason})")
         }
@@ -146,19 +146,19 @@ fn why_silent(pod: &Pod) -> String {
 }
 
 pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
-    if let Some((key, phrase)) = proof_in_log(app) {
+    if let Some((key, phrase)) = evidence_log(app) {
         return log_at(app, &key, phrase);
     }
-    let pod = match meant(app) {
-        Some(Behind::Pod(pod)) => pod,
-        Some(Behind::Task(task)) => return task_log(app, task),
+    let pod = match selected_log_source(app) {
+        Some(LogSource::Pod(pod)) => pod,
+        Some(LogSource::Task(task)) => return task_log(app, task),
         None => {
-            app.say("this item has no log");
+            app.notify("this item has no log");
             return Vec::new();
         }
     };
-    let Some(first) = telling(&pod) else {
-        app.say(why_silent(&pod));
+    let Some(first) = default_container(&pod) else {
+        app.notify(no_log_reason(&pod));
         return Vec::new();
     };
     let view = TextView::new(String::new(), Kind::Pod.at(&pod.meta.key));
@@ -172,8 +172,10 @@ pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
 /// Returns the log state for a container, with the pod's other containers to switch to.
 fn log_of(pod: Option<&Pod>, name: &str) -> LogState {
     let containers = pod.into_iter().flat_map(|pod| pod.spec.all_containers());
-    let mut containers: Vec<String> = containers.map(|one| one.name.to_string()).collect();
-    let container = containers.iter().position(|one| one == name);
+    let mut containers: Vec<String> = containers
+        .map(|container| container.name.to_string())
+        .collect();
+    let container = containers.iter().position(|candidate| candidate == name);
     // the other containers of a deleted pod are unknown
     if container.is_none() {
         containers = vec![name.to_owned()];
@@ -186,16 +188,16 @@ fn log_of(pod: Option<&Pod>, name: &str) -> LogState {
 }
 
 /// Returns the log that contains the displayed evidence, and its key phrase.
-fn proof_in_log(app: &App) -> Option<(LogKey, String)> {
+fn evidence_log(app: &App) -> Option<(LogKey, String)> {
     let Some(Screen::Guide(guide)) = app.stack.last() else {
         return None;
     };
-    let proof = guide.logged()?;
-    let (from, to) = proof.telling.unwrap_or_default();
-    let phrase = proof.quote.get(from..to).unwrap_or_default();
-    let line = || proof.quote.lines().next().unwrap_or_default();
+    let evidence = guide.log_evidence()?;
+    let (from, to) = evidence.telling.unwrap_or_default();
+    let phrase = evidence.quote.get(from..to).unwrap_or_default();
+    let line = || evidence.quote.lines().next().unwrap_or_default();
     let phrase = if phrase.is_empty() { line() } else { phrase };
-    Some((proof.log.clone()?, phrase.trim().to_owned()))
+    Some((evidence.log.clone()?, phrase.trim().to_owned()))
 }
 
 /// Opens a log at the last line that contains `phrase`.
@@ -256,6 +258,6 @@ pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
 pub(crate) fn task_title(task: &ObjectRef) -> String {
     let parts: Vec<&str> = task.key.name.split(':').collect();
     let part = |at: usize| parts.get(at).copied().unwrap_or_default();
-    let what = format!("{} {}", part(5), part(6));
-    format!("{} · {}", what.trim_end(), part(1))
+    let operation = format!("{} {}", part(5), part(6));
+    format!("{} · {}", operation.trim_end(), part(1))
 }

@@ -23,7 +23,7 @@ use crate::{
         table::filter::literal_marks,
         text::{clean, cut, row},
         theme::Theme,
-        widgets::{found, marked, on_border, panel},
+        widgets::{marked, match_style, on_border, panel},
     },
 };
 
@@ -40,7 +40,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
     view.width = usize::from(inner.width);
     if view.lines.is_empty() {
         let text = match (&view.end, view.waiting) {
-            (Some(why), _) => format!("? {}", clean(why)),
+            (Some(reason), _) => format!("? {}", clean(reason)),
             (None, true) => "◌ Waiting.".into(),
             (None, false) => "Empty.".into(),
         };
@@ -51,9 +51,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
         return;
     }
     let (y, drawn) = draw_lines(frame, inner, app, view);
-    below(frame, inner, app, view, view.lines.len() - drawn);
-    if let Some(why) = view.end.as_ref().filter(|_| y < inner.bottom()) {
-        let text = format!("[{}]", clean(why));
+    draw_remaining(frame, inner, app, view, view.lines.len() - drawn);
+    if let Some(reason) = view.end.as_ref().filter(|_| y < inner.bottom()) {
+        let text = format!("[{}]", clean(reason));
         frame.render_widget(
             Line::styled(text, app.theme.dim()),
             Rect {
@@ -75,14 +75,14 @@ fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) ->
             if y >= inner.bottom() {
                 return (y, at);
             }
-            let place = Rect {
+            let row_area = Rect {
                 y,
                 height: 1,
                 ..inner
             };
-            frame.render_widget(line, place);
+            frame.render_widget(line, row_area);
             if hit {
-                frame.buffer_mut().set_style(place, app.theme.selected());
+                frame.buffer_mut().set_style(row_area, app.theme.selected());
             }
             y += 1;
         }
@@ -92,27 +92,33 @@ fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) ->
 
 /// Shows on the bottom border how many lines follow, so that a user who scrolled up does not
 /// mistake the screen for the end.
-fn below(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView, left: usize) {
-    if left == 0 {
+fn draw_remaining(
+    frame: &mut Frame<'_>,
+    inner: Rect,
+    app: &App,
+    view: &TextView,
+    remaining: usize,
+) {
+    if remaining == 0 {
         return;
     }
-    let word = match (left, &view.log) {
+    let word = match (remaining, &view.log) {
         (1, Some(_)) => "newer line",
         (_, Some(_)) => "newer lines",
         (1, None) => "line",
         (_, None) => "lines",
     };
     let key = app.keys.key(Act::Bottom);
-    let words = format!(" {left} {word} below · {key} to the end ");
+    let hint = format!(" {remaining} {word} below · {key} to the end ");
     let style = match &view.log {
         Some(log) if log.follow => app.theme.warning(),
         _ => app.theme.dim(),
     };
-    on_border(frame, inner, &words, style);
+    on_border(frame, inner, &hint, style);
 }
 
 /// Whether the log can still grow, which it cannot if its container is not running.
-fn goes_on(app: &App, view: &TextView, log: &LogState) -> bool {
+fn can_grow(app: &App, view: &TextView, log: &LogState) -> bool {
     let pod = match &*view.about.kind {
         "Pod" => app.inventory.pods.get(&view.about.key),
         _ => None,
@@ -120,22 +126,22 @@ fn goes_on(app: &App, view: &TextView, log: &LogState) -> bool {
     let name = log.containers.get(log.container);
     let status = pod.and_then(|pod| {
         let mut all = pod.all_statuses();
-        all.find(|one| name.is_some_and(|name| *one.name == **name))
+        all.find(|status| name.is_some_and(|name| *status.name == **name))
     });
-    status.is_none_or(|one| matches!(one.state, ContainerState::Running(_)))
+    status.is_none_or(|status| matches!(status.state, ContainerState::Running(_)))
 }
 
 /// Returns the status text to the right of the title.
 fn state(app: &App, view: &TextView) -> String {
-    let mut words = Vec::new();
-    words.extend(view.hits());
+    let mut parts = Vec::new();
+    parts.extend(view.hits());
     if view.dropped > 0 {
-        words.push(format!("{} lines dropped", view.dropped));
+        parts.push(format!("{} lines dropped", view.dropped));
     }
     if let Some(log) = &view.log {
-        let over = log.ended && log.follow || !goes_on(app, view, log);
-        words.push(
-            if over || view.end.is_some() || !view.waiting && log.previous {
+        let finished = log.ended && log.follow || !can_grow(app, view, log);
+        parts.push(
+            if finished || view.end.is_some() || !view.waiting && log.previous {
                 "ended".into()
             } else if log.follow && !log.previous {
                 "following".into()
@@ -144,7 +150,7 @@ fn state(app: &App, view: &TextView) -> String {
             },
         );
         if log.containers.len() > 1 {
-            words.push(format!(
+            parts.push(format!(
                 "container {} of {}",
                 log.container + 1,
                 log.containers.len()
@@ -152,11 +158,11 @@ fn state(app: &App, view: &TextView) -> String {
         }
     }
     if view.wrap {
-        words.push("wrapped".into());
+        parts.push("wrapped".into());
     }
     let total = view.lines.len();
-    words.push(format!("{}/{total}", (view.offset + 1).min(total)));
-    words.join(" · ")
+    parts.push(format!("{}/{total}", (view.offset + 1).min(total)));
+    parts.join(" · ")
 }
 
 /// Renders one line of the text, as several rows if it is wrapped.
@@ -167,7 +173,7 @@ fn lines(theme: &Theme, view: &TextView, line: &str, width: usize) -> Vec<Line<'
         None if is_journal(&view.about) => vec![(0..text.len(), theme.text())],
         None => yaml_parts(theme, &text),
     };
-    let marks = literal_marks(&text, view.searched());
+    let marks = literal_marks(&text, view.search_term());
     let mut drawn = Vec::new();
     let mut from = text
         .char_indices()
@@ -204,7 +210,7 @@ fn piece(
             .filter(|mark| mark.start < mark.end)
             .map(|mark| mark.start - start..mark.end - start)
             .collect();
-        spans.extend(marked(inside, &marks, *style, found(theme)));
+        spans.extend(marked(inside, &marks, *style, match_style(theme)));
     }
     spans
 }
@@ -287,7 +293,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_says_how_bad_it_is() {
+    fn severity_is_detected_from_a_log_line() {
         assert_eq!(
             severity("E1125 14:00:01 driver.go:12] refused"),
             Some(Level::Critical)
@@ -309,11 +315,11 @@ mod tests {
     }
 
     #[test]
-    fn the_parts_of_a_line_are_all_of_it() {
+    fn yaml_parts_cover_the_whole_line() {
         let theme = Theme::named(
             "dark",
             std::path::Path::new("none"),
-            crate::tui::Ground::Dark,
+            crate::tui::Background::Dark,
         )
         .unwrap();
         for line in ["  - name: x", "# note", "", "a: b: c", "- - :", "ключ: ö"] {

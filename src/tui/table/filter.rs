@@ -12,9 +12,9 @@ use crate::domain::Labels;
 
 /// Minimum fuzzy score per letter. Below it, the letters are so far apart that the match is a
 /// coincidence.
-const LEAST_SCORE: u32 = 14;
+const MIN_SCORE_PER_LETTER: u32 = 14;
 /// Maximum number of terms in a filter. Each takes three bits of a `u32`.
-const MOST_TERMS: usize = 10;
+const MAX_TERMS: usize = 10;
 
 /// One condition of a filter.
 #[derive(Clone, Debug)]
@@ -32,54 +32,55 @@ enum Term {
 }
 
 /// Gives a filter access to a row.
-pub(crate) trait Searched {
+pub(crate) trait Searchable {
     /// Whether the text of the cell in `column` satisfies `predicate`.
-    fn cell(&self, column: usize, is: &mut dyn FnMut(&str) -> bool) -> bool;
+    fn cell(&self, column: usize, predicate: &mut dyn FnMut(&str) -> bool) -> bool;
     fn labels(&self) -> Option<&Labels>;
 }
 
 /// Cached filter results for one row: bit sets of the terms that were tested and of those that
 /// matched.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Verdict {
-    tried: u32,
-    holds: u32,
+pub(crate) struct MatchCache {
+    tested: u32,
+    matched: u32,
 }
 
-impl Verdict {
+impl MatchCache {
     /// Returns whether a term matches, testing it only if the result is not cached.
-    fn of(&mut self, bit: u32, holds: impl FnOnce() -> bool) -> bool {
-        if self.tried & bit == 0 {
-            self.tried |= bit;
-            if holds() {
-                self.holds |= bit;
+    fn get_or_test(&mut self, bit: u32, test: impl FnOnce() -> bool) -> bool {
+        if self.tested & bit == 0 {
+            self.tested |= bit;
+            if test() {
+                self.matched |= bit;
             }
         }
-        self.holds & bit != 0
+        self.matched & bit != 0
     }
 
     /// Invalidates the results for the term at `index` after its word was extended. Literal misses
     /// stay cached, because the longer word cannot match there either.
-    pub(super) const fn lengthen(&mut self, place: usize) {
-        let open = (self.holds & (typed(place) | elsewhere(place))) | guessed(place);
-        self.tried &= !open;
-        self.holds &= !open;
+    pub(super) const fn lengthen(&mut self, index: usize) {
+        let stale =
+            (self.matched & (literal_bit(index) | other_column_bit(index))) | fuzzy_bit(index);
+        self.tested &= !stale;
+        self.matched &= !stale;
     }
 }
 
 /// Returns the bit for the term at `index` as typed. For a word, it means a match in a name.
-const fn typed(place: usize) -> u32 {
-    1 << (3 * place)
+const fn literal_bit(index: usize) -> u32 {
+    1 << (3 * index)
 }
 
 /// Returns the bit for a match of a word in a column other than the name.
-const fn elsewhere(place: usize) -> u32 {
-    typed(place) << 1
+const fn other_column_bit(index: usize) -> u32 {
+    literal_bit(index) << 1
 }
 
 /// Returns the bit for a fuzzy match of a word.
-const fn guessed(place: usize) -> u32 {
-    typed(place) << 2
+const fn fuzzy_bit(index: usize) -> u32 {
+    literal_bit(index) << 2
 }
 
 /// A filter. A row must match all of its terms.
@@ -99,7 +100,7 @@ impl Filter {
     }
 
     /// Whether a term filters on a numeric column.
-    pub(super) fn asks_for_numbers(&self, columns: &[Column]) -> bool {
+    pub(super) fn uses_numeric_column(&self, columns: &[Column]) -> bool {
         terms(&self.text, columns).iter().any(|term| match term {
             Term::Column(at, ..) => columns.get(*at).is_some_and(|column| column.right),
             _ => false,
@@ -109,34 +110,34 @@ impl Filter {
     /// Returns the index of the last term, if this filter is `earlier` with its last word extended.
     pub(super) fn longer_word(&self, earlier: &str, columns: &[Column]) -> Option<usize> {
         let added = self.text.strip_prefix(earlier)?;
-        let goes_on =
+        let extends_word =
             !earlier.ends_with(char::is_whitespace) && !added.contains(char::is_whitespace);
         let terms = terms(&self.text, columns);
         let is_word = matches!(terms.last(), Some(Term::Word(_)));
-        (goes_on && is_word).then(|| terms.len() - 1)
+        (extends_word && is_word).then(|| terms.len() - 1)
     }
 
     /// Retains the rows that match. `row` returns a row by index. Results that `caches` holds for
     /// the same filter are reused.
-    pub(crate) fn keep<R: Searched>(
+    pub(crate) fn keep<R: Searchable>(
         &mut self,
         columns: &[Column],
         rows: &mut Vec<u32>,
-        verdicts: &mut [Verdict],
+        caches: &mut [MatchCache],
         row: impl Fn(u32) -> R,
     ) {
         let mut matcher = Matcher::new(Config::DEFAULT);
         self.terms = terms(&self.text, columns);
-        let mut tried = |bit: u32, at: u32, holds: &mut dyn FnMut(R) -> bool| {
-            verdicts[at as usize].of(bit, || holds(row(at)))
+        let mut cached_test = |bit: u32, at: u32, test: &mut dyn FnMut(R) -> bool| {
+            caches[at as usize].get_or_test(bit, || test(row(at)))
         };
-        for (place, term) in self.terms.iter_mut().enumerate() {
-            let mut bit = typed(place);
+        for (index, term) in self.terms.iter_mut().enumerate() {
+            let mut bit = literal_bit(index);
             if let Term::Word(word) = &*term {
                 let mut has_word = |at: u32| {
-                    tried(bit, at, &mut |row| has(columns, &row, true, word))
-                        || tried(elsewhere(place), at, &mut |row| {
-                            has(columns, &row, false, word)
+                    cached_test(bit, at, &mut |row| has_word_in(columns, &row, true, word))
+                        || cached_test(other_column_bit(index), at, &mut |row| {
+                            has_word_in(columns, &row, false, word)
                         })
                 };
                 if rows.iter().any(|at| has_word(*at)) {
@@ -144,11 +145,11 @@ impl Filter {
                     continue;
                 }
                 // literal matches take priority; match fuzzily only if there are none
-                *term = Term::guess(word);
-                bit = guessed(place);
+                *term = Term::fuzzy(word);
+                bit = fuzzy_bit(index);
             }
             rows.retain(|at| {
-                tried(bit, *at, &mut |row| {
+                cached_test(bit, *at, &mut |row| {
                     passes(term, columns, &row, &mut matcher)
                 })
             });
@@ -156,15 +157,15 @@ impl Filter {
     }
 
     /// Whether a word of the filter occurs in the name of a retained row.
-    pub(super) fn is_in_name(&self, verdict: Verdict) -> bool {
+    pub(super) fn is_in_name(&self, cache: MatchCache) -> bool {
         let words = self.terms.iter().enumerate();
         words
             .filter(|(_, term)| matches!(term, Term::Word(_)))
-            .any(|(place, _)| verdict.holds & typed(place) != 0)
+            .any(|(index, _)| cache.matched & literal_bit(index) != 0)
     }
 
     /// Whether a word had no literal match, so that the rows are those with a similar name.
-    pub(super) fn is_guess(&self) -> bool {
+    pub(super) fn is_fuzzy(&self) -> bool {
         let mut terms = self.terms.iter();
         terms.any(|term| matches!(term, Term::Fuzzy(..)))
     }
@@ -178,7 +179,7 @@ impl Filter {
             .flat_map(|term| match term {
                 Term::Word(word) if searched => literal_marks(text, word),
                 Term::Column(at, value, false) if *at == column => literal_marks(text, value),
-                Term::Fuzzy(pattern, least) if names => fuzzy_marks(text, pattern, *least),
+                Term::Fuzzy(pattern, min_score) if names => fuzzy_marks(text, pattern, *min_score),
                 _ => Vec::new(),
             })
             .collect()
@@ -187,10 +188,10 @@ impl Filter {
 
 impl Term {
     /// Creates a fuzzy term that matches the letters of a word in order.
-    fn guess(word: &str) -> Self {
+    fn fuzzy(word: &str) -> Self {
         let pattern = Pattern::parse(word, CaseMatching::Ignore, Normalization::Smart);
         let letters = u32::try_from(word.chars().count()).unwrap_or(u32::MAX);
-        Self::Fuzzy(pattern, letters.saturating_mul(LEAST_SCORE))
+        Self::Fuzzy(pattern, letters.saturating_mul(MIN_SCORE_PER_LETTER))
     }
 }
 
@@ -199,7 +200,7 @@ fn terms(text: &str, columns: &[Column]) -> Vec<Term> {
     let mut found = Vec::new();
     let mut words = text.split_whitespace();
     while let Some(word) = words.next()
-        && found.len() < MOST_TERMS
+        && found.len() < MAX_TERMS
     {
         if word == "-l" {
             if let Some(label) = words.next() {
@@ -240,15 +241,15 @@ fn position(columns: &[Column], name: &str) -> Option<usize> {
         short if short == "ns" => "namespace".to_owned(),
         wanted => wanted,
     };
-    let is =
+    let find =
         |test: &dyn Fn(&str) -> bool| columns.iter().position(|column| test(&plain(column.name)));
     (!wanted.is_empty()).then_some(())?;
-    is(&|name| name == wanted).or_else(|| is(&|name| name.starts_with(&wanted)))
+    find(&|name| name == wanted).or_else(|| find(&|name| name.starts_with(&wanted)))
 }
 
 /// Whether a word occurs in the name columns of a row or, if `names` is false, in its other
 /// searchable columns.
-fn has(columns: &[Column], row: &impl Searched, names: bool, word: &str) -> bool {
+fn has_word_in(columns: &[Column], row: &impl Searchable, names: bool, word: &str) -> bool {
     let mut searched = columns
         .iter()
         .enumerate()
@@ -256,8 +257,10 @@ fn has(columns: &[Column], row: &impl Searched, names: bool, word: &str) -> bool
     searched.any(|(at, _)| row.cell(at, &mut |text| contains(text, word)))
 }
 
-fn passes(term: &Term, columns: &[Column], row: &impl Searched, matcher: &mut Matcher) -> bool {
-    let is_there = |word: &str| has(columns, row, true, word) || has(columns, row, false, word);
+fn passes(term: &Term, columns: &[Column], row: &impl Searchable, matcher: &mut Matcher) -> bool {
+    let occurs = |word: &str| {
+        has_word_in(columns, row, true, word) || has_word_in(columns, row, false, word)
+    };
     match term {
         Term::Label(key, value) => row.labels().is_some_and(|labels| match value {
             Some(value) => labels.is(key, value),
@@ -266,13 +269,13 @@ fn passes(term: &Term, columns: &[Column], row: &impl Searched, matcher: &mut Ma
         Term::Column(at, value, negated) => {
             row.cell(*at, &mut |text| contains(text, value)) != *negated
         }
-        Term::Word(word) => is_there(word),
-        Term::Without(word) => !is_there(word),
-        Term::Fuzzy(pattern, least) => {
+        Term::Word(word) => occurs(word),
+        Term::Without(word) => !occurs(word),
+        Term::Fuzzy(pattern, min_score) => {
             let mut buffer = Vec::new();
             let mut is_similar = |text: &str| {
                 let score = pattern.score(Utf32Str::new(text, &mut buffer), matcher);
-                score.is_some_and(|score| score >= *least)
+                score.is_some_and(|score| score >= *min_score)
             };
             let mut columns = columns.iter().enumerate();
             columns.any(|(at, column)| column.names && row.cell(at, &mut is_similar))
@@ -281,38 +284,38 @@ fn passes(term: &Term, columns: &[Column], row: &impl Searched, matcher: &mut Ma
 }
 
 /// Whether a text contains `needle`, ignoring case. `needle` must be lowercase.
-pub(crate) fn contains(text: &str, small: &str) -> bool {
-    let (Some(first), true) = (small.bytes().next(), text.is_ascii() && small.is_ascii()) else {
-        return text.to_lowercase().contains(small);
+pub(crate) fn contains(text: &str, needle: &str) -> bool {
+    let (Some(first), true) = (needle.bytes().next(), text.is_ascii() && needle.is_ascii()) else {
+        return text.to_lowercase().contains(needle);
     };
     // the first byte rules out most positions
-    text.as_bytes().windows(small.len()).any(|part| {
-        part[0].to_ascii_lowercase() == first && part.eq_ignore_ascii_case(small.as_bytes())
+    text.as_bytes().windows(needle.len()).any(|part| {
+        part[0].to_ascii_lowercase() == first && part.eq_ignore_ascii_case(needle.as_bytes())
     })
 }
 
 /// Returns the ranges at which a text contains `needle`, which must be lowercase.
-pub(crate) fn literal_marks(text: &str, small: &str) -> Vec<Range<usize>> {
-    if small.is_empty() || !text.is_ascii() {
+pub(crate) fn literal_marks(text: &str, needle: &str) -> Vec<Range<usize>> {
+    if needle.is_empty() || !text.is_ascii() {
         return Vec::new();
     }
     let lower = text.to_ascii_lowercase();
     lower
-        .match_indices(small)
+        .match_indices(needle)
         .map(|(at, found)| at..at + found.len())
         .collect()
 }
 
-fn fuzzy_marks(text: &str, pattern: &Pattern, least: u32) -> Vec<Range<usize>> {
+fn fuzzy_marks(text: &str, pattern: &Pattern, min_score: u32) -> Vec<Range<usize>> {
     let mut matcher = Matcher::new(Config::DEFAULT);
-    let (mut buffer, mut places) = (Vec::new(), Vec::new());
-    let score = pattern.indices(Utf32Str::new(text, &mut buffer), &mut matcher, &mut places);
-    if !text.is_ascii() || score.is_none_or(|score| score < least) {
+    let (mut buffer, mut indices) = (Vec::new(), Vec::new());
+    let score = pattern.indices(Utf32Str::new(text, &mut buffer), &mut matcher, &mut indices);
+    if !text.is_ascii() || score.is_none_or(|score| score < min_score) {
         return Vec::new();
     }
-    places.sort_unstable();
-    places.dedup();
-    places
+    indices.sort_unstable();
+    indices.dedup();
+    indices
         .into_iter()
         .filter_map(|at| usize::try_from(at).ok())
         .map(|at| at..at + 1)

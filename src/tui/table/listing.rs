@@ -4,10 +4,10 @@
 use std::{any::Any, cmp::Ordering, sync::Arc};
 
 use super::{
-    filter::{Filter, Searched, Verdict},
-    kinds::{Source, View},
+    filter::{Filter, MatchCache, Searchable},
+    kinds::{TableData, TableId},
     ordering::is_in,
-    spec::{Cell, Column, Field, Sheet, SortKey},
+    spec::{Cell, Column, ColumnSpec, SortKey, TableSpec},
 };
 use crate::{
     domain::{Labels, ObjectRef, Time},
@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The namespace and sort order of a table.
-pub(crate) struct Look<'a> {
+pub(crate) struct ListOptions<'a> {
     pub namespace: Option<&'a str>,
     /// Index of the sort column.
     pub sort: Option<usize>,
@@ -32,7 +32,7 @@ pub(crate) struct Row<'a> {
 /// The rows of a table, independent of their object type.
 pub(crate) trait Listing: Send {
     /// Updates the rows from the current inventory.
-    fn refill(&mut self, source: &Source<'_>, filter: &mut Filter, look: &Look<'_>);
+    fn refill(&mut self, source: &TableData<'_>, filter: &mut Filter, options: &ListOptions<'_>);
     /// Returns the number of rows shown.
     fn len(&self) -> usize;
     /// Returns the number of rows in the selected namespace, before filtering.
@@ -44,13 +44,13 @@ pub(crate) trait Listing: Send {
     /// Returns the type-erased entry at `at`.
     fn entry_at(&self, at: usize) -> Option<Arc<dyn Any + Send + Sync>>;
     /// Builds the row at `at`.
-    fn row<'a>(&'a self, source: &Source<'a>, at: usize) -> Option<Row<'a>>;
+    fn row<'a>(&'a self, source: &TableData<'a>, at: usize) -> Option<Row<'a>>;
     /// Returns at most `limit` rows, spread evenly over a namespace and ignoring the filter.
     fn sample<'a>(
         &'a self,
-        source: &Source<'a>,
+        source: &TableData<'a>,
         namespace: Option<&str>,
-        most: usize,
+        limit: usize,
     ) -> Vec<Row<'a>>;
     /// Selects the row at `at`. The selection follows the row when it moves.
     fn select(&mut self, at: usize);
@@ -65,21 +65,21 @@ struct Entry<T> {
 
 /// The other inputs that cached filter results and sort keys can depend on: the time and the
 /// version of the usage metrics.
-type Moment = (Time, u64);
+type CacheStamp = (Time, u64);
 
 /// The rows for one object type.
 pub(super) struct List<T: 'static> {
-    sheet: &'static Sheet<T>,
-    view: View,
+    spec: &'static TableSpec<T>,
+    view: TableId,
     entries: Vec<Entry<T>>,
     /// Filter results for each entry, valid while the entry and the filter are unchanged.
-    verdicts: Vec<Verdict>,
+    matches: Vec<MatchCache>,
     /// Sort key of each entry, computed on demand. Empty if there is no sort column.
     keys: Vec<Option<SortKey>>,
     /// The filter text and stamp for which `matches` is valid.
-    judged: Option<(String, Option<Moment>)>,
+    matches_for: Option<(String, Option<CacheStamp>)>,
     /// The column and stamp for which `keys` is valid.
-    keyed: Option<(usize, Moment)>,
+    keys_for: Option<(usize, CacheStamp)>,
     /// Indices of the shown entries, in display order.
     shown: Vec<u32>,
     unfiltered: usize,
@@ -87,18 +87,18 @@ pub(super) struct List<T: 'static> {
 }
 
 /// How far ahead to search for an existing entry when objects before it were deleted or changed.
-const AHEAD: usize = 64;
+const LOOKAHEAD: usize = 64;
 
 impl<T> List<T> {
-    pub(crate) const fn new(sheet: &'static Sheet<T>, view: View) -> Self {
+    pub(crate) const fn new(spec: &'static TableSpec<T>, view: TableId) -> Self {
         Self {
-            sheet,
+            spec,
             view,
             entries: Vec::new(),
-            verdicts: Vec::new(),
+            matches: Vec::new(),
             keys: Vec::new(),
-            judged: None,
-            keyed: None,
+            matches_for: None,
+            keys_for: None,
             shown: Vec::new(),
             unfiltered: 0,
             selected: None,
@@ -106,82 +106,91 @@ impl<T> List<T> {
     }
 
     fn entry(&self, at: usize) -> Option<&Entry<T>> {
-        let place = usize::try_from(*self.shown.get(at)?).ok()?;
-        self.entries.get(place)
+        let index = usize::try_from(*self.shown.get(at)?).ok()?;
+        self.entries.get(index)
     }
 
     /// Reloads the objects. Unchanged objects keep their level, filter results and sort key.
-    fn take_in(&mut self, source: &Source<'_>) {
-        let sheet = self.sheet;
+    fn reload(&mut self, source: &TableData<'_>) {
+        let spec = self.spec;
         let before = std::mem::take(&mut self.entries);
-        let verdicts = std::mem::take(&mut self.verdicts);
+        let old_matches = std::mem::take(&mut self.matches);
         let mut keys = std::mem::take(&mut self.keys);
         self.entries.reserve(before.len() + 16);
-        self.verdicts.reserve(before.len() + 16);
+        self.matches.reserve(before.len() + 16);
         let mut at = 0;
-        (sheet.each)(source, self.view, &mut |object| {
-            let ahead = before.get(at..).unwrap_or_default().iter().take(AHEAD);
-            let held = ahead
+        (spec.each)(source, self.view, &mut |object| {
+            let ahead = before.get(at..).unwrap_or_default().iter().take(LOOKAHEAD);
+            let existing = ahead
                 .enumerate()
                 .find(|(_, entry)| Arc::ptr_eq(&entry.object, object))
                 .map(|(steps, _)| at + steps);
-            let level = held
-                .filter(|_| sheet.alone)
-                .and_then(|held| Some(before.get(held)?.level));
+            let level = existing
+                .filter(|_| spec.cacheable)
+                .and_then(|index| Some(before.get(index)?.level));
             self.entries.push(Entry {
-                level: level.unwrap_or_else(|| (sheet.level)(source, object)),
+                level: level.unwrap_or_else(|| (spec.level)(source, object)),
                 object: object.clone(),
             });
-            let verdict = held.and_then(|held| verdicts.get(held).copied());
-            self.verdicts.push(verdict.unwrap_or_default());
+            let cache = existing.and_then(|index| old_matches.get(index).copied());
+            self.matches.push(cache.unwrap_or_default());
             if !keys.is_empty() {
-                let key = held.and_then(|held| keys.get_mut(held)?.take());
+                let key = existing.and_then(|index| keys.get_mut(index)?.take());
                 self.keys.push(key);
             }
-            at = held.map_or(at, |held| held + 1);
+            at = existing.map_or(at, |index| index + 1);
         });
     }
 
     /// Discards the cached filter results that are out of date.
-    fn judge_anew(&mut self, filter: &Filter, columns: &[Column], moment: Moment) {
+    fn invalidate_matches(&mut self, filter: &Filter, columns: &[Column], stamp: CacheStamp) {
         // only numeric columns depend on more than the object
-        let moment = filter.asks_for_numbers(columns).then_some(moment);
-        let judged = Some((filter.text.clone(), moment));
-        if self.sheet.alone && self.judged == judged {
+        let stamp = filter.uses_numeric_column(columns).then_some(stamp);
+        let current = Some((filter.text.clone(), stamp));
+        if self.spec.cacheable && self.matches_for == current {
             return;
         }
-        let longer = std::mem::replace(&mut self.judged, judged)
-            .filter(|(_, then)| self.sheet.alone && *then == moment)
+        let longer = std::mem::replace(&mut self.matches_for, current)
+            .filter(|(_, old_stamp)| self.spec.cacheable && *old_stamp == stamp)
             .and_then(|(earlier, _)| filter.longer_word(&earlier, columns));
         match longer {
-            Some(word) => self.verdicts.iter_mut().for_each(|one| one.lengthen(word)),
-            None => self.verdicts.fill(Verdict::default()),
+            Some(word) => self
+                .matches
+                .iter_mut()
+                .for_each(|cache| cache.lengthen(word)),
+            None => self.matches.fill(MatchCache::default()),
         }
     }
 
-    fn sort(&mut self, source: &Source<'_>, filter: &Filter, look: &Look<'_>, moment: Moment) {
-        let field = look
+    fn sort(
+        &mut self,
+        source: &TableData<'_>,
+        filter: &Filter,
+        options: &ListOptions<'_>,
+        stamp: CacheStamp,
+    ) {
+        let field = options
             .sort
-            .and_then(|at| Some((at, self.sheet.fields.get(at)?)));
+            .and_then(|at| Some((at, self.spec.fields.get(at)?)));
         match field {
             Some((column, field)) => {
-                let keyed = Some((column, moment));
-                if !self.sheet.alone || self.keyed != keyed {
+                let current = Some((column, stamp));
+                if !self.spec.cacheable || self.keys_for != current {
                     self.keys.clear();
-                    self.keyed = keyed;
+                    self.keys_for = current;
                 }
-                self.sort_by(source, field, look.reverse);
+                self.sort_by(source, field, options.reverse);
             }
             None => {
                 self.keys = Vec::new();
-                self.keyed = None;
-                self.sort_by_level(look.reverse);
+                self.keys_for = None;
+                self.sort_by_level(options.reverse);
                 self.put_names_first(filter);
             }
         }
     }
 
-    fn sort_by(&mut self, source: &Source<'_>, field: &Field<T>, reverse: bool) {
+    fn sort_by(&mut self, source: &TableData<'_>, field: &ColumnSpec<T>, reverse: bool) {
         self.keys.resize_with(self.entries.len(), || None);
         for at in &self.shown {
             let at = *at as usize;
@@ -199,7 +208,7 @@ impl<T> List<T> {
     }
 
     fn sort_by_level(&mut self, reverse: bool) {
-        if self.sheet.worst_first {
+        if self.spec.worst_first {
             let entries = &self.entries;
             let level = |at: &u32| entries[*at as usize].level;
             let worst = [Level::Critical, Level::Warning, Level::Ok, Level::Off];
@@ -217,21 +226,21 @@ impl<T> List<T> {
     /// In tables that are not in time order, puts rows whose name matches the filter before rows
     /// that match in another column.
     fn put_names_first(&mut self, filter: &Filter) {
-        if !self.sheet.worst_first || filter.text.is_empty() {
+        if !self.spec.worst_first || filter.text.is_empty() {
             return;
         }
         let shown = std::mem::take(&mut self.shown);
         let (named, others): (Vec<u32>, Vec<u32>) = shown
             .into_iter()
-            .partition(|at| filter.is_in_name(self.verdicts[*at as usize]));
+            .partition(|at| filter.is_in_name(self.matches[*at as usize]));
         self.shown = named;
         self.shown.extend(others);
     }
 
-    fn row_of<'a>(&self, source: &Source<'a>, entry: &'a Entry<T>) -> Row<'a> {
-        let fields = self.sheet.fields.iter();
+    fn row_of<'a>(&self, source: &TableData<'a>, entry: &'a Entry<T>) -> Row<'a> {
+        let fields = self.spec.fields.iter();
         Row {
-            object: (self.sheet.asked.object)(&entry.object),
+            object: (self.spec.accessors.object)(&entry.object),
             level: entry.level,
             cells: fields
                 .map(|field| (field.cell)(source, &entry.object))
@@ -240,28 +249,31 @@ impl<T> List<T> {
     }
 
     fn is_in(&self, entry: &Entry<T>, namespace: Option<&str>) -> bool {
-        is_in(namespace, (self.sheet.asked.namespace)(&entry.object))
+        is_in(namespace, (self.spec.accessors.namespace)(&entry.object))
     }
 
     /// Returns the index of the first shown entry that matches `predicate`.
-    fn first(&self, is: impl Fn(&Arc<T>) -> bool) -> Option<usize> {
-        (0..self.shown.len()).find(|at| self.entry(*at).is_some_and(|entry| is(&entry.object)))
+    fn first(&self, predicate: impl Fn(&Arc<T>) -> bool) -> Option<usize> {
+        (0..self.shown.len()).find(|at| {
+            self.entry(*at)
+                .is_some_and(|entry| predicate(&entry.object))
+        })
     }
 }
 
 /// One row as the filter sees it.
-struct Looked<'l, 's, T: 'static> {
-    fields: &'static [Field<T>],
+struct FilterRow<'l, 's, T: 'static> {
+    fields: &'static [ColumnSpec<T>],
     labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
     object: &'l T,
-    source: &'l Source<'s>,
+    source: &'l TableData<'s>,
 }
 
-impl<T> Searched for Looked<'_, '_, T> {
-    fn cell(&self, column: usize, is: &mut dyn FnMut(&str) -> bool) -> bool {
+impl<T> Searchable for FilterRow<'_, '_, T> {
+    fn cell(&self, column: usize, predicate: &mut dyn FnMut(&str) -> bool) -> bool {
         self.fields
             .get(column)
-            .is_some_and(|field| is(&(field.cell)(self.source, self.object).text))
+            .is_some_and(|field| predicate(&(field.cell)(self.source, self.object).text))
     }
 
     fn labels(&self) -> Option<&Labels> {
@@ -270,26 +282,26 @@ impl<T> Searched for Looked<'_, '_, T> {
 }
 
 impl<T: Send + Sync> Listing for List<T> {
-    fn refill(&mut self, source: &Source<'_>, filter: &mut Filter, look: &Look<'_>) {
-        self.take_in(source);
-        let moment = (source.now, source.inventory.amounts());
+    fn refill(&mut self, source: &TableData<'_>, filter: &mut Filter, options: &ListOptions<'_>) {
+        self.reload(source);
+        let stamp = (source.now, source.inventory.amounts());
         let columns = self.columns();
-        self.judge_anew(filter, &columns, moment);
-        let (entries, sheet) = (&self.entries, self.sheet);
+        self.invalidate_matches(filter, &columns, stamp);
+        let (entries, spec) = (&self.entries, self.spec);
         let mut shown: Vec<u32> = (0_u32..)
             .zip(entries)
-            .filter(|(_, entry)| self.is_in(entry, look.namespace))
+            .filter(|(_, entry)| self.is_in(entry, options.namespace))
             .map(|(at, _)| at)
             .collect();
         self.unfiltered = shown.len();
-        filter.keep(&columns, &mut shown, &mut self.verdicts, |at| Looked {
-            fields: sheet.fields,
-            labels: sheet.asked.labels,
+        filter.keep(&columns, &mut shown, &mut self.matches, |at| FilterRow {
+            fields: spec.fields,
+            labels: spec.accessors.labels,
             object: &*entries[at as usize].object,
             source,
         });
         self.shown = shown;
-        self.sort(source, filter, look, moment);
+        self.sort(source, filter, options, stamp);
     }
 
     fn len(&self) -> usize {
@@ -301,28 +313,28 @@ impl<T: Send + Sync> Listing for List<T> {
     }
 
     fn columns(&self) -> Vec<Column> {
-        self.sheet.fields.iter().map(|field| field.column).collect()
+        self.spec.fields.iter().map(|field| field.column).collect()
     }
 
     fn object(&self, at: usize) -> Option<ObjectRef> {
-        Some((self.sheet.asked.object)(&self.entry(at)?.object))
+        Some((self.spec.accessors.object)(&self.entry(at)?.object))
     }
 
     fn entry_at(&self, at: usize) -> Option<Arc<dyn Any + Send + Sync>> {
         Some(self.entry(at)?.object.clone())
     }
 
-    fn row<'a>(&'a self, source: &Source<'a>, at: usize) -> Option<Row<'a>> {
+    fn row<'a>(&'a self, source: &TableData<'a>, at: usize) -> Option<Row<'a>> {
         Some(self.row_of(source, self.entry(at)?))
     }
 
     fn sample<'a>(
         &'a self,
-        source: &Source<'a>,
+        source: &TableData<'a>,
         namespace: Option<&str>,
-        most: usize,
+        limit: usize,
     ) -> Vec<Row<'a>> {
-        let step = self.unfiltered.div_ceil(most.max(1)).max(1);
+        let step = self.unfiltered.div_ceil(limit.max(1)).max(1);
         let entries = self.entries.iter();
         entries
             .filter(|entry| self.is_in(entry, namespace))
@@ -339,7 +351,7 @@ impl<T: Send + Sync> Listing for List<T> {
         let wanted = self.selected.as_ref()?;
         // usually the object is unchanged, and comparing pointers is cheap
         self.first(|object| Arc::ptr_eq(object, wanted))
-            .or_else(|| self.first(|object| (self.sheet.asked.same)(object, wanted)))
+            .or_else(|| self.first(|object| (self.spec.accessors.same)(object, wanted)))
     }
 }
 

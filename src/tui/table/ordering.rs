@@ -8,14 +8,14 @@ pub(crate) fn is_in(wanted: Option<&str>, namespace: &str) -> bool {
 }
 
 pub(crate) fn set_namespace(app: &mut App, namespace: Option<String>) {
-    app.say(namespace.as_ref().map_or_else(
+    app.notify(namespace.as_ref().map_or_else(
         || "all namespaces".into(),
         |name| format!("only namespace {name}"),
     ));
     app.namespace = namespace;
     for screen in &mut app.stack {
         if let Screen::Table(table) = screen {
-            table.look_anew();
+            table.invalidate_rows();
         }
     }
 }
@@ -26,7 +26,7 @@ pub(crate) fn sort(app: &mut App, reverse: bool) {
         return;
     };
     if reverse {
-        table.turn_round();
+        table.reverse_order();
     } else {
         table.sort_by_next();
     }

@@ -10,11 +10,11 @@ use ratatui::{
 };
 
 use super::{
-    kinds::Source,
+    kinds::TableData,
     listing::Row,
     screen::{Drawn, TableScreen, widen},
     spec::{Cell, Column, Cut, DETAIL},
-    widths::{Widths, full, lay_out},
+    widths::{Widths, lay_out, width_with_gap},
 };
 use crate::{
     insight::capacity::Level,
@@ -32,7 +32,7 @@ pub(in crate::tui) fn draw_table(
     frame: &mut Frame<'_>,
     area: Rect,
     theme: &Theme,
-    source: &Source<'_>,
+    source: &TableData<'_>,
     table: &mut TableScreen,
     without: Option<&str>,
 ) {
@@ -45,20 +45,20 @@ pub(in crate::tui) fn draw_table(
         .filter_map(|at| table.row(source, at))
         .collect();
     widen(&mut widest, &columns, &rows);
-    let (shown, wanted) = asked_for(&columns, &widest, table.sort, without);
+    let (shown, wanted) = preferred_widths(&columns, &widest, table.sort, without);
     let widths = lay_out(&shown, &wanted, area.width.saturating_sub(SYMBOL));
     let drawn = head(frame, area, theme, table, &columns, &widths);
     for (at, row) in rows.iter().enumerate() {
         let line = Line::from(spans(theme, table, row, &columns, &widths));
         let y = area.y + 1 + u16::try_from(at).unwrap_or_default();
-        let place = Rect {
+        let row_area = Rect {
             y,
             height: 1,
             ..area
         };
-        frame.render_widget(line, place);
+        frame.render_widget(line, row_area);
         if table.offset + at == table.cursor {
-            frame.buffer_mut().set_style(place, theme.selected());
+            frame.buffer_mut().set_style(row_area, theme.selected());
         }
     }
     table.widest = widest;
@@ -67,7 +67,7 @@ pub(in crate::tui) fn draw_table(
 
 /// Returns the columns and their preferred widths. The sort column is always shown, with room for
 /// its arrow.
-fn asked_for(
+fn preferred_widths(
     columns: &[Column],
     widest: &[u16],
     sorted: Option<&str>,
@@ -90,12 +90,12 @@ fn asked_for(
 /// Returns the width needed to show all columns except the detail columns.
 pub(in crate::tui) fn whole_width(table: &TableScreen, without: Option<&str>) -> u16 {
     let columns = table.columns();
-    let (columns, wanted) = asked_for(&columns, &table.widest, table.sort, without);
-    let told = columns.iter().zip(&wanted);
-    let told = told.filter(|(column, wanted)| column.rank < DETAIL && **wanted > 0);
+    let (columns, wanted) = preferred_widths(&columns, &table.widest, table.sort, without);
+    let pairs = columns.iter().zip(&wanted);
+    let visible = pairs.filter(|(column, wanted)| column.rank < DETAIL && **wanted > 0);
     SYMBOL
-        + told
-            .map(|(column, wanted)| full(column, *wanted))
+        + visible
+            .map(|(column, wanted)| width_with_gap(column, *wanted))
             .sum::<u16>()
 }
 
@@ -220,7 +220,7 @@ fn cell_spans(
     if column.right {
         spans.push(Span::raw(space.clone()));
     }
-    spans.extend(marked(&text, &marks(&text), style, found(theme)));
+    spans.extend(marked(&text, &marks(&text), style, match_style(theme)));
     if !column.right {
         spans.push(Span::raw(space));
     }
@@ -228,7 +228,7 @@ fn cell_spans(
 }
 
 /// Returns the style for filter and search matches. It is visible without colour.
-pub(in crate::tui) fn found(theme: &Theme) -> Style {
+pub(in crate::tui) fn match_style(theme: &Theme) -> Style {
     theme.accent().add_modifier(Modifier::UNDERLINED)
 }
 

@@ -6,8 +6,8 @@ use ratatui::layout::Rect;
 
 use super::{
     filter::Filter,
-    kinds::{Source, View},
-    listing::{Listing, Look, Row},
+    kinds::{TableData, TableId},
+    listing::{ListOptions, Listing, Row},
     spec::Column,
 };
 use crate::{
@@ -21,15 +21,15 @@ use crate::{
 const SAMPLE: usize = 1000;
 
 /// Maximum column width, whatever a server sends.
-const WIDEST: u16 = 400;
+const MAX_COLUMN_WIDTH: u16 = 400;
 
 /// The inputs of a row list: the versions of the inventory, of the derived data and of the table's
 /// options.
-type MadeOf = (u64, u64, u64);
+type InputVersions = (u64, u64, u64);
 
 /// A full-screen table.
 pub(crate) struct TableScreen {
-    pub view: View,
+    pub view: TableId,
     /// The objects whose changes a timeline shows; empty means all.
     pub scope: Vec<ObjectRef>,
     list: Box<dyn Listing>,
@@ -55,9 +55,9 @@ pub(crate) struct TableScreen {
     pub side: Option<Box<Detail>>,
     /// The last drawn position of the rows and headers, for mouse clicks.
     pub drawn: Drawn,
-    made_of: Option<MadeOf>,
+    built_from: Option<InputVersions>,
     /// Incremented whenever the filter, order or namespace changes.
-    look: u64,
+    options_version: u64,
 }
 
 /// The positions at which the parts of a table were drawn.
@@ -69,7 +69,7 @@ pub(crate) struct Drawn {
 }
 
 impl TableScreen {
-    pub(crate) fn new(view: View) -> Self {
+    pub(crate) fn new(view: TableId) -> Self {
         Self {
             view,
             scope: Vec::new(),
@@ -87,8 +87,8 @@ impl TableScreen {
             has_room: false,
             side: None,
             drawn: Drawn::default(),
-            made_of: None,
-            look: 0,
+            built_from: None,
+            options_version: 0,
         }
     }
 
@@ -96,56 +96,57 @@ impl TableScreen {
     pub(crate) fn timeline(scope: Vec<ObjectRef>) -> Self {
         Self {
             scope,
-            ..Self::new(View::Timeline)
+            ..Self::new(TableId::Timeline)
         }
     }
 
     /// Invalidates the rows and the column widths, because other rows will be shown.
-    pub(super) fn look_anew(&mut self) {
-        self.look += 1;
+    pub(super) fn invalidate_rows(&mut self) {
+        self.options_version += 1;
         self.widest.clear();
         self.measured = 0;
     }
 
     /// Invalidates the order and moves the cursor to the top.
-    fn order_anew(&mut self) {
-        self.look += 1;
+    fn invalidate_order(&mut self) {
+        self.options_version += 1;
         self.to_top = true;
     }
 
     /// Updates the rows if an input has changed. `derived` is the version of the node capacities
     /// and symptoms.
-    pub(crate) fn fill(&mut self, source: &Source<'_>, namespace: Option<&str>, derived: u64) {
+    pub(crate) fn fill(&mut self, source: &TableData<'_>, namespace: Option<&str>, derived: u64) {
         let inventory = source.inventory;
-        let made_of = (inventory.version(), derived, self.look);
-        if self.made_of == Some(made_of) {
+        let versions = (inventory.version(), derived, self.options_version);
+        if self.built_from == Some(versions) {
             return;
         }
-        self.made_of = Some(made_of);
+        self.built_from = Some(versions);
         // keep the server-side rows until all pods are loaded
-        let early = self.view == View::Pods
+        let early = self.view == TableId::Pods
             && inventory.pods.len() <= inventory.pod_rows.len()
             && !inventory.freshness(Kind::Pod).is_complete();
         if early != self.early {
             self.early = early;
             self.list = self.view.listing(early);
-            self.look_anew();
+            self.invalidate_rows();
         }
         let sort = self.sort.and_then(|name| {
             let columns = self.list.columns();
             columns.iter().position(|column| column.name == name)
         });
-        let look = Look {
+        let options = ListOptions {
             namespace,
             sort,
             reverse: self.reverse,
         };
-        self.list.refill(source, &mut self.filter, &look);
+        self.list.refill(source, &mut self.filter, &options);
         if !early {
             // deleted objects can no longer be part of a batch
-            let is_there =
-                |one: &ObjectRef| inventory.object(one).is_some() || inventory.guest(one).is_some();
-            self.marked.retain(is_there);
+            let exists = |object: &ObjectRef| {
+                inventory.object(object).is_some() || inventory.guest(object).is_some()
+            };
+            self.marked.retain(exists);
         }
         if self.unfiltered() > self.measured + self.measured / 4 {
             self.measured = self.unfiltered();
@@ -180,7 +181,7 @@ impl TableScreen {
         self.list.columns()
     }
 
-    pub(crate) fn row<'a>(&'a self, source: &Source<'a>, at: usize) -> Option<Row<'a>> {
+    pub(crate) fn row<'a>(&'a self, source: &TableData<'a>, at: usize) -> Option<Row<'a>> {
         self.list.row(source, at)
     }
 
@@ -208,7 +209,7 @@ impl TableScreen {
     }
 
     /// Moves the cursor by `by` rows.
-    pub(crate) fn go(&mut self, by: isize) {
+    pub(crate) fn move_by(&mut self, by: isize) {
         self.go_to(self.cursor.saturating_add_signed(by));
     }
 
@@ -237,7 +238,7 @@ impl TableScreen {
             self.sort = name;
             self.reverse = name.is_some_and(|name| self.begins_with_greatest(name));
         }
-        self.order_anew();
+        self.invalidate_order();
     }
 
     fn begins_with_greatest(&self, name: &str) -> bool {
@@ -257,16 +258,16 @@ impl TableScreen {
     }
 
     /// Reverses the order.
-    pub(super) fn turn_round(&mut self) {
+    pub(super) fn reverse_order(&mut self) {
         self.reverse = !self.reverse;
-        self.order_anew();
+        self.invalidate_order();
     }
 
     /// Sets the filter and selects the best match, which stays selected when the filter is cleared.
     pub(crate) fn set_filter(&mut self, text: &str) {
         if self.filter.text != text {
             self.filter = Filter::new(text);
-            self.look += 1;
+            self.options_version += 1;
             self.to_top = !text.is_empty();
         }
     }
@@ -277,7 +278,7 @@ impl TableScreen {
             if !self.marked.remove(&object) {
                 self.marked.insert(object);
             }
-            self.go(1);
+            self.move_by(1);
         }
     }
 }
@@ -288,10 +289,10 @@ pub(super) fn widen(widest: &mut Vec<u16>, columns: &[Column], rows: &[Row<'_>])
     widest.resize(columns.len(), 0);
     for (at, column) in columns.iter().enumerate() {
         let cells = rows.iter().filter_map(|row| row.cells.get(at));
-        let most = cells.map(|cell| width(&cell.text)).max().unwrap_or(0);
-        if most > 0 {
-            let most = u16::try_from(most.max(width(column.name))).unwrap_or(u16::MAX);
-            widest[at] = widest[at].max(most.min(WIDEST));
+        let longest = cells.map(|cell| width(&cell.text)).max().unwrap_or(0);
+        if longest > 0 {
+            let needed = u16::try_from(longest.max(width(column.name))).unwrap_or(u16::MAX);
+            widest[at] = widest[at].max(needed.min(MAX_COLUMN_WIDTH));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, cmp::Ordering, sync::Arc};
 
-use super::kinds::{Source, View};
+use super::kinds::{TableData, TableId};
 use crate::{
     domain::{HasMeta, Labels, ObjectRef},
     insight::capacity::Level,
@@ -105,9 +105,9 @@ pub(crate) struct Column {
     pub names: bool,
     pub cut: Cut,
     /// Minimum width while the column is shown.
-    pub least: u16,
+    pub min_width: u16,
     /// Maximum width.
-    pub most: u16,
+    pub max_width: u16,
     /// Columns of rank 0 are always shown. When space is short, the highest rank is hidden first.
     pub rank: u8,
     /// Whether sorting starts with the largest value, which is the interesting one for amounts.
@@ -124,18 +124,18 @@ impl Column {
 }
 
 /// Builds a cell from an object.
-type CellOf<T> = for<'s, 'a> fn(&'s Source<'a>, &'a T) -> Cell<'a>;
+type CellOf<T> = for<'s, 'a> fn(&'s TableData<'a>, &'a T) -> Cell<'a>;
 
 /// Calls a function for each object of a table.
-type Each<T> = fn(&Source<'_>, View, &mut dyn FnMut(&Arc<T>));
+type Each<T> = fn(&TableData<'_>, TableId, &mut dyn FnMut(&Arc<T>));
 
 /// A column and the function that builds its cells.
-pub(crate) struct Field<T: 'static> {
+pub(crate) struct ColumnSpec<T: 'static> {
     pub column: Column,
     pub cell: CellOf<T>,
 }
 
-impl<T> Field<T> {
+impl<T> ColumnSpec<T> {
     /// Creates a text column that is truncated at the end.
     pub(crate) const fn new(name: &'static str, cell: CellOf<T>) -> Self {
         Self {
@@ -144,8 +144,8 @@ impl<T> Field<T> {
                 right: false,
                 names: false,
                 cut: Cut::End,
-                least: 6,
-                most: 40,
+                min_width: 6,
+                max_width: 40,
                 rank: 0,
                 greatest_first: false,
                 identifies: false,
@@ -196,9 +196,9 @@ impl<T> Field<T> {
         self
     }
 
-    pub(crate) const fn between(mut self, least: u16, most: u16) -> Self {
-        self.column.least = least;
-        self.column.most = most;
+    pub(crate) const fn between(mut self, min: u16, max: u16) -> Self {
+        self.column.min_width = min;
+        self.column.max_width = max;
         self
     }
 
@@ -209,22 +209,22 @@ impl<T> Field<T> {
 }
 
 /// The table for one object type: its columns, the source of its rows, and its row accessors.
-pub(super) struct Sheet<T: 'static> {
-    pub fields: &'static [Field<T>],
+pub(super) struct TableSpec<T: 'static> {
+    pub fields: &'static [ColumnSpec<T>],
     /// Yields all objects, in the order that equal rows keep.
     pub each: Each<T>,
-    pub level: fn(&Source<'_>, &T) -> Level,
+    pub level: fn(&TableData<'_>, &T) -> Level,
     /// Whether the level depends only on the object, so that it can be cached until the object
     /// changes.
-    pub alone: bool,
+    pub cacheable: bool,
     /// Whether the default order puts the most severe rows first. Otherwise it is the order of
     /// `each`.
     pub worst_first: bool,
-    pub asked: Asked<T>,
+    pub accessors: RowAccessors<T>,
 }
 
 /// Accessors for the properties of a row other than its cells.
-pub(crate) struct Asked<T> {
+pub(crate) struct RowAccessors<T> {
     /// Returns the object that Enter opens.
     pub object: fn(&T) -> ObjectRef,
     /// Whether two objects are versions of the same row.
@@ -233,14 +233,14 @@ pub(crate) struct Asked<T> {
     pub labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
 }
 
-impl<T: HasMeta> Asked<T> {
+impl<T: HasMeta> RowAccessors<T> {
     /// Returns the accessors for Kubernetes objects.
     pub(super) const fn of_object(object: fn(&T) -> ObjectRef) -> Self {
         Self {
             object,
             same: |a, b| a.meta().key == b.meta().key,
-            namespace: |one| &one.meta().key.namespace,
-            labels: |one| Some(&one.meta().labels),
+            namespace: |item| &item.meta().key.namespace,
+            labels: |item| Some(&item.meta().labels),
         }
     }
 }

@@ -7,7 +7,7 @@ use ratatui::{
     widgets::{Paragraph, Wrap},
 };
 
-use super::{kinds::View, screen::TableScreen};
+use super::{kinds::TableId, screen::TableScreen};
 use crate::{
     domain::{Freshness, ObjectRef},
     inventory::SourceId,
@@ -20,50 +20,50 @@ use crate::{
 };
 
 /// Minimum screen width for showing the details beside a table that leaves room for them.
-const WIDE: u16 = 140;
+const SIDE_BY_SIDE_WIDTH: u16 = 140;
 /// Minimum and maximum width of the details beside a table.
-const BESIDE: (u16, u16) = (56, 90);
+const DETAIL_WIDTH: (u16, u16) = (56, 90);
 /// Minimum screen height for showing the details below the table instead. It applies to the whole
 /// screen, so that a banner shrinks the details but does not hide them.
-const TALL: u16 = 39;
+const STACKED_HEIGHT: u16 = 39;
 /// Width of the loading progress bar.
 const BAR: u64 = 10;
 
 /// Draws a full-screen table.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut TableScreen) {
-    let without = without(app, table.view);
+    let without = redundant_column(app, table.view);
     let needed = whole_width(table, without) + 2;
-    let is_tall = frame.area().height >= TALL;
-    let (main, side) = places(area, is_tall, needed, table.len());
+    let is_tall = frame.area().height >= STACKED_HEIGHT;
+    let (main, side) = split_area(area, is_tall, needed, table.len());
     table.has_room = side.is_some() && has_details(table.view);
-    let is_wanted = app.side && table.has_room && table.len() > 0;
+    let is_wanted = app.side_panel && table.has_room && table.len() > 0;
     let (main, side) = if is_wanted {
         (main, side)
     } else {
         (area, None)
     };
     draw_main(frame, main, app, table, without);
-    table.side = side.and_then(|_| table.detail()).map(|now| {
+    table.side = side.and_then(|_| table.detail()).map(|current| {
         let before = table.side.take();
         before
-            .filter(|old| old.object == now.object && old.finding == now.finding)
-            .unwrap_or_else(|| Box::new(now))
+            .filter(|old| old.object == current.object && old.finding == current.finding)
+            .unwrap_or_else(|| Box::new(current))
     });
-    if let Some((place, detail)) = side.zip(table.side.as_mut()) {
-        view::draw_side(frame, place, app, detail);
+    if let Some((side_area, detail)) = side.zip(table.side.as_mut()) {
+        view::draw_side(frame, side_area, app, detail);
     }
 }
 
 /// Whether the rows of a table have details. Tasks have only a log.
-const fn has_details(view: View) -> bool {
-    !matches!(view, View::Tasks)
+const fn has_details(view: TableId) -> bool {
+    !matches!(view, TableId::Tasks)
 }
 
 /// Splits the area between a table that needs `needed` cells and `rows` rows, and the details if
 /// they fit.
-fn places(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<Rect>) {
-    let beside = area.width.saturating_sub(needed).min(BESIDE.1);
-    if area.width >= WIDE && beside >= BESIDE.0 {
+fn split_area(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<Rect>) {
+    let beside = area.width.saturating_sub(needed).min(DETAIL_WIDTH.1);
+    if area.width >= SIDE_BY_SIDE_WIDTH && beside >= DETAIL_WIDTH.0 {
         let [main, side] =
             Layout::horizontal([Constraint::Min(1), Constraint::Length(beside)]).areas(area);
         (main, Some(side))
@@ -81,12 +81,12 @@ fn places(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<
 }
 
 /// Returns the column that is redundant because all rows share one namespace or one installation.
-fn without(app: &App, view: View) -> Option<&'static str> {
+fn redundant_column(app: &App, view: TableId) -> Option<&'static str> {
     let instances = app.inventory.sources.keys();
     let instances = instances.filter(|id| overview::source_status::argo(id).is_some());
     match view {
-        View::Guests => (app.inventory.proxmox.len() < 2).then_some("SOURCE"),
-        View::Apps if app.namespace.is_none() && instances.count() < 2 => Some("SOURCE"),
+        TableId::Guests => (app.inventory.proxmox.len() < 2).then_some("SOURCE"),
+        TableId::Apps if app.namespace.is_none() && instances.count() < 2 => Some("SOURCE"),
         _ => app.namespace.as_ref().map(|_| "NAMESPACE"),
     }
 }
@@ -99,21 +99,21 @@ fn draw_main(
     without: Option<&str>,
 ) {
     let unknown = Freshness::Live(app.now);
-    let of_apps = overview::argocd::freshness(&app.inventory);
+    let app_freshness = overview::argocd::freshness(&app.inventory);
     let freshness = match table.view {
-        View::Apps => &of_apps,
+        TableId::Apps => &app_freshness,
         view => view
             .kind()
             .map_or(&unknown, |kind| app.inventory.freshness(kind)),
     };
     let title = title(app, table);
-    let mark = waiting(freshness)
+    let mark = loading_progress(freshness)
         .or_else(|| {
             overview::source_status::mark(app, overview::source_status::of_view(table.view)?)
         })
         .unwrap_or_else(|| fresh_mark(freshness, app.now));
     let mut inner = panel(frame, area, &app.theme, &title, &mark, true);
-    for line in matters(app, table.view, inner) {
+    for line in source_problems(app, table.view, inner) {
         frame.render_widget(line, Rect { height: 1, ..inner });
         inner.y += 1;
         inner.height -= 1;
@@ -135,15 +135,15 @@ fn draw_main(
 }
 
 /// Renders the problems with the sources of a table, in at most a third of its height.
-fn matters(app: &App, view: View, room: Rect) -> Vec<Line<'static>> {
-    let of = overview::source_status::of_view(view);
-    let gaps = if view == View::Findings {
+fn source_problems(app: &App, view: TableId, room: Rect) -> Vec<Line<'static>> {
+    let filter = overview::source_status::of_view(view);
+    let gaps = if view == TableId::Findings {
         policy::gaps(app, room.width)
     } else {
         Vec::new()
     };
-    let mut lines = of.map_or_else(Vec::new, |of| {
-        overview::source_status::lines(app, of, room.width)
+    let mut lines = filter.map_or_else(Vec::new, |filter| {
+        overview::source_status::lines(app, filter, room.width)
     });
     lines.extend(gaps);
     lines.truncate(usize::from(room.height / 3));
@@ -151,7 +151,7 @@ fn matters(app: &App, view: View, room: Rect) -> Vec<Line<'static>> {
 }
 
 /// Returns the namespace that a table is limited to, if its rows are namespaced.
-fn namespace(app: &App, view: View) -> Option<&str> {
+fn namespace(app: &App, view: TableId) -> Option<&str> {
     let namespace = app.namespace.as_deref();
     namespace.filter(|_| view.is_namespaced())
 }
@@ -167,16 +167,16 @@ fn title(app: &App, table: &TableScreen) -> String {
         title.push_str(&format!(" · of {}", scope.join(" and ")));
     }
     match table.view {
-        View::Findings => title.push_str(&policy::counts(app)),
-        View::Incidents => title.push_str(&overview::counted(app).unwrap_or_default()),
+        TableId::Findings => title.push_str(&policy::counts(app)),
+        TableId::Incidents => title.push_str(&overview::counted(app).unwrap_or_default()),
         _ => {}
     }
     if let Some(namespace) = namespace(app, table.view) {
         title.push_str(&format!(" · only {namespace}"));
     }
     if !table.filter.text.is_empty() {
-        let is_guess = table.filter.is_guess() && table.len() > 0;
-        let similar = if is_guess { "only similar to " } else { "" };
+        let is_fuzzy = table.filter.is_fuzzy() && table.len() > 0;
+        let similar = if is_fuzzy { "only similar to " } else { "" };
         title.push_str(&format!(" · {similar}/{}", table.filter.text));
     }
     if let Some(column) = table.sort {
@@ -190,7 +190,7 @@ fn title(app: &App, table: &TableScreen) -> String {
 }
 
 /// Formats the loading progress of a list with a bar, if its total is known.
-fn waiting(freshness: &Freshness) -> Option<String> {
+fn loading_progress(freshness: &Freshness) -> Option<String> {
     let Freshness::Loading(seen, Some(all)) = freshness else {
         return None;
     };
@@ -213,11 +213,11 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
             app.keys.key(crate::tui::keymap::Act::Back)
         );
     }
-    if table.view == View::Findings {
-        return policy::nothing(app);
+    if table.view == TableId::Findings {
+        return policy::empty_message(app);
     }
-    if table.view == View::Incidents
-        && app.surveys.found.is_none()
+    if table.view == TableId::Incidents
+        && app.scans.found.is_none()
         && !app.inventory.pods.is_empty()
     {
         return "◌ Looking for causes.".into();
@@ -227,17 +227,20 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     {
         return format!("No {} in namespace {namespace}.", table.view.title());
     }
-    let of_proxmox = matches!(table.view, View::Guests | View::Tasks | View::PveStorages);
+    let is_proxmox = matches!(
+        table.view,
+        TableId::Guests | TableId::Tasks | TableId::PveStorages
+    );
     let configured = app
         .inventory
         .sources
         .keys()
         .any(|source| matches!(source, SourceId::Proxmox(_)));
-    if of_proxmox && !configured {
+    if is_proxmox && !configured {
         return "No Proxmox VE is configured: see [[proxmox]] in the configuration.".into();
     }
-    let of = overview::source_status::of_view(table.view);
-    match of.and_then(|of| overview::source_status::mark(app, of)) {
+    let filter = overview::source_status::of_view(table.view);
+    match filter.and_then(|filter| overview::source_status::mark(app, filter)) {
         Some(mark) if mark.starts_with('◌') => {
             return format!("◌ Waiting for the first {}.", table.view.title());
         }
@@ -245,7 +248,7 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
         Some(mark) if !mark.is_empty() => return String::new(),
         _ => {}
     }
-    if table.view == View::Probes && app.inventory.probes.is_empty() {
+    if table.view == TableId::Probes && app.inventory.probes.is_empty() {
         return "No endpoint is configured: see [[probe]] in the configuration.".into();
     }
     fresh_message(freshness, &table.view.title(), app.now)
@@ -256,9 +259,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn details_stand_beside_or_below_or_nowhere() {
-        let screen =
-            |width, height, rows| places(Rect::new(0, 2, width, height), height > 30, 120, rows).1;
+    fn details_are_beside_below_or_hidden() {
+        let screen = |width, height, rows| {
+            split_area(Rect::new(0, 2, width, height), height > 30, 120, rows).1
+        };
         assert_eq!(screen(200, 47, 9), Some(Rect::new(120, 2, 80, 47)));
         assert_eq!(screen(120, 37, 100), Some(Rect::new(0, 27, 120, 12)));
         assert_eq!(screen(120, 37, 15), Some(Rect::new(0, 21, 120, 18)));
@@ -266,9 +270,9 @@ mod tests {
     }
 
     #[test]
-    fn a_table_has_the_room_that_its_columns_need_first() {
+    fn table_columns_take_priority_over_details() {
         let beside = |needed| {
-            places(Rect::new(0, 2, 200, 47), true, needed, 9)
+            split_area(Rect::new(0, 2, 200, 47), true, needed, 9)
                 .1
                 .map(|side| side.x)
         };
@@ -278,10 +282,10 @@ mod tests {
     }
 
     #[test]
-    fn a_bar_shows_how_much_has_come() {
-        let mark = waiting(&Freshness::Loading(300, Some(1000)));
+    fn bar_shows_loading_progress() {
+        let mark = loading_progress(&Freshness::Loading(300, Some(1000)));
         assert_eq!(mark.as_deref(), Some("◌ 300 of 1000 ▓▓▓░░░░░░░"));
-        assert_eq!(waiting(&Freshness::Loading(300, None)), None);
-        assert_eq!(waiting(&Freshness::Loading(0, Some(0))), None);
+        assert_eq!(loading_progress(&Freshness::Loading(300, None)), None);
+        assert_eq!(loading_progress(&Freshness::Loading(0, Some(0))), None);
     }
 }

@@ -6,9 +6,9 @@ use super::spec::Column;
 const GAPS: [u16; 2] = [2, 1];
 
 /// Columns up to this rank may take up to a quarter of the width of the text columns.
-const WORTH_A_CUT: u8 = 2;
+const MAX_RANK_TO_SHRINK_TEXT: u8 = 2;
 /// Columns up to this rank may take up to half of the text columns and a quarter of the name.
-const WORTH_A_NAME: u8 = 1;
+const MAX_RANK_TO_SHRINK_NAME: u8 = 1;
 
 /// Widths of columns, and the gap between them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,24 +19,26 @@ pub(in crate::tui) struct Widths {
 }
 
 /// Returns the initial width of a column, before leftover space is distributed.
-fn fair(column: &Column, wanted: u16) -> u16 {
+fn initial_width(column: &Column, wanted: u16) -> u16 {
     if column.right {
         wanted
     } else {
-        wanted.min(column.most)
+        wanted.min(column.max_width)
     }
 }
 
 /// Returns the initial width of a column plus the gap after it.
-pub(super) fn full(column: &Column, wanted: u16) -> u16 {
-    fair(column, wanted) + GAPS[0]
+pub(super) fn width_with_gap(column: &Column, wanted: u16) -> u16 {
+    initial_width(column, wanted) + GAPS[0]
 }
 
 /// Lays out columns whose widest cells have the widths in `content`. A column with a content width
 /// of 0 is hidden.
-pub(in crate::tui) fn lay_out(columns: &[Column], whole: &[u16], room: u16) -> Widths {
-    let each = columns.iter().zip(whole);
-    let wanted: Vec<u16> = each.map(|(column, whole)| fair(column, *whole)).collect();
+pub(in crate::tui) fn lay_out(columns: &[Column], content: &[u16], room: u16) -> Widths {
+    let each = columns.iter().zip(content);
+    let wanted: Vec<u16> = each
+        .map(|(column, content_width)| initial_width(column, *content_width))
+        .collect();
     let all: u16 = wanted.iter().map(|cells| cells + GAPS[0]).sum();
     let gap = if all <= room { GAPS[0] } else { GAPS[1] };
     let mut cells = vec![0; columns.len()];
@@ -60,33 +62,33 @@ pub(in crate::tui) fn lay_out(columns: &[Column], whole: &[u16], room: u16) -> W
     always.iter().for_each(|at| taken(&mut left, cells[*at]));
     ranked.sort_by_key(|at| columns[*at].rank);
     for at in ranked {
-        let least = if columns[at].right {
+        let min_width = if columns[at].right {
             wanted[at]
         } else {
-            wanted[at].min(columns[at].least)
+            wanted[at].min(columns[at].min_width)
         };
-        let missing = (least + gap).saturating_sub(left);
-        if columns[at].rank <= WORTH_A_CUT
+        let missing = (min_width + gap).saturating_sub(left);
+        if columns[at].rank <= MAX_RANK_TO_SHRINK_TEXT
             && squeeze(columns, &mut cells, &wanted, missing, columns[at].rank)
         {
             left += missing;
         }
-        if left >= least + gap {
+        if left >= min_width + gap {
             cells[at] = wanted[at].min(left - gap);
             taken(&mut left, cells[at]);
         }
     }
-    fill(columns, &mut cells, whole, left);
+    fill(columns, &mut cells, content, left);
     Widths { cells, gap }
 }
 
 /// Gives leftover space to truncated columns, names first, so that nothing is truncated while space
 /// is unused.
-fn fill(columns: &[Column], cells: &mut [u16], whole: &[u16], mut left: u16) {
+fn fill(columns: &[Column], cells: &mut [u16], content: &[u16], mut left: u16) {
     let mut cut: Vec<usize> = (0..cells.len()).filter(|at| cells[*at] > 0).collect();
     cut.sort_by_key(|at| (!columns[*at].names, columns[*at].rank));
     for at in cut {
-        let more = whole[at].saturating_sub(cells[at]).min(left);
+        let more = content[at].saturating_sub(cells[at]).min(left);
         cells[at] += more;
         left -= more;
     }
@@ -97,13 +99,13 @@ fn fill(columns: &[Column], cells: &mut [u16], whole: &[u16], mut left: u16) {
 fn squeeze(columns: &[Column], cells: &mut [u16], wanted: &[u16], missing: u16, rank: u8) -> bool {
     let spare = |at: usize, cells: &[u16]| {
         let column = &columns[at];
-        let given = match (column.names, rank <= WORTH_A_NAME) {
+        let given = match (column.names, rank <= MAX_RANK_TO_SHRINK_NAME) {
             (true, false) => 0,
             (false, true) => wanted[at] / 2,
             _ => wanted[at] / 4,
         };
         if column.rank == 0 && !column.right {
-            cells[at].saturating_sub(column.least.max(wanted[at] - given))
+            cells[at].saturating_sub(column.min_width.max(wanted[at] - given))
         } else {
             0
         }
@@ -126,22 +128,23 @@ fn squeeze(columns: &[Column], cells: &mut [u16], wanted: &[u16], missing: u16, 
     true
 }
 
-fn count(of: &[usize]) -> u16 {
-    u16::try_from(of.len()).unwrap_or(u16::MAX)
+fn count(indices: &[usize]) -> u16 {
+    u16::try_from(indices.len()).unwrap_or(u16::MAX)
 }
 
 /// Shrinks the widest column until all fit: first text columns down to their minimum, then the
 /// name. Shrinks any column only if the screen is narrower than the supported minimum.
 fn shrink(columns: &[Column], cells: &mut [u16], room: u16) {
-    let least = |at: usize| columns[at].least;
+    let min_width = |at: usize| columns[at].min_width;
     while cells.iter().sum::<u16>() > room {
-        let widest = |may: &dyn Fn(usize) -> bool| {
+        let widest = |eligible: &dyn Fn(usize) -> bool| {
             (0..cells.len())
-                .filter(|at| may(*at))
+                .filter(|at| eligible(*at))
                 .max_by_key(|at| cells[*at])
         };
-        let text = |at: usize| !columns[at].right && !columns[at].names && cells[at] > least(at);
-        let name = |at: usize| columns[at].names && cells[at] > least(at);
+        let text =
+            |at: usize| !columns[at].right && !columns[at].names && cells[at] > min_width(at);
+        let name = |at: usize| columns[at].names && cells[at] > min_width(at);
         let Some(at) = widest(&text)
             .or_else(|| widest(&name))
             .or_else(|| widest(&|at| cells[at] > 1))
@@ -165,8 +168,8 @@ mod tests {
             right: false,
             names: false,
             cut: Cut::End,
-            least: 8,
-            most: 40,
+            min_width: 8,
+            max_width: 40,
             rank,
             greatest_first: false,
             identifies: false,
@@ -189,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_is_whole_as_long_as_another_text_can_be_cut() {
+    fn name_is_truncated_only_after_other_text_columns() {
         let widths = lay_out(&pods(), &[25, 38, 25, 14, 4, 60], 78);
         assert_eq!(widths.cells, [16, 38, 16, 0, 4, 0]);
         let widths = lay_out(&pods(), &[25, 38, 25, 14, 4, 60], 60);
@@ -197,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn details_come_with_room() {
+    fn detail_columns_appear_when_there_is_room() {
         let widths = lay_out(&pods(), &[25, 38, 25, 14, 4, 60], 118);
         assert_eq!(widths.cells, [25, 38, 25, 14, 4, 0]);
         let widths = lay_out(&pods(), &[25, 38, 25, 14, 4, 60], 198);
@@ -206,13 +209,13 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_cut_beside_an_empty_place() {
+    fn leftover_space_goes_to_truncated_columns() {
         let widths = lay_out(&pods(), &[60, 50, 50, 0, 4, 0], 160);
         assert_eq!(widths.cells, [58, 50, 40, 0, 4, 0]);
     }
 
     #[test]
-    fn what_matters_takes_a_part_of_texts_and_then_of_the_name() {
+    fn important_columns_shrink_text_columns_and_then_the_name() {
         let mut columns = pods();
         columns[3].rank = 2;
         let widths = lay_out(&columns, &[24, 38, 24, 12, 4, 60], 98);

@@ -8,85 +8,85 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use tokio::time::Instant;
 
 /// The background colour query (OSC 11).
-pub(super) const QUESTION: &str = "\x1b]11;?\x1b\\";
+pub(super) const QUERY: &str = "\x1b]11;?\x1b\\";
 /// Maximum time to wait for the start of the response.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum length of a response.
-const LONGEST: usize = 40;
+const MAX_RESPONSE_LEN: usize = 40;
 
 /// Filters the terminal's response out of the key events.
-pub(super) struct Listener {
+pub(super) struct ResponseFilter {
     /// Deadline for the start of the response; `None` if no response is expected.
-    until: Option<Instant>,
+    deadline: Option<Instant>,
     /// The part of the response received so far.
     part: Option<String>,
 }
 
 /// The classification of a key event.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Heard {
+pub(crate) enum Filtered {
     /// A key that the user pressed.
     Key(KeyEvent),
     /// A part of the response.
     Part,
     /// The end of the response: whether the background is light, if it could be parsed.
-    Answer(Option<bool>),
+    Response(Option<bool>),
 }
 
-impl Listener {
+impl ResponseFilter {
     /// Creates a filter that expects a response only if the query was sent.
-    pub fn new(asked: bool) -> Self {
+    pub fn new(queried: bool) -> Self {
         Self {
-            until: asked.then(|| Instant::now() + PATIENCE),
+            deadline: queried.then(|| Instant::now() + TIMEOUT),
             part: None,
         }
     }
 
     /// Classifies a key event.
-    pub fn hear(&mut self, key: KeyEvent) -> Heard {
-        let Some(until) = self.until else {
-            return Heard::Key(key);
+    pub fn classify(&mut self, key: KeyEvent) -> Filtered {
+        let Some(deadline) = self.deadline else {
+            return Filtered::Key(key);
         };
         let alt = key.modifiers.contains(KeyModifiers::ALT);
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
         let Some(part) = &mut self.part else {
             // `ESC ]` arrives as Alt+`]`
-            if alt && key.code == KeyCode::Char(']') && Instant::now() < until {
+            if alt && key.code == KeyCode::Char(']') && Instant::now() < deadline {
                 self.part = Some(String::new());
-                return Heard::Part;
+                return Filtered::Part;
             }
-            return Heard::Key(key);
+            return Filtered::Key(key);
         };
         match key.code {
             // the response ends with `ESC \` or BEL
             KeyCode::Char('\\') if alt => {}
             KeyCode::Char('g') if control => {}
-            KeyCode::Char(c) if !alt && !control && part.len() < LONGEST => {
+            KeyCode::Char(c) if !alt && !control && part.len() < MAX_RESPONSE_LEN => {
                 part.push(c);
-                return Heard::Part;
+                return Filtered::Part;
             }
             // not a response after all: the user pressed this key
             _ => {
                 *self = Self::new(false);
-                return Heard::Key(key);
+                return Filtered::Key(key);
             }
         }
         let light = is_light(part);
         *self = Self::new(false);
-        Heard::Answer(light)
+        Filtered::Response(light)
     }
 }
 
 /// Parses `11;rgb:ffff/ffff/ffff`. Each component has one to four digits.
-fn is_light(answer: &str) -> Option<bool> {
-    let colour = answer.strip_prefix("11;")?;
+fn is_light(response: &str) -> Option<bool> {
+    let colour = response.strip_prefix("11;")?;
     let colour = colour
         .strip_prefix("rgb:")
         .or_else(|| colour.strip_prefix("rgba:"))?;
     let share = |digits: &str| {
-        let most = 16_u32.checked_pow(u32::try_from(digits.len()).ok()?)? - 1;
+        let max = 16_u32.checked_pow(u32::try_from(digits.len()).ok()?)? - 1;
         let value = u32::from_str_radix(digits, 16).ok()?;
-        (most > 0).then(|| f64::from(value) / f64::from(most))
+        (max > 0).then(|| f64::from(value) / f64::from(max))
     };
     let shares: Vec<f64> = colour
         .split('/')
@@ -112,30 +112,30 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_taken_out_and_keys_are_not() {
-        let mut listener = Listener::new(true);
-        assert_eq!(listener.hear(plain('1')), Heard::Key(plain('1')));
-        assert_eq!(listener.hear(alt(']')), Heard::Part);
+    fn response_is_filtered_out_and_keys_pass() {
+        let mut listener = ResponseFilter::new(true);
+        assert_eq!(listener.classify(plain('1')), Filtered::Key(plain('1')));
+        assert_eq!(listener.classify(alt(']')), Filtered::Part);
         for c in "11;rgb:fafa/fafa/fafa".chars() {
-            assert_eq!(listener.hear(plain(c)), Heard::Part);
+            assert_eq!(listener.classify(plain(c)), Filtered::Part);
         }
-        assert_eq!(listener.hear(alt('\\')), Heard::Answer(Some(true)));
-        assert_eq!(listener.hear(alt(']')), Heard::Key(alt(']')));
+        assert_eq!(listener.classify(alt('\\')), Filtered::Response(Some(true)));
+        assert_eq!(listener.classify(alt(']')), Filtered::Key(alt(']')));
     }
 
     #[test]
-    fn without_a_question_nothing_is_taken() {
-        let mut listener = Listener::new(false);
-        assert_eq!(listener.hear(alt(']')), Heard::Key(alt(']')));
+    fn nothing_is_filtered_without_a_query() {
+        let mut listener = ResponseFilter::new(false);
+        assert_eq!(listener.classify(alt(']')), Filtered::Key(alt(']')));
     }
 
     #[test]
-    fn what_is_no_answer_goes_back_to_the_user() {
-        let mut listener = Listener::new(true);
-        assert_eq!(listener.hear(alt(']')), Heard::Part);
+    fn key_that_interrupts_a_response_passes() {
+        let mut listener = ResponseFilter::new(true);
+        assert_eq!(listener.classify(alt(']')), Filtered::Part);
         let key = KeyEvent::new(KeyCode::Down, KeyModifiers::NONE);
-        assert_eq!(listener.hear(key), Heard::Key(key));
-        assert_eq!(listener.hear(plain('q')), Heard::Key(plain('q')));
+        assert_eq!(listener.classify(key), Filtered::Key(key));
+        assert_eq!(listener.classify(plain('q')), Filtered::Key(plain('q')));
     }
 
     #[test]

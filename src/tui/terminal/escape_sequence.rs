@@ -9,7 +9,7 @@ use std::time::Duration;
 use crossterm::event::{Event, KeyCode};
 
 /// Maximum delay before the rest of a sequence. No person presses a second key this fast.
-const FOLLOWS: Duration = Duration::from_millis(50);
+const SEQUENCE_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// An iterator over terminal events that reassembles split escape sequences.
 pub(super) struct EscapeDecoder<R> {
@@ -21,7 +21,7 @@ pub(super) struct EscapeDecoder<R> {
 impl<R: FnMut(Option<Duration>) -> Option<Event>> EscapeDecoder<R> {
     /// Creates a decoder. `read` returns the next event if it arrives within the timeout. Without a
     /// timeout it blocks, and `None` means the end of input.
-    pub(crate) const fn of(read: R) -> Self {
+    pub(crate) const fn new(read: R) -> Self {
         Self { read, ahead: None }
     }
 
@@ -30,10 +30,10 @@ impl<R: FnMut(Option<Duration>) -> Option<Event>> EscapeDecoder<R> {
     fn rest(&mut self) -> Option<KeyCode> {
         let mut numbers = String::new();
         loop {
-            let event = (self.read)(Some(FOLLOWS))?;
+            let event = (self.read)(Some(SEQUENCE_TIMEOUT))?;
             match code(&event) {
                 Some(KeyCode::Char(part @ ' '..='?')) => numbers.push(part),
-                Some(KeyCode::Char(last @ '@'..='~')) => return moving(&numbers, last),
+                Some(KeyCode::Char(last @ '@'..='~')) => return navigation_key(&numbers, last),
                 _ => {
                     self.ahead = Some(event);
                     return None;
@@ -52,7 +52,7 @@ impl<R: FnMut(Option<Duration>) -> Option<Event>> Iterator for EscapeDecoder<R> 
             if code(&event) != Some(KeyCode::Esc) {
                 return Some(event);
             }
-            let next = (self.read)(Some(FOLLOWS));
+            let next = (self.read)(Some(SEQUENCE_TIMEOUT));
             if next.as_ref().and_then(code) != Some(KeyCode::Char('[')) {
                 self.ahead = next;
                 return Some(event);
@@ -68,7 +68,7 @@ fn code(event: &Event) -> Option<KeyCode> {
     event.as_key_event().map(|key| key.code)
 }
 
-fn moving(numbers: &str, last: char) -> Option<KeyCode> {
+fn navigation_key(numbers: &str, last: char) -> Option<KeyCode> {
     Some(match (numbers, last) {
         ("", 'A') => KeyCode::Up,
         ("", 'B') => KeyCode::Down,
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     /// Decodes simulated input, in which `^` is Esc and a space is a pause.
-    fn told(typed: &str) -> Vec<KeyCode> {
+    fn decode(typed: &str) -> Vec<KeyCode> {
         let mut typed = typed.chars();
         let read = |within: Option<Duration>| {
             let key = match typed.find(|c| *c != ' ' || within.is_some())? {
@@ -99,31 +99,31 @@ mod tests {
             };
             Some(Event::Key(key.into()))
         };
-        EscapeDecoder::of(read)
+        EscapeDecoder::new(read)
             .filter_map(|event| code(&event))
             .collect()
     }
 
     #[test]
-    fn a_torn_cursor_key_is_one_key_and_no_escape() {
-        assert_eq!(told("y^[By"), [Char('y'), Down, Char('y')]);
-        assert_eq!(told("^[6~^[B"), [PageDown, Down]);
+    fn split_cursor_key_is_reassembled() {
+        assert_eq!(decode("y^[By"), [Char('y'), Down, Char('y')]);
+        assert_eq!(decode("^[6~^[B"), [PageDown, Down]);
     }
 
     #[test]
-    fn of_another_torn_sequence_nothing_is_a_key() {
+    fn other_split_sequences_are_dropped() {
         // a click, a cursor key with Ctrl, and one that never ends
-        assert_eq!(told("^[<0;12;7Mq"), [Char('q')]);
-        assert_eq!(told("^[1;5Bq"), [Char('q')]);
-        assert_eq!(told("^[1 q"), [Char('q')]);
+        assert_eq!(decode("^[<0;12;7Mq"), [Char('q')]);
+        assert_eq!(decode("^[1;5Bq"), [Char('q')]);
+        assert_eq!(decode("^[1 q"), [Char('q')]);
     }
 
     #[test]
-    fn an_escape_stays_one_and_what_follows_it_is_kept() {
-        assert_eq!(told("^"), [Esc]);
-        assert_eq!(told("^^q"), [Esc, Esc, Char('q')]);
-        assert_eq!(told("^ [B"), [Esc, Char('['), Char('B')]);
-        assert_eq!(told("^^[B"), [Esc, Down]);
-        assert_eq!(told("^[^"), [Esc]);
+    fn plain_escape_and_following_keys_are_kept() {
+        assert_eq!(decode("^"), [Esc]);
+        assert_eq!(decode("^^q"), [Esc, Esc, Char('q')]);
+        assert_eq!(decode("^ [B"), [Esc, Char('['), Char('B')]);
+        assert_eq!(decode("^^[B"), [Esc, Down]);
+        assert_eq!(decode("^[^"), [Esc]);
     }
 }

@@ -19,7 +19,7 @@ use ratatui::{Terminal, backend::CrosstermBackend};
 use tokio::{sync::mpsc, time::Instant};
 
 use super::{
-    background::{Heard, Listener, QUESTION},
+    background::{Filtered, QUERY, ResponseFilter},
     input,
 };
 use crate::{
@@ -37,14 +37,14 @@ use crate::{
 const FRAME: Duration = Duration::from_millis(16);
 /// Pause after a frame before the next unprompted one, as a multiple of the drawing time. It keeps
 /// drawing to a small share of a core, whatever the screen size and update rate.
-const REST: u32 = 60;
+const DRAW_PAUSE_FACTOR: u32 = 60;
 /// Pause before totals and symptoms are recomputed, as a multiple of the time that took. They are
 /// not recomputed in a frame that responds to a key.
-const SUMS_REST: u32 = 100;
+const DERIVE_PAUSE_FACTOR: u32 = 100;
 /// Interval at which the clock and ages advance. It doubles while the user is idle.
 const TICK: Duration = Duration::from_secs(1);
 /// Time without input after which the user counts as idle.
-const AWAY: Duration = Duration::from_secs(30);
+const IDLE_AFTER: Duration = Duration::from_secs(30);
 /// Minimum interval between key-triggered frames while a dialog waits for input, so that the keys
 /// of a paste or a held key share a frame. Elsewhere each key gets its own frame, because the next
 /// key acts on what it shows.
@@ -95,10 +95,10 @@ fn restore() {
 
 /// Installs a panic hook that restores the terminal, then prints the panic and the path of the log.
 fn guard_panics(log_file: String) {
-    let before = std::panic::take_hook();
+    let previous_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
         restore();
-        before(info);
+        previous_hook(info);
         eprintln!("redbutton stopped because of an internal error. The log is in {log_file}");
     }));
 }
@@ -117,9 +117,9 @@ pub async fn run(
     let _guard = Guard::set_up(options.mouse)?;
     let mut terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
     let mut input = input::Terminal::listen()?;
-    let mut listener = Listener::new(options.grounds.is_some());
+    let mut listener = ResponseFilter::new(options.grounds.is_some());
     if options.grounds.is_some() {
-        write!(io::stdout(), "{QUESTION}")?;
+        write!(io::stdout(), "{QUERY}")?;
     }
     let mut signals = Signals::new()?;
     let mut tick = tokio::time::interval(TICK);
@@ -139,17 +139,17 @@ pub async fn run(
                 Some(event) => {
                     pressed = Instant::now();
                     at_once = quiet_after.is_none() || pace.drawn.elapsed() >= KEY_FRAME;
-                    of_event(event).and_then(|msg| heard(&mut app, &mut listener, options.grounds.as_ref(), msg))
+                    to_msg(event).and_then(|msg| filter_response(&mut app, &mut listener, options.grounds.as_ref(), msg))
                 }
                 None => return Ok(None),
             },
             // checked before the messages, so that a flood of them cannot stop the clock
             _ = tick.tick() => {
                 // closing a terminal does not always send a signal
-                if input::is_gone() {
+                if input::is_closed() {
                     return Ok(None);
                 }
-                if pressed.elapsed() > AWAY {
+                if pressed.elapsed() > IDLE_AFTER {
                     tick.reset_after(TICK * 2);
                 }
                 Some(Msg::Tick((options.clock)()))
@@ -181,7 +181,7 @@ struct Pace {
     /// Earliest time for the next frame that is not triggered by a key.
     next: Instant,
     /// Earliest time to recompute the derived data.
-    sums: Instant,
+    next_derive: Instant,
     /// When the last frame finished.
     drawn: Instant,
 }
@@ -191,7 +191,7 @@ impl Pace {
         let now = Instant::now();
         Self {
             next: now,
-            sums: now,
+            next_derive: now,
             drawn: now,
         }
     }
@@ -203,36 +203,36 @@ impl Pace {
         for_a_key: bool,
     ) -> io::Result<()> {
         let began = Instant::now();
-        if app.is_blank() || (!for_a_key && began >= self.sums) {
+        if app.is_blank() || (!for_a_key && began >= self.next_derive) {
             app.derive();
-            self.sums = began + began.elapsed() * SUMS_REST;
+            self.next_derive = began + began.elapsed() * DERIVE_PAUSE_FACTOR;
         } else {
             app.refill();
         }
         terminal.draw(|frame| view(app, frame))?;
         self.drawn = Instant::now();
-        self.next = began + FRAME.max((self.drawn - began) * REST);
+        self.next = began + FRAME.max((self.drawn - began) * DRAW_PAUSE_FACTOR);
         Ok(())
     }
 }
 
 /// Filters the terminal's background response out of the input and applies the matching theme.
 /// Returns the message for the UI, if any.
-fn heard(
+fn filter_response(
     app: &mut App,
-    listener: &mut Listener,
-    grounds: Option<&Grounds>,
+    listener: &mut ResponseFilter,
+    themes: Option<&ThemePair>,
     msg: Msg,
 ) -> Option<Msg> {
     let Msg::Key(key) = msg else {
         return Some(msg);
     };
-    match listener.hear(key) {
-        Heard::Key(key) => Some(Msg::Key(key)),
-        Heard::Part => None,
-        Heard::Answer(light) => {
-            if let (Some(light), Some(grounds)) = (light, grounds) {
-                let theme = if light { &grounds.light } else { &grounds.dark };
+    match listener.classify(key) {
+        Filtered::Key(key) => Some(Msg::Key(key)),
+        Filtered::Part => None,
+        Filtered::Response(light) => {
+            if let (Some(light), Some(themes)) = (light, themes) {
+                let theme = if light { &themes.light } else { &themes.dark };
                 app.theme = theme.clone();
             }
             Some(Msg::Resize)
@@ -241,7 +241,7 @@ fn heard(
 }
 
 /// The themes for light and dark terminal backgrounds.
-pub struct Grounds {
+pub struct ThemePair {
     /// The theme for a light background.
     pub light: Theme,
     /// The theme for a dark background.
@@ -254,7 +254,7 @@ pub struct RunOptions {
     pub mouse: bool,
     /// The themes to choose from once the terminal reports its background. With `None`, the
     /// terminal is not queried.
-    pub grounds: Option<Grounds>,
+    pub grounds: Option<ThemePair>,
     /// Path of the log file, which is printed after a panic.
     pub log_file: String,
     /// Returns the current time.
@@ -284,7 +284,7 @@ fn burst(
     shown || app.version() != before
 }
 
-fn of_event(event: Event) -> Option<Msg> {
+fn to_msg(event: Event) -> Option<Msg> {
     Some(match event {
         Event::Key(key) if key.kind != KeyEventKind::Release => Msg::Key(key),
         Event::Paste(text) => Msg::Paste(text),

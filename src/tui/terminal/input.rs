@@ -27,7 +27,7 @@ impl Terminal {
         std::thread::Builder::new()
             .name("input".into())
             .spawn(move || {
-                for event in EscapeDecoder::of(read) {
+                for event in EscapeDecoder::new(read) {
                     if tx.blocking_send(event).is_err() {
                         return;
                     }
@@ -43,17 +43,18 @@ impl Terminal {
 }
 
 /// Reads the next event, with an optional timeout.
-fn read(within: Option<Duration>) -> Option<Event> {
-    match within {
+fn read(timeout: Option<Duration>) -> Option<Event> {
+    match timeout {
         Some(time) if !event::poll(time).ok()? => None,
         _ => event::read().ok(),
     }
 }
 
 /// Whether the terminal is closed: its window was closed or its connection was lost.
-pub(crate) fn is_gone() -> bool {
+pub(crate) fn is_closed() -> bool {
     let out = io::stdout();
     let mut watched = [PollFd::new(&out, PollFlags::empty())];
-    let gone = PollFlags::HUP | PollFlags::ERR | PollFlags::NVAL;
-    poll(&mut watched, Some(&Timespec::default())).is_ok() && watched[0].revents().intersects(gone)
+    let closed = PollFlags::HUP | PollFlags::ERR | PollFlags::NVAL;
+    poll(&mut watched, Some(&Timespec::default())).is_ok()
+        && watched[0].revents().intersects(closed)
 }

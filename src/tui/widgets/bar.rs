@@ -47,7 +47,8 @@ mod tests {
     use super::*;
 
     fn text(requested: impl Into<Option<f64>>, used: impl Into<Option<f64>>) -> String {
-        let theme = Theme::named("dark", Path::new("/nowhere"), crate::tui::Ground::Dark).unwrap();
+        let theme =
+            Theme::named("dark", Path::new("/nowhere"), crate::tui::Background::Dark).unwrap();
         bar(&theme, 10, requested.into(), used.into(), 0.8)
             .iter()
             .map(|span| span.content.to_string())

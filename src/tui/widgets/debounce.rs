@@ -2,15 +2,15 @@
 
 /// Tracks keyboard idle time since a dialog opened.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Calm {
+pub(crate) struct Debounce {
     armed: bool,
     steady: bool,
 }
 
-impl Calm {
+impl Debounce {
     /// Whether keys are accepted. They are once the keyboard has been idle after the dialog opened,
     /// so that keys typed ahead are not taken as a response.
-    pub(crate) const fn counts(self) -> bool {
+    pub(crate) const fn accepts_keys(self) -> bool {
         self.armed
     }
 

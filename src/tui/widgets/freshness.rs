@@ -23,7 +23,7 @@ pub(in crate::tui) fn fresh_mark(freshness: &Freshness, now: Time) -> String {
 
 /// Returns the text to show when there are no rows. It distinguishes an empty list from one that
 /// could not be read.
-pub(in crate::tui) fn fresh_message(freshness: &Freshness, what: &str, now: Time) -> String {
+pub(in crate::tui) fn fresh_message(freshness: &Freshness, noun: &str, now: Time) -> String {
     let retry = |retry: &Option<Time>| {
         retry.map_or_else(String::new, |at| match at.duration_since(now).as_millis() {
             left if left > 0 => format!(" Retrying in {} s.", (left + 999) / 1000),
@@ -31,48 +31,55 @@ pub(in crate::tui) fn fresh_message(freshness: &Freshness, what: &str, now: Time
         })
     };
     match freshness {
-        Freshness::Live(_) | Freshness::Partial(..) => format!("No {what}."),
-        Freshness::Waiting => format!("◌ Waiting for the first {what}."),
-        Freshness::Loading(seen, _) => format!("◌ {seen} {what} so far."),
-        Freshness::Stale { why, retry: at, .. } => format!(
-            "? No {what} at the last update: {}{}",
-            sentence(&clean(why)),
+        Freshness::Live(_) | Freshness::Partial(..) => format!("No {noun}."),
+        Freshness::Waiting => format!("◌ Waiting for the first {noun}."),
+        Freshness::Loading(seen, _) => format!("◌ {seen} {noun} so far."),
+        Freshness::Stale {
+            why: reason,
+            retry: at,
+            ..
+        } => format!(
+            "? No {noun} at the last update: {}{}",
+            sentence(&clean(reason)),
             retry(at)
         ),
         Freshness::Forbidden(denial) => {
-            let place = if denial.namespace.is_empty() {
+            let scope = if denial.namespace.is_empty() {
                 "at cluster scope".into()
             } else {
                 format!("in {}", denial.namespace)
             };
             // listing namespaces in the configuration does not help for cluster-scoped resources
-            let way_on = Kind::ALL
+            let is_namespaced = Kind::ALL
                 .iter()
                 .any(|kind| kind.resource().namespaced && kind.plural_group() == *denial.resource);
-            let or = if way_on {
+            let alternative = if is_namespaced {
                 ", or list namespaces under [kube] in the configuration"
             } else {
                 ""
             };
             format!(
-                "⊘ Forbidden: cannot {} {} {place}. Request that permission{or}.",
+                "⊘ Forbidden: cannot {} {} {scope}. Request that permission{alternative}.",
                 denial.verb, denial.resource
             )
         }
-        Freshness::NotInstalled => format!("The server does not serve {what}."),
-        Freshness::Unreachable { why, retry: at } => {
-            format!("? Not read: {}{}", sentence(&clean(why)), retry(at))
+        Freshness::NotInstalled => format!("The server does not serve {noun}."),
+        Freshness::Unreachable {
+            why: reason,
+            retry: at,
+        } => {
+            format!("? Not read: {}{}", sentence(&clean(reason)), retry(at))
         }
-        Freshness::NotConfigured => format!("No data on {what} is available here."),
+        Freshness::NotConfigured => format!("No data on {noun} is available here."),
     }
 }
 
 /// Appends a full stop unless the text already ends with punctuation.
-fn sentence(words: &str) -> String {
-    let end = if words.ends_with(['.', '?', '!']) {
+fn sentence(text: &str) -> String {
+    let end = if text.ends_with(['.', '?', '!']) {
         ""
     } else {
         "."
     };
-    format!("{words}{end}")
+    format!("{text}{end}")
 }

@@ -21,8 +21,8 @@ pub(in crate::tui) fn entry(
     cells: usize,
 ) -> Vec<Line<'static>> {
     let text = clean(text);
-    let place = |nth: usize| text.char_indices().nth(nth).map(|(at, _)| at);
-    let cursor = cursor.map(|nth| place(nth).unwrap_or(text.len()));
+    let byte_offset = |nth: usize| text.char_indices().nth(nth).map(|(at, _)| at);
+    let cursor = cursor.map(|nth| byte_offset(nth).unwrap_or(text.len()));
     let indent = " ".repeat(width(&head.content));
     let room = cells.saturating_sub(indent.len() + 1).max(1);
     let plain = |from: usize, to: usize| Span::styled(text[from..to].to_owned(), style);
@@ -55,14 +55,15 @@ mod tests {
     use super::*;
 
     fn rows(text: &str, cursor: Option<usize>) -> Vec<String> {
-        let theme = Theme::named("dark", Path::new("/nowhere"), crate::tui::Ground::Dark).unwrap();
+        let theme =
+            Theme::named("dark", Path::new("/nowhere"), crate::tui::Background::Dark).unwrap();
         let head = Span::raw(" :");
         let lines = entry(&theme, head, (text, cursor), Style::default(), 13);
         lines.iter().map(ToString::to_string).collect()
     }
 
     #[test]
-    fn a_long_text_is_seen_whole_with_its_cursor() {
+    fn long_input_is_fully_visible_with_its_cursor() {
         assert_eq!(rows("", Some(0)), [" :▏"]);
         let typed = "oc patch deploy/sonarr";
         let seen = rows(typed, Some(usize::MAX));

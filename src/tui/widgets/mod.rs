@@ -7,7 +7,7 @@ mod line_input;
 pub(super) mod panel;
 pub(super) mod text_area;
 
-pub(super) use super::table::render::{draw_table, found, marked, whole_width};
+pub(super) use super::table::render::{draw_table, marked, match_style, whole_width};
 pub(super) use bar::bar;
 pub(super) use freshness::{fresh_mark, fresh_message};
 pub(super) use line_input::entry;

@@ -24,21 +24,21 @@ pub(in crate::tui) fn rule(theme: &Theme, title: &str, room: usize) -> Line<'sta
 }
 
 /// Draws a label at the right end of the bottom border. `room` is the inner area of the box.
-pub(in crate::tui) fn on_border(frame: &mut Frame<'_>, room: Rect, words: &str, style: Style) {
-    let words = fit(words, usize::from(room.width.saturating_sub(2)));
-    let wide = u16::try_from(width(&words)).unwrap_or_default();
-    let place = Rect {
-        x: room.right().saturating_sub(wide + 1),
+pub(in crate::tui) fn on_border(frame: &mut Frame<'_>, room: Rect, label: &str, style: Style) {
+    let label = fit(label, usize::from(room.width.saturating_sub(2)));
+    let label_width = u16::try_from(width(&label)).unwrap_or_default();
+    let area = Rect {
+        x: room.right().saturating_sub(label_width + 1),
         y: room.bottom(),
-        width: wide,
+        width: label_width,
         height: 1,
     };
-    frame.render_widget(Line::styled(words, style), place);
+    frame.render_widget(Line::styled(label, style), area);
 }
 
 /// Returns a rectangle centred in `area` and no larger than it.
-pub(in crate::tui) fn centred(area: Rect, wide: u16, high: u16) -> Rect {
-    let (width, height) = (wide.min(area.width), high.min(area.height));
+pub(in crate::tui) fn centred(area: Rect, max_width: u16, max_height: u16) -> Rect {
+    let (width, height) = (max_width.min(area.width), max_height.min(area.height));
     Rect {
         x: area.x + (area.width - width) / 2,
         y: area.y + (area.height - height) / 2,

@@ -4,25 +4,25 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::text::{Line, Span};
 use tui_textarea::{DataCursor, TextArea};
 
-use super::{debounce::Calm, entry};
+use super::{debounce::Debounce, entry};
 use crate::tui::theme::Theme;
 
 /// Maximum number of characters accepted from a paste.
-const LONGEST: usize = 500;
+const MAX_PASTE_CHARS: usize = 500;
 
 /// The text, and the debounce state that distinguishes a deliberate Enter from one in a paste.
 #[derive(Default)]
 pub(crate) struct Draft {
     pub text: TextArea<'static>,
-    pub calm: Calm,
+    pub debounce: Debounce,
 }
 
 impl Draft {
     /// Handles a key and returns whether it submits the text. Ctrl-s and a deliberate Enter submit;
     /// an Enter within a paste is a new line.
     pub(crate) fn press(&mut self, key: KeyEvent) -> bool {
-        let steady = self.calm.is_steady();
-        self.calm.pressed();
+        let steady = self.debounce.is_steady();
+        self.debounce.pressed();
         let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
         match key.code {
             KeyCode::Char('s') if is_control => return true,
@@ -38,10 +38,10 @@ impl Draft {
 
     /// Inserts pasted text. It never submits.
     pub(crate) fn paste(&mut self, text: &str) {
-        self.calm.pressed();
-        let harmless = text.chars().filter(|c| !c.is_control() || *c == '\n');
-        let harmless: String = harmless.take(LONGEST).collect();
-        self.text.insert_str(harmless);
+        self.debounce.pressed();
+        let printable = text.chars().filter(|c| !c.is_control() || *c == '\n');
+        let printable: String = printable.take(MAX_PASTE_CHARS).collect();
+        self.text.insert_str(printable);
     }
 
     /// Renders the text and its cursor for `room` cells.

@@ -5,7 +5,7 @@ use std::panic::AssertUnwindSafe;
 use futures::FutureExt;
 use redbutton::{
     domain::{AppVia, ObjectRef},
-    redbutton::{ArgoWriter, DryRun, Outcome, SyncOptions, Verb},
+    redbutton::{Action, ArgoWriter, DryRun, Outcome, SyncOptions},
 };
 use serde_json::{Value, json};
 
@@ -21,16 +21,16 @@ const APPLY: SyncOptions = SyncOptions {
     force: false,
     replace: false,
 };
-const SYNC: Verb = Verb::Sync(APPLY);
-const PRUNE: Verb = Verb::Sync(SyncOptions {
+const SYNC: Action = Action::Sync(APPLY);
+const PRUNE: Action = Action::Sync(SyncOptions {
     prune: true,
     ..APPLY
 });
-const DRY_RUN: Verb = Verb::Sync(SyncOptions {
+const DRY_RUN: Action = Action::Sync(SyncOptions {
     dry_run: true,
     ..APPLY
 });
-const RECREATE: Verb = Verb::Sync(SyncOptions {
+const RECREATE: Action = Action::Sync(SyncOptions {
     force: true,
     replace: true,
     ..APPLY
@@ -164,7 +164,7 @@ async fn auto_sync_and_prune_delete_only_what_was_listed(user: &mut User<'_>, ap
         let dialog = user.open(PRUNE, app).await;
         let names_pvc = dialog
             .dry_run
-            .words()
+            .describe()
             .contains("PersistentVolumeClaim data");
         assert!(matches!(dialog.dry_run, DryRun::Refused(_)) && names_pvc);
     } else {
@@ -177,14 +177,14 @@ async fn auto_sync_is_not_turned_on_after_a_new_commit(user: &mut User<'_>) {
     let app = TestApp::create(user.argo, "turn-on").await;
     app.set_auto_sync(json!({"enabled": false, "prune": true}))
         .await;
-    let dialog = user.open(Verb::AutoSync(true), &app).await;
+    let dialog = user.open(Action::AutoSync(true), &app).await;
     assert!(!dialog.needs_override(), "{dialog:#?}");
     app.push_removal(PVC_FILE);
     let before = app.protected_fields().await;
     assert_failed(&user.confirm(dialog).await, "changed since it was shown");
     assert_eq!(app.protected_fields().await, before);
 
-    let dialog = user.open(Verb::AutoSync(true), &app).await;
+    let dialog = user.open(Action::AutoSync(true), &app).await;
     dialog.assert_shows("PersistentVolumeClaim data");
     assert!(dialog.needs_override() && app.has_pvc().await);
     assert_done(&user.confirm(dialog).await, "is on");
@@ -196,11 +196,11 @@ async fn auto_sync_is_not_turned_on_after_a_new_commit(user: &mut User<'_>) {
     assert!(!app.has_pvc().await);
 }
 
-async fn assert_unchanged_by_dialogs(user: &mut User<'_>, app: &TestApp<'_>, verbs: &[Verb]) {
+async fn assert_unchanged_by_dialogs(user: &mut User<'_>, app: &TestApp<'_>, verbs: &[Action]) {
     let before = app.protected_fields().await;
-    for verb in verbs {
-        user.open(*verb, app).await;
-        assert_eq!(app.protected_fields().await, before, "{verb:?}");
+    for action in verbs {
+        user.open(*action, app).await;
+        assert_eq!(app.protected_fields().await, before, "{action:?}");
     }
 }
 
@@ -213,15 +213,15 @@ async fn cancelling_keeps_a_failed_operation(user: &mut User<'_>) {
     })
     .await;
     let verbs = [
-        Verb::Refresh,
-        Verb::HardRefresh,
+        Action::Refresh,
+        Action::HardRefresh,
         SYNC,
         PRUNE,
         DRY_RUN,
         RECREATE,
-        Verb::Rollback(0),
-        Verb::AutoSync(true),
-        Verb::Delete { alone: false },
+        Action::Rollback(0),
+        Action::AutoSync(true),
+        Action::Delete { alone: false },
     ];
     assert_unchanged_by_dialogs(user, &app, &verbs).await;
 }
@@ -233,12 +233,12 @@ async fn cancelling_starts_no_auto_sync(user: &mut User<'_>) {
     app.refresh().await;
     app.push_removal(PVC_FILE);
     let verbs = [
-        Verb::Refresh,
-        Verb::HardRefresh,
+        Action::Refresh,
+        Action::HardRefresh,
         SYNC,
         PRUNE,
         DRY_RUN,
-        Verb::AutoSync(false),
+        Action::AutoSync(false),
     ];
     assert_unchanged_by_dialogs(user, &app, &verbs).await;
     assert!(app.has_pvc().await);
@@ -248,7 +248,7 @@ async fn a_rollback_restores_the_revisions_of_all_sources(user: &mut User<'_>) {
     let app = TestApp::with_two_sources(user.argo, "rollback").await;
     app.push_setting("2");
     app.deploy().await;
-    let dialog = user.open(Verb::Rollback(0), &app).await;
+    let dialog = user.open(Action::Rollback(0), &app).await;
     assert!(!dialog.shows("came from"), "{dialog:#?}");
     // only the API shows the manifests of the old revision
     assert_eq!(dialog.needs_override(), user.api.is_none(), "{dialog:#?}");
@@ -296,8 +296,8 @@ async fn an_operation_is_terminated(user: &mut User<'_>) {
     app.push("config/hook.json", &hook);
     app.start_sync().await;
     app.until("the hook", waits_for("hook")).await;
-    assert_unchanged_by_dialogs(user, &app, &[Verb::Terminate]).await;
-    let dialog = user.open(Verb::Terminate, &app).await;
+    assert_unchanged_by_dialogs(user, &app, &[Action::Terminate]).await;
+    let dialog = user.open(Action::Terminate, &app).await;
     assert_done(&user.confirm(dialog).await, "Operation terminated");
 }
 
@@ -313,8 +313,8 @@ async fn a_prune_that_waits_for_approval_needs_the_override(user: &mut User<'_>)
         .await;
     app.until("the prune", waits_for("pruning confirmation"))
         .await;
-    assert_unchanged_by_dialogs(user, &app, &[Verb::ApproveDeletion]).await;
-    let dialog = user.open(Verb::ApproveDeletion, &app).await;
+    assert_unchanged_by_dialogs(user, &app, &[Action::ApproveDeletion]).await;
+    let dialog = user.open(Action::ApproveDeletion, &app).await;
     assert!(dialog.needs_override() && app.has_pvc().await);
     assert_done(&user.confirm(dialog).await, "1 pruned");
 }
@@ -342,7 +342,7 @@ async fn a_change_that_self_heal_reverts_is_reported(user: &mut User<'_>) {
     app.deploy().await;
     app.set_auto_sync(json!({"selfHeal": true})).await;
     let web = ObjectRef::new("Deployment", "heal", "web");
-    let dialog = user.open_on(Verb::Scale(2), &app, web).await;
+    let dialog = user.open_on(Action::Scale(2), &app, web).await;
     let outcome = user.confirm(dialog).await;
     assert_failed(&outcome, "reverted");
     assert_failed(&outcome, "self-heal");

@@ -136,10 +136,10 @@ impl<'a> TestApp<'a> {
         self.argo.patch(&self.path(), patch).await;
     }
 
-    pub async fn until(&self, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {
-        until(what, async || {
+    pub async fn until(&self, description: &str, condition: impl Fn(&Value) -> bool) -> Value {
+        until(description, async || {
             let app = self.object().await;
-            if wanted(&app) {
+            if condition(&app) {
                 Ok(app)
             } else {
                 Err(app["status"].to_string())

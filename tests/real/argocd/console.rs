@@ -51,7 +51,7 @@ fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
 
 fn start(argo: &ArgoCd, home: &std::path::Path, arguments: &[&str]) -> Screen {
     let kubeconfig = argo.cluster.folder.path().join("kubeconfig");
-    Screen::on(arguments, home, Some(&kubeconfig))
+    Screen::with_kubeconfig(arguments, home, Some(&kubeconfig))
 }
 
 fn open_prune_dialog(screen: &mut Screen, app: &TestApp<'_>) {

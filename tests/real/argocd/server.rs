@@ -136,7 +136,7 @@ impl ArgoCd {
     /// Returns an object from the cluster, or `None` if it does not exist.
     pub async fn get(&self, path: &str) -> Option<Value> {
         let json = "application/json";
-        match self.cluster.ask("GET", path, json, &Value::Null).await {
+        match self.cluster.request("GET", path, json, &Value::Null).await {
             Ok(object) => Some(object),
             Err(err) if err.contains("not found") => None,
             Err(err) => panic!("{path}: {err}"),
@@ -145,7 +145,7 @@ impl ArgoCd {
 
     pub async fn patch(&self, path: &str, patch: Value) {
         let merge = "application/merge-patch+json";
-        let patched = self.cluster.ask("PATCH", path, merge, &patch).await;
+        let patched = self.cluster.request("PATCH", path, merge, &patch).await;
         patched.unwrap_or_else(|err| panic!("{path}: {err}"));
     }
 }

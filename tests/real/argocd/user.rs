@@ -6,7 +6,7 @@ use redbutton::{
     domain::{AppVia, Key, Kind, ObjectRef, Profile, Time},
     inventory::{Inventory, Update},
     journal::Journal,
-    redbutton::{ArgoWriter, DryRun, Glass, KubeWriter, Outcome, Plan, Preflighted, Verb, plan},
+    redbutton::{Action, ArgoWriter, DryRun, Glass, KubeWriter, Outcome, Plan, Preflighted, plan},
     sources::{argocd, kube},
 };
 use tokio::sync::mpsc;
@@ -78,33 +78,38 @@ impl<'a> User<'a> {
                 self.inventory.apply(update);
             }
             let inventory = &self.inventory;
-            let known = inventory.apps.get(&Key::new(NAMESPACE, &app.name));
-            let is_current = known.is_some_and(|known| {
-                (known.via == AppVia::Api) == by_api
-                    && !known.meta.uid.is_empty()
-                    && known.meta.resource_version == live.meta.resource_version
+            let cached = inventory.apps.get(&Key::new(NAMESPACE, &app.name));
+            let is_current = cached.is_some_and(|cached| {
+                (cached.via == AppVia::Api) == by_api
+                    && !cached.meta.uid.is_empty()
+                    && cached.meta.resource_version == live.meta.resource_version
             });
             let kinds = [Kind::Claim, Kind::Volume, Kind::Deployment];
             let is_read = |kind: &Kind| inventory.freshness(*kind).is_complete();
             let knows_pvc = inventory.claims.find(&app.name, "data").is_some();
             (is_current && kinds.iter().all(is_read) && knows_pvc == has_pvc)
                 .then_some(())
-                .ok_or_else(|| format!("{known:?}"))
+                .ok_or_else(|| format!("{cached:?}"))
         })
         .await;
     }
 
     /// Opens the dialog of an action on an application.
-    pub async fn open(&mut self, verb: Verb, app: &TestApp<'_>) -> Dialog {
+    pub async fn open(&mut self, action: Action, app: &TestApp<'_>) -> Dialog {
         let object = ObjectRef::new("Application", NAMESPACE, &app.name);
-        self.open_on(verb, app, object).await
+        self.open_on(action, app, object).await
     }
 
     /// Opens the dialog of an action on an object of an application.
-    pub async fn open_on(&mut self, verb: Verb, app: &TestApp<'_>, object: ObjectRef) -> Dialog {
+    pub async fn open_on(
+        &mut self,
+        action: Action,
+        app: &TestApp<'_>,
+        object: ObjectRef,
+    ) -> Dialog {
         self.catch_up(app).await;
         let profile = Profile::default();
-        let mut next = plan(&self.inventory, &profile, verb, &[object], Time::now()).unwrap();
+        let mut next = plan(&self.inventory, &profile, action, &[object], Time::now()).unwrap();
         loop {
             let (plan, dry_run) = match self.api_for(&next) {
                 Some(api) => api.preflight(next).await,

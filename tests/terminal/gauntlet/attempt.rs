@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::Action;
 use crate::{
-    pty::{ESC, PATIENCE, flat, is_answerable},
+    pty::{ESC, TIMEOUT, flat, is_answerable},
     session::Session,
 };
 
@@ -21,7 +21,7 @@ pub struct Attempt {
 impl Attempt {
     /// Prepares both objects and selects the first. The glass stays closed.
     pub fn new(action: Action, mut session: Session) -> Self {
-        let (table, _, names) = action.subject.place();
+        let (table, _, names) = action.subject.location();
         for name in names {
             action.subject.prepare(&session, name);
         }
@@ -34,9 +34,9 @@ impl Attempt {
     }
 
     /// Starts an attempt with the confirmation dialog open.
-    pub fn asked(action: Action) -> Self {
+    pub fn with_dialog(action: Action) -> Self {
         let mut attempt = Self::new(action, Session::open(""));
-        attempt.ask();
+        attempt.open_dialog();
         attempt
     }
 
@@ -44,71 +44,71 @@ impl Attempt {
         let screen = &mut self.session.screen;
         screen.choose(self.action.entry);
         if self.action.entry.ends_with('…') {
-            screen.until("the action's form", |text| {
+            screen.wait_until("the action's form", |text| {
                 text.contains("space mark") || text.contains("plan the rollback")
             });
             screen.send("\r");
         }
     }
 
-    pub fn ask(&mut self) {
+    pub fn open_dialog(&mut self) {
         self.session.screen.break_glass("the gauntlet");
-        let asks = |text: &str| is_answerable(text) || text.contains(REFUSED);
-        let end = Instant::now() + PATIENCE;
+        let is_dialog_open = |text: &str| is_answerable(text) || text.contains(REFUSED);
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             self.choose();
             let screen = &mut self.session.screen;
-            screen.until("the dialog", asks);
+            screen.wait_until("the dialog", is_dialog_open);
             // The console may not have observed the prepared state yet.
             if !screen.text().contains("it changed since it was shown") {
                 return;
             }
-            assert!(Instant::now() < end, "{}", screen.text());
+            assert!(Instant::now() < deadline, "{}", screen.text());
             screen.send(ESC);
-            screen.gone(REFUSED);
+            screen.wait_absent(REFUSED);
         }
     }
 
     /// Confirms, and returns the journalled outcome once the tray shows it too.
     pub fn outcome(&mut self) -> String {
         self.session.screen.proceed();
-        self.recorded()
+        self.wait_for_outcome()
     }
 
-    pub fn recorded(&mut self) -> String {
-        const ENDS: [&str; 5] = [
+    pub fn wait_for_outcome(&mut self) -> String {
+        const OUTCOME_LABELS: [&str; 5] = [
             " done: ",
             " failed: ",
             " unknown: ",
             " waiting: ",
             " stopped: ",
         ];
-        let file = self.session.book("journal/journal.jsonl");
+        let file = self.session.file_path("journal/journal.jsonl");
         let result = || {
             let journal = std::fs::read_to_string(&file).ok()?;
             let last: Value = serde_json::from_str(journal.lines().last()?).ok()?;
             (last["kind"] == "outcome").then(|| last["result"].as_str().unwrap().to_owned())
         };
-        self.session.screen.until("an outcome", |text| {
-            ENDS.iter().any(|end| text.contains(end)) && result().is_some()
+        self.session.screen.wait_until("an outcome", |text| {
+            OUTCOME_LABELS.iter().any(|label| text.contains(label)) && result().is_some()
         });
         assert_eq!(self.session.journal().matches("\"intent\"").count(), 1);
-        assert_eq!(self.session.verified().0, 0);
+        assert_eq!(self.session.verify_journal().0, 0);
         let result = result().unwrap();
         println!("{}: {result}", self.action.entry);
         result
     }
 
     /// Asserts that the dialog shows one of `reasons`, and that confirming anyway starts nothing.
-    pub fn is_refused(&mut self, words: &[&str]) {
+    pub fn assert_refused(&mut self, reasons: &[&str]) {
         let screen = &mut self.session.screen;
         screen.wait(REFUSED);
-        says(&flat(&screen.text()), words);
+        assert_contains_any(&flat(&screen.text()), reasons);
         screen.send("\ty");
-        self.gives_up();
+        self.cancel();
     }
 
-    pub fn gives_up(&mut self) {
+    pub fn cancel(&mut self) {
         self.session.screen.send(ESC);
         self.session.screen.wait("cancelled: nothing was done");
         assert!(!self.session.journal().contains("\"intent\""));
@@ -122,22 +122,22 @@ impl Attempt {
             .outage(method, &format!("{kind}?seconds=600{server}"));
     }
 
-    pub fn seen(&self) -> Value {
-        self.action.subject.seen(&self.session, self.names[0])
+    pub fn state(&self) -> Value {
+        self.action.subject.state(&self.session, self.names[0])
     }
 
-    pub fn is_seen_done(&self, before: &Value) {
-        let end = Instant::now() + PATIENCE;
-        while !self.action.is_nudge() && self.seen() == *before {
-            assert!(Instant::now() < end, "nothing changed: {before}");
+    pub fn wait_for_change(&self, before: &Value) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !self.action.is_refresh() && self.state() == *before {
+            assert!(Instant::now() < deadline, "nothing changed: {before}");
         }
     }
 }
 
 #[track_caller]
-pub fn says(text: &str, one_of: &[&str]) {
+pub fn assert_contains_any(text: &str, expected: &[&str]) {
     assert!(
-        one_of.iter().any(|words| text.contains(words)),
-        "none of {one_of:?}: {text}"
+        expected.iter().any(|part| text.contains(part)),
+        "none of {expected:?}: {text}"
     );
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{
     Action,
-    attempt::{Attempt, says},
+    attempt::{Attempt, assert_contains_any},
 };
 use crate::{
     pty::{ESC, is_answerable},
@@ -15,23 +15,23 @@ use crate::{
     world::World,
 };
 
-const NOT_THERE: [&str; 2] = ["not found", "does not exist"];
+const NOT_FOUND: [&str; 2] = ["not found", "does not exist"];
 
-fn fails(mut attempt: Attempt, words: &[&str]) {
-    let before = attempt.seen();
+fn assert_fails(mut attempt: Attempt, reasons: &[&str]) {
+    let before = attempt.state();
     let outcome = attempt.outcome();
     assert!(outcome.starts_with("failed: "), "{outcome}");
-    says(&outcome, words);
-    assert_eq!(attempt.seen(), before);
+    assert_contains_any(&outcome, reasons);
+    assert_eq!(attempt.state(), before);
 }
 
 pub fn changed(action: Action) {
-    let attempt = Attempt::asked(action);
-    match action.minds_identity_only() {
+    let attempt = Attempt::with_dialog(action);
+    match action.checks_uid_only() {
         true => action.subject.replace(&attempt.session, attempt.names[0]),
         false => action.subject.change(&attempt.session, attempt.names[0]),
     }
-    fails(
+    assert_fails(
         attempt,
         &[
             "(409)",
@@ -43,106 +43,113 @@ pub fn changed(action: Action) {
 }
 
 pub fn gone(action: Action) {
-    let attempt = Attempt::asked(action);
+    let attempt = Attempt::with_dialog(action);
     action.subject.remove(&attempt.session, attempt.names[0]);
-    fails(attempt, &NOT_THERE);
+    assert_fails(attempt, &NOT_FOUND);
 }
 
 /// Switches the console to read-only Argo CD and Proxmox VE tokens.
-fn demote(world: &World) {
+fn use_read_only_tokens(world: &World) {
     let file = |name: &str| world.folder.path().join(name);
     fs::write(file("argocd-token"), world.lab.argocd(true).2).unwrap();
-    let [own, auditor] = [PveAccount::Console, PveAccount::Auditor].map(|who| world.lab.pve(who).2);
+    let [console, auditor] =
+        [PveAccount::Console, PveAccount::Auditor].map(|account| world.lab.pve(account).2);
     let config = fs::read_to_string(file("config.toml")).unwrap();
-    fs::write(file("config.toml"), config.replace(own, auditor)).unwrap();
+    fs::write(file("config.toml"), config.replace(console, auditor)).unwrap();
 }
 
 pub fn no_rights(action: Action) {
-    let mut attempt = Attempt::new(action, Session::after(demote, "", &["--context", "viewer"]));
-    let before = attempt.seen();
-    attempt.ask();
-    if action.is_nudge() {
+    let mut attempt = Attempt::new(
+        action,
+        Session::with_setup(use_read_only_tokens, "", &["--context", "viewer"]),
+    );
+    let before = attempt.state();
+    attempt.open_dialog();
+    if action.is_refresh() {
         // Argo CD lets users refresh any application that they can read.
         assert!(attempt.outcome().starts_with("done: "));
     } else {
-        attempt.is_refused(&["forbidden", "permission denied", "the token lacks"]);
+        attempt.assert_refused(&["forbidden", "permission denied", "the token lacks"]);
     }
-    assert_eq!(attempt.seen(), before);
+    assert_eq!(attempt.state(), before);
 }
 
 pub fn hung(action: Action) {
-    let mut attempt = Attempt::asked(action);
-    let before = attempt.seen();
+    let mut attempt = Attempt::with_dialog(action);
+    let before = attempt.state();
     attempt.outage("POST", "/hang");
     let outcome = attempt.outcome();
-    says(&outcome, &["no answer"]);
+    assert_contains_any(&outcome, &["no answer"]);
     // If the read before the write hangs, the write is never sent.
     let never_sent = outcome.starts_with("failed: ") && outcome.ends_with("nothing was done");
     assert!(never_sent || outcome.starts_with("unknown: "), "{outcome}");
     attempt.outage("DELETE", "");
-    assert_eq!(attempt.seen(), before);
+    assert_eq!(attempt.state(), before);
 }
 
 pub fn answer_lost(action: Action) {
-    let mut attempt = Attempt::asked(action);
-    let before = attempt.seen();
+    let mut attempt = Attempt::with_dialog(action);
+    let before = attempt.state();
     attempt.outage("POST", "/lost");
     let outcome = attempt.outcome();
     assert!(
         outcome.starts_with("unknown: ") && outcome.contains("; now "),
         "{outcome}"
     );
-    attempt.is_seen_done(&before);
+    attempt.wait_for_change(&before);
 }
 
 pub fn dry_run_refused(action: Action) {
     let mut attempt = Attempt::new(action, Session::open(""));
-    let before = attempt.seen();
+    let before = attempt.state();
     attempt.session.outage("POST", "/deny?seconds=600");
     attempt.session.world.lab.deny_syncs("default", false);
-    attempt.ask();
+    attempt.open_dialog();
     if action.subject.server().is_none() || action.entry.ends_with('…') {
-        attempt.is_refused(&["denied the request", "blocked by a sync window"]);
+        attempt.assert_refused(&["denied the request", "blocked by a sync window"]);
     } else {
         attempt.session.screen.wait("no dry run here");
-        attempt.gives_up();
+        attempt.cancel();
     }
-    assert_eq!(attempt.seen(), before);
+    assert_eq!(attempt.state(), before);
 }
 
 /// The glass is closed at first, and expires again while the dialog is open.
 pub fn glass(action: Action) {
     let mut attempt = Attempt::new(action, Session::open("minutes = 1"));
-    let before = attempt.seen();
+    let before = attempt.state();
     attempt.choose();
-    if action.is_nudge() {
+    if action.is_refresh() {
         return assert!(attempt.outcome().starts_with("done: "));
     }
     attempt.session.screen.wait("Why?");
     attempt.session.screen.send(ESC);
-    attempt.session.screen.gone("Why?");
-    attempt.ask();
+    attempt.session.screen.wait_absent("Why?");
+    attempt.open_dialog();
     let screen = &mut attempt.session.screen;
     screen.make_ready();
     screen.wait("the glass is closed");
     screen.send("y");
-    attempt.gives_up();
-    assert_eq!(attempt.seen(), before);
+    attempt.cancel();
+    assert_eq!(attempt.state(), before);
 }
 
 pub fn resized(action: Action) {
-    let mut attempt = Attempt::asked(action);
-    let before = attempt.seen();
+    let mut attempt = Attempt::with_dialog(action);
+    let before = attempt.state();
     for (rows, columns) in [(50, 200), (24, 80)] {
         attempt.session.screen.resize(rows, columns);
-        attempt.session.screen.until("the complete dialog", |text| {
-            let parts = ["Command", "Impact", "Scope", "[ Proceed ]"];
-            is_answerable(text) && parts.iter().all(|part| text.contains(part))
-        });
+        attempt
+            .session
+            .screen
+            .wait_until("the complete dialog", |text| {
+                let parts = ["Command", "Impact", "Scope", "[ Proceed ]"];
+                is_answerable(text) && parts.iter().all(|part| text.contains(part))
+            });
     }
     attempt.session.screen.proceed();
-    attempt.is_seen_done(&before);
-    let end = match action.entry {
+    attempt.wait_for_change(&before);
+    let expected = match action.entry {
         "drain" => {
             // Not every pod on the node can be rescheduled.
             attempt.session.screen.wait_tray("X stop");
@@ -153,7 +160,7 @@ pub fn resized(action: Action) {
         "delete the PVC" => "waiting: ",
         _ => "done: ",
     };
-    assert!(attempt.recorded().starts_with(end));
+    assert!(attempt.wait_for_outcome().starts_with(expected));
 }
 
 /// The second of two objects is deleted before the batch reaches it.
@@ -162,55 +169,58 @@ pub fn half_a_batch(action: Action) {
     let [first, second] = attempt.names;
     let screen = &mut attempt.session.screen;
     screen.send(&format!("m/\u{15}{second}\r"));
-    screen.until("the second row", |text| {
+    screen.wait_until("the second row", |text| {
         text.contains(&format!("/{second}")) && text.contains(" · 1 of ") && !text.contains('▏')
     });
     screen.send("m");
     screen.wait("2 marked");
-    if action.is_for_one() {
+    if action.is_single_target() {
         screen.send("x");
         screen.wait("esc nothing");
         return assert!(!screen.text().contains(action.entry));
     }
-    attempt.ask();
-    let before = attempt.seen();
+    attempt.open_dialog();
+    let before = attempt.state();
     if action.entry == "evict the pod" {
-        return second_is_held_back(attempt, &before);
+        return second_eviction_is_blocked(attempt, &before);
     }
     action.subject.remove(&attempt.session, second);
     let outcome = attempt.outcome();
-    let (bad, good) = outcome.split_once(" · done").expect(&outcome);
+    let (failed, done) = outcome.split_once(" · done").expect(&outcome);
     assert!(
-        bad.starts_with("failed: ") && bad.contains(second) && good.contains(first),
+        failed.starts_with("failed: ") && failed.contains(second) && done.contains(first),
         "{outcome}"
     );
-    says(bad, &NOT_THERE);
-    assert_eq!(bad.contains("no pod was evicted"), action.entry == "drain");
-    attempt.is_seen_done(&before);
+    assert_contains_any(failed, &NOT_FOUND);
+    assert_eq!(
+        failed.contains("no pod was evicted"),
+        action.entry == "drain"
+    );
+    attempt.wait_for_change(&before);
 }
 
 /// An eviction succeeds if the pod is already deleted, so block the second pod with a new PDB
 /// instead.
-fn second_is_held_back(mut attempt: Attempt, before: &Value) {
+fn second_eviction_is_blocked(mut attempt: Attempt, before: &Value) {
     let second = attempt.names[1];
     let labels = json!({"held": "yes"});
     let pod = format!("/api/v1/namespaces/media/pods/{second}");
     attempt
         .session
         .patch(&pod, &json!({"metadata": {"labels": labels}}));
-    attempt.session.make(
+    attempt.session.create(
         "/apis/policy/v1/namespaces/media/poddisruptionbudgets",
         json!({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "holds"}, "spec": {"minAvailable": 1, "selector": {"matchLabels": labels}}}),
     );
     attempt.session.screen.proceed();
     attempt.session.screen.wait_tray("1 of 2 pods gone");
     attempt.session.screen.send("X");
-    let outcome = attempt.recorded();
-    let told = ["stopped: ", "1 of 2 pods gone", second, "disruption budget"];
+    let outcome = attempt.wait_for_outcome();
+    let expected = ["stopped: ", "1 of 2 pods gone", second, "disruption budget"];
     assert!(
-        told.iter().all(|words| outcome.contains(words)),
+        expected.iter().all(|part| outcome.contains(part)),
         "{outcome}"
     );
-    attempt.is_seen_done(before);
+    attempt.wait_for_change(before);
     assert!(attempt.session.get(&pod).is_some());
 }

@@ -18,24 +18,24 @@ pub enum Subject {
     Claim,
     Volume,
     Job,
-    HeldJob,
+    JobWithFinalizer,
     CronJob,
     SuspendedCronJob,
-    Blade,
-    CordonedBlade,
+    Node,
+    CordonedNode,
     App,
     SyncingApp,
     DeletedApp,
-    Machine,
-    StoppedMachine,
-    PausedMachine,
+    Vm,
+    StoppedVm,
+    PausedVm,
     Guest,
     StoppedGuest,
 }
 
 impl Subject {
     /// Returns the console view, the API collection path and the names of the two objects.
-    pub const fn place(self) -> (&'static str, &'static str, [&'static str; 2]) {
+    pub const fn location(self) -> (&'static str, &'static str, [&'static str; 2]) {
         match self {
             Deployment => (
                 "deploy",
@@ -49,15 +49,15 @@ impl Subject {
                 ["plex-config", "sonarr-config"],
             ),
             Volume => ("pv", "/api/v1/persistentvolumes", TWINS),
-            Job | HeldJob => ("jobs", JOBS, TWINS),
+            Job | JobWithFinalizer => ("jobs", JOBS, TWINS),
             CronJob | SuspendedCronJob => ("cj", "/apis/batch/v1/namespaces/media/cronjobs", TWINS),
-            Blade | CordonedBlade => ("nodes", "/api/v1/nodes", ["wow-ocp-node3", "wow-ocp-node4"]),
+            Node | CordonedNode => ("nodes", "/api/v1/nodes", ["wow-ocp-node3", "wow-ocp-node4"]),
             App | SyncingApp | DeletedApp => (
                 "apps",
                 "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications",
                 ["forgejo", "paperless"],
             ),
-            Machine | StoppedMachine | PausedMachine => (
+            Vm | StoppedVm | PausedVm => (
                 "vms",
                 "/apis/kubevirt.io/v1/namespaces/vms/virtualmachines",
                 ["rhel9-idm", "technitium"],
@@ -78,7 +78,7 @@ impl Subject {
     }
 
     fn path(self, name: &str) -> String {
-        format!("{}/{name}", self.place().1)
+        format!("{}/{name}", self.location().1)
     }
 
     fn guest(self, name: &str) -> Option<&str> {
@@ -101,7 +101,7 @@ impl Subject {
                 "PersistentVolume",
                 json!({"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}),
             ),
-            Job | HeldJob => ("batch/v1", "Job", json!({"template": template})),
+            Job | JobWithFinalizer => ("batch/v1", "Job", json!({"template": template})),
             CronJob | SuspendedCronJob => (
                 "batch/v1",
                 "CronJob",
@@ -117,27 +117,27 @@ impl Subject {
     pub fn prepare(self, session: &Session, name: &str) {
         let path = &self.path(name);
         let patch = |patch: Value| session.patch(path, &patch);
-        let until = |field: &str, wanted: Value| {
+        let until = |field: &str, expected: Value| {
             session.until(field, path, |now| {
-                now.unwrap()["status"].pointer(field) == Some(&wanted)
+                now.unwrap()["status"].pointer(field) == Some(&expected)
             });
         };
         if let Some(mut manifest) = self.manifest(name) {
             if self == Pod {
                 manifest["status"] = json!({"phase": "Pending"});
             }
-            session.make(self.place().1, manifest);
+            session.create(self.location().1, manifest);
         }
         match self {
             Deployment => until("/readyReplicas", json!(1)),
             Pod => until("/containerStatuses/0/ready", json!(true)),
             Job => until("/succeeded", json!(1)),
-            HeldJob => {
+            JobWithFinalizer => {
                 until("/succeeded", json!(1));
                 patch(json!({"metadata": {"finalizers": ["lab/keeps"]}}));
                 session.delete(path);
             }
-            CordonedBlade => patch(json!({"spec": {"unschedulable": true}})),
+            CordonedNode => patch(json!({"spec": {"unschedulable": true}})),
             App => patch(json!({"spec": {"syncPolicy": {"automated": null}}})),
             SyncingApp => {
                 session.world.lab.hold_sync(name);
@@ -145,13 +145,13 @@ impl Subject {
                 until("/operationState/phase", json!("Running"));
             }
             DeletedApp => delete_unconfirmed(session, path),
-            StoppedMachine => {
+            StoppedVm => {
                 patch(json!({"spec": {"runStrategy": "Halted"}}));
                 until("/printableStatus", json!("Stopped"));
             }
-            PausedMachine => {
-                let below = INSTANCES.replace("kubevirt", "subresources.kubevirt");
-                session.call("PUT", &format!("{below}/{name}/pause"), &json!({}));
+            PausedVm => {
+                let subresources = INSTANCES.replace("kubevirt", "subresources.kubevirt");
+                session.call("PUT", &format!("{subresources}/{name}/pause"), &json!({}));
                 until("/printableStatus", json!("Paused"));
                 // Readiness changes one step later, which would modify the VM while the dialog is
                 // open.
@@ -162,19 +162,19 @@ impl Subject {
     }
 
     /// Returns every part of the object's state that an action could change.
-    pub fn seen(self, session: &Session, name: &str) -> Value {
+    pub fn state(self, session: &Session, name: &str) -> Value {
         if let Some(id) = self.guest(name) {
             return session.runtime.block_on(tasks(session, id));
         }
-        let now = session.get(&self.path(name)).unwrap_or_default();
-        let (meta, status) = (&now["metadata"], &now["status"]);
-        let beside = match self {
+        let object = session.get(&self.path(name)).unwrap_or_default();
+        let (meta, status) = (&object["metadata"], &object["status"]);
+        let related = match self {
             CronJob => json!(session.list(JOBS).len()),
             App | SyncingApp => json!([
                 status["history"],
                 status["operationState"]["phase"] == "Failed"
             ]),
-            Machine | StoppedMachine | PausedMachine => {
+            Vm | StoppedVm | PausedVm => {
                 let instance = session
                     .get(&format!("{INSTANCES}/{name}"))
                     .unwrap_or_default();
@@ -188,11 +188,11 @@ impl Subject {
         };
         let approved = &meta["annotations"]["argocd.argoproj.io/deletion-approved"];
         json!([
-            now["spec"],
+            object["spec"],
             meta["uid"],
             meta["deletionTimestamp"],
             approved,
-            beside
+            related
         ])
     }
 
@@ -211,7 +211,7 @@ impl Subject {
         }
         let path = &self.path(name);
         session.call("DELETE", path, &json!({"gracePeriodSeconds": 0}));
-        if matches!(self, Claim | HeldJob | DeletedApp) {
+        if matches!(self, Claim | JobWithFinalizer | DeletedApp) {
             session.patch(path, &json!({"metadata": {"finalizers": null}}));
         }
         session.until("the object to be deleted", path, |now| now.is_none());
@@ -222,7 +222,7 @@ impl Subject {
         let mut object = session.get(&self.path(name)).unwrap();
         self.remove(session, name);
         object["metadata"] = json!({"name": name, "labels": object["metadata"]["labels"]});
-        session.make(self.place().1, object);
+        session.create(self.location().1, object);
     }
 }
 
@@ -230,8 +230,10 @@ impl Subject {
 fn delete_unconfirmed(session: &Session, path: &str) {
     let app = session.get(path).unwrap();
     let mut resources = app["status"]["resources"].as_array().unwrap().iter();
-    let held = resources.find(|one| one["kind"] == "Deployment").unwrap();
-    let [namespace, name] = ["namespace", "name"].map(|field| held[field].as_str().unwrap());
+    let deployment = resources
+        .find(|resource| resource["kind"] == "Deployment")
+        .unwrap();
+    let [namespace, name] = ["namespace", "name"].map(|field| deployment[field].as_str().unwrap());
     session.patch(
         &format!("/apis/apps/v1/namespaces/{namespace}/deployments/{name}"),
         &json!({"metadata": {"annotations": {"argocd.argoproj.io/sync-options": "Delete=confirm"}}}),
@@ -252,6 +254,6 @@ async fn tasks(session: &Session, id: &str) -> Value {
             "{url}/api2/json/nodes/wow-prox1/tasks?source=all&vmid={id}"
         ))
         .header("authorization", format!("PVEAPIToken={token}={secret}"));
-    let answer: Value = request.send().await.unwrap().json().await.unwrap();
-    answer["data"].as_array().unwrap().len().into()
+    let response: Value = request.send().await.unwrap().json().await.unwrap();
+    response["data"].as_array().unwrap().len().into()
 }

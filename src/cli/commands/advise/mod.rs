@@ -51,13 +51,13 @@ enum Form {
 /// The advice and the answers that led to it.
 struct Advice<'a> {
     tree: &'a Tree,
-    way: Vec<(&'a Question, &'a str)>,
+    path: Vec<(&'a Question, &'a str)>,
     known: BTreeMap<String, Known>,
     outcome: &'a Outcome,
     title: String,
     manifest: String,
     /// Values that the user must fill in.
-    open: Vec<String>,
+    to_fill_in: Vec<String>,
     object: Option<ObjectRef>,
     verdict: Option<Verdict>,
 }
@@ -67,14 +67,14 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     let text = BUNDLED.iter().find(|(name, _)| *name == args.decision);
     let tree = match Tree::parse(text.map_or("", |(_, text)| text)) {
         Ok(tree) => tree,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {}: {why}", args.decision);
             return Exit::Config;
         }
     };
-    let answers = match given(&tree, &args.answer) {
+    let answers = match parse_answers(&tree, &args.answer) {
         Ok(answers) => answers,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             return Exit::Usage;
         }
@@ -82,7 +82,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     let subject = args.subject.as_deref().map(Subject::as_typed).transpose();
     let subject = match subject {
         Ok(subject) => subject,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             return Exit::Usage;
         }
@@ -126,12 +126,12 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
 }
 
 /// Parses the answers given on the command line.
-fn given(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, String> {
+fn parse_answers(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, String> {
     let questions = || {
-        let all = tree.question.iter().map(|question| question.id.as_str());
-        all.collect::<Vec<_>>().join(", ")
+        let ids = tree.question.iter().map(|question| question.id.as_str());
+        ids.collect::<Vec<_>>().join(", ")
     };
-    let each = answers.iter().map(|text| {
+    let parsed = answers.iter().map(|text| {
         let (question, answer) = text
             .split_once('=')
             .ok_or_else(|| format!("`{text}`: expected QUESTION=ANSWER, such as shared=yes"))?;
@@ -143,7 +143,7 @@ fn given(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, St
             )),
         }
     });
-    each.collect()
+    parsed.collect()
 }
 
 fn advise(
@@ -159,15 +159,17 @@ fn advise(
         facts = known(tree, inventory, &ctx.profile, object);
         // answers from the command line take precedence over those derived from the cluster
         facts.retain(|question, _| !answers.contains_key(question));
-        let by_itself = facts
+        let derived = facts
             .iter()
             .map(|(question, known)| (question.clone(), known.answer.to_owned()));
-        answers.extend(by_itself);
+        answers.extend(derived);
     }
     let outcome = loop {
-        let (question, why) = match walk(tree, &answers).1 {
+        let (question, problem) = match walk(tree, &answers).1 {
             Some(Step::End(outcome)) => break outcome,
-            Some(Step::Wrong(question, given)) => (question, format!("`{given}` is not a valid answer. ")),
+            Some(Step::Wrong(question, given)) => {
+                (question, format!("`{given}` is not a valid answer. "))
+            }
             Some(Step::Ask(question)) => match prompt::question(question) {
                 Some(answer) => {
                     answers.insert(question.id.clone(), answer);
@@ -177,8 +179,8 @@ fn advise(
             },
             None => return Exit::Config,
         };
-        let words = question.answers.iter().map(|(word, _)| word.as_str());
-        let words = words.collect::<Vec<_>>().join("|");
+        let choices = question.answers.iter().map(|(choice, _)| choice.as_str());
+        let choices = choices.collect::<Vec<_>>().join("|");
         complain!(
             "redbutton: {why}{} --answer {}={words}",
             question.ask,
@@ -193,15 +195,15 @@ fn advise(
     if matches!(target.object, Some(Object::Claim(_))) && !follows(verdict.as_ref()) {
         target.name.push_str("-new");
     }
-    let (places, open) = places(tree, inventory, &ctx.profile, &target, outcome);
+    let (placeholders, to_fill_in) = places(tree, inventory, &ctx.profile, &target, outcome);
     let advice = Advice {
         tree,
-        way: walk(tree, &answers).0,
+        path: walk(tree, &answers).0,
         known: facts,
         outcome,
-        title: fill(&outcome.title, &places),
-        manifest: fill(&outcome.manifest, &places),
-        open,
+        title: fill(&outcome.title, &placeholders),
+        manifest: fill(&outcome.manifest, &placeholders),
+        to_fill_in,
         object: target
             .object
             .as_ref()

@@ -14,7 +14,7 @@ pub(super) fn text(advice: &Advice<'_>) -> String {
     let about = about.map_or_else(String::new, |object| format!(" of {}", object.short()));
     let mut out = format!("{}{about}\n\n", advice.tree.title);
     let mut grid = Grid::new(&["QUESTION", "ANSWER", "BECAUSE"]);
-    for (question, answer) in &advice.way {
+    for (question, answer) in &advice.path {
         let known = advice.known.get(&question.id);
         let because = known.map_or_else(String::new, |known| known.because.clone());
         grid.row([question.ask.clone(), (*answer).to_owned(), because]);
@@ -22,13 +22,17 @@ pub(super) fn text(advice: &Advice<'_>) -> String {
     out.push_str(&grid.text());
     let _ = writeln!(out, "\n→ {}", clean(&advice.title));
     let _ = writeln!(out, "  {}", advice.outcome.why);
-    let _ = writeln!(out, "  Suitable for {}.", advice.outcome.examples.join(", "));
+    let _ = writeln!(
+        out,
+        "  Suitable for {}.",
+        advice.outcome.examples.join(", ")
+    );
     if let Some(verdict) = &advice.verdict {
         let mark = if verdict.follows { "●" } else { "▲" };
         let _ = writeln!(out, "\n{mark} {}", clean(&verdict.words));
     }
     let _ = write!(out, "\n{}\n", manifest(&advice.manifest));
-    for line in &advice.open {
+    for line in &advice.to_fill_in {
         let _ = writeln!(out, "\nBefore you commit it, check {}", clean(line));
     }
     out
@@ -45,7 +49,7 @@ fn manifest(text: &str) -> String {
 
 /// Formats the advice as JSON.
 pub(super) fn json(advice: &Advice<'_>) -> Value {
-    let answers = advice.way.iter().map(|(question, answer)| {
+    let answers = advice.path.iter().map(|(question, answer)| {
         let because = advice
             .known
             .get(&question.id)
@@ -67,6 +71,6 @@ pub(super) fn json(advice: &Advice<'_>) -> Value {
         "follows": verdict.map(|verdict| verdict.follows),
         "found": verdict.map(|verdict| verdict.words.as_str()),
         "manifest": advice.manifest,
-        "look_at": advice.open,
+        "look_at": advice.to_fill_in,
     })
 }

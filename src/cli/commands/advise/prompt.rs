@@ -14,9 +14,9 @@ use crossterm::{
 use crate::insight::advise::Question;
 
 /// Leaves raw mode when dropped, however the prompt ends.
-struct Raw;
+struct RawModeGuard;
 
-impl Drop for Raw {
+impl Drop for RawModeGuard {
     fn drop(&mut self) {
         disable_raw_mode().ok();
     }
@@ -24,10 +24,10 @@ impl Drop for Raw {
 
 /// The effect of a key press on the selection.
 #[derive(Debug, PartialEq, Eq)]
-enum Pressed {
+enum KeyOutcome {
     Moved(usize),
-    Taken(usize),
-    GivenUp,
+    Selected(usize),
+    Cancelled,
 }
 
 /// Asks a question. Returns `None` if there is no terminal or the user cancels.
@@ -37,51 +37,53 @@ pub(super) fn question(question: &Question) -> Option<String> {
     }
     complain!("{}\n  {}", question.ask, question.help);
     enable_raw_mode().ok()?;
-    let raw = Raw;
-    let mut at = 0;
-    let taken = loop {
-        draw(question, at).ok()?;
+    let raw = RawModeGuard;
+    let mut cursor = 0;
+    let selected = loop {
+        draw(question, cursor).ok()?;
         let Event::Key(key) = read().ok()? else {
             continue;
         };
         if key.kind == KeyEventKind::Release {
             continue;
         }
-        match press(question, at, key) {
-            Pressed::Moved(to) => at = to,
-            Pressed::Taken(which) => {
-                draw(question, which).ok()?;
-                break Some(which);
+        match press(question, cursor, key) {
+            KeyOutcome::Moved(to) => cursor = to,
+            KeyOutcome::Selected(index) => {
+                draw(question, index).ok()?;
+                break Some(index);
             }
-            Pressed::GivenUp => break None,
+            KeyOutcome::Cancelled => break None,
         }
     };
     drop(raw);
     complain!("\n");
-    Some(question.answers.get(taken?)?.0.clone())
+    Some(question.answers.get(selected?)?.0.clone())
 }
 
-fn press(question: &Question, at: usize, key: KeyEvent) -> Pressed {
+fn press(question: &Question, cursor: usize, key: KeyEvent) -> KeyOutcome {
     let count = question.answers.len();
     match key.code {
         KeyCode::Char('c' | 'd') if key.modifiers.contains(KeyModifiers::CONTROL) => {
-            Pressed::GivenUp
+            KeyOutcome::Cancelled
         }
-        KeyCode::Esc => Pressed::GivenUp,
-        KeyCode::Enter => Pressed::Taken(at),
-        KeyCode::Left | KeyCode::Up | KeyCode::BackTab => Pressed::Moved((at + count - 1) % count),
-        KeyCode::Right | KeyCode::Down | KeyCode::Tab => Pressed::Moved((at + 1) % count),
+        KeyCode::Esc => KeyOutcome::Cancelled,
+        KeyCode::Enter => KeyOutcome::Selected(cursor),
+        KeyCode::Left | KeyCode::Up | KeyCode::BackTab => {
+            KeyOutcome::Moved((cursor + count - 1) % count)
+        }
+        KeyCode::Right | KeyCode::Down | KeyCode::Tab => KeyOutcome::Moved((cursor + 1) % count),
         KeyCode::Char(letter) => {
             let mut answers = question.answers.iter();
             let named = answers.position(|(word, _)| word.starts_with(letter.to_ascii_lowercase()));
-            named.map_or(Pressed::Moved(at), Pressed::Taken)
+            named.map_or(KeyOutcome::Moved(cursor), KeyOutcome::Selected)
         }
-        _ => Pressed::Moved(at),
+        _ => KeyOutcome::Moved(cursor),
     }
 }
 
 /// Draws the answers on one line and highlights the selected one.
-fn draw(question: &Question, at: usize) -> std::io::Result<()> {
+fn draw(question: &Question, cursor: usize) -> std::io::Result<()> {
     let mut out = std::io::stderr().lock();
     queue!(
         out,
@@ -89,8 +91,8 @@ fn draw(question: &Question, at: usize) -> std::io::Result<()> {
         Clear(ClearType::CurrentLine),
         Print(" ")
     )?;
-    for (nth, (word, _)) in question.answers.iter().enumerate() {
-        if nth == at {
+    for (index, (word, _)) in question.answers.iter().enumerate() {
+        if index == cursor {
             let marked = format!(" › {word} ");
             queue!(
                 out,
@@ -120,12 +122,12 @@ mod tests {
             answers: answers.to_vec(),
         };
         let press = |at, code| press(&question, at, KeyEvent::new(code, KeyModifiers::NONE));
-        assert_eq!(press(0, KeyCode::Right), Pressed::Moved(1));
-        assert_eq!(press(1, KeyCode::Right), Pressed::Moved(0));
-        assert_eq!(press(0, KeyCode::Left), Pressed::Moved(1));
-        assert_eq!(press(1, KeyCode::Enter), Pressed::Taken(1));
-        assert_eq!(press(0, KeyCode::Char('y')), Pressed::Taken(1));
-        assert_eq!(press(0, KeyCode::Char('x')), Pressed::Moved(0));
-        assert_eq!(press(0, KeyCode::Esc), Pressed::GivenUp);
+        assert_eq!(press(0, KeyCode::Right), KeyOutcome::Moved(1));
+        assert_eq!(press(1, KeyCode::Right), KeyOutcome::Moved(0));
+        assert_eq!(press(0, KeyCode::Left), KeyOutcome::Moved(1));
+        assert_eq!(press(1, KeyCode::Enter), KeyOutcome::Selected(1));
+        assert_eq!(press(0, KeyCode::Char('y')), KeyOutcome::Selected(1));
+        assert_eq!(press(0, KeyCode::Char('x')), KeyOutcome::Moved(0));
+        assert_eq!(press(0, KeyCode::Esc), KeyOutcome::Cancelled);
     }
 }

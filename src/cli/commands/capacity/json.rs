@@ -2,10 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::Stand;
+use super::CapacityOverview;
 use crate::{
     domain::{Profile, Quantity, Time},
-    insight::capacity::{Answer, Blade, Cluster, Forecast, NOT_MODELLED, Share, Wish},
+    insight::capacity::{
+        Answer, Cluster, Forecast, NOT_MODELLED, NodeCapacity, Share, WorkloadRequest,
+    },
 };
 
 fn cpu(share: &Share) -> Value {
@@ -26,19 +28,19 @@ fn memory(share: &Share) -> Value {
     })
 }
 
-fn blade(blade: &Blade) -> Value {
+fn node(node: &NodeCapacity) -> Value {
     json!({
-        "name": &*blade.node,
-        "label": blade.label,
-        "ready": blade.ready,
-        "cordoned": blade.cordoned,
-        "link_gbit": (blade.link_gbit > 0).then_some(blade.link_gbit),
-        "cpu": cpu(&blade.cpu),
-        "memory": memory(&blade.memory),
-        "pods": blade.pods.0,
-        "pods_max": blade.pods.1,
-        "pods_without_memory_limit": blade.unbounded,
-        "level": blade.level.as_str(),
+        "name": &*node.node,
+        "label": node.label,
+        "ready": node.ready,
+        "cordoned": node.cordoned,
+        "link_gbit": (node.link_gbit > 0).then_some(node.link_gbit),
+        "cpu": cpu(&node.cpu),
+        "memory": memory(&node.memory),
+        "pods": node.pods.0,
+        "pods_max": node.pods.1,
+        "pods_without_memory_limit": node.unbounded,
+        "level": node.level.as_str(),
     })
 }
 
@@ -57,16 +59,16 @@ pub(super) fn loss(forecast: &Forecast) -> Value {
     let tight = forecast.tight.iter().map(
         |(pod, reason)| json!({"namespace": &*pod.namespace, "pod": &*pod.name, "why": reason}),
     );
-    let preempted = forecast.preemptions.iter().map(|one| {
+    let preempted = forecast.preemptions.iter().map(|preemption| {
         json!({
-            "namespace": &*one.victim.namespace, "pod": &*one.victim.name, "by": one.by.to_string(),
-            "on": &*one.node, "to": forecast.target(&one.victim),
+            "namespace": &*preemption.victim.namespace, "pod": &*preemption.victim.name, "by": preemption.by.to_string(),
+            "on": &*preemption.node, "to": forecast.target(&preemption.victim),
         })
     });
-    let stranded = loss.stranded.iter().map(|one| {
+    let stranded = loss.stranded.iter().map(|stranded| {
         json!({
-            "namespace": &*one.pod.namespace, "pod": &*one.pod.name,
-            "machine": one.machine, "why": one.why,
+            "namespace": &*stranded.pod.namespace, "pod": &*stranded.pod.name,
+            "machine": stranded.machine, "why": stranded.why,
         })
     });
     let moves = loss
@@ -86,45 +88,50 @@ pub(super) fn loss(forecast: &Forecast) -> Value {
     })
 }
 
-pub(super) fn stand(stand: &Stand, context: &str, now: Time, profile: &Profile) -> Value {
-    let namespaces = stand.namespaces.iter().map(|one| {
+pub(super) fn overview(
+    overview: &CapacityOverview,
+    context: &str,
+    now: Time,
+    profile: &Profile,
+) -> Value {
+    let namespaces = overview.namespaces.iter().map(|namespace| {
         json!({
-            "name": &*one.name, "cpu": cpu(&one.cpu), "memory": memory(&one.memory),
-            "pods": one.pods, "pods_without_memory_limit": one.unbounded,
+            "name": &*namespace.name, "cpu": cpu(&namespace.cpu), "memory": memory(&namespace.memory),
+            "pods": namespace.pods, "pods_without_memory_limit": namespace.unbounded,
         })
     });
-    let classes = stand.classes.iter().map(|one| {
+    let classes = overview.classes.iter().map(|class| {
         json!({
-            "class": &*one.class, "modes": one.modes, "given": one.given,
-            "taken": one.fill.map(|(taken, _)| taken), "capacity": one.fill.map(|(_, all)| all),
-            "claims": one.claims, "pending": one.unbound,
+            "class": &*class.class, "modes": class.modes, "given": class.given,
+            "taken": class.fill.map(|(taken, _)| taken), "capacity": class.fill.map(|(_, total)| total),
+            "claims": class.claims, "pending": class.unbound,
         })
     });
     json!({
         "time": now.to_string(),
         "context": context,
         "thresholds": profile.thresholds,
-        "cluster": cluster(&stand.cluster),
-        "blades": stand.blades.iter().map(blade).collect::<Vec<_>>(),
-        "losses": stand.losses.iter().map(loss).collect::<Vec<_>>(),
+        "cluster": cluster(&overview.cluster),
+        "blades": overview.nodes.iter().map(node).collect::<Vec<_>>(),
+        "losses": overview.losses.iter().map(loss).collect::<Vec<_>>(),
         "storage": classes.collect::<Vec<_>>(),
         "namespaces": namespaces.collect::<Vec<_>>(),
     })
 }
 
-pub(super) fn answer(wish: &Wish, answer: &Answer) -> Value {
+pub(super) fn answer(request: &WorkloadRequest, answer: &Answer) -> Value {
     let reasons = answer.reasons.iter();
-    let blades = answer.landings.iter().map(|one| {
-        json!({"name": &*one.before.node, "replicas": one.count, "before": blade(&one.before), "after": blade(&one.after)})
+    let nodes = answer.landings.iter().map(|placement| {
+        json!({"name": &*placement.before.node, "replicas": placement.count, "before": node(&placement.before), "after": node(&placement.after)})
     });
     json!({
         "verdict": answer.verdict(),
-        "replicas": wish.count,
+        "replicas": request.count,
         "without_place": answer.homeless,
         "each": {"cpu": answer.each[0].as_f64(), "memory": answer.each[1].value()},
         "share": {"cpu": answer.share[0], "memory": answer.share[1]},
-        "reasons": reasons.map(|one| json!({"level": one.level.as_str(), "text": one.text})).collect::<Vec<_>>(),
-        "blades": blades.collect::<Vec<_>>(),
+        "reasons": reasons.map(|reason| json!({"level": reason.level.as_str(), "text": reason.text})).collect::<Vec<_>>(),
+        "blades": nodes.collect::<Vec<_>>(),
         "cluster": {"before": cluster(&answer.before), "after": cluster(&answer.after)},
         "not_modelled": NOT_MODELLED,
     })

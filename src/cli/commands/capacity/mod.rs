@@ -4,14 +4,16 @@
 mod json;
 mod print;
 
-pub(crate) use print::{blade_grid, class_grid, loss_lines, mark};
+pub(crate) use print::{class_grid, loss_lines, mark, node_grid};
 
 use clap::Args;
 
 use crate::{
-    cli::{Ctx, Exit, Scene, gather, output::format::Form},
+    cli::{Ctx, Exit, Snapshot, gather, output::format::OutputFormat},
     domain::{Kind, Text},
-    insight::capacity::{self, Blade, Cluster, Forecast, Level, NamespaceUse, Verdict, Wish},
+    insight::capacity::{
+        self, Cluster, Forecast, Level, NamespaceUse, NodeCapacity, Verdict, WorkloadRequest,
+    },
     inventory::Inventory,
 };
 
@@ -28,13 +30,13 @@ pub struct CapacityArgs {
     #[arg(long, value_name = "NODE")]
     lose: Option<String>,
     /// Output format
-    #[arg(short, long, value_enum, default_value_t = Form::Text)]
-    output: Form,
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
+    output: OutputFormat,
 }
 
 /// The capacity overview, shown when nothing is simulated.
-pub(crate) struct Stand {
-    pub(super) blades: Vec<Blade>,
+pub(crate) struct CapacityOverview {
+    pub(super) nodes: Vec<NodeCapacity>,
     pub(super) cluster: Cluster,
     /// Labels of the nodes whose free capacity does not count, each with the reason.
     unavailable: Vec<(String, &'static str)>,
@@ -43,15 +45,15 @@ pub(crate) struct Stand {
     pub(super) losses: Vec<Forecast>,
 }
 
-impl Stand {
+impl CapacityOverview {
     pub(crate) fn of(inventory: &Inventory, ctx: &Ctx) -> Self {
-        let blades = capacity::blades(inventory, &ctx.profile);
+        let nodes = capacity::nodes(inventory, &ctx.profile);
         let unavailable =
-            |node: &Blade| Some((node.label.clone(), node.why_unavailable(inventory)?));
+            |node: &NodeCapacity| Some((node.label.clone(), node.unavailable_reason(inventory)?));
         Self {
-            unavailable: blades.iter().filter_map(unavailable).collect(),
-            cluster: capacity::cluster(inventory, &ctx.profile, &blades),
-            blades,
+            unavailable: nodes.iter().filter_map(unavailable).collect(),
+            cluster: capacity::cluster(inventory, &ctx.profile, &nodes),
+            nodes,
             namespaces: capacity::namespaces(inventory),
             classes: capacity::classes(inventory, &ctx.profile),
             losses: capacity::loss_forecasts(inventory),
@@ -60,8 +62,8 @@ impl Stand {
 
     /// Returns the label that the profile gives a node.
     pub(super) fn label(&self, node: &str) -> String {
-        let known = self.blades.iter().find(|blade| *blade.node == *node);
-        known.map_or_else(|| node.to_owned(), |blade| blade.label.clone())
+        let found = self.nodes.iter().find(|capacity| *capacity.node == *node);
+        found.map_or_else(|| node.to_owned(), |capacity| capacity.label.clone())
     }
 
     fn level(&self, ctx: &Ctx) -> Level {
@@ -74,23 +76,20 @@ impl Stand {
             )
         });
         // a single full node is only a warning: the other nodes may have room for new pods
-        let blades = self
-            .blades
-            .iter()
-            .map(|blade| blade.level.min(Level::Warning));
-        classes.chain(blades).fold(self.cluster.level, Level::max)
+        let nodes = self.nodes.iter().map(|node| node.level.min(Level::Warning));
+        classes.chain(nodes).fold(self.cluster.level, Level::max)
     }
 }
 
 /// Runs the command.
 pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
-    let wish = match &args.what_if {
-        Some(text) => match Wish::parse(text, &ctx.profile) {
-            Ok(wish) => Some(Wish {
+    let request = match &args.what_if {
+        Some(text) => match WorkloadRequest::parse(text, &ctx.profile) {
+            Ok(request) => Some(WorkloadRequest {
                 namespace: ctx.globals.namespace.as_deref().unwrap_or_default().into(),
-                ..wish
+                ..request
             }),
-            Err(why) => {
+            Err(err) => {
                 complain!("redbutton: {why}");
                 return Exit::Usage;
             }
@@ -101,75 +100,80 @@ pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
         Ok(scene) => scene,
         Err(exit) => return exit,
     };
-    if let Some(why) = scene.unread(&[Kind::Node, Kind::Pod]) {
+    if let Some(reason) = scene.unread(&[Kind::Node, Kind::Pod]) {
         complain!("redbutton: {why}");
         return Exit::Unreadable;
     }
-    match (wish, &args.lose) {
-        (Some(wish), _) => wanted(args.output, ctx, &scene, &wish),
-        (None, Some(node)) => lost(args.output, ctx, &scene, node),
-        (None, None) => stand(args.output, ctx, &scene),
+    match (request, &args.lose) {
+        (Some(request), _) => simulate_workload(args.output, ctx, &scene, &request),
+        (None, Some(node)) => simulate_node_loss(args.output, ctx, &scene, node),
+        (None, None) => show_overview(args.output, ctx, &scene),
     }
 }
 
-fn stand(form: Form, ctx: &Ctx, scene: &Scene) -> Exit {
-    let stand = Stand::of(&scene.inventory, ctx);
+fn show_overview(format: OutputFormat, ctx: &Ctx, scene: &Snapshot) -> Exit {
+    let overview = CapacityOverview::of(&scene.inventory, ctx);
     let context = &scene.inventory.identity.context;
-    match form {
-        Form::Text => say!("{}", print::stand(&stand, false).trim_end()),
-        Form::Markdown => {
+    match format {
+        OutputFormat::Text => say!("{}", print::overview(&overview, false).trim_end()),
+        OutputFormat::Markdown => {
             let title = crate::cli::output::table::escaped(context);
-            let text = print::stand(&stand, true);
+            let text = print::overview(&overview, true);
             say!(
                 "# Capacity of {title}\n\n{} \n\n{}",
                 scene.now,
                 text.trim_end()
             );
         }
-        Form::Json => say!(
+        OutputFormat::Json => say!(
             "{:#}",
-            json::stand(&stand, context, scene.now, &ctx.profile)
+            json::overview(&overview, context, scene.now, &ctx.profile)
         ),
     }
-    exit(stand.level(ctx))
+    exit(overview.level(ctx))
 }
 
-fn wanted(form: Form, ctx: &Ctx, scene: &Scene, wish: &Wish) -> Exit {
-    let answer = capacity::with_reserve(&scene.inventory, &ctx.profile, wish);
-    match form {
-        Form::Text => say!("{}", print::answer(wish, &answer, false).trim_end()),
-        Form::Markdown => say!("{}", print::answer(wish, &answer, true).trim_end()),
-        Form::Json => say!("{:#}", json::answer(wish, &answer)),
+fn simulate_workload(
+    format: OutputFormat,
+    ctx: &Ctx,
+    scene: &Snapshot,
+    request: &WorkloadRequest,
+) -> Exit {
+    let answer = capacity::with_reserve(&scene.inventory, &ctx.profile, request);
+    match format {
+        OutputFormat::Text => say!("{}", print::answer(request, &answer, false).trim_end()),
+        OutputFormat::Markdown => say!("{}", print::answer(request, &answer, true).trim_end()),
+        OutputFormat::Json => say!("{:#}", json::answer(request, &answer)),
     }
     exit(answer.level)
 }
 
-fn lost(form: Form, ctx: &Ctx, scene: &Scene, name: &str) -> Exit {
-    let blades = capacity::blades(&scene.inventory, &ctx.profile);
-    let meant = |blade: &&Blade| *blade.node == *name || blade.label == name;
-    let Some(blade) = blades.iter().find(meant) else {
-        let known: Vec<&str> = blades.iter().map(|blade| blade.label.as_str()).collect();
+fn simulate_node_loss(format: OutputFormat, ctx: &Ctx, scene: &Snapshot, name: &str) -> Exit {
+    let nodes = capacity::nodes(&scene.inventory, &ctx.profile);
+    let is_match = |node: &&NodeCapacity| *node.node == *name || node.label == name;
+    let Some(lost_node) = nodes.iter().find(is_match) else {
+        let known: Vec<&str> = nodes.iter().map(|node| node.label.as_str()).collect();
         complain!(
             "redbutton: unknown node {name}; known nodes: {}",
             known.join(", ")
         );
         return Exit::Unreadable;
     };
-    let forecast = Forecast::of_loss(&scene.inventory, &blade.node);
+    let forecast = Forecast::of_loss(&scene.inventory, &lost_node.node);
     let label = |node: &Text| {
-        let known = blades.iter().find(|blade| blade.node == *node);
-        known.map_or_else(|| node.to_string(), |blade| blade.label.clone())
+        let found = nodes.iter().find(|capacity| capacity.node == *node);
+        found.map_or_else(|| node.to_string(), |capacity| capacity.label.clone())
     };
-    match form {
-        Form::Text => say!(
+    match format {
+        OutputFormat::Text => say!(
             "{}",
-            print::loss(&blade.label, &forecast, &label, false).trim_end()
+            print::loss(&lost_node.label, &forecast, &label, false).trim_end()
         ),
-        Form::Markdown => say!(
+        OutputFormat::Markdown => say!(
             "{}",
-            print::loss(&blade.label, &forecast, &label, true).trim_end()
+            print::loss(&lost_node.label, &forecast, &label, true).trim_end()
         ),
-        Form::Json => say!("{:#}", json::loss(&forecast)),
+        OutputFormat::Json => say!("{:#}", json::loss(&forecast)),
     }
     match forecast.verdict() {
         Verdict::Fits => Exit::Healthy,

@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, fmt::Write};
 
-use super::Stand;
+use super::CapacityOverview;
 use crate::{
     cli::output::table::{Grid, escaped},
     domain::{Quantity, Text, counted},
-    insight::capacity::{Answer, Forecast, Level, NOT_MODELLED, Share, Verdict, Wish},
+    insight::capacity::{Answer, Forecast, Level, NOT_MODELLED, Share, Verdict, WorkloadRequest},
     tui::{bytes, clean},
 };
 
@@ -29,35 +29,41 @@ fn size(amount: Quantity) -> String {
 
 /// Formats CPU, such as `11.8/23.5 50%`.
 fn cores(share: &Share) -> String {
-    let (asked, all) = (share.requested.as_f64(), share.allocatable.as_f64());
-    format!("{asked:.1}/{all:.1} {:>3}", short(share.requested_share()))
+    let (requested, allocatable) = (share.requested.as_f64(), share.allocatable.as_f64());
+    format!(
+        "{requested:.1}/{allocatable:.1} {:>3}",
+        compact_percent(share.requested_share())
+    )
 }
 
 /// Formats memory, such as `87/125 Gi 69%`.
 fn memory(share: &Share) -> String {
-    let (asked, all) = (size(share.requested), size(share.allocatable));
+    let (requested, allocatable) = (size(share.requested), size(share.allocatable));
     // one unit is enough for both
-    let unit = all.rsplit(' ').next().unwrap_or_default();
-    let asked = asked
+    let unit = allocatable.rsplit(' ').next().unwrap_or_default();
+    let requested = requested
         .strip_suffix(unit)
-        .map_or(asked.as_str(), str::trim_end);
-    format!("{asked}/{all} {:>3}", short(share.requested_share()))
+        .map_or(requested.as_str(), str::trim_end);
+    format!(
+        "{requested}/{allocatable} {:>3}",
+        compact_percent(share.requested_share())
+    )
 }
 
-fn short(share: Option<f64>) -> String {
+fn compact_percent(share: Option<f64>) -> String {
     percent(share).replace(' ', "")
 }
 
 /// Formats limits and usage, each as a share of the allocatable amount.
-fn others(share: &Share) -> [String; 2] {
+fn limits_and_usage(share: &Share) -> [String; 2] {
     let limits = share.limited.share_of(share.allocatable);
     [
-        short(limits.filter(|share| *share > 0.0)),
-        short(share.used_share()),
+        compact_percent(limits.filter(|share| *share > 0.0)),
+        compact_percent(share.used_share()),
     ]
 }
 
-fn blade_row(
+fn node_row(
     level: Level,
     name: &str,
     link: String,
@@ -65,8 +71,8 @@ fn blade_row(
     pods: String,
 ) -> [String; 10] {
     let [cpu, mem] = shares;
-    let [cpu_limits, cpu_used] = others(cpu);
-    let [mem_limits, mem_used] = others(mem);
+    let [cpu_limits, cpu_used] = limits_and_usage(cpu);
+    let [mem_limits, mem_used] = limits_and_usage(mem);
     [
         mark(level).into(),
         name.into(),
@@ -82,8 +88,8 @@ fn blade_row(
 }
 
 /// Returns the table of nodes, with a row for their total.
-pub(crate) fn blade_grid(stand: &Stand) -> Grid {
-    let cluster = &stand.cluster;
+pub(crate) fn node_grid(overview: &CapacityOverview) -> Grid {
+    let cluster = &overview.cluster;
     let mut grid = Grid::new(&[
         "",
         "NODE",
@@ -96,28 +102,22 @@ pub(crate) fn blade_grid(stand: &Stand) -> Grid {
         ">USED",
         ">PODS",
     ]);
-    let pods = |(pods, most): (usize, i64)| format!("{pods}/{most}");
-    for blade in &stand.blades {
-        let link = match blade.link_gbit {
+    let pods = |(pods, max): (usize, i64)| format!("{pods}/{max}");
+    for node in &overview.nodes {
+        let link = match node.link_gbit {
             0 => String::new(),
             gbit => format!("{gbit}G"),
         };
-        let level = if blade.ready {
-            blade.level.min(Level::Warning)
+        let level = if node.ready {
+            node.level.min(Level::Warning)
         } else {
             Level::Critical
         };
-        let shares = [&blade.cpu, &blade.memory];
-        grid.row(blade_row(
-            level,
-            &blade.label,
-            link,
-            shares,
-            pods(blade.pods),
-        ));
+        let shares = [&node.cpu, &node.memory];
+        grid.row(node_row(level, &node.label, link, shares, pods(node.pods)));
     }
     let shares = [&cluster.cpu, &cluster.memory];
-    grid.row(blade_row(
+    grid.row(node_row(
         cluster.level,
         "all",
         String::new(),
@@ -127,7 +127,7 @@ pub(crate) fn blade_grid(stand: &Stand) -> Grid {
     grid
 }
 
-fn namespaces(stand: &Stand) -> Grid {
+fn namespaces(overview: &CapacityOverview) -> Grid {
     let mut grid = Grid::new(&[
         "NAMESPACE",
         ">CPU REQ",
@@ -139,25 +139,25 @@ fn namespaces(stand: &Stand) -> Grid {
         ">PODS",
         ">NO LIMIT",
     ]);
-    for one in &stand.namespaces {
+    for namespace in &overview.namespaces {
         let used =
-            |share: &Share, words: fn(Quantity) -> String| share.used.map_or("-".into(), words);
+            |share: &Share, render: fn(Quantity) -> String| share.used.map_or("-".into(), render);
         let cores = |amount: Quantity| format!("{:.1}", amount.as_f64());
-        let asked = |amount: String, share: &Share| {
+        let requested = |amount: String, share: &Share| {
             format!("{amount}  {:>4}", percent(share.requested_share()))
         };
         grid.row([
-            one.name.to_string(),
-            asked(cores(one.cpu.requested), &one.cpu),
-            cores(one.cpu.limited),
-            used(&one.cpu, cores),
-            asked(size(one.memory.requested), &one.memory),
-            size(one.memory.limited),
-            used(&one.memory, size),
-            one.pods.to_string(),
-            match one.unbounded {
+            namespace.name.to_string(),
+            requested(cores(namespace.cpu.requested), &namespace.cpu),
+            cores(namespace.cpu.limited),
+            used(&namespace.cpu, cores),
+            requested(size(namespace.memory.requested), &namespace.memory),
+            size(namespace.memory.limited),
+            used(&namespace.memory, size),
+            namespace.pods.to_string(),
+            match namespace.unbounded {
                 0 => String::new(),
-                some => some.to_string(),
+                count => count.to_string(),
             },
         ]);
     }
@@ -165,24 +165,24 @@ fn namespaces(stand: &Stand) -> Grid {
 }
 
 /// Returns the table of StorageClasses, with the space in use and the pending PVCs.
-pub(crate) fn class_grid(stand: &Stand) -> Grid {
+pub(crate) fn class_grid(overview: &CapacityOverview) -> Grid {
     let mut grid = Grid::new(&[
         "CLASS", "MODES", ">IN USE", ">OF", ">SHARE", ">PVCS", ">PENDING",
     ]);
-    for one in &stand.classes {
-        let (taken, all) = one
+    for class in &overview.classes {
+        let (taken, total) = class
             .fill
-            .map_or((one.given, None), |(taken, all)| (taken, Some(all)));
+            .map_or((class.given, None), |(taken, total)| (taken, Some(total)));
         grid.row([
-            one.class.to_string(),
-            one.modes.clone(),
+            class.class.to_string(),
+            class.modes.clone(),
             bytes(taken),
-            all.map_or_else(|| "-".into(), bytes),
-            percent(one.share()),
-            one.claims.to_string(),
-            match one.unbound {
+            total.map_or_else(|| "-".into(), bytes),
+            percent(class.share()),
+            class.claims.to_string(),
+            match class.unbound {
                 0 => String::new(),
-                some => some.to_string(),
+                count => count.to_string(),
             },
         ]);
     }
@@ -190,7 +190,7 @@ pub(crate) fn class_grid(stand: &Stand) -> Grid {
 }
 
 /// Returns one line per node about the effect of losing it.
-pub(crate) fn loss_lines(stand: &Stand) -> Vec<(Level, String)> {
+pub(crate) fn loss_lines(overview: &CapacityOverview) -> Vec<(Level, String)> {
     let line = |forecast: &Forecast| {
         let (level, text) = match forecast.verdict() {
             Verdict::Fits => (Level::Ok, "its pods fit on the other nodes".into()),
@@ -201,15 +201,15 @@ pub(crate) fn loss_lines(stand: &Stand) -> Vec<(Level, String)> {
             Verdict::Tight => (Level::Warning, tight(forecast)),
             Verdict::No => (
                 Level::Warning,
-                format!("cannot schedule {}", forecast.loss.words()),
+                format!("cannot schedule {}", forecast.loss.describe()),
             ),
         };
         (
             level,
-            format!("lose {}: {text}", stand.label(&forecast.loss.node)),
+            format!("lose {}: {text}", overview.label(&forecast.loss.node)),
         )
     };
-    stand.losses.iter().map(line).collect()
+    overview.losses.iter().map(line).collect()
 }
 
 /// Describes why the loss of a node is tight.
@@ -238,11 +238,11 @@ fn table(grid: &Grid, markdown: bool) -> String {
     }
 }
 
-pub(super) fn stand(stand: &Stand, markdown: bool) -> String {
-    let mut out = table(&blade_grid(stand), markdown);
+pub(super) fn overview(overview: &CapacityOverview, markdown: bool) -> String {
+    let mut out = table(&node_grid(overview), markdown);
     out.push('\n');
     let list = if markdown { "- " } else { "" };
-    for (label, state) in &stand.unavailable {
+    for (label, state) in &overview.unavailable {
         let _ = writeln!(
             out,
             "{list}{} {} is {state}: its free capacity is not counted",
@@ -250,10 +250,10 @@ pub(super) fn stand(stand: &Stand, markdown: bool) -> String {
             clean(label)
         );
     }
-    for (level, text) in loss_lines(stand) {
+    for (level, text) in loss_lines(overview) {
         let _ = writeln!(out, "{list}{} {}", mark(level), clean(&text));
     }
-    for grid in [class_grid(stand), namespaces(stand)] {
+    for grid in [class_grid(overview), namespaces(overview)] {
         if !grid.is_empty() {
             let _ = write!(out, "\n{}", table(&grid, markdown));
         }
@@ -262,22 +262,22 @@ pub(super) fn stand(stand: &Stand, markdown: bool) -> String {
 }
 
 /// Describes the simulated workload, such as `3 x medium`.
-pub(super) fn wish_words(wish: &Wish) -> String {
-    let mut words = format!("{} x {}", wish.count, wish.size);
-    if let Some((class, amount)) = &wish.storage {
-        let _ = write!(words, ", each with {} of {class}", size(*amount));
+pub(super) fn describe_request(request: &WorkloadRequest) -> String {
+    let mut text = format!("{} x {}", request.count, request.size);
+    if let Some((class, amount)) = &request.storage {
+        let _ = write!(text, ", each with {} of {class}", size(*amount));
     }
-    words
+    text
 }
 
-pub(super) fn answer(wish: &Wish, answer: &Answer, markdown: bool) -> String {
+pub(super) fn answer(request: &WorkloadRequest, answer: &Answer, markdown: bool) -> String {
     let [cpu, memory] = answer.each;
     let (verdict, list) = if markdown { ("**", "- ") } else { ("", "  ") };
     let mut out = format!(
         "{} {verdict}{}{verdict}  {}: takes {}\n\n",
         mark(answer.level),
         answer.verdict(),
-        escaped(&wish_words(wish)),
+        escaped(&describe_request(request)),
         answer.consumes()
     );
     for reason in &answer.reasons {
@@ -322,21 +322,25 @@ pub(super) fn answer(wish: &Wish, answer: &Answer, markdown: bool) -> String {
                 format!("{}/{}", pods.0, pods.1),
             ]);
         };
-    for one in &answer.landings {
-        let (now, then) = (&one.before, &one.after);
-        let shares = [[&now.cpu, &now.memory], [&then.cpu, &then.memory]];
+    for placement in &answer.landings {
+        let (before, after) = (&placement.before, &placement.after);
+        let shares = [[&before.cpu, &before.memory], [&after.cpu, &after.memory]];
         row(
-            then.level.min(Level::Warning),
-            &then.label,
-            one.count,
+            after.level.min(Level::Warning),
+            &after.label,
+            placement.count,
             shares,
-            then.pods,
+            after.pods,
         );
     }
-    let (now, then) = (&answer.before, &answer.after);
-    let shares = [[&now.cpu, &now.memory], [&then.cpu, &then.memory]];
-    let landed = answer.landings.iter().map(|one| one.count).sum();
-    row(then.level, "all", landed, shares, then.pods);
+    let (before, after) = (&answer.before, &answer.after);
+    let shares = [[&before.cpu, &before.memory], [&after.cpu, &after.memory]];
+    let placed = answer
+        .landings
+        .iter()
+        .map(|placement| placement.count)
+        .sum();
+    row(after.level, "all", placed, shares, after.pods);
     out.push_str(&table(&grid, markdown));
     out
 }
@@ -348,25 +352,27 @@ pub(super) fn loss(
     markdown: bool,
 ) -> String {
     let loss = &forecast.loss;
-    let all = loss.moves.len() + loss.stranded.len();
+    let total = loss.moves.len() + loss.stranded.len();
     let mut out = match forecast.verdict() {
-        Verdict::Fits => format!("● lose {name}: all {all} pods to reschedule fit on the other nodes\n"),
+        Verdict::Fits => {
+            format!("● lose {name}: all {total} pods to reschedule fit on the other nodes\n")
+        }
         Verdict::Unknown => format!(
-            "○ lose {name}: unknown: there is room for {all} pods, but not everything could be checked\n"
+            "○ lose {name}: unknown: there is room for {total} pods, but not everything could be checked\n"
         ),
         Verdict::Tight => format!("▲ lose {name}: {}\n", tight(forecast)),
         Verdict::No => format!(
-            "✖ lose {name}: {} of {all} pods cannot be scheduled\n",
+            "✖ lose {name}: {} of {total} pods cannot be scheduled\n",
             loss.stranded.len()
         ),
     };
     out.push('\n');
     let mut grid = Grid::new(&["", "POD", "WHY"]);
-    for one in &loss.stranded {
+    for stranded in &loss.stranded {
         grid.row([
-            if one.machine { "VM" } else { "" }.into(),
-            one.pod.to_string(),
-            one.why.clone(),
+            if stranded.machine { "VM" } else { "" }.into(),
+            stranded.pod.to_string(),
+            stranded.why.clone(),
         ]);
     }
     for (pod, reason) in forecast

@@ -1,6 +1,6 @@
 //! Checks whether each backend is reachable, and suggests fixes.
 
-use super::checklist::Sheet;
+use super::checklist::Checklist;
 use crate::{
     cli::Exit,
     domain::{ProbeOutcome, PveState, Time},
@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// Checks each watched source and each probed endpoint.
-pub(super) fn look(inventory: &Inventory, now: Time, sheet: &mut Sheet) {
+pub(super) fn check(inventory: &Inventory, now: Time, checklist: &mut Checklist) {
     let identity = &inventory.identity;
     if !identity.kubernetes.is_empty() {
         let user = if identity.user.is_empty() {
@@ -16,7 +16,7 @@ pub(super) fn look(inventory: &Inventory, now: Time, sheet: &mut Sheet) {
         } else {
             &identity.user
         };
-        sheet.good(&format!(
+        checklist.pass(&format!(
             "context {} as {user} (Kubernetes {})",
             identity.context, identity.kubernetes
         ));
@@ -28,55 +28,58 @@ pub(super) fn look(inventory: &Inventory, now: Time, sheet: &mut Sheet) {
             SourceId::Kube => "Kubernetes".to_owned(),
             other => other.word().to_owned(),
         };
-        let told = match id {
+        let proxmox = match id {
             SourceId::Proxmox(name) => inventory.proxmox.get(name),
             _ => None,
         };
-        match (&status.state, told) {
-            (SourceState::Limited { .. }, Some(told)) => limits(&name, told, sheet),
-            _ => one(id, &name, &status.state, &status.version, sheet),
+        match (&status.state, proxmox) {
+            (SourceState::Limited { .. }, Some(proxmox)) => {
+                check_proxmox_gaps(&name, proxmox, checklist)
+            }
+            _ => check_source(id, &name, &status.state, &status.version, checklist),
         }
     }
     for probe in inventory.probes.iter() {
-        let place = format!("{} ({})", probe.name, probe.target);
-        let down = |why: &str| format!("{place}: {why}");
-        let way = "check that the host is up and that no firewall or missing route blocks it";
-        let (silent, advice) = match probe.last().map(|result| &result.outcome) {
+        let endpoint = format!("{} ({})", probe.name, probe.target);
+        let down = |reason: &str| format!("{endpoint}: {reason}");
+        let network_advice =
+            "check that the host is up and that no firewall or missing route blocks it";
+        let (problem, advice) = match probe.last().map(|result| &result.outcome) {
             Some(ProbeOutcome::Open(took)) => {
-                sheet.good(&format!("{place} responds in {took:.1} ms"));
-                certificate(&place, probe.certificate_until, now, sheet);
+                checklist.pass(&format!("{endpoint} responds in {took:.1} ms"));
+                certificate(&endpoint, probe.certificate_until, now, checklist);
                 continue;
             }
             None => {
-                sheet.note(&down("not probed yet"));
+                checklist.note(&down("not probed yet"));
                 continue;
             }
             Some(ProbeOutcome::Refused) => (
                 down("connection refused: the host is up, but nothing listens on the port"),
                 "start the service, or correct the port in [[probe]]",
             ),
-            Some(ProbeOutcome::TimedOut) => (down("timed out"), way),
-            Some(ProbeOutcome::NoName(why)) => (
-                down(why),
+            Some(ProbeOutcome::TimedOut) => (down("timed out"), network_advice),
+            Some(ProbeOutcome::NoName(reason)) => (
+                down(reason),
                 "correct its name in [[probe]], or check the DNS servers of this computer",
             ),
-            Some(ProbeOutcome::Failed(why)) => (down(why), way),
+            Some(ProbeOutcome::Failed(reason)) => (down(reason), network_advice),
         };
-        sheet.poor(&silent, advice);
+        checklist.warn(&problem, advice);
     }
 }
 
 /// Reports the data that a reachable Proxmox VE does not return, with a fix for each gap.
-fn limits(name: &str, told: &PveState, sheet: &mut Sheet) {
-    for right in &told.missing {
-        let what = format!(
+fn check_proxmox_gaps(name: &str, state: &PveState, checklist: &mut Checklist) {
+    for missing in &state.missing {
+        let finding = format!(
             "{name}: no {} on {}: {}",
-            right.privilege, right.path, right.hides
+            missing.privilege, missing.path, missing.hides
         );
-        sheet.poor(&what, &right.grant());
+        checklist.warn(&finding, &missing.grant());
     }
-    for gap in &told.gaps {
-        sheet.poor(
+    for gap in &state.gaps {
+        checklist.warn(
             &format!("{name}: {gap}"),
             "check the named host; this is not caused by a missing privilege",
         );
@@ -84,46 +87,58 @@ fn limits(name: &str, told: &PveState, sheet: &mut Sheet) {
 }
 
 /// Number of days before a certificate expires at which the warning starts.
-const SOON: i64 = 21;
+const EXPIRY_WARNING_DAYS: i64 = 21;
 
 /// Reports when an endpoint's certificate expires, if the probe checks it.
-fn certificate(place: &str, until: Option<Time>, now: Time, sheet: &mut Sheet) {
+fn certificate(endpoint: &str, until: Option<Time>, now: Time, checklist: &mut Checklist) {
     let Some(until) = until else { return };
     let days = until.duration_since(now).as_hours() / 24;
     let date = until.strftime("%Y-%m-%d");
     if until < now {
-        let what = format!("{place}: its certificate expired on {date}");
-        sheet.bad(Exit::Warnings, &what, "renew it");
-    } else if days < SOON {
-        let what = format!("{place}: its certificate expires in {days} days, on {date}");
-        sheet.poor(&what, "renew it before then");
+        let finding = format!("{endpoint}: its certificate expired on {date}");
+        checklist.fail(Exit::Warnings, &finding, "renew it");
+    } else if days < EXPIRY_WARNING_DAYS {
+        let finding = format!("{endpoint}: its certificate expires in {days} days, on {date}");
+        checklist.warn(&finding, "renew it before then");
     } else {
-        sheet.good(&format!("{place}: its certificate is valid until {date}"));
+        checklist.pass(&format!(
+            "{endpoint}: its certificate is valid until {date}"
+        ));
     }
 }
 
-fn one(id: &SourceId, name: &str, state: &SourceState, version: &str, sheet: &mut Sheet) {
+fn check_source(
+    id: &SourceId,
+    name: &str,
+    state: &SourceState,
+    version: &str,
+    checklist: &mut Checklist,
+) {
     let exit = if *id == SourceId::Kube {
         Exit::Unreadable
     } else {
         Exit::Warnings
     };
     match state {
-        SourceState::Live(_) => sheet.good(format!("{name} {version}").trim_end()),
-        SourceState::Connecting => sheet.bad(
+        SourceState::Live(_) => checklist.pass(format!("{name} {version}").trim_end()),
+        SourceState::Connecting => checklist.fail(
             exit,
             &format!("{name}: no response yet"),
             "try again; if this persists, check the address and the network",
         ),
-        SourceState::Stale { why, .. } | SourceState::Unreachable { why, .. } => {
-            sheet.bad(exit, &format!("{name}: {why}"), advice(id));
+        SourceState::Stale { why: reason, .. } | SourceState::Unreachable { why: reason, .. } => {
+            checklist.fail(exit, &format!("{name}: {reason}"), advice(id));
         }
-        SourceState::Refused { why, advice } => {
-            sheet.bad(exit, &format!("{name}: {why}"), advice);
+        SourceState::Refused {
+            why: reason,
+            advice,
+        } => {
+            checklist.fail(exit, &format!("{name}: {reason}"), advice);
         }
-        SourceState::Limited { why, .. } => {
-            sheet.poor(&format!("{name}: responds, but {why}"), "all other data is shown")
-        }
+        SourceState::Limited { why: reason, .. } => checklist.warn(
+            &format!("{name}: responds, but {reason}"),
+            "all other data is shown",
+        ),
     }
 }
 

@@ -6,11 +6,11 @@ use crate::{cli::Exit, tui::clean};
 const WIDTH: usize = 96;
 
 /// Prints findings as they are added and tracks the worst one.
-pub(super) struct Sheet {
+pub(super) struct Checklist {
     worst: Exit,
 }
 
-impl Sheet {
+impl Checklist {
     /// Creates an empty checklist.
     pub(super) const fn new() -> Self {
         Self {
@@ -24,28 +24,28 @@ impl Sheet {
     }
 
     /// Prints a check that passed.
-    pub(super) fn good(&self, what: &str) {
-        say!("● {}", clean(what));
+    pub(super) fn pass(&self, finding: &str) {
+        say!("● {}", clean(finding));
     }
 
     /// Prints an informational note.
-    pub(super) fn note(&self, what: &str) {
-        say!("- {}", clean(what));
+    pub(super) fn note(&self, finding: &str) {
+        say!("- {}", clean(finding));
     }
 
     /// Prints a warning with a suggested fix.
-    pub(super) fn poor(&mut self, what: &str, advice: &str) {
-        self.add("▲", Exit::Warnings, what, &[], advice);
+    pub(super) fn warn(&mut self, finding: &str, advice: &str) {
+        self.add("▲", Exit::Warnings, finding, &[], advice);
     }
 
     /// Prints a warning that applies to all of `names`.
-    pub(super) fn poor_of(&mut self, what: &str, names: &[String], advice: &str) {
-        self.add("▲", Exit::Warnings, what, names, advice);
+    pub(super) fn warn_about(&mut self, finding: &str, names: &[String], advice: &str) {
+        self.add("▲", Exit::Warnings, finding, names, advice);
     }
 
     /// Prints a failure with a suggested fix.
-    pub(super) fn bad(&mut self, exit: Exit, what: &str, advice: &str) {
-        self.add("✖", exit, what, &[], advice);
+    pub(super) fn fail(&mut self, exit: Exit, finding: &str, advice: &str) {
+        self.add("✖", exit, finding, &[], advice);
     }
 
     /// Prints names under the previous line.
@@ -55,8 +55,8 @@ impl Sheet {
         }
     }
 
-    fn add(&mut self, mark: &str, exit: Exit, what: &str, names: &[String], advice: &str) {
-        say!("{mark} {}", clean(what));
+    fn add(&mut self, mark: &str, exit: Exit, finding: &str, names: &[String], advice: &str) {
+        say!("{mark} {}", clean(finding));
         self.names(names);
         for line in advice.lines() {
             say!("    → {}", clean(line));
@@ -84,8 +84,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_go_on_in_the_next_line_and_none_is_lost() {
-        let names: Vec<String> = (0..40).map(|at| format!("resource-{at:02}")).collect();
+    fn wrapping_keeps_every_name() {
+        let names: Vec<String> = (0..40)
+            .map(|index| format!("resource-{index:02}"))
+            .collect();
         let lines = wrapped(&names);
         assert!(lines.len() > 1 && lines.iter().all(|line| line.len() <= WIDTH));
         assert_eq!(lines.join(", "), names.join(", "));

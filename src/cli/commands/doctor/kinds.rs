@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use super::checklist::Sheet;
+use super::checklist::Checklist;
 use crate::{
-    cli::gather::kube_gone,
+    cli::gather::is_kube_unavailable,
     domain::{Freshness, Kind, ReadState},
     inventory::Inventory,
 };
@@ -15,48 +15,48 @@ struct Groups {
     live: Vec<String>,
     absent: Vec<String>,
     denied: BTreeMap<String, Vec<String>>,
-    partly: BTreeMap<String, Vec<String>>,
-    troubled: BTreeMap<String, Vec<String>>,
+    partial: BTreeMap<String, Vec<String>>,
+    failed: BTreeMap<String, Vec<String>>,
 }
 
 /// Checks each kind. Does nothing if the cluster is unreachable, which has already been reported.
-pub(super) fn look(inventory: &Inventory, sheet: &mut Sheet) {
-    if kube_gone(inventory) {
+pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
+    if is_kube_unavailable(inventory) {
         return;
     }
     let groups = grouped(inventory);
     if !groups.live.is_empty() {
-        sheet.good(&format!("{} kinds are watched:", groups.live.len()));
-        sheet.names(&groups.live);
+        checklist.pass(&format!("{} kinds are watched:", groups.live.len()));
+        checklist.names(&groups.live);
     }
     if !groups.absent.is_empty() {
-        sheet.note("not installed on this cluster:");
-        sheet.names(&groups.absent);
+        checklist.note("not installed on this cluster:");
+        checklist.names(&groups.absent);
     }
-    for (namespaces, kinds) in &groups.partly {
-        let what = format!("{} kinds are read in {namespaces} only:", kinds.len());
-        sheet.poor_of(&what, kinds, "");
+    for (namespaces, kinds) in &groups.partial {
+        let finding = format!("{} kinds are read in {namespaces} only:", kinds.len());
+        checklist.warn_about(&finding, kinds, "");
     }
     for (verb, kinds) in &groups.denied {
         let advice = grant(kinds, &inventory.identity.user);
-        if groups.live.is_empty() && groups.partly.is_empty() {
-            let what = format!("forbidden: cannot {verb} any of {} kinds", kinds.len());
-            sheet.poor(&what, &advice);
+        if groups.live.is_empty() && groups.partial.is_empty() {
+            let finding = format!("forbidden: cannot {verb} any of {} kinds", kinds.len());
+            checklist.warn(&finding, &advice);
         } else {
-            let what = format!("forbidden: cannot {verb} {} kinds:", kinds.len());
-            sheet.poor_of(&what, kinds, &advice);
+            let finding = format!("forbidden: cannot {verb} {} kinds:", kinds.len());
+            checklist.warn_about(&finding, kinds, &advice);
         }
     }
-    for (why, kinds) in &groups.troubled {
-        let what = format!("{} kinds are not read ({why}):", kinds.len());
-        sheet.poor_of(&what, kinds, "");
+    for (reason, kinds) in &groups.failed {
+        let finding = format!("{} kinds are not read ({reason}):", kinds.len());
+        checklist.warn_about(&finding, kinds, "");
     }
-    other_kinds(inventory, sheet);
+    other_kinds(inventory, checklist);
 }
 
 /// Checks the kinds known only through discovery. The console works without them, so a missing
 /// permission is only a note.
-fn other_kinds(inventory: &Inventory, sheet: &mut Sheet) {
+fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
     let (mut listed, mut forbidden, mut too_large) = (0, 0, Vec::new());
     let mut failed = BTreeMap::<String, Vec<String>>::new();
     for (kind, state) in inventory.discovered_kinds() {
@@ -65,27 +65,30 @@ fn other_kinds(inventory: &Inventory, sheet: &mut Sheet) {
             ReadState::Forbidden => forbidden += 1,
             ReadState::TooLarge => too_large.push(kind.plural_group()),
             ReadState::Loading | ReadState::Failed(_) => {
-                let why = state.why_unread().unwrap_or_default();
-                failed.entry(why).or_default().push(kind.name.to_string());
+                let reason = state.incomplete_reason().unwrap_or_default();
+                failed
+                    .entry(reason)
+                    .or_default()
+                    .push(kind.name.to_string());
             }
             ReadState::Core | ReadState::NotWatched(_) => {}
         }
     }
     if listed > 0 {
-        sheet.good(&format!("{listed} other kinds are read"));
+        checklist.pass(&format!("{listed} other kinds are read"));
     }
     if forbidden > 0 {
-        sheet.note(&format!(
+        checklist.note(&format!(
             "{forbidden} other kinds are not checked: listing them in all namespaces is forbidden"
         ));
     }
     if !too_large.is_empty() {
-        sheet.note("not checked, because their lists are too large:");
-        sheet.names(&too_large);
+        checklist.note("not checked, because their lists are too large:");
+        checklist.names(&too_large);
     }
-    for (why, kinds) in &failed {
-        sheet.poor_of(
-            &format!("{} other kinds are not read ({why}):", kinds.len()),
+    for (reason, kinds) in &failed {
+        checklist.warn_about(
+            &format!("{} other kinds are not read ({reason}):", kinds.len()),
             kinds,
             "",
         );
@@ -116,12 +119,12 @@ fn grouped(inventory: &Inventory) -> Groups {
                 continue;
             }
             Freshness::Forbidden(denial) => (&mut groups.denied, denial.verb.to_string()),
-            Freshness::Partial(namespaces, _) => (&mut groups.partly, namespaces.join(", ")),
-            Freshness::Stale { why, .. } | Freshness::Unreachable { why, .. } => {
-                (&mut groups.troubled, why.to_string())
+            Freshness::Partial(namespaces, _) => (&mut groups.partial, namespaces.join(", ")),
+            Freshness::Stale { why: reason, .. } | Freshness::Unreachable { why: reason, .. } => {
+                (&mut groups.failed, reason.to_string())
             }
             Freshness::Waiting | Freshness::Loading(..) => (
-                &mut groups.troubled,
+                &mut groups.failed,
                 "their lists are not complete yet".to_owned(),
             ),
         };

@@ -6,81 +6,81 @@ mod kinds;
 
 use super::{journal, runbooks};
 use crate::cli::{Ctx, Exit, gather};
-use checklist::Sheet;
+use checklist::Checklist;
 
 /// Runs the command.
 pub async fn run(ctx: &Ctx) -> Exit {
-    let mut sheet = Sheet::new();
-    own_files(ctx, &mut sheet);
-    secrets(ctx, &mut sheet).await;
+    let mut checklist = Checklist::new();
+    check_local_files(ctx, &mut checklist);
+    secrets(ctx, &mut checklist).await;
     match gather(ctx).await {
         Ok(scene) => {
-            backends::look(&scene.inventory, ctx.now(), &mut sheet);
-            kinds::look(&scene.inventory, &mut sheet);
+            backends::check(&scene.inventory, ctx.now(), &mut checklist);
+            kinds::check(&scene.inventory, &mut checklist);
         }
-        Err(exit) => sheet.bad(
+        Err(exit) => checklist.fail(
             exit,
             "Kubernetes",
             "fix the error above, select another kubeconfig with --kubeconfig, or try the demo: redbutton --demo",
         ),
     }
-    sheet.worst()
+    checklist.worst()
 }
 
-fn own_files(ctx: &Ctx, sheet: &mut Sheet) {
+fn check_local_files(ctx: &Ctx, checklist: &mut Checklist) {
     let file = ctx.config_file.display();
     if ctx.config_file.exists() {
-        sheet.good(&format!("configuration {file}"));
+        checklist.pass(&format!("configuration {file}"));
     } else {
-        sheet.note(&format!(
-            "no configuration: using the defaults ({file})"
-        ));
+        checklist.note(&format!("no configuration: using the defaults ({file})"));
     }
     match runbooks::of(ctx) {
-        Ok(_) => sheet.good("runbooks"),
-        Err(_) => sheet.bad(
-            Exit::Warnings,
-            "runbooks",
-            "fix the line reported above",
-        ),
+        Ok(_) => checklist.pass("runbooks"),
+        Err(_) => checklist.fail(Exit::Warnings, "runbooks", "fix the line reported above"),
     }
     let audit = journal::of(ctx);
     let path = audit.path().display();
     let found = match audit.verify() {
         Ok(found) => found,
-        Err(why) => {
-            return sheet.bad(
+        Err(err) => {
+            return checklist.fail(
                 Exit::Warnings,
-                &format!("journal {path}: {why}"),
+                &format!("journal {path}: {err}"),
                 "make the state directory readable by your user",
             );
         }
     };
     let entries = format!("journal {path} ({} entries)", found.entries);
     if found.faults.is_empty() {
-        sheet.good(&entries);
+        checklist.pass(&entries);
     } else {
-        sheet.bad(
+        checklist.fail(
             Exit::Warnings,
             &entries,
             "redbutton journal verify lists the lines; leave the file unchanged and find out who wrote to it",
         );
     }
     if !found.open.is_empty() {
-        sheet.poor(
-            &format!("{} changes were started but have no recorded outcome", found.open.len()),
+        checklist.warn(
+            &format!(
+                "{} changes were started but have no recorded outcome",
+                found.open.len()
+            ),
             "the console shows them at startup and checks whether they were applied",
         );
     }
 }
 
-async fn secrets(ctx: &Ctx, sheet: &mut Sheet) {
-    for (name, what, reference) in references(ctx) {
+async fn secrets(ctx: &Ctx, checklist: &mut Checklist) {
+    for (name, secret_kind, reference) in references(ctx) {
         match reference.resolve().await {
-            Ok(_) => sheet.good(&format!("{what} of {name} from {}", reference.place())),
-            Err(why) => sheet.bad(
+            Ok(_) => checklist.pass(&format!(
+                "{secret_kind} of {name} from {}",
+                reference.place()
+            )),
+            Err(err) => checklist.fail(
                 Exit::Warnings,
-                &format!("{what} of {name}: {why}"),
+                &format!("{secret_kind} of {name}: {err}"),
                 "correct the reference in the configuration",
             ),
         }
@@ -89,25 +89,27 @@ async fn secrets(ctx: &Ctx, sheet: &mut Sheet) {
 
 fn references(ctx: &Ctx) -> Vec<(String, &'static str, crate::config::SecretRef)> {
     let mut out = Vec::new();
-    for one in &ctx.config.argocd {
+    for argocd in &ctx.config.argocd {
         out.extend(
-            one.token
+            argocd
+                .token
                 .clone()
-                .map(|token| (one.name.clone(), "token", token)),
+                .map(|token| (argocd.name.clone(), "token", token)),
         );
         out.extend(
-            one.password
+            argocd
+                .password
                 .clone()
-                .map(|password| (one.name.clone(), "password", password)),
+                .map(|password| (argocd.name.clone(), "password", password)),
         );
     }
-    for one in &ctx.config.proxmox {
-        let given = [("token", &one.token), ("password", &one.password)];
-        for (what, secret) in given {
+    for proxmox in &ctx.config.proxmox {
+        let given = [("token", &proxmox.token), ("password", &proxmox.password)];
+        for (secret_kind, secret) in given {
             out.extend(
                 secret
                     .clone()
-                    .map(|secret| (one.name.clone(), what, secret)),
+                    .map(|secret| (proxmox.name.clone(), secret_kind, secret)),
             );
         }
     }

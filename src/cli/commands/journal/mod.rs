@@ -16,7 +16,7 @@ use crate::{
         diagnosis::Diagnosis,
         timeline::{ChangeKind, TimedChange},
     },
-    journal::{EntryKind, Journal, Past, Record, Scribe, Verified},
+    journal::{EntryKind, History, Journal, ProgressLog, Record, Verified},
 };
 
 /// Subcommands of `journal`.
@@ -53,28 +53,32 @@ pub fn of(ctx: &Ctx) -> Journal {
 
 /// Reads the history from the configured journal and progress log.
 #[must_use]
-pub fn past(ctx: &Ctx) -> Past {
+pub fn history(ctx: &Ctx) -> History {
     let progress = ctx.config.journal.progress.as_deref().map(config::expand);
-    Past::read(progress.as_deref(), &of(ctx))
+    History::read(progress.as_deref(), &of(ctx))
 }
 
 /// Status of a change without an outcome, while a process is still running it.
-const UNDER_WAY: &str = "in progress";
-const NEVER_ENDED: &str = "unknown: its outcome was never recorded";
+const IN_PROGRESS: &str = "in progress";
+const NO_OUTCOME: &str = "unknown: its outcome was never recorded";
 
 /// Returns the result or status of a change.
-fn end<'r>(journal: &Journal, intent: &Record, outcome: Option<&'r Record>) -> &'r str {
+fn result_of<'r>(journal: &Journal, intent: &Record, outcome: Option<&'r Record>) -> &'r str {
     match outcome {
         Some(outcome) => &outcome.result,
-        None if journal.is_under_way(&intent.id) => UNDER_WAY,
-        None => NEVER_ENDED,
+        None if journal.is_under_way(&intent.id) => IN_PROGRESS,
+        None => NO_OUTCOME,
     }
 }
 
 /// Returns the outcomes by change ID.
 fn outcomes(entries: &[Record]) -> BTreeMap<&str, &Record> {
-    let ended = entries.iter().filter(|one| one.kind == EntryKind::Outcome);
-    ended.map(|one| (one.id.as_str(), one)).collect()
+    let outcomes = entries
+        .iter()
+        .filter(|record| record.kind == EntryKind::Outcome);
+    outcomes
+        .map(|record| (record.id.as_str(), record))
+        .collect()
 }
 
 /// Returns the journal's changes to the objects of a context, for the timeline. An empty name
@@ -84,19 +88,26 @@ pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     // an unreadable journal is reported by the journal commands
     let journal = of(ctx);
     let entries = journal.entries().unwrap_or_default();
-    let ended = outcomes(&entries);
+    let outcome_by_id = outcomes(&entries);
     let mut out = Vec::new();
-    for intent in entries.iter().filter(|one| one.kind == EntryKind::Intent) {
-        let result = end(&journal, intent, ended.get(intent.id.as_str()).copied());
+    for intent in entries
+        .iter()
+        .filter(|record| record.kind == EntryKind::Intent)
+    {
+        let result = result_of(
+            &journal,
+            intent,
+            outcome_by_id.get(intent.id.as_str()).copied(),
+        );
         let Ok(at) = intent.at.parse() else { continue };
         let is_here = context.is_empty() || intent.context.is_empty() || intent.context == context;
         for object in intent
             .objects
             .iter()
-            .filter(|one| is_here || is_of_all(one))
+            .filter(|object| is_here || is_context_independent(object))
         {
-            let word = object.split_whitespace().next().unwrap_or_default();
-            let Ok(subject) = word.parse::<Subject>() else {
+            let reference = object.split_whitespace().next().unwrap_or_default();
+            let Ok(subject) = reference.parse::<Subject>() else {
                 continue;
             };
             out.push(TimedChange {
@@ -121,63 +132,69 @@ pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
 ///
 /// # Errors
 /// A message if the journal cannot be read.
-pub fn told(ctx: &Ctx, begun: Option<Time>) -> Result<String, String> {
+pub fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String, String> {
     let journal = of(ctx);
     let entries = journal.entries();
-    let entries = entries.map_err(|why| format!("{}: {why}", journal.path().display()))?;
-    let is_meant = |one: &Record| begun.is_none_or(|at| one.at.parse().ok() == Some(at));
-    let ended = outcomes(&entries);
-    let told: Vec<String> = entries
+    let entries = entries.map_err(|err| format!("{}: {err}", journal.path().display()))?;
+    let is_selected = |record: &Record| started.is_none_or(|at| record.at.parse().ok() == Some(at));
+    let outcome_by_id = outcomes(&entries);
+    let pages: Vec<String> = entries
         .iter()
         .rev()
-        .filter(|one| one.kind != EntryKind::Outcome && is_meant(one))
-        .map(|one| {
-            let outcome = ended.get(one.id.as_str()).copied();
-            let words = match one.kind {
-                EntryKind::Intent => end(&journal, one, outcome),
-                _ => &one.result,
+        .filter(|record| record.kind != EntryKind::Outcome && is_selected(record))
+        .map(|record| {
+            let outcome = outcome_by_id.get(record.id.as_str()).copied();
+            let result = match record.kind {
+                EntryKind::Intent => result_of(&journal, record, outcome),
+                _ => &record.result,
             };
             let took_ms = outcome.and_then(|outcome| outcome.took_ms);
-            page::record(one, &page::End { words, took_ms })
+            page::record(
+                record,
+                &page::ChangeResult {
+                    text: result,
+                    took_ms,
+                },
+            )
         })
         .collect();
-    if told.is_empty() {
+    if pages.is_empty() {
         return Ok("No records yet.".into());
     }
-    Ok(told.join("\n"))
+    Ok(pages.join("\n"))
 }
 
 /// Whether a journal object is the same in every context: a Proxmox VE guest, or an application
 /// `of` a configured Argo CD.
-fn is_of_all(object: &str) -> bool {
+fn is_context_independent(object: &str) -> bool {
     let of_proxmox = ["lxc/", "qemu/"];
     of_proxmox.iter().any(|kind| object.starts_with(kind)) || object.contains(" of ")
 }
 
 /// Assumed maximum age of a problem whose start is unknown. Records within this many hours may be
 /// about the same problem.
-const MAYBE_NOW: i64 = 24;
+const ASSUMED_AGE_HOURS: i64 = 24;
 
 /// Adds earlier occurrences of each cause to a diagnosis. Records made after the problem began are
 /// left out, because they are not earlier occurrences.
-pub fn remember(past: &Past, found: &mut Diagnosis, began: Option<Time>, now: Time) {
-    let day = SignedDuration::from_hours(MAYBE_NOW);
+pub fn add_history(history: &History, diagnosis: &mut Diagnosis, began: Option<Time>, now: Time) {
+    let day = SignedDuration::from_hours(ASSUMED_AGE_HOURS);
     let before = began.or_else(|| now.checked_sub(day).ok()).unwrap_or(now);
-    for cause in &mut found.causes {
-        cause.seen.extend(past.like(&cause.telling(), before));
+    for cause in &mut diagnosis.causes {
+        cause.seen.extend(history.like(&cause.telling(), before));
     }
 }
 
 /// Runs the command.
 pub fn run(command: &JournalCommand, ctx: &Ctx) -> Exit {
     match command {
-        JournalCommand::Search { text } => search::look(ctx, &text.join(" ")),
+        JournalCommand::Search { text } => search::run(ctx, &text.join(" ")),
         JournalCommand::Add { task, description } => add(ctx, task, description),
         JournalCommand::Verify => verify(ctx),
     }
 }
 
-fn complain(why: impl std::fmt::Display) -> Exit {
+fn complain(err: impl std::fmt::Display) -> Exit {
     complain!("redbutton: {why}");
     Exit::Unreadable
 }
@@ -192,8 +209,7 @@ fn add(ctx: &Ctx, task: &str, description: &str) -> Exit {
     };
     let path = config::expand(progress);
     let date = ctx.now().strftime("%Y-%m-%d").to_string();
-    let written =
-        Scribe::open(&path).and_then(|mut scribe| scribe.append(&date, task, description));
+    let written = ProgressLog::open(&path).and_then(|mut log| log.append(&date, task, description));
     match written {
         Ok(entry) => {
             say!("{entry}");
@@ -203,10 +219,10 @@ fn add(ctx: &Ctx, task: &str, description: &str) -> Exit {
             };
             match of(ctx).append(&note) {
                 Ok(()) => Exit::Healthy,
-                Err(why) => complain(why),
+                Err(err) => complain(err),
             }
         }
-        Err(why) => complain(why),
+        Err(err) => complain(err),
     }
 }
 
@@ -219,14 +235,14 @@ fn verify(ctx: &Ctx) -> Exit {
         under_way,
     } = match journal.verify() {
         Ok(verified) => verified,
-        Err(why) => return complain(format!("{}: {why}", journal.path().display())),
+        Err(err) => return complain(format!("{}: {err}", journal.path().display())),
     };
     say!("{}: {entries} valid entries", journal.path().display());
-    for (line, why) in &faults {
-        say!("  line {line}: {why}");
+    for (line, fault) in &faults {
+        say!("  line {line}: {fault}");
     }
     for intent in &under_way {
-        say!("  {UNDER_WAY}: {} since {}", intent.command, intent.at);
+        say!("  {IN_PROGRESS}: {} since {}", intent.command, intent.at);
     }
     for intent in &open {
         say!(
@@ -250,7 +266,7 @@ mod tests {
     use crate::cli::context::tests::two_contexts;
 
     #[test]
-    fn deeds_are_told_on_the_context_that_they_were_done_on() {
+    fn actions_are_listed_only_for_their_context() {
         let (folder, globals) = two_contexts("");
         let mut ctx = Ctx::load(&globals).unwrap();
         ctx.config.journal.dir = Some(folder.path().into());
@@ -264,26 +280,32 @@ mod tests {
             ..Record::new(EntryKind::Intent, "1", "2026-11-20T12:00:00Z")
         };
         of(&ctx).append(&intent).unwrap();
-        let told = |context: &str| {
+        let names_for = |context: &str| {
             let actions = actions(&ctx, context);
-            let names = actions.iter().map(|one| one.object.key.name.to_string());
+            let names = actions
+                .iter()
+                .map(|change| change.object.key.name.to_string());
             names.collect::<Vec<_>>()
         };
-        assert_eq!(told("home"), ["plex", "210", "media"]);
-        assert_eq!(told("work"), ["210", "media"]);
-        assert_eq!(told(""), told("home"));
+        assert_eq!(names_for("home"), ["plex", "210", "media"]);
+        assert_eq!(names_for("work"), ["210", "media"]);
+        assert_eq!(names_for(""), names_for("home"));
     }
 
     #[test]
-    fn a_change_that_is_carried_out_is_said_to_be_under_way() {
+    fn a_running_change_is_shown_as_in_progress() {
         let (folder, globals) = two_contexts("");
         let mut ctx = Ctx::load(&globals).unwrap();
         ctx.config.journal.dir = Some(folder.path().into());
         let intent = Record::new(EntryKind::Intent, "1-2", "2026-11-20T12:00:00Z");
-        let held = of(&ctx).begin(&intent).unwrap();
-        let page = || told(&ctx, None).unwrap();
+        let guard = of(&ctx).begin(&intent).unwrap();
+        let page = || format_records(&ctx, None).unwrap();
         assert!(page().contains("  in progress\n"), "{}", page());
-        drop(held);
-        assert!(page().contains("its outcome was never recorded"), "{}", page());
+        drop(guard);
+        assert!(
+            page().contains("its outcome was never recorded"),
+            "{}",
+            page()
+        );
     }
 }

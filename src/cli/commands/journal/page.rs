@@ -8,67 +8,70 @@ use crate::{
 };
 
 /// Line width. It fits every terminal, and longer lines are hard to read.
-const WIDE: usize = 76;
+const WIDTH: usize = 76;
 /// Width of the label column.
-const INSET: usize = 12;
+const LABEL_WIDTH: usize = 12;
 
 /// The result of a change, or its status if it has no outcome.
-pub(super) struct End<'r> {
-    pub words: &'r str,
+pub(super) struct ChangeResult<'r> {
+    pub text: &'r str,
     pub took_ms: Option<u64>,
 }
 
 /// Formats a record.
-pub(super) fn record(one: &Record, end: &End<'_>) -> String {
-    let kind = match one.kind {
+pub(super) fn record(record: &Record, result: &ChangeResult<'_>) -> String {
+    let kind = match record.kind {
         EntryKind::Intent | EntryKind::Outcome => "change",
         EntryKind::Glass => "glass",
         EntryKind::Note => "note",
     };
-    let by = match (&*one.who, &*one.context) {
+    let by = match (&*record.who, &*record.context) {
         ("", "") => String::new(),
         ("", context) => format!(" on {context}"),
         (who, "") => format!(" by {who}"),
         (who, context) => format!(" by {who} on {context}"),
     };
-    let mut page = format!("{}  {kind}{by}\n", one.moment());
-    said(&mut page, "", std::slice::from_ref(&one.command));
-    let took = end.took_ms.map_or_else(String::new, |took| {
+    let mut page = format!("{}  {kind}{by}\n", record.moment());
+    push_field(&mut page, "", std::slice::from_ref(&record.command));
+    let took = result.took_ms.map_or_else(String::new, |took| {
         format!(" (after {})", seconds(took.div_ceil(1000)))
     });
-    said(&mut page, "", &[format!("{}{took}", end.words)]);
-    let of = |head: &str| -> Vec<String> {
-        let lines = one.plan.iter().filter_map(|line| line.strip_prefix(head));
+    push_field(&mut page, "", &[format!("{}{took}", result.text)]);
+    let with_prefix = |prefix: &str| -> Vec<String> {
+        let lines = record
+            .plan
+            .iter()
+            .filter_map(|line| line.strip_prefix(prefix));
         lines.map(str::to_owned).collect()
     };
-    let mut impact = one.plan.clone();
+    let mut impact = record.plan.clone();
     impact.retain(|line| !line.starts_with(UNKNOWN) && !line.starts_with(GIT_WAY));
     for (label, lines) in [
-        ("reason", std::slice::from_ref(&one.reason)),
-        ("objects", &one.objects),
+        ("reason", std::slice::from_ref(&record.reason)),
+        ("objects", &record.objects),
         ("impact", &impact),
-        ("unknown", &of(UNKNOWN)),
-        ("dry run", std::slice::from_ref(&one.dry_run)),
-        ("Git way", &of(GIT_WAY)),
-        ("typed", std::slice::from_ref(&one.overridden)),
+        ("unknown", &with_prefix(UNKNOWN)),
+        ("dry run", std::slice::from_ref(&record.dry_run)),
+        ("Git way", &with_prefix(GIT_WAY)),
+        ("typed", std::slice::from_ref(&record.overridden)),
     ] {
-        said(&mut page, label, lines);
+        push_field(&mut page, label, lines);
     }
     page
 }
 
 /// Appends lines after their label, with continuation lines aligned.
-fn said(page: &mut String, label: &str, lines: &[String]) {
-    let inset = if label.is_empty() { 2 } else { INSET };
+fn push_field(page: &mut String, label: &str, lines: &[String]) {
+    let inset = if label.is_empty() { 2 } else { LABEL_WIDTH };
     let several = lines.len() > 1;
     let mut label = format!("  {label}");
     for line in lines.iter().filter(|line| !line.is_empty()) {
         let mark = if several { "· " } else { "" };
-        for (nth, part) in wrap(&clean(line), WIDE - inset - mark.len())
+        for (index, part) in wrap(&clean(line), WIDTH - inset - mark.len())
             .iter()
             .enumerate()
         {
-            let mark = match nth {
+            let mark = match index {
                 0 => mark,
                 _ if several => "  ",
                 _ => "",
@@ -84,8 +87,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_begins_with_what_was_done_and_keeps_its_columns() {
-        let begun = Record {
+    fn a_record_starts_with_the_command_and_aligns_its_columns() {
+        let intent = Record {
             who: "sre".into(),
             context: "lab".into(),
             command: "oc scale deploy/sonarr --replicas=0".into(),
@@ -99,12 +102,12 @@ mod tests {
             ],
             ..Record::new(EntryKind::Intent, "7", "2026-01-02T03:04:05.123456789Z")
         };
-        let end = End {
-            words: "done: deploy/media/sonarr wants 0 replicas",
+        let end = ChangeResult {
+            text: "done: deploy/media/sonarr wants 0 replicas",
             took_ms: Some(1042),
         };
         assert_eq!(
-            record(&begun, &end),
+            record(&intent, &end),
             "2026-01-02 03:04:05 UTC  change by sre on lab\n  \
              oc scale deploy/sonarr --replicas=0\n  \
              done: deploy/media/sonarr wants 0 replicas (after 2s)\n  \

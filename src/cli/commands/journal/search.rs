@@ -13,50 +13,50 @@ use crate::{
 };
 
 /// Matches a placeholder that [`fill`] could not resolve.
-static UNKNOWN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("<[a-z_]+>").ok());
+static UNRESOLVED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("<[a-z_]+>").ok());
 
 /// Prints the lines that contain all of the words.
-pub(super) fn look(ctx: &Ctx, text: &str) -> Exit {
+pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
     let journal = of(ctx);
     let entries = match journal.entries() {
         Ok(entries) => entries,
-        Err(why) => return complain(format!("{}: {why}", journal.path().display())),
+        Err(err) => return complain(format!("{}: {err}", journal.path().display())),
     };
-    let told: Vec<String> = entries
+    let journal_lines: Vec<String> = entries
         .iter()
-        .map(|one| {
+        .map(|record| {
             let fields = [
-                &one.at,
-                &one.context,
-                &one.command,
-                &one.reason,
-                &one.result,
+                &record.at,
+                &record.context,
+                &record.command,
+                &record.reason,
+                &record.result,
             ];
-            let said = fields.into_iter().filter(|field| !field.is_empty());
-            let said: Vec<&str> = said.map(String::as_str).collect();
-            said.join("  ").replace('\n', " ")
+            let present = fields.into_iter().filter(|field| !field.is_empty());
+            let present: Vec<&str> = present.map(String::as_str).collect();
+            present.join("  ").replace('\n', " ")
         })
         .collect();
-    let books = match runbooks::of(ctx) {
+    let runbooks = match runbooks::of(ctx) {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let known: Vec<String> = books.iter().map(line).collect();
+    let runbook_lines: Vec<String> = runbooks.iter().map(line).collect();
     let progress = match progress(ctx) {
         Ok(text) => text,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {why}");
             String::new()
         }
     };
     let mut found = 0;
-    for (place, lines) in [
-        ("journal", told.join("\n")),
+    for (source, lines) in [
+        ("journal", journal_lines.join("\n")),
         ("PROGRESS.md", progress),
-        ("runbook", known.join("\n")),
+        ("runbook", runbook_lines.join("\n")),
     ] {
         for hit in search(&lines, text) {
-            say!("{place:13}{}", crate::tui::clean(hit));
+            say!("{source:13}{}", crate::tui::clean(hit));
             found += 1;
         }
     }
@@ -73,15 +73,19 @@ fn progress(ctx: &Ctx) -> Result<String, String> {
     };
     let path = config::expand(path);
     match std::fs::read_to_string(&path) {
-        Err(why) if why.kind() == ErrorKind::NotFound => Ok(String::new()),
-        text => text.map_err(|why| format!("{}: {why}", path.display())),
+        Err(err) if err.kind() == ErrorKind::NotFound => Ok(String::new()),
+        text => text.map_err(|err| format!("{}: {err}", path.display())),
     }
 }
 
 /// Formats a runbook as one line.
-fn line(book: &Runbook) -> String {
-    let words = [&plain(&book.title), &plain(&book.why), &book.seen.join(" ")];
-    format!("{}: {}", book.id, words.map(String::as_str).join(" · ")).replace('\n', " ")
+fn line(runbook: &Runbook) -> String {
+    let parts = [
+        &plain(&runbook.title),
+        &plain(&runbook.why),
+        &runbook.seen.join(" "),
+    ];
+    format!("{}: {}", runbook.id, parts.map(String::as_str).join(" · ")).replace('\n', " ")
 }
 
 /// Renders a runbook template without an object. For each bracketed part it picks the alternative
@@ -101,11 +105,11 @@ fn plain(template: &str) -> String {
     }
     out.push_str(rest);
     let filled = fill(&out, &BTreeMap::new());
-    let said = match UNKNOWN.as_ref() {
+    let text = match UNRESOLVED.as_ref() {
         Some(names) => names.replace_all(&filled, "…"),
         None => filled.into(),
     };
-    said.trim_start_matches("…: ").to_owned()
+    text.trim_start_matches("…: ").to_owned()
 }
 
 #[cfg(test)]
@@ -113,8 +117,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_title_is_told_without_its_template() {
-        for (template, told) in [
+    fn a_title_is_rendered_without_template_syntax() {
+        for (template, expected) in [
             ("{guest} is locked ({lock})", "… is locked (…)"),
             ("[{app}|{name}]: Git changes a field", "Git changes a field"),
             ("[{app}: ]a policy denies it", "a policy denies it"),
@@ -125,7 +129,7 @@ mod tests {
             ("it is {state|down}", "it is down"),
             ("{used} > 90 % and free < 1 Gi", "… > 90 % and free < 1 Gi"),
         ] {
-            assert_eq!(plain(template), told);
+            assert_eq!(plain(template), expected);
         }
     }
 }

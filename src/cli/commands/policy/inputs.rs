@@ -17,7 +17,7 @@ const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 const TYPES: &str = "/apis/instancetype.kubevirt.io/v1beta1";
 
 /// The input of a policy check.
-pub(super) struct Facts {
+pub(super) struct PolicyInputs {
     /// The inventory, extended with kinds that the console does not watch.
     pub inventory: Inventory,
     /// Data extracted from full manifests.
@@ -30,35 +30,35 @@ pub(super) async fn read(
     reader: Option<KubeReader>,
     dump: Option<&Path>,
     namespace: Option<String>,
-) -> Facts {
-    let mut facts = Facts {
+) -> PolicyInputs {
+    let mut inputs = PolicyInputs {
         inventory,
         extras: Extras::default(),
     };
     match (reader, dump) {
         (Some(reader), _) => {
-            let mut live = Live {
-                facts,
+            let mut live = LiveReader {
+                inputs,
                 reader,
                 namespace,
             };
             live.read().await;
-            return live.facts;
+            return live.inputs;
         }
-        (None, Some(path)) => from_dump(path, &mut facts),
+        (None, Some(path)) => from_dump(path, &mut inputs),
         (None, None) => {}
     }
-    facts
+    inputs
 }
 
-fn from_dump(path: &Path, facts: &mut Facts) {
-    let Facts { inventory, extras } = facts;
+fn from_dump(path: &Path, inputs: &mut PolicyInputs) {
+    let PolicyInputs { inventory, extras } = inputs;
     let take = &mut |kind: &str, text: &str| extras.take(kind, text, inventory);
     // the dump was opened just before, and unreadable files were reported then
     dump::manifests(path, &Extras::KINDS, take).ok();
 }
 
-impl Facts {
+impl PolicyInputs {
     /// Adds a page of objects that the console does not watch, and the data extracted from their
     /// manifests.
     fn take_page(&mut self, kind: &str, page: &str, manifests: &mut ManifestReader) {
@@ -68,14 +68,14 @@ impl Facts {
                 for object in read.objects {
                     self.inventory.put(object);
                 }
-                if !read.broken.is_empty() {
-                    let why = format!("a {kind} is malformed");
-                    self.extras.could_not_read_one(kind, why);
+                if !read.errors.is_empty() {
+                    let reason = format!("a {kind} is malformed");
+                    self.extras.could_not_read_one(kind, reason);
                 }
             }
-            Err(why) => self
+            Err(err) => self
                 .extras
-                .could_not_read_one(kind, format!("{kind}: {why}")),
+                .could_not_read_one(kind, format!("{kind}: {err}")),
         }
     }
 
@@ -83,22 +83,22 @@ impl Facts {
     fn take_manifests(&mut self, kind: &str, page: &str) {
         let Self { inventory, extras } = self;
         let take = &mut |kind: &str, text: &str| extras.take(kind, text, inventory);
-        if let Err(why) = each_manifest(page, take) {
-            extras.could_not_read_one(kind, format!("{kind}: {why}"));
+        if let Err(err) = each_manifest(page, take) {
+            extras.could_not_read_one(kind, format!("{kind}: {err}"));
         }
     }
 }
 
 /// Reads the inputs from a live cluster.
-struct Live {
-    facts: Facts,
+struct LiveReader {
+    inputs: PolicyInputs,
     reader: KubeReader,
     /// The selected namespace. Lists are limited to it, so that a user with access to only this
     /// namespace can run the check.
     namespace: Option<String>,
 }
 
-impl Live {
+impl LiveReader {
     async fn read(&mut self) {
         self.secrets().await;
         self.objects("/api/v1", "ServiceAccount", true).await;
@@ -110,7 +110,7 @@ impl Live {
         self.objects("/api/v1", "ConfigMap", true).await;
         self.pull_secret().await;
         self.definitions().await;
-        if !self.facts.inventory.vms.is_empty() {
+        if !self.inputs.inventory.vms.is_empty() {
             self.objects("/apis/kubevirt.io/v1", "VirtualMachine", true)
                 .await;
             self.objects(TYPES, "VirtualMachineClusterInstancetype", false)
@@ -133,33 +133,36 @@ impl Live {
     async fn objects(&mut self, prefix: &str, kind: &str, namespaced: bool) {
         let path = self.path(prefix, kind, namespaced);
         let mut manifests = ManifestReader::default();
-        let facts = &mut self.facts;
-        let take = |page: &str| facts.take_page(kind, page, &mut manifests);
-        if let Err(why) = self.reader.pages(&path, "", false, take).await {
-            self.facts.extras.could_not_read(kind, why);
+        let inputs = &mut self.inputs;
+        let take = |page: &str| inputs.take_page(kind, page, &mut manifests);
+        if let Err(err) = self.reader.pages(&path, "", false, take).await {
+            self.inputs.extras.could_not_read(kind, err);
         }
     }
 
     /// Reads the names of Secrets, and which of them are of type Opaque. Their data is not
     /// requested.
     async fn secrets(&mut self) {
-        match self.names("").await {
+        match self.list_secret_metadata("").await {
             Ok(secrets) => {
                 for secret in secrets {
-                    self.facts.inventory.put(secret);
+                    self.inputs.inventory.put(secret);
                 }
             }
-            Err(why) => self.facts.extras.could_not_read("Secret", why),
+            Err(err) => self.inputs.extras.could_not_read("Secret", err),
         }
         // if this request fails, all Secrets count as Opaque
-        if let Ok(opaque) = self.names("fieldSelector=type%3DOpaque").await {
+        if let Ok(opaque) = self
+            .list_secret_metadata("fieldSelector=type%3DOpaque")
+            .await
+        {
             let keys = opaque.iter().map(|secret| secret.meta().key.clone());
-            self.facts.extras.opaque_secrets(keys.collect());
+            self.inputs.extras.opaque_secrets(keys.collect());
         }
     }
 
     /// Lists Secrets without their data, filtered by `query`.
-    async fn names(&self, query: &str) -> Result<Vec<Object>, String> {
+    async fn list_secret_metadata(&self, query: &str) -> Result<Vec<Object>, String> {
         let path = self.path("/api/v1", "Secret", true);
         let mut pages = Vec::new();
         let take = |page: &str| {
@@ -176,37 +179,37 @@ impl Live {
         let (namespace, name) = Extras::PULL_SECRET;
         let path = format!("/api/v1/namespaces/{namespace}/secrets");
         // the rule reports it if the secret could not be read
-        self.one("Secret", &path, name).await.ok();
+        self.read_named("Secret", &path, name).await.ok();
     }
 
     /// Measures the CRDs that applications deploy with client-side apply.
     async fn definitions(&mut self) {
-        let apps = self.facts.inventory.apps.iter();
-        let plain = apps.filter(|app| {
+        let apps = self.inputs.inventory.apps.iter();
+        let client_side = apps.filter(|app| {
             !app.sync_options
                 .iter()
                 .any(|option| &**option == "ServerSideApply=true")
         });
         let kind = "CustomResourceDefinition";
-        let mut names: Vec<String> = plain
+        let mut names: Vec<String> = client_side
             .flat_map(|app| &app.resources)
-            .filter(|one| &*one.kind == kind)
-            .map(|one| one.name.to_string())
+            .filter(|resource| &*resource.kind == kind)
+            .map(|resource| resource.name.to_string())
             .collect();
         names.sort();
         names.dedup();
         let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
         for name in names {
-            if let Err(why) = self.one(kind, path, &name).await {
-                self.facts.extras.could_not_read_one(kind, why);
+            if let Err(err) = self.read_named(kind, path, &name).await {
+                self.inputs.extras.could_not_read_one(kind, err);
             }
         }
     }
 
     /// Reads one object by name and extracts the data that the rules need.
-    async fn one(&mut self, kind: &str, path: &str, name: &str) -> Result<(), String> {
-        let facts = &mut self.facts;
-        let take = |page: &str| facts.take_manifests(kind, page);
+    async fn read_named(&mut self, kind: &str, path: &str, name: &str) -> Result<(), String> {
+        let inputs = &mut self.inputs;
+        let take = |page: &str| inputs.take_manifests(kind, page);
         let query = format!("fieldSelector=metadata.name%3D{name}");
         self.reader.pages(path, &query, false, take).await
     }
@@ -221,8 +224,8 @@ mod tests {
     };
 
     #[test]
-    fn what_is_broken_on_a_page_is_told_and_the_rest_is_judged() {
-        let mut facts = Facts {
+    fn malformed_items_are_reported_and_the_rest_is_checked() {
+        let mut inputs = PolicyInputs {
             inventory: Inventory::new(),
             extras: Extras::default(),
         };
@@ -230,25 +233,25 @@ mod tests {
             {"metadata": 7},
             {"metadata": {"namespace": "a", "name": "b"}, "data": {"password": "hunter2"}}
         ]}"#;
-        facts.take_page("ConfigMap", page, &mut ManifestReader::default());
-        facts.take_page("RoleBinding", "{", &mut ManifestReader::default());
+        inputs.take_page("ConfigMap", page, &mut ManifestReader::default());
+        inputs.take_page("RoleBinding", "{", &mut ManifestReader::default());
         let found = judge(&Question {
-            inventory: &facts.inventory,
-            extras: &facts.extras,
+            inventory: &inputs.inventory,
+            extras: &inputs.extras,
             profile: &Profile::default(),
             suppressions: &[],
             namespace: None,
             now: Time::UNIX_EPOCH,
         });
         let gaps = found.gaps().join("\n");
-        for (words, rule) in [
+        for (expected, rule) in [
             ("ConfigMap", "(secret-in-configmap)"),
             ("RoleBinding: EOF", "(service-account-too-broad)"),
         ] {
-            let told = |line: &str| line.contains(words) && line.contains(rule);
-            assert!(gaps.lines().any(told), "no {words} in\n{gaps}");
+            let is_match = |line: &str| line.contains(expected) && line.contains(rule);
+            assert!(gaps.lines().any(is_match), "no {expected} in\n{gaps}");
         }
-        let ids: Vec<&str> = found.findings.iter().map(|one| &*one.id).collect();
+        let ids: Vec<&str> = found.findings.iter().map(|finding| &*finding.id).collect();
         assert!(ids.contains(&"secret-in-configmap"), "{ids:?}");
     }
 }

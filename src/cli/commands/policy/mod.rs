@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use clap::Args;
 
 use crate::{
-    cli::{Ctx, Exit, gather, output::format::Form},
+    cli::{Ctx, Exit, gather, output::format::OutputFormat},
     config::Config,
     domain::Time,
     insight::policy::{Judgement, Question, Severity, Suppression, judge},
@@ -20,8 +20,8 @@ use crate::{
 #[derive(Debug, Args)]
 pub struct PolicyArgs {
     /// Output format
-    #[arg(short, long, value_enum, default_value_t = Form::Text)]
-    output: Form,
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
+    output: OutputFormat,
 }
 
 /// Runs the command.
@@ -32,19 +32,19 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     };
     let namespace = ctx.globals.namespace.clone();
     let reader = scene.reader();
-    let judgement = judgement(ctx, scene.inventory, reader, namespace, scene.now).await;
+    let judgement = evaluate(ctx, scene.inventory, reader, namespace, scene.now).await;
     let text = match args.output {
-        Form::Text => print::text(&judgement),
-        Form::Markdown => print::markdown(&judgement),
-        Form::Json => serde_json::to_string_pretty(&judgement)
-            .unwrap_or_else(|why| format!("{{\"error\":\"{why}\"}}")),
+        OutputFormat::Text => print::text(&judgement),
+        OutputFormat::Markdown => print::markdown(&judgement),
+        OutputFormat::Json => serde_json::to_string_pretty(&judgement)
+            .unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}")),
     };
     say!("{}", text.trim_end());
     exit(&judgement)
 }
 
 /// Reads the additional data that the rules need, and evaluates the rules.
-pub(crate) async fn judgement(
+pub(crate) async fn evaluate(
     ctx: &Ctx,
     inventory: Inventory,
     reader: Option<KubeReader>,
@@ -74,11 +74,11 @@ fn suppressions(config: &Config) -> Vec<Suppression> {
         .policy
         .suppress
         .iter()
-        .map(|one| Suppression {
-            id: one.id.clone(),
-            object: one.object.clone(),
-            reason: one.reason.clone(),
-            until: one.until.0,
+        .map(|entry| Suppression {
+            id: entry.id.clone(),
+            object: entry.object.clone(),
+            reason: entry.reason.clone(),
+            until: entry.until.0,
         })
         .collect()
 }

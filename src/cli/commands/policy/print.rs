@@ -23,7 +23,7 @@ fn counts(judgement: &Judgement) -> String {
             (
                 judgement
                     .open()
-                    .filter(|one| one.severity == severity)
+                    .filter(|finding| finding.severity == severity)
                     .count(),
                 severity,
             )
@@ -61,19 +61,22 @@ fn groups(judgement: &Judgement) -> Vec<Vec<&Finding>> {
 
 /// Returns the first piece of evidence for a finding, on one line.
 fn quote(finding: &Finding) -> String {
-    let first = finding.evidence.first().map_or("", |one| &*one.quote);
+    let first = finding
+        .evidence
+        .first()
+        .map_or("", |evidence| &*evidence.quote);
     clean(first).replace('\n', " ")
 }
 
 /// Returns the scores, worst first.
 fn scores(judgement: &Judgement) -> Vec<(&str, u8)> {
-    let mut all: Vec<(&str, u8)> = judgement
+    let mut scores: Vec<(&str, u8)> = judgement
         .score
         .iter()
         .map(|(name, score)| (&**name, *score))
         .collect();
-    all.sort_by_key(|(_, score)| *score);
-    all
+    scores.sort_by_key(|(_, score)| *score);
+    scores
 }
 
 pub(super) fn text(judgement: &Judgement) -> String {
@@ -90,7 +93,7 @@ pub(super) fn text(judgement: &Judgement) -> String {
         );
         let width = group
             .iter()
-            .map(|one| one.object.short().len())
+            .map(|finding| finding.object.short().len())
             .max()
             .unwrap_or_default();
         for finding in &group {
@@ -132,16 +135,16 @@ pub(super) fn markdown(judgement: &Judgement) -> String {
         );
         for finding in &group {
             let app = finding.owner.app.as_deref().unwrap_or_default();
-            let (object, shown) = (finding.object.short(), quote(finding));
+            let (object, evidence) = (finding.object.short(), quote(finding));
             let _ = writeln!(
                 out,
                 "| {} | {} | {} |",
                 cell(&object),
-                cell(&shown),
+                cell(&evidence),
                 cell(app)
             );
         }
-        if let Some(patch) = group.iter().find_map(|one| one.fix.patch.as_ref()) {
+        if let Some(patch) = group.iter().find_map(|finding| finding.fix.patch.as_ref()) {
             let _ = write!(out, "\n```yaml\n{patch}```\n");
         }
     }

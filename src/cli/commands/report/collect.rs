@@ -3,14 +3,14 @@
 use serde::Serialize;
 
 use crate::{
-    cli::{Ctx, Exit, Scene, gather::kube_gone, scope::Scope},
+    cli::{Ctx, Exit, Snapshot, gather::is_kube_unavailable, scope::Scope},
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
         counted,
     },
     insight::{
         capacity,
-        incidents::{Incident, Severity, Survey},
+        incidents::{Incident, Scan, Severity},
     },
     inventory::{Inventory, SourceId, SourceState},
 };
@@ -27,9 +27,9 @@ pub(super) struct Report {
     /// The namespace that the report is limited to, or `None` for all.
     pub namespace: Option<String>,
     pub sources: Vec<Source>,
-    pub blades: Vec<BladeLine>,
+    pub blades: Vec<NodeLine>,
     pub counts: Counts,
-    pub troubles: Vec<Trouble>,
+    pub troubles: Vec<IncidentLine>,
     /// Data that could not be read and is missing from the report.
     pub unread: Vec<String>,
     /// Whether pods could not be read. Most of the report depends on them.
@@ -50,7 +50,7 @@ pub(super) struct Source {
 
 /// A node's figures, in cores and bytes.
 #[derive(Debug, Serialize)]
-pub(super) struct BladeLine {
+pub(super) struct NodeLine {
     pub name: String,
     pub ready: bool,
     /// `ok`, `warning` or `critical`, by requests.
@@ -78,7 +78,7 @@ pub(super) struct Counts {
 
 /// An incident.
 #[derive(Debug, Serialize)]
-pub(super) struct Trouble {
+pub(super) struct IncidentLine {
     pub critical: bool,
     pub object: String,
     pub what: String,
@@ -121,12 +121,12 @@ impl Report {
         let unread = self.is_blind
             || sources.any(|source| matches!(source.state, "unreachable" | "refused" | "stale"));
         // incidents from other sources say nothing about a cluster that cannot be read
-        let is_gone = self.sources.iter().any(|source| {
+        let is_cluster_unreadable = self.sources.iter().any(|source| {
             source.name == "k8s" && matches!(source.state, "unreachable" | "refused")
         });
-        if is_gone {
+        if is_cluster_unreadable {
             Exit::Unreadable
-        } else if self.troubles.iter().any(|trouble| trouble.critical) {
+        } else if self.troubles.iter().any(|incident| incident.critical) {
             Exit::Critical
         } else if unread {
             Exit::Unreadable
@@ -139,10 +139,10 @@ impl Report {
 }
 
 /// Builds the overview of the cluster, or of one namespace and the nodes.
-pub(super) fn report(scene: &Scene, ctx: &Ctx, survey: &Survey) -> Report {
+pub(super) fn report(scene: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
     let (inventory, only) = (&scene.inventory, ctx.globals.namespace.as_deref());
     let identity = &inventory.identity;
-    let blades = capacity::blades(inventory, &ctx.profile);
+    let nodes = capacity::nodes(inventory, &ctx.profile);
     let no_pods = scene.unread(&[Kind::Pod]);
     let mut unread = unread(inventory);
     // a dump that lacks a kind records no reason for it
@@ -158,13 +158,13 @@ pub(super) fn report(scene: &Scene, ctx: &Ctx, survey: &Survey) -> Report {
         user: identity.user.to_string(),
         namespace: only.map(str::to_owned),
         sources: sources(inventory),
-        counts: counts(inventory, &blades, only),
-        blades: blades.iter().map(blade_line).collect(),
-        troubles: troubles(inventory, survey, only),
+        counts: counts(inventory, &nodes, only),
+        blades: nodes.iter().map(node_line).collect(),
+        troubles: incident_lines(inventory, scan, only),
         unread,
         is_blind: no_pods.is_some(),
-        scope: Scope::of(inventory, survey, scene.now, |object| {
-            only.is_none_or(|only| is_of(inventory, object, only))
+        scope: Scope::of(inventory, scan, scene.now, |object| {
+            only.is_none_or(|only| belongs_to(inventory, object, only))
         }),
     }
 }
@@ -178,11 +178,17 @@ fn sources(inventory: &Inventory) -> Vec<Source> {
                 SourceState::Live(_) if *id == SourceId::Probes => endpoints(inventory),
                 SourceState::Connecting => ("connecting", String::new()),
                 SourceState::Live(_) => ("live", String::new()),
-                SourceState::Stale { why, .. } => ("stale", why.to_string()),
-                SourceState::Unreachable { why, retry: None } => ("absent", why.to_string()),
-                SourceState::Unreachable { why, .. } => ("unreachable", why.to_string()),
-                SourceState::Refused { why, advice } => ("refused", format!("{why}; {advice}")),
-                SourceState::Limited { why, .. } => ("limited", why.to_string()),
+                SourceState::Stale { why: reason, .. } => ("stale", reason.to_string()),
+                SourceState::Unreachable {
+                    why: reason,
+                    retry: None,
+                } => ("absent", reason.to_string()),
+                SourceState::Unreachable { why: reason, .. } => ("unreachable", reason.to_string()),
+                SourceState::Refused {
+                    why: reason,
+                    advice,
+                } => ("refused", format!("{reason}; {advice}")),
+                SourceState::Limited { why: reason, .. } => ("limited", reason.to_string()),
             };
             Source {
                 name: match id {
@@ -200,63 +206,67 @@ fn sources(inventory: &Inventory) -> Vec<Source> {
 
 /// Returns the state of the probes, naming the endpoints whose last probe failed.
 fn endpoints(inventory: &Inventory) -> (&'static str, String) {
-    let silent: Vec<String> = inventory
+    let failed: Vec<String> = inventory
         .probes
         .iter()
         .filter_map(|probe| Some((probe, &probe.last()?.outcome)))
         .filter(|(_, outcome)| !matches!(outcome, ProbeOutcome::Open(_)))
         .map(|(probe, outcome)| format!("{} ({}): {outcome}", probe.name, probe.target))
         .collect();
-    if silent.is_empty() {
+    if failed.is_empty() {
         ("live", String::new())
     } else {
-        ("silent", silent.join("; "))
+        ("silent", failed.join("; "))
     }
 }
 
-fn blade_line(blade: &capacity::Blade) -> BladeLine {
-    BladeLine {
-        name: blade.label.clone(),
-        ready: blade.ready,
-        level: blade.level.as_str(),
-        cpu_requested: blade.cpu.requested.as_f64(),
-        cpu_used: blade.cpu.used.map(crate::domain::Quantity::as_f64),
-        cpu_allocatable: blade.cpu.allocatable.as_f64(),
-        memory_requested: blade.memory.requested.value(),
-        memory_used: blade.memory.used.map(crate::domain::Quantity::value),
-        memory_allocatable: blade.memory.allocatable.value(),
-        pods: blade.pods.0,
-        pods_max: blade.pods.1,
+fn node_line(node: &capacity::NodeCapacity) -> NodeLine {
+    NodeLine {
+        name: node.label.clone(),
+        ready: node.ready,
+        level: node.level.as_str(),
+        cpu_requested: node.cpu.requested.as_f64(),
+        cpu_used: node.cpu.used.map(crate::domain::Quantity::as_f64),
+        cpu_allocatable: node.cpu.allocatable.as_f64(),
+        memory_requested: node.memory.requested.value(),
+        memory_used: node.memory.used.map(crate::domain::Quantity::value),
+        memory_allocatable: node.memory.allocatable.value(),
+        pods: node.pods.0,
+        pods_max: node.pods.1,
     }
 }
 
 /// Returns the number of items that pass `good`, and the total.
 fn share<T>(all: impl Iterator<Item = T>, good: impl Fn(&T) -> bool) -> (usize, usize) {
-    all.fold((0, 0), |(fine, all), one| {
-        (fine + usize::from(good(&one)), all + 1)
+    all.fold((0, 0), |(passed, all), item| {
+        (passed + usize::from(good(&item)), all + 1)
     })
 }
 
-fn counts(inventory: &Inventory, blades: &[capacity::Blade], only: Option<&str>) -> Counts {
-    let here = |namespace: &str| only.is_none_or(|only| only == namespace);
+fn counts(inventory: &Inventory, nodes: &[capacity::NodeCapacity], only: Option<&str>) -> Counts {
+    let is_selected = |namespace: &str| only.is_none_or(|only| only == namespace);
     let pods = inventory.pods.iter();
-    let pods = pods.filter(|pod| &*pod.phase != "Succeeded" && here(&pod.meta.key.namespace));
-    let claims = inventory.claims.iter();
-    let apps = inventory.apps.iter().filter(|app| here(&app.namespace));
-    let machines = inventory.vms.iter();
+    let pods =
+        pods.filter(|pod| &*pod.phase != "Succeeded" && is_selected(&pod.meta.key.namespace));
+    let pvcs = inventory.claims.iter();
+    let apps = inventory
+        .apps
+        .iter()
+        .filter(|app| is_selected(&app.namespace));
+    let vms = inventory.vms.iter();
     let guests = inventory.proxmox.values().flat_map(|state| &state.guests);
     let guests = guests.filter(|guest| only.is_none() && !guest.template);
     Counts {
-        blades: share(blades.iter(), |blade| blade.ready),
+        blades: share(nodes.iter(), |node| node.ready),
         pods: share(pods, |pod| pod.conditions.as_slice().holds("Ready")),
         claims: share(
-            claims.filter(|claim| here(&claim.meta.key.namespace)),
+            pvcs.filter(|claim| is_selected(&claim.meta.key.namespace)),
             |claim| &*claim.phase == "Bound",
         ),
         apps: share(apps, |app| {
             app.true_health() == Health::Healthy && app.sync == SyncStatus::Synced
         }),
-        machines: share(machines.filter(|vm| here(&vm.meta.key.namespace)), |vm| {
+        machines: share(vms.filter(|vm| is_selected(&vm.meta.key.namespace)), |vm| {
             &*vm.status == "Running"
         }),
         guests: share(guests, |guest| &*guest.status == "running"),
@@ -265,7 +275,7 @@ fn counts(inventory: &Inventory, blades: &[capacity::Blade], only: Option<&str>)
 
 /// Whether an object belongs to a namespace. An application belongs to the namespace that it
 /// deploys to.
-fn is_of(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
+fn belongs_to(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
     let app = (&*object.kind == "Application").then(|| inventory.apps.get(&object.key));
     match app.flatten() {
         Some(app) => &*app.namespace == namespace,
@@ -275,21 +285,23 @@ fn is_of(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
 
 /// Returns the incidents in the console's order, limited to those that involve the selected
 /// namespace, if any.
-fn troubles(inventory: &Inventory, survey: &Survey, only: Option<&str>) -> Vec<Trouble> {
-    let is_here = |one: &&Incident| {
-        let mut about = one.held_up().chain([&one.root, &one.subject]);
-        only.is_none_or(|only| about.any(|object| is_of(inventory, object, only)))
+fn incident_lines(inventory: &Inventory, scan: &Scan, only: Option<&str>) -> Vec<IncidentLine> {
+    let is_selected = |incident: &&Incident| {
+        let mut about = incident
+            .held_up()
+            .chain([&incident.root, &incident.subject]);
+        only.is_none_or(|only| about.any(|object| belongs_to(inventory, object, only)))
     };
-    let incidents = survey.incidents.iter().filter(is_here);
+    let incidents = scan.incidents.iter().filter(is_selected);
     incidents
-        .map(|one| Trouble {
-            critical: one.severity == Severity::Critical,
-            object: one.root.short(),
-            what: one.title.clone(),
-            holds_up: one.held_up().map(ObjectRef::short).collect(),
-            confidence: one.confidence,
-            certainty: one.certainty(),
-            cause_label: one.cause_label(),
+        .map(|incident| IncidentLine {
+            critical: incident.severity == Severity::Critical,
+            object: incident.root.short(),
+            what: incident.title.clone(),
+            holds_up: incident.held_up().map(ObjectRef::short).collect(),
+            confidence: incident.confidence,
+            certainty: incident.certainty(),
+            cause_label: incident.cause_label(),
         })
         .collect()
 }
@@ -297,7 +309,7 @@ fn troubles(inventory: &Inventory, survey: &Survey, only: Option<&str>) -> Vec<T
 /// Describes what could not be read, one line per reason.
 fn unread(inventory: &Inventory) -> Vec<String> {
     // the source already reports the reason
-    if kube_gone(inventory) {
+    if is_kube_unavailable(inventory) {
         return vec!["the cluster could not be read".into()];
     }
     let mut reasons: Vec<(String, Vec<String>)> = Vec::new();
@@ -305,18 +317,18 @@ fn unread(inventory: &Inventory) -> Vec<String> {
         let Some((reason, what)) = why_unread(inventory, kind) else {
             continue;
         };
-        match reasons.iter_mut().find(|(known, _)| *known == reason) {
+        match reasons.iter_mut().find(|(existing, _)| *existing == reason) {
             Some((_, kinds)) => kinds.push(what),
             None => reasons.push((reason, vec![what])),
         }
     }
     let is_read = |kind: &Kind| inventory.freshness(*kind).has_rows();
     let any = Kind::ALL.iter().any(is_read);
-    let words = |(reason, kinds): (String, Vec<String>)| match kinds.len() {
+    let describe = |(reason, kinds): (String, Vec<String>)| match kinds.len() {
         many if many > 1 && !any => format!("{reason}: any of {many} kinds"),
         _ => format!("{reason}: {}", kinds.join(", ")),
     };
-    reasons.into_iter().map(words).collect()
+    reasons.into_iter().map(describe).collect()
 }
 
 fn why_unread(inventory: &Inventory, kind: Kind) -> Option<(String, String)> {
@@ -327,8 +339,8 @@ fn why_unread(inventory: &Inventory, kind: Kind) -> Option<(String, String)> {
             format!("{} outside {}", denied(denial), namespaces.join(", ")),
             denial.resource.to_string(),
         ),
-        Freshness::Unreachable { why, .. } => (why.to_string(), kind.plural_group()),
-        Freshness::Stale { why, .. } => (format!("stale, {why}"), kind.plural_group()),
+        Freshness::Unreachable { why: reason, .. } => (reason.to_string(), kind.plural_group()),
+        Freshness::Stale { why: reason, .. } => (format!("stale, {reason}"), kind.plural_group()),
         Freshness::Waiting | Freshness::Loading(..)
             if inventory.sources.contains_key(&SourceId::Kube) =>
         {

@@ -7,7 +7,7 @@ mod print;
 
 use clap::{Args, ValueEnum};
 
-use super::{capacity::Stand, diagnose, runbooks};
+use super::{capacity::CapacityOverview, diagnose, runbooks};
 use crate::cli::{Ctx, Exit, gather};
 
 /// Print the overview and exit
@@ -37,25 +37,25 @@ pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
         Ok(scene) => scene,
         Err(exit) => return exit,
     };
-    let books = match runbooks::of(ctx) {
+    let runbooks = match runbooks::of(ctx) {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let survey = diagnose::surveyed(ctx, &mut scene, &books).await;
-    let report = collect::report(&scene, ctx, &survey);
+    let scan = diagnose::scan_with_logs(ctx, &mut scene, &runbooks).await;
+    let report = collect::report(&scene, ctx, &scan);
     let text = match args.output {
         ReportForm::Text => print::text(&report),
         ReportForm::Markdown => print::markdown(&report),
         ReportForm::Html => html::html(&html::Overview {
             report: &report,
-            stand: &Stand::of(&scene.inventory, ctx),
-            survey: &survey,
+            capacity: &CapacityOverview::of(&scene.inventory, ctx),
+            scan: &scan,
             inventory: &scene.inventory,
             profile: &ctx.profile,
             now: scene.now,
         }),
         ReportForm::Json => serde_json::to_string_pretty(&report)
-            .unwrap_or_else(|why| format!("{{\"error\":\"{why}\"}}")),
+            .unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}")),
     };
     say!("{}", text.trim_end());
     report.exit()

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::collect::{BladeLine, Report, Trouble};
+use super::collect::{IncidentLine, NodeLine, Report};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
@@ -80,21 +80,21 @@ pub(super) fn text(report: &Report) -> String {
         .map(|node| node.name.len())
         .max()
         .unwrap_or_default();
-    for blade in &report.blades {
-        let _ = writeln!(out, "{}", blade_text(blade, width));
+    for node in &report.blades {
+        let _ = writeln!(out, "{}", node_text(node, width));
     }
     if !report.troubles.is_empty() {
         out.push('\n');
     }
-    for trouble in &report.troubles {
-        let symbol = if trouble.critical { '✖' } else { '▲' };
+    for incident in &report.troubles {
+        let symbol = if incident.critical { '✖' } else { '▲' };
         let _ = writeln!(
             out,
             "{symbol} {}\n    {} ({}){}",
-            clean(&trouble.what),
-            clean(&trouble.object),
-            trouble.cause_label,
-            blocked(trouble)
+            clean(&incident.what),
+            clean(&incident.object),
+            incident.cause_label,
+            blocked(incident)
         );
     }
     for line in report.scope.note_lines() {
@@ -115,32 +115,32 @@ fn share(part: f64, whole: f64) -> f64 {
     }
 }
 
-fn blade_text(blade: &BladeLine, width: usize) -> String {
-    let symbol = match blade.level {
-        _ if !blade.ready => '✖',
+fn node_text(node: &NodeLine, width: usize) -> String {
+    let symbol = match node.level {
+        _ if !node.ready => '✖',
         "ok" => '●',
         _ => '▲',
     };
     format!(
         "{symbol} {:width$}  cpu {:5.1}/{:5.1} {:3.0} %  mem {:6.1}/{:6.1} Gi {:3.0} %  pods {:3}/{}",
-        clean(&blade.name),
-        blade.cpu_requested,
-        blade.cpu_allocatable,
-        share(blade.cpu_requested, blade.cpu_allocatable),
-        gib(blade.memory_requested),
-        gib(blade.memory_allocatable),
-        share(gib(blade.memory_requested), gib(blade.memory_allocatable)),
-        blade.pods,
-        blade.pods_max,
+        clean(&node.name),
+        node.cpu_requested,
+        node.cpu_allocatable,
+        share(node.cpu_requested, node.cpu_allocatable),
+        gib(node.memory_requested),
+        gib(node.memory_allocatable),
+        share(gib(node.memory_requested), gib(node.memory_allocatable)),
+        node.pods,
+        node.pods_max,
     )
 }
 
 /// Formats the objects that an incident blocks, as a suffix to its object.
-fn blocked(trouble: &Trouble) -> String {
-    if trouble.holds_up.is_empty() {
+fn blocked(incident: &IncidentLine) -> String {
+    if incident.holds_up.is_empty() {
         return String::new();
     }
-    clean(&format!(", blocks {}", trouble.holds_up.join(", ")))
+    clean(&format!(", blocks {}", incident.holds_up.join(", ")))
 }
 
 /// Escapes text so that Markdown does not treat it as markup.
@@ -164,35 +164,35 @@ pub(super) fn markdown(report: &Report) -> String {
         out,
         "| node | cpu requested | memory requested | pods |\n|---|---:|---:|---:|"
     );
-    for blade in &report.blades {
+    for node in &report.blades {
         let _ = writeln!(
             out,
             "| {} | {:.1} of {:.1} | {:.0} of {:.0} Gi | {} of {} |",
-            escaped(&blade.name),
-            blade.cpu_requested,
-            blade.cpu_allocatable,
-            gib(blade.memory_requested),
-            gib(blade.memory_allocatable),
-            blade.pods,
-            blade.pods_max
+            escaped(&node.name),
+            node.cpu_requested,
+            node.cpu_allocatable,
+            gib(node.memory_requested),
+            gib(node.memory_allocatable),
+            node.pods,
+            node.pods_max
         );
     }
     if !report.troubles.is_empty() {
         out.push_str("\n## Incidents\n\n");
     }
-    for trouble in &report.troubles {
-        let word = if trouble.critical {
+    for incident in &report.troubles {
+        let severity = if incident.critical {
             "**critical**"
         } else {
             "warning"
         };
         let _ = writeln!(
             out,
-            "- {word} {} (`{}`, {}){}",
-            escaped(&trouble.what),
-            escaped(&trouble.object),
-            escaped(&trouble.cause_label),
-            escaped(&blocked(trouble))
+            "- {severity} {} (`{}`, {}){}",
+            escaped(&incident.what),
+            escaped(&incident.object),
+            escaped(&incident.cause_label),
+            escaped(&blocked(incident))
         );
     }
     if !report.scope.notes.is_empty() {

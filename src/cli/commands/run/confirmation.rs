@@ -10,7 +10,7 @@ use crate::{
     domain::Kind,
     inventory::Inventory,
     redbutton::{
-        DryRun, Fact, Plan, Refusal, Rules, Stop, Target, Weight,
+        DryRun, ImpactLevel, ImpactLine, Plan, Refusal, Rules, Stop, Target,
         command::{
             Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs, overridden,
             scales_stateful_set, typed_for,
@@ -20,16 +20,16 @@ use crate::{
 };
 
 /// The impact of a command, as far as it is known.
-pub(super) struct Damage {
+pub(super) struct CommandImpact {
     /// The command's plan.
     plan: Option<Plan>,
     /// The reason why there is no plan.
-    aside: String,
+    no_plan_reason: String,
 }
 
 /// The parts of the confirmation that the journal records.
 #[derive(Default)]
-pub(super) struct Answer {
+pub(super) struct Confirmation {
     /// The command of the plan, which may pin a revision that was not typed.
     pub command: Option<String>,
     /// Objects with their UIDs.
@@ -44,13 +44,17 @@ pub(super) struct Answer {
 ///
 /// # Errors
 /// The reason why the command must not run.
-pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Result<Damage, String> {
-    let unknown = |aside: &str| Damage {
+pub(super) async fn assess(
+    ctx: &Ctx,
+    rules: &Rules,
+    judgement: &Judgement,
+) -> Result<CommandImpact, String> {
+    let unknown = |reason: &str| CommandImpact {
         plan: None,
-        aside: aside.into(),
+        no_plan_reason: reason.into(),
     };
-    let known = |inventory: &Inventory| as_plan(judgement, inventory, &ctx.profile, ctx.now());
-    let Some(unread) = known(&Inventory::new()) else {
+    let plan_for = |inventory: &Inventory| as_plan(judgement, inventory, &ctx.profile, ctx.now());
+    let Some(unread) = plan_for(&Inventory::new()) else {
         return Ok(unknown(if may_delete_unlisted_pvcs(judgement) {
             UNCHECKED_DATA
         } else {
@@ -63,18 +67,18 @@ pub(super) async fn of(ctx: &Ctx, rules: &Rules, judgement: &Judgement) -> Resul
             .ok()
             .filter(Plan::deletes_data)
             .map(|plan| rules.applied_to(plan));
-        return Ok(Damage {
+        return Ok(CommandImpact {
             plan,
             ..unknown("the cluster could not be read, so the impact is not known")
         });
     };
-    Ok(match known(&scene.inventory) {
-        Some(Ok(plan)) => Damage {
+    Ok(match plan_for(&scene.inventory) {
+        Some(Ok(plan)) => CommandImpact {
             plan: Some(rules.applied_to(refreshed(ctx, &scene.inventory, plan).await?)),
-            aside: String::new(),
+            no_plan_reason: String::new(),
         },
-        Some(Err(why @ Refusal::Elsewhere(..))) => return Err(why.to_string()),
-        Some(Err(why)) => unknown(&why.to_string()),
+        Some(Err(refusal @ Refusal::Elsewhere(..))) => return Err(refusal.to_string()),
+        Some(Err(refusal)) => unknown(&refusal.to_string()),
         None => unknown("the impact of this command is not assessed"),
     })
 }
@@ -90,14 +94,14 @@ async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<P
         match (checked.revised(inventory, &ctx.profile, ctx.now()), result) {
             (Some(revised), _) => plan = revised,
             (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
-                return Err(result.words());
+                return Err(result.describe());
             }
             (None, _) => return Ok(checked),
         }
     }
 }
 
-impl Damage {
+impl CommandImpact {
     /// Returns the command that will run.
     fn command(&self) -> Option<&String> {
         self.plan.as_ref()?.commands.first()
@@ -115,25 +119,25 @@ impl Damage {
     }
 
     /// Returns the text that the user must type to confirm.
-    fn wanted(&self, judgement: &Judgement) -> String {
+    fn required_text(&self, judgement: &Judgement) -> String {
         let of_plan = self.plan.as_ref().map(Plan::typed).unwrap_or_default();
-        let words = [of_plan, typed_for(judgement)];
-        let mut words = words.into_iter().filter(|one| !one.is_empty());
-        words.next().unwrap_or_else(|| "yes".into())
+        let candidates = [of_plan, typed_for(judgement)];
+        let mut candidates = candidates.into_iter().filter(|text| !text.is_empty());
+        candidates.next().unwrap_or_else(|| "yes".into())
     }
 
     /// Returns the record of the confirmation for the journal.
-    pub(super) fn answered(self, judgement: &Judgement, typed: &str) -> Answer {
+    pub(super) fn into_confirmation(self, judgement: &Judgement, typed: &str) -> Confirmation {
         let Some(plan) = &self.plan else {
-            return Answer {
+            return Confirmation {
                 overridden: overridden(judgement),
-                ..Answer::default()
+                ..Confirmation::default()
             };
         };
-        Answer {
+        Confirmation {
             command: self.command().cloned(),
             objects: plan.targets.iter().map(Target::recorded).collect(),
-            plan: plan.impact.iter().map(Fact::recorded).collect(),
+            plan: plan.impact.iter().map(ImpactLine::recorded).collect(),
             overridden: plan.overridden(typed),
         }
     }
@@ -144,41 +148,42 @@ impl Damage {
 /// # Errors
 /// The reason why the command must not run, worded to follow "not run". Empty if the user
 /// cancelled.
-pub(super) fn confirm(judgement: &Judgement, damage: &Damage) -> Result<String, String> {
+pub(super) fn confirm(judgement: &Judgement, impact: &CommandImpact) -> Result<String, String> {
     if judgement.verdict == Verdict::Destructive {
         complain!("▲ DESTRUCTIVE OPERATION DETECTED\n");
     }
-    let command = damage.command().unwrap_or(&judgement.line);
+    let command = impact.command().unwrap_or(&judgement.line);
     complain!("Command: {}", clean(command));
-    tell(judgement, damage);
-    let wanted = damage.wanted(judgement);
+    print_impact(judgement, impact);
+    let required = impact.required_text(judgement);
     let shown = Instant::now();
-    eprint!("\nProceed? Type {wanted} to run it, anything else to cancel: ");
+    eprint!("\nProceed? Type {required} to run it, anything else to cancel: ");
     let _ = std::io::stderr().flush();
     let mut answer = String::new();
-    if std::io::stdin().lock().read_line(&mut answer).is_err() || answer.trim() != wanted {
+    if std::io::stdin().lock().read_line(&mut answer).is_err() || answer.trim() != required {
         return Err(String::new());
     }
-    let least = damage.plan.as_ref().map_or(0, Plan::cool_down);
-    if shown.elapsed().as_secs() < least.unsigned_abs() {
+    let min_seconds = impact.plan.as_ref().map_or(0, Plan::cool_down);
+    if shown.elapsed().as_secs() < min_seconds.unsigned_abs() {
         return Err(format!(
-            ": confirmed in less than {least} s; review the impact before you confirm"
+            ": confirmed in less than {min_seconds} s; review the impact before you confirm"
         ));
     }
-    Ok(wanted)
+    Ok(required)
 }
 
 /// Prints the impact.
-fn tell(judgement: &Judgement, damage: &Damage) {
-    let Some(plan) = &damage.plan else {
+fn print_impact(judgement: &Judgement, impact: &CommandImpact) {
+    let Some(plan) = &impact.plan else {
         let tier = judgement.tier.as_str();
         complain!("Impact:  {} ({tier})", clean(&judgement.why));
-        let asked = |part: &&crate::redbutton::command::Part| part.verdict != Verdict::Allowed;
-        for part in judgement.parts.iter().filter(asked) {
+        let needs_confirmation =
+            |part: &&crate::redbutton::command::Part| part.verdict != Verdict::Allowed;
+        for part in judgement.parts.iter().filter(needs_confirmation) {
             complain!("         {}", clean(&part.command));
         }
-        if !damage.aside.is_empty() {
-            complain!("Unknown: {}", clean(&damage.aside));
+        if !impact.no_plan_reason.is_empty() {
+            complain!("Unknown: {}", clean(&impact.no_plan_reason));
         }
         return;
     };
@@ -194,13 +199,13 @@ fn tell(judgement: &Judgement, damage: &Damage) {
 }
 
 /// Returns the prefix of an impact line.
-pub(super) const fn marker(weight: Weight) -> &'static str {
+pub(super) const fn marker(weight: ImpactLevel) -> &'static str {
     match weight {
-        Weight::Loss => "Impact:  ✖",
-        Weight::Caution => "Impact:  ▲",
-        Weight::Plain => "Impact:  ·",
-        Weight::Unknown => "Unknown: ?",
-        Weight::Git => "Git way:",
+        ImpactLevel::Loss => "Impact:  ✖",
+        ImpactLevel::Caution => "Impact:  ▲",
+        ImpactLevel::Plain => "Impact:  ·",
+        ImpactLevel::Unknown => "Unknown: ?",
+        ImpactLevel::Git => "Git way:",
     }
 }
 

@@ -8,12 +8,12 @@ use super::confirmation::marker;
 use crate::{
     cli::{
         Ctx, Exit,
-        gather::{gather, kube_gone},
+        gather::{gather, is_kube_unavailable},
     },
     insight::backup::BackupStatus,
     inventory::Inventory,
     redbutton::{
-        Fact, Refusal, Unsaved, Weight,
+        DataAtRisk, ImpactLevel, ImpactLine, Refusal,
         command::{Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs},
     },
     tui::clean,
@@ -23,7 +23,7 @@ use crate::{
 #[derive(Default, Serialize)]
 pub(super) struct Impact {
     #[serde(rename = "impact", serialize_with = "as_recorded")]
-    lines: Vec<Fact>,
+    lines: Vec<ImpactLine>,
     /// Whether confirming requires the typed phrase that accepts data loss.
     override_required: bool,
     volumes: Vec<Volume>,
@@ -45,8 +45,11 @@ struct Explanation<'a> {
     impact: Option<&'a Impact>,
 }
 
-fn as_recorded<S: serde::Serializer>(lines: &[Fact], serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(lines.iter().map(Fact::recorded))
+fn as_recorded<S: serde::Serializer>(
+    lines: &[ImpactLine],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(lines.iter().map(ImpactLine::recorded))
 }
 
 impl Impact {
@@ -58,7 +61,7 @@ impl Impact {
             return (Self::without_plan(judgement), Exit::Healthy);
         }
         let (mut inventory, now, exit) = match gather(ctx).await {
-            Ok(scene) if kube_gone(&scene.inventory) => {
+            Ok(scene) if is_kube_unavailable(&scene.inventory) => {
                 complain!(
                     "redbutton: {}",
                     clean(&scene.unread(&[]).unwrap_or_default())
@@ -83,18 +86,18 @@ impl Impact {
                 volumes.sort_by(|a, b| a.pvc.cmp(&b.pvc));
                 volumes.dedup_by(|a, b| a.pvc == b.pvc);
                 Self {
-                    override_required: plan.unsaved > Unsaved::Nothing,
+                    override_required: plan.unsaved > DataAtRisk::Nothing,
                     volumes,
                     lines: plan.impact,
                 }
             }
             Some(Err(_)) if exit != Exit::Healthy => {
-                Self::line(Weight::Unknown, "the cluster could not be read")
+                Self::line(ImpactLevel::Unknown, "the cluster could not be read")
             }
             Some(Err(refusal @ Refusal::Elsewhere(..))) => {
-                Self::line(Weight::Loss, &format!("refused: {refusal}"))
+                Self::line(ImpactLevel::Loss, &format!("refused: {refusal}"))
             }
-            Some(Err(refusal)) => Self::line(Weight::Unknown, &refusal.to_string()),
+            Some(Err(refusal)) => Self::line(ImpactLevel::Unknown, &refusal.to_string()),
             None => Self::without_plan(judgement),
         };
         (impact, exit)
@@ -104,21 +107,21 @@ impl Impact {
         if may_delete_unlisted_pvcs(judgement) {
             Self {
                 override_required: true,
-                ..Self::line(Weight::Unknown, UNCHECKED_DATA)
+                ..Self::line(ImpactLevel::Unknown, UNCHECKED_DATA)
             }
         } else if judgement.verdict == Verdict::Allowed && !judgement.is_recorded() {
             Self::default()
         } else {
             Self::line(
-                Weight::Unknown,
+                ImpactLevel::Unknown,
                 "the impact of this command is not assessed",
             )
         }
     }
 
-    fn line(weight: Weight, text: &str) -> Self {
+    fn line(weight: ImpactLevel, text: &str) -> Self {
         Self {
-            lines: vec![Fact::new(weight, text)],
+            lines: vec![ImpactLine::new(weight, text)],
             ..Self::default()
         }
     }

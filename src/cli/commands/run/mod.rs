@@ -19,9 +19,9 @@ use crate::{
         Tier,
         command::{Judgement, Verdict, is_asked, judge_line, judge_words},
     },
-    sources::kube::Pointer,
+    sources::kube::KubeconfigRef,
 };
-use confirmation::{Answer, confirm};
+use confirmation::{Confirmation, confirm};
 use explain::{Impact, print_json, print_text};
 
 /// Options of `run`.
@@ -63,7 +63,7 @@ enum Form {
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
 pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
-    let registry = approved(ctx).map_err(|why| {
+    let registry = approved(ctx).map_err(|err| {
         complain!("redbutton: {why}");
         Exit::Unreadable
     })?;
@@ -84,8 +84,8 @@ pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
 /// A message if the user's list cannot be read.
 pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, String> {
     let path = registry_file(ctx);
-    let own = Registry::read(&path).map_err(|why| format!("{}: {why}", path.display()))?;
-    Ok(Registry::bundled(&ctx.profile.approved).and(own))
+    let user_list = Registry::read(&path).map_err(|err| format!("{}: {err}", path.display()))?;
+    Ok(Registry::bundled(&ctx.profile.approved).and(user_list))
 }
 
 fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
@@ -114,9 +114,9 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     if args.explain {
         return explain(args, ctx, &judgement).await;
     }
-    let sees = match subprocess::sees(ctx, None) {
-        Ok(sees) => sees,
-        Err(why) => {
+    let kubeconfig = match subprocess::resolve_context(ctx, None) {
+        Ok(kubeconfig) => kubeconfig,
+        Err(err) => {
             complain!("redbutton: {why}; nothing was run");
             return Exit::Unreadable;
         }
@@ -124,9 +124,11 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     // pin the context, so that the command runs against the confirmed one even if the current
     // context changes
     let mut ctx = ctx.clone();
-    ctx.globals.context = sees.as_ref().map(|pointer| pointer.context.clone());
-    match let_through(args, &ctx, &judgement).await {
-        Ok(answer) => execute(&ctx, sees.as_ref(), &judgement, answer).await,
+    ctx.globals.context = kubeconfig
+        .as_ref()
+        .map(|kubeconfig| kubeconfig.context.clone());
+    match authorize(args, &ctx, &judgement).await {
+        Ok(confirmation) => execute(&ctx, kubeconfig.as_ref(), &judgement, confirmation).await,
         Err(exit) => exit,
     }
 }
@@ -135,16 +137,16 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
 ///
 /// # Errors
 /// The exit code if the command must not run, after the reason was printed.
-async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Answer, Exit> {
-    let (line, why) = (&judgement.line, &judgement.why);
+async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Confirmation, Exit> {
+    let (line, reason) = (&judgement.line, &judgement.why);
     let context = ctx.globals.context.as_deref().unwrap_or_default();
-    let looks = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
-    if ctx.read_only(context).is_some() && !looks {
+    let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
+    if ctx.read_only(context).is_some() && !is_read_only {
         complain!("redbutton: read-only: {line} is not run ({why})");
         return Err(Exit::Critical);
     }
     if !is_asked(judgement) && !confirmation::scale_deletes_data(ctx, judgement).await {
-        return Ok(Answer::default());
+        return Ok(Confirmation::default());
     }
     if !at_terminal() {
         complain!(
@@ -152,30 +154,30 @@ async fn let_through(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result
         );
         return Err(Exit::Critical);
     }
-    if let Some(why) = subprocess::missing(line).filter(|_| !judgement.shell) {
+    if let Some(err) = subprocess::missing(line).filter(|_| !judgement.shell) {
         complain!("redbutton: {why}; nothing was run");
         return Err(Exit::Unreadable);
     }
-    let damage = confirmation::of(ctx, &ctx.rules()?, judgement).await;
-    let damage = damage.map_err(|why| {
+    let impact = confirmation::assess(ctx, &ctx.rules()?, judgement).await;
+    let impact = impact.map_err(|err| {
         complain!("redbutton: not run: {why}");
         Exit::Critical
     })?;
-    let typed = confirm(judgement, &damage).map_err(|why| {
+    let typed = confirm(judgement, &impact).map_err(|suffix| {
         complain!("redbutton: not run{why}");
         Exit::Warnings
     })?;
-    damage.recheck(ctx).await.map_err(|err| {
+    impact.recheck(ctx).await.map_err(|err| {
         complain!("redbutton: not run: {err}");
         Exit::Critical
     })?;
     if let Some(pattern) = &args.learn {
         match learn(ctx, pattern, "allowed at the shell") {
             Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
-            Err(why) => complain!("redbutton: {why}"),
+            Err(err) => complain!("redbutton: {why}"),
         }
     }
-    Ok(damage.answered(judgement, &typed))
+    Ok(impact.into_confirmation(judgement, &typed))
 }
 
 async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
@@ -193,18 +195,24 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
 }
 
 /// Appends a pattern to the user's list of approved commands.
-pub(crate) fn learn(ctx: &Ctx, pattern: &str, why: &str) -> Result<(), String> {
+pub(crate) fn learn(ctx: &Ctx, pattern: &str, reason: &str) -> Result<(), String> {
     let file = registry_file(ctx);
     let date = ctx.now().strftime("%Y-%m-%d").to_string();
-    Registry::append(&file, pattern, &date, why).map_err(|why| format!("{}: {why}", file.display()))
+    Registry::append(&file, pattern, &date, reason)
+        .map_err(|err| format!("{}: {err}", file.display()))
 }
 
 /// Runs the command attached to the terminal, with a journal record before and after.
-async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answer: Answer) -> Exit {
-    let line = answer.command.as_ref().unwrap_or(&judgement.line);
-    let mut command = match subprocess::command(line, judgement.shell, ctx, sees) {
+async fn execute(
+    ctx: &Ctx,
+    kubeconfig: Option<&KubeconfigRef>,
+    judgement: &Judgement,
+    confirmation: Confirmation,
+) -> Exit {
+    let line = confirmation.command.as_ref().unwrap_or(&judgement.line);
+    let mut command = match subprocess::command(line, judgement.shell, ctx, kubeconfig) {
         Ok(command) => command,
-        Err(why) => {
+        Err(err) => {
             complain!("redbutton: {line}: {why}");
             return Exit::Unreadable;
         }
@@ -217,15 +225,15 @@ async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answe
         command: line.clone(),
         context: ctx.globals.context.clone().unwrap_or_default(),
         reason: judgement.why.clone(),
-        objects: answer.objects,
-        plan: answer.plan,
-        overridden: answer.overridden,
+        objects: confirmation.objects,
+        plan: confirmation.plan,
+        overridden: confirmation.overridden,
         ..Record::new(EntryKind::Intent, &id, &at)
     };
-    let begun = judgement.is_recorded().then(|| journal.begin(&intent));
-    let under_way = match begun.transpose() {
-        Ok(under_way) => under_way,
-        Err(why) => {
+    let recorded = judgement.is_recorded().then(|| journal.begin(&intent));
+    let in_flight = match recorded.transpose() {
+        Ok(in_flight) => in_flight,
+        Err(err) => {
             complain!(
                 "redbutton: {}: {why}; nothing was run",
                 journal.path().display()
@@ -233,20 +241,20 @@ async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answe
             return Exit::Unreadable;
         }
     };
-    let begun = Instant::now();
+    let started = Instant::now();
     let status = command.status().await;
-    if let Some(under_way) = under_way {
-        let took = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+    if let Some(in_flight) = in_flight {
+        let took = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let outcome = Record {
             command: line.clone(),
             result: match &status {
                 Ok(status) => status.to_string(),
-                Err(why) => format!("failed: {}", subprocess::unstarted(line, why)),
+                Err(err) => format!("failed: {}", subprocess::spawn_error(line, err)),
             },
             took_ms: Some(took),
             ..Record::new(EntryKind::Outcome, &id, &ctx.now().to_string())
         };
-        if let Err(why) = under_way.end(&outcome) {
+        if let Err(err) = in_flight.end(&outcome) {
             complain!("redbutton: {}: {why}", journal.path().display());
         }
     }
@@ -255,8 +263,8 @@ async fn execute(ctx: &Ctx, sees: Option<&Pointer>, judgement: &Judgement, answe
             let code = status.code().and_then(|code| u8::try_from(code).ok());
             Exit::Child(code.unwrap_or(1))
         }
-        Err(why) => {
-            complain!("redbutton: {}", subprocess::unstarted(line, &why));
+        Err(err) => {
+            complain!("redbutton: {}", subprocess::spawn_error(line, &err));
             Exit::Unreadable
         }
     }

@@ -72,7 +72,7 @@ pub fn risks<'a>(
     let mut positions = FxHashMap::default();
     for Incoming { request, .. } in incoming.iter().chain(victims).chain(&pending) {
         let at = *positions.entry(Rc::as_ptr(request)).or_insert_with(|| {
-            let reaches = reach(simulation, request);
+            let reaches = reachable_nodes(simulation, request);
             groups.push(Group {
                 request: request.clone(),
                 count: 0,
@@ -111,7 +111,7 @@ pub fn risks<'a>(
     incoming.iter().filter_map(risk).collect()
 }
 
-fn reach<'a>(simulation: &Simulation<'_, 'a>, request: &Request<'a>) -> Vec<bool> {
+fn reachable_nodes<'a>(simulation: &Simulation<'_, 'a>, request: &Request<'a>) -> Vec<bool> {
     let topology = simulation.topology(request);
     let reaches = |node: usize| {
         request.refusals[node].is_none()
@@ -325,7 +325,7 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             })
             .collect();
         // the nodes that satisfy all constraints but one, even if every rival is placed on them
-        let safe_but = |except: Option<usize>| -> Vec<usize> {
+        let safe_except = |except: Option<usize>| -> Vec<usize> {
             let is_safe = |node: &usize| {
                 skews.iter().enumerate().all(|(at, skew)| {
                     skew.domain(*node).is_some_and(|domain| {
@@ -335,9 +335,9 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             };
             nodes.iter().copied().filter(is_safe).collect()
         };
-        self.keeps_a_node(&safe_but(None))
+        self.keeps_a_node(&safe_except(None))
             || (skews.iter().enumerate())
-                .any(|(at, skew)| self.keeps_a_domain(skew, counted[at], &safe_but(Some(at))))
+                .any(|(at, skew)| self.keeps_a_domain(skew, counted[at], &safe_except(Some(at))))
     }
 
     /// The emptiest domain always meets a constraint. So the pod is blocked only if that domain has no node

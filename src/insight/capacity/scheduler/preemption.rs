@@ -31,14 +31,14 @@ pub(super) fn choose<'a>(
     nodes: impl Iterator<Item = usize>,
 ) -> Option<(usize, Vec<Victim<'a>>)> {
     /// Like kube-scheduler, stop after this many candidate nodes.
-    const ENOUGH: usize = 100;
+    const MAX_CANDIDATES: usize = 100;
     let spec = &request.pod.spec;
     if !spec.may_preempt() || spec.priority <= simulation.snapshot.lowest_priority {
         return None;
     }
     let options =
         nodes.filter_map(|node| Some((node, victims(simulation, request, topology, node)?)));
-    options.take(ENOUGH).min_by_key(|(_, victims)| {
+    options.take(MAX_CANDIDATES).min_by_key(|(_, victims)| {
         let priorities = || {
             victims
                 .iter()
@@ -128,17 +128,17 @@ fn lower_priority<'a>(
         violates_budget: false,
     });
     let mut candidates: Vec<_> = candidates.collect();
-    candidates.sort_by_key(|one| {
-        let meta = &one.pod.meta;
+    candidates.sort_by_key(|victim| {
+        let meta = &victim.pod.meta;
         (
-            Reverse(one.pod.spec.priority),
-            one.is_new,
+            Reverse(victim.pod.spec.priority),
+            victim.is_new,
             meta.created.time(),
             &meta.key,
         )
     });
     mark_budget_violations(inventory, &mut candidates);
-    candidates.sort_by_key(|one| !one.violates_budget);
+    candidates.sort_by_key(|victim| !victim.violates_budget);
     candidates
 }
 

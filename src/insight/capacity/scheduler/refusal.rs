@@ -64,9 +64,9 @@ impl Refusals {
     const NO_NODE: &str = "no schedulable node is left";
 
     /// Returns the reason that applies to the most nodes.
-    pub fn commonest(&self) -> String {
-        let most = self.0.iter().max_by_key(|(_, count)| **count);
-        most.map_or(Self::NO_NODE, |(reason, _)| reason).into()
+    pub fn most_common(&self) -> String {
+        let top = self.0.iter().max_by_key(|(_, count)| **count);
+        top.map_or(Self::NO_NODE, |(reason, _)| reason).into()
     }
 
     /// All reasons, as `not enough memory (2 nodes), taint gpu (1 node)`.

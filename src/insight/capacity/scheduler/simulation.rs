@@ -10,7 +10,7 @@ use super::{
     preemption::{self, Victim},
     refusal::Refusals,
     request::{Request, amounts},
-    snapshot::{CPU, MEMORY, is_open},
+    snapshot::{CPU, MEMORY, accepts_pods},
     topology::Topology,
 };
 use crate::domain::{Node, Pod, Taint};
@@ -63,7 +63,11 @@ impl<'s, 'a> Simulation<'s, 'a> {
         Self {
             snapshot,
             free: snapshot.free.clone(),
-            open: snapshot.nodes.iter().map(|node| is_open(node)).collect(),
+            open: snapshot
+                .nodes
+                .iter()
+                .map(|node| accepts_pods(node))
+                .collect(),
             removed: FxHashSet::default(),
             placed: Vec::new(),
             index: PodIndex::default(),
@@ -116,8 +120,8 @@ impl<'s, 'a> Simulation<'s, 'a> {
     /// ready.
     pub(super) fn tolerates(&self, pod: &Pod, at: usize) -> bool {
         let node = self.snapshot.nodes[at];
-        let closed = || Taint {
-            key: match node.unschedulable || is_open(node) {
+        let implied_taint = || Taint {
+            key: match node.unschedulable || accepts_pods(node) {
                 true => "node.kubernetes.io/unschedulable".into(),
                 false => "node.kubernetes.io/not-ready".into(),
             },
@@ -125,7 +129,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
             ..Taint::default()
         };
         node.taints.iter().all(|taint| pod.spec.tolerates(taint))
-            && (self.open[at] || pod.spec.tolerates(&closed()))
+            && (self.open[at] || pod.spec.tolerates(&implied_taint()))
     }
 
     /// Returns the current topology counts of the pods that affect a request.
@@ -275,8 +279,10 @@ impl<'s, 'a> Simulation<'s, 'a> {
             };
             match result {
                 Ok((_, victims)) => {
-                    let recreated = victims.iter().filter(|one| one.is_recreated());
-                    queue.extend(recreated.map(|one| one.victim.clone()));
+                    let recreated = victims
+                        .iter()
+                        .filter(|preemption| preemption.is_recreated());
+                    queue.extend(recreated.map(|preemption| preemption.victim.clone()));
                     preempted.extend(victims);
                     current = failed.len();
                 }

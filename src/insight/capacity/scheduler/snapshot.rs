@@ -101,7 +101,9 @@ impl<'a> Snapshot<'a> {
     }
 
     pub(super) fn resource(&self, name: &str) -> Option<usize> {
-        self.resources.iter().position(|known| **known == *name)
+        self.resources
+            .iter()
+            .position(|resource| **resource == *name)
     }
 
     /// The value of a topology key on a node.
@@ -165,7 +167,7 @@ pub(super) fn other_resources(spec: &PodSpec) -> Vec<&str> {
 }
 
 /// Whether a node is ready and not cordoned.
-pub(super) fn is_open(node: &Node) -> bool {
+pub(super) fn accepts_pods(node: &Node) -> bool {
     !node.unschedulable && node.conditions.as_slice().holds("Ready")
 }
 

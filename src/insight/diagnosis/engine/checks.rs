@@ -16,12 +16,12 @@ impl Context<'_> {
     /// Records a check under the title that matches its result.
     pub fn expect(
         &mut self,
-        good: bool,
+        passed: bool,
         passed_title: impl Into<String>,
         failed_title: impl Into<String>,
         detail: impl Into<String>,
     ) {
-        if good {
+        if passed {
             self.pass(passed_title, detail);
         } else {
             self.fail(failed_title, detail);

@@ -5,7 +5,7 @@ use std::{cell::RefCell, collections::BTreeSet, sync::Arc};
 use crate::{
     domain::{Claim, Event, Freshness, HasMeta, Kind, LogKey, Meta, ObjectRef, Text, Time},
     insight::diagnosis::{
-        Case, Check, CheckResult, Evidence, Facts,
+        Check, CheckResult, DiagnosisInput, Evidence, Facts,
         engine::{
             facts,
             inputs::Inputs,
@@ -20,17 +20,17 @@ use crate::{
 
 /// Maximum depth of a chain of objects. No real chain is longer: pod, PVC, provisioner, its pod,
 /// its Secret.
-const DEEPEST: usize = 6;
+const MAX_DEPTH: usize = 6;
 /// An event that is this many seconds older than a newer one with the same reason is superseded.
 /// This exceeds the longest backoff between retries.
-const OVER: i64 = 1200;
+const SUPERSEDED_AFTER_SECONDS: i64 = 1200;
 /// The confidence of a note.
-const NOTE: f64 = 0.25;
+const NOTE_CONFIDENCE: f64 = 0.25;
 
 /// The diagnosis of one subject.
 pub(crate) struct Context<'a> {
     /// The input of the diagnosis.
-    pub case: Case<'a>,
+    pub case: DiagnosisInput<'a>,
     /// Causes found so far.
     pub findings: Vec<Finding>,
     /// Checks that were run.
@@ -47,7 +47,7 @@ pub(crate) struct Context<'a> {
 
 impl<'a> Context<'a> {
     /// Creates a diagnosis that shares `memo` with others.
-    pub fn new(case: Case<'a>, memo: &Arc<Memo>) -> Self {
+    pub fn new(case: DiagnosisInput<'a>, memo: &Arc<Memo>) -> Self {
         Self {
             case,
             findings: Vec::new(),
@@ -66,14 +66,14 @@ impl<'a> Context<'a> {
     }
 
     /// Runs `examine` one level deeper, at most once per object. Returns whether it added findings.
-    pub fn descend(&mut self, object: &ObjectRef, cx: impl FnOnce(&mut Self)) -> bool {
-        if self.depth >= DEEPEST || !self.seen.insert(object.clone()) {
+    pub fn descend(&mut self, object: &ObjectRef, examine: impl FnOnce(&mut Self)) -> bool {
+        if self.depth >= MAX_DEPTH || !self.seen.insert(object.clone()) {
             return false;
         }
         self.depends_on(&object.key.namespace);
         let before = self.findings.len();
         self.depth += 1;
-        cx(self);
+        examine(self);
         self.depth -= 1;
         self.findings.len() > before
     }
@@ -91,10 +91,12 @@ impl<'a> Context<'a> {
     /// Returns the examined PVCs that are still pending.
     pub fn pending_claims(&self) -> impl Iterator<Item = &'a Claim> {
         let claims = &self.inventory().claims;
-        let seen = self.seen().filter(|one| *one.kind == *Kind::Claim.as_str());
-        let seen = seen.filter_map(|one| claims.get(&one.key));
-        seen.map(|one| &**one)
-            .filter(|one| &*one.phase == "Pending")
+        let seen = self
+            .seen()
+            .filter(|object| *object.kind == *Kind::Claim.as_str());
+        let seen = seen.filter_map(|object| claims.get(&object.key));
+        seen.map(|claim| &**claim)
+            .filter(|claim| &*claim.phase == "Pending")
     }
 
     /// Marks an object as examined.
@@ -106,12 +108,12 @@ impl<'a> Context<'a> {
     /// contradict. Returns the number of resulting findings.
     pub fn match_runbooks(&mut self, signal: &Signal) -> usize {
         let runbooks = self.case.runbooks;
-        let whole = format!("{}{}", signal.text, signal.rest);
+        let full_text = format!("{}{}", signal.text, signal.rest);
         let mut proposals: Vec<_> = runbooks
             .proposals(&signal.topic, &signal.text, signal.exit)
             .collect();
         if proposals.is_empty() && !signal.rest.is_empty() {
-            proposals.extend(runbooks.proposals(&signal.topic, &whole, signal.exit));
+            proposals.extend(runbooks.proposals(&signal.topic, &full_text, signal.exit));
         }
         let mut count = 0;
         for (hit, conditions) in proposals {
@@ -119,14 +121,14 @@ impl<'a> Context<'a> {
             if !runbook.applies.is_empty() && !runbook.applies.contains(&signal.object.kind) {
                 continue;
             }
-            let (confirmed, of_objects) =
+            let (confirmed, object_facts) =
                 match facts::agreement(self.inventory(), signal, conditions) {
                     Agreement::Contradicted => continue,
                     Agreement::Open(facts) => (false, facts),
                     Agreement::Confirmed(facts) => (true, facts),
                 };
             let mut facts = self.names(&signal.object);
-            facts.extend(of_objects);
+            facts.extend(object_facts);
             facts.extend(signal.facts.clone());
             facts.extend(hit.facts.clone());
             if let Some(address) = placeholders::address(&signal.text) {
@@ -137,7 +139,7 @@ impl<'a> Context<'a> {
             if let Some(variable) = signal
                 .log
                 .as_ref()
-                .and_then(|_| placeholders::variable(&whole))
+                .and_then(|_| placeholders::variable(&full_text))
             {
                 facts.entry("variable".into()).or_insert(variable);
             }
@@ -175,12 +177,12 @@ impl<'a> Context<'a> {
         self.report(
             cause,
             object,
-            if fault { confidence } else { NOTE },
+            if fault { confidence } else { NOTE_CONFIDENCE },
             evidence,
             facts,
         );
-        for found in &mut self.findings[before..] {
-            found.is_note = !fault;
+        for finding in &mut self.findings[before..] {
+            finding.is_note = !fault;
         }
         fault
     }
@@ -226,33 +228,33 @@ impl<'a> Context<'a> {
         let same = self
             .findings
             .iter_mut()
-            .find(|held| held.cause == finding.cause && held.object == finding.object);
-        let Some(held) = same else {
+            .find(|existing| existing.cause == finding.cause && existing.object == finding.object);
+        let Some(existing) = same else {
             self.findings.push(finding);
             return;
         };
         for evidence in finding.evidence {
-            let known = held
+            let is_duplicate = existing
                 .evidence
                 .iter()
-                .any(|one| one.quote == evidence.quote && one.from == evidence.from);
-            if !known && held.evidence.len() < 8 {
-                held.evidence.push(evidence);
+                .any(|other| other.quote == evidence.quote && other.from == evidence.from);
+            if !is_duplicate && existing.evidence.len() < 8 {
+                existing.evidence.push(evidence);
             }
         }
-        let is_surer = finding.confidence > held.confidence;
+        let is_more_confident = finding.confidence > existing.confidence;
         for (name, value) in finding.facts {
-            if is_surer || !held.facts.contains_key(&name) {
-                held.facts.insert(name, value);
+            if is_more_confident || !existing.facts.contains_key(&name) {
+                existing.facts.insert(name, value);
             }
         }
-        if is_surer {
-            held.confidence = finding.confidence;
-            held.runbook = finding.runbook;
+        if is_more_confident {
+            existing.confidence = finding.confidence;
+            existing.runbook = finding.runbook;
         }
-        held.symptom &= finding.symptom;
-        held.confirmed |= finding.confirmed;
-        held.is_note &= finding.is_note;
+        existing.symptom &= finding.symptom;
+        existing.confirmed |= finding.confirmed;
+        existing.is_note &= finding.is_note;
     }
 
     /// Adds evidence to every finding of a cause.
@@ -260,11 +262,15 @@ impl<'a> Context<'a> {
         for finding in self
             .findings
             .iter_mut()
-            .filter(|held| *held.cause == *cause)
+            .filter(|finding| *finding.cause == *cause)
         {
-            for one in evidence {
-                if !finding.evidence.iter().any(|held| held.quote == one.quote) {
-                    finding.evidence.push(one.clone());
+            for item in evidence {
+                if !finding
+                    .evidence
+                    .iter()
+                    .any(|existing| existing.quote == item.quote)
+                {
+                    finding.evidence.push(item.clone());
                 }
             }
         }
@@ -275,82 +281,95 @@ impl<'a> Context<'a> {
     pub fn demote_if_deeper(&mut self, shallow: &str, before: usize) -> bool {
         let deeper: Vec<Text> = self.findings[before.min(self.findings.len())..]
             .iter()
-            .filter(|found| !found.symptom && found.confidence >= 0.7 && *found.cause != *shallow)
-            .map(|found| found.cause.clone())
+            .filter(|finding| {
+                !finding.symptom && finding.confidence >= 0.7 && *finding.cause != *shallow
+            })
+            .map(|finding| finding.cause.clone())
             .collect();
         if deeper.is_empty() {
             return false;
         }
-        let mut proof = Vec::new();
-        for found in self
+        let mut evidence = Vec::new();
+        for finding in self
             .findings
             .iter_mut()
-            .filter(|found| *found.cause == *shallow)
+            .filter(|finding| *finding.cause == *shallow)
         {
-            found.confidence = found.confidence.min(0.6);
-            if proof.is_empty() {
-                proof.extend(found.evidence.iter().take(2).cloned());
+            finding.confidence = finding.confidence.min(0.6);
+            if evidence.is_empty() {
+                evidence.extend(finding.evidence.iter().take(2).cloned());
             }
         }
         for cause in deeper {
-            self.support(&cause, &proof);
+            self.support(&cause, &evidence);
         }
         true
     }
 
     /// Limits the confidence of a cause, for example because it rests on data that could not be
     /// read.
-    pub fn cap_confidence(&mut self, cause: &str, most: f64) {
-        for found in self.findings.iter_mut().filter(|one| *one.cause == *cause) {
-            found.confidence = found.confidence.min(most);
+    pub fn cap_confidence(&mut self, cause: &str, limit: f64) {
+        for finding in self
+            .findings
+            .iter_mut()
+            .filter(|finding| *finding.cause == *cause)
+        {
+            finding.confidence = finding.confidence.min(limit);
         }
     }
 
     /// Like `cap_confidence`, but only for findings on one object.
-    pub fn cap_confidence_at(&mut self, object: &ObjectRef, cause: &str, most: f64) {
-        let there = self.findings.iter_mut().filter(|one| one.object == *object);
-        for found in there.filter(|one| *one.cause == *cause) {
-            found.confidence = found.confidence.min(most);
+    pub fn cap_confidence_at(&mut self, object: &ObjectRef, cause: &str, limit: f64) {
+        let on_object = self
+            .findings
+            .iter_mut()
+            .filter(|finding| finding.object == *object);
+        for finding in on_object.filter(|finding| *finding.cause == *cause) {
+            finding.confidence = finding.confidence.min(limit);
         }
     }
 
     /// Whether a cause that is neither a symptom nor a note was found with at least this
     /// confidence.
-    pub fn knows(&self, least: f64) -> bool {
-        self.findings
-            .iter()
-            .any(|found| !found.symptom && !found.is_note && found.confidence >= least)
+    pub fn has_root_cause(&self, min_confidence: f64) -> bool {
+        self.findings.iter().any(|finding| {
+            !finding.symptom && !finding.is_note && finding.confidence >= min_confidence
+        })
     }
 
     /// Whether a cause whose id starts with `cause` was found with a confidence of at least 0.5.
-    pub fn blames(&self, cause: &str) -> bool {
+    pub fn has_cause(&self, cause: &str) -> bool {
         self.findings
             .iter()
-            .any(|found| found.cause.starts_with(cause) && found.confidence >= 0.5)
+            .any(|finding| finding.cause.starts_with(cause) && finding.confidence >= 0.5)
     }
 
     /// Records a check.
-    pub fn check(&mut self, title: impl Into<String>, good: bool, detail: impl Into<String>) {
-        let result = if good {
+    pub fn check(&mut self, title: impl Into<String>, passed: bool, detail: impl Into<String>) {
+        let result = if passed {
             CheckResult::Pass
         } else {
             CheckResult::Fail
         };
-        self.note(Check::new(title, result, detail));
+        self.record_check(Check::new(title, result, detail));
     }
 
     /// Records a check that could not be run.
-    pub fn unknown(&mut self, title: impl Into<String>, why: impl Into<String>) {
-        self.note(Check::new(title, CheckResult::Unknown, why));
+    pub fn unknown(&mut self, title: impl Into<String>, reason: impl Into<String>) {
+        self.record_check(Check::new(title, CheckResult::Unknown, reason));
     }
 
     /// Records a check that does not apply here.
-    pub fn skip(&mut self, title: &str, why: &str) {
-        self.note(Check::new(title, CheckResult::Skipped, why));
+    pub fn skip(&mut self, title: &str, reason: &str) {
+        self.record_check(Check::new(title, CheckResult::Skipped, reason));
     }
 
-    fn note(&mut self, check: Check) {
-        if !self.checks.iter().any(|held| held.title == check.title) {
+    fn record_check(&mut self, check: Check) {
+        if !self
+            .checks
+            .iter()
+            .any(|existing| existing.title == check.title)
+        {
             self.checks.push(check);
         }
     }
@@ -379,7 +398,7 @@ impl<'a> Context<'a> {
 
     /// Returns the placeholder values for an object.
     pub fn names(&self, object: &ObjectRef) -> Facts {
-        placeholders::of(&self.case, object)
+        placeholders::for_object(&self.case, object)
     }
 
     /// Returns the events about an object, oldest first.
@@ -393,24 +412,24 @@ impl<'a> Context<'a> {
         &mut self,
         kind: &str,
         meta: &Meta,
-        chosen: impl Fn(&Event) -> bool,
+        is_selected: impl Fn(&Event) -> bool,
     ) -> usize {
         let mut hits = 0;
-        let mut told: Vec<(Text, Option<Time>)> = Vec::new();
+        let mut matched: Vec<(Text, Option<Time>)> = Vec::new();
         let events = self.inventory().events_about(kind, meta);
         for event in events.iter().copied().rev() {
-            let over = told.iter().any(|(reason, newer)| {
+            let superseded = matched.iter().any(|(reason, newer)| {
                 *reason == event.reason
-                    && newer
-                        .zip(event.last)
-                        .is_some_and(|(newer, last)| newer.duration_since(last).as_secs() > OVER)
+                    && newer.zip(event.last).is_some_and(|(newer, last)| {
+                        newer.duration_since(last).as_secs() > SUPERSEDED_AFTER_SECONDS
+                    })
             });
-            if over || is_ended(event, &events) || !chosen(event) {
+            if superseded || is_resolved(event, &events) || !is_selected(event) {
                 continue;
             }
             let hit = self.match_runbooks(&Signal::event(event));
             if hit > 0 {
-                told.push((event.reason.clone(), event.last));
+                matched.push((event.reason.clone(), event.last));
             }
             hits += hit;
         }
@@ -419,7 +438,7 @@ impl<'a> Context<'a> {
 }
 
 /// Pairs of a failure reason and the success reason that resolves it.
-const ENDED_BY: [(&str, &str); 6] = [
+const RESOLVED_BY: [(&str, &str); 6] = [
     ("FailedAttachVolume", "SuccessfulAttachVolume"),
     ("ProvisioningFailed", "ProvisioningSucceeded"),
     ("VolumeResizeFailed", "VolumeResizeSuccessful"),
@@ -430,8 +449,11 @@ const ENDED_BY: [(&str, &str); 6] = [
 
 /// Whether a later success event resolved a failure event. If the failure names a volume, the
 /// success must name it too.
-pub(crate) fn is_ended(event: &Event, events: &[&std::sync::Arc<Event>]) -> bool {
-    let Some((_, success)) = ENDED_BY.iter().find(|(bad, _)| *event.reason == **bad) else {
+pub(crate) fn is_resolved(event: &Event, events: &[&std::sync::Arc<Event>]) -> bool {
+    let Some((_, success)) = RESOLVED_BY
+        .iter()
+        .find(|(failure, _)| *event.reason == **failure)
+    else {
         return false;
     };
     let volume = event

@@ -26,10 +26,10 @@ pub(crate) fn agreement(
     let volumes = object
         .as_ref()
         .map_or_else(Vec::new, |object| volumes_of(inventory, object, signal));
-    let with = |volume: &Facts| {
+    let check_volume = |volume: &Facts| {
         let value = |fact: &str| {
-            let own = || value_at(object.as_ref()?, signal, fact);
-            volume.get(fact).cloned().or_else(own)
+            let from_object = || value_at(object.as_ref()?, signal, fact);
+            volume.get(fact).cloned().or_else(from_object)
         };
         let agreement = wanted.check(value);
         let of_volume = |facts: Facts| volume.clone().into_iter().chain(facts).collect();
@@ -41,15 +41,15 @@ pub(crate) fn agreement(
     };
     volumes
         .iter()
-        .map(with)
+        .map(check_volume)
         .max()
-        .unwrap_or_else(|| with(&Facts::new()))
+        .unwrap_or_else(|| check_volume(&Facts::new()))
 }
 
 fn value_at(object: &Object, signal: &Signal, fact: &str) -> Option<String> {
     match (object, fact) {
         (_, "kind") => Some(object.kind().to_owned()),
-        (Object::Pod(pod), _) => of_pod(pod, signal, fact),
+        (Object::Pod(pod), _) => pod_fact(pod, signal, fact),
         (Object::Service(service), "spec.type") => Some(service.kind.to_string()),
         (Object::Claim(claim), "phase") => Some(claim.phase.to_string()),
         (Object::Custom(custom), "phase") => custom.text("status.phase").map(str::to_owned),
@@ -61,9 +61,9 @@ fn value_at(object: &Object, signal: &Signal, fact: &str) -> Option<String> {
     }
 }
 
-fn of_pod(pod: &Pod, signal: &Signal, fact: &str) -> Option<String> {
+fn pod_fact(pod: &Pod, signal: &Signal, fact: &str) -> Option<String> {
     let container = container_of(pod, signal);
-    let status = container.and_then(|one| pod.status_of(&one.name));
+    let status = container.and_then(|container| pod.status_of(&container.name));
     Some(match fact {
         "phase" => pod.phase.to_string(),
         "node" => pod.node.as_ref()?.to_string(),
@@ -75,18 +75,24 @@ fn of_pod(pod: &Pod, signal: &Signal, fact: &str) -> Option<String> {
             ContainerState::Waiting { reason, .. } => reason.to_string(),
             _ => String::new(),
         },
-        "ended" => log_tail::ended(status?).map_or_else(String::new, |end| end.reason.to_string()),
+        "ended" => log_tail::last_termination(status?)
+            .map_or_else(String::new, |end| end.reason.to_string()),
         "read_only_root" => (container?.security.read_only_root == Some(true)).to_string(),
         "memory_limit" => container?
             .limits
             .get("memory")
             .map_or_else(String::new, Quantity::in_manifest),
         "non_root" => {
-            let (own, shared) = (&container?.security, &pod.spec.security);
-            let by_user = own.run_as_user.or(shared.run_as_user).map(|user| user != 0);
-            let demanded = own.run_as_non_root.or(shared.run_as_non_root);
+            let (container_context, pod_context) = (&container?.security, &pod.spec.security);
+            let by_user = container_context
+                .run_as_user
+                .or(pod_context.run_as_user)
+                .map(|user| user != 0);
+            let required = container_context
+                .run_as_non_root
+                .or(pod_context.run_as_non_root);
             by_user
-                .or(demanded.filter(|demanded| *demanded))?
+                .or(required.filter(|required| *required))?
                 .to_string()
         }
         "low_port" => match ports::declared_or_probed(container?).min()? {
@@ -103,12 +109,12 @@ fn container_of<'p>(pod: &'p Pod, signal: &Signal) -> Option<&'p Container> {
     let named = signal.facts.get("container").map(String::as_str).or(of_log);
     let unready = || {
         pod.all_statuses()
-            .find(|one| !one.ready)
-            .map(|one| &*one.name)
+            .find(|status| !status.ready)
+            .map(|status| &*status.name)
     };
     match named.or_else(unready) {
         Some(name) => pod.spec.container(name),
-        None => pod.spec.containers.first().map(|one| &**one),
+        None => pod.spec.containers.first().map(|container| &**container),
     }
 }
 
@@ -116,26 +122,26 @@ fn container_of<'p>(pod: &'p Pod, signal: &Signal) -> Option<&'p Container> {
 /// object.
 fn volumes_of(inventory: &Inventory, object: &Object, signal: &Signal) -> Vec<Facts> {
     let pod = match object {
-        Object::Claim(claim) => return vec![of_claim(inventory, &claim.meta.key)],
+        Object::Claim(claim) => return vec![claim_facts(inventory, &claim.meta.key)],
         Object::Pod(pod) => pod,
         _ => return Vec::new(),
     };
-    let typed = |word: &str| Facts::from([("volume_type".into(), word.into())]);
-    let mut all: Vec<(&str, Facts)> = Vec::new();
+    let typed = |volume_type: &str| Facts::from([("volume_type".into(), volume_type.into())]);
+    let mut volumes: Vec<(&str, Facts)> = Vec::new();
     let mut claims = pod.claims();
     for volume in &pod.spec.volumes {
         let facts = match &volume.source {
             VolumeSource::Claim { .. } | VolumeSource::Ephemeral { .. } => {
-                claims.next().map(|key| of_claim(inventory, &key))
+                claims.next().map(|key| claim_facts(inventory, &key))
             }
             VolumeSource::Nfs(..) => Some(typed("nfs")),
             VolumeSource::HostPath(..) => Some(typed("local")),
             VolumeSource::Csi(driver, _) => {
-                Some(type_by_words(driver).map_or_else(Facts::new, typed))
+                Some(volume_type_from_name(driver).map_or_else(Facts::new, typed))
             }
             _ => None,
         };
-        all.extend(facts.map(|facts| (volume.name.as_str(), facts)));
+        volumes.extend(facts.map(|facts| (volume.name.as_str(), facts)));
     }
     let is_named = |(name, facts): &(&str, Facts)| {
         let mut names = facts
@@ -145,19 +151,19 @@ fn volumes_of(inventory: &Inventory, object: &Object, signal: &Signal) -> Vec<Fa
             .chain([*name]);
         names.any(|name| signal.text.contains(&format!("volume \"{name}\"")))
     };
-    if all.iter().any(is_named) {
-        all.retain(is_named);
+    if volumes.iter().any(is_named) {
+        volumes.retain(is_named);
     }
     // A driver's log, and an event that names an unknown volume, refer to some other volume.
     let is_own = signal.topic != "log:driver" && !signal.text.contains("volume \"");
-    match (all.is_empty(), is_own) {
+    match (volumes.is_empty(), is_own) {
         (true, true) => vec![typed("none")],
         _ if signal.topic == "log:driver" => Vec::new(),
-        _ => all.into_iter().map(|(_, facts)| facts).collect(),
+        _ => volumes.into_iter().map(|(_, facts)| facts).collect(),
     }
 }
 
-fn of_claim(inventory: &Inventory, key: &Key) -> Facts {
+fn claim_facts(inventory: &Inventory, key: &Key) -> Facts {
     let mut facts = Facts::from([("claim".into(), key.name.to_string())]);
     let Some(claim) = inventory.claims.get(key) else {
         return facts;
@@ -181,7 +187,7 @@ fn of_claim(inventory: &Inventory, key: &Key) -> Facts {
         add("driver", &class.provisioner);
         add(
             "volume_type",
-            type_by_words(&class.provisioner).unwrap_or_default(),
+            volume_type_from_name(&class.provisioner).unwrap_or_default(),
         );
     }
     if let Some(volume) = inventory.volumes.find("", &claim.volume) {
@@ -211,15 +217,17 @@ fn volume_type(volume: &Volume) -> Option<&'static str> {
                 return Some("nfs");
             }
             let attached_by = attributes.get("node_attach_driver");
-            let words = attached_by.into_iter().chain([driver, fs]);
-            words.into_iter().find_map(|text| type_by_words(text))
+            let names = attached_by.into_iter().chain([driver, fs]);
+            names
+                .into_iter()
+                .find_map(|text| volume_type_from_name(text))
         }
         Backend::Other => None,
     }
 }
 
 /// Infers the volume type from the name of a driver or file system.
-fn type_by_words(text: &str) -> Option<&'static str> {
+fn volume_type_from_name(text: &str) -> Option<&'static str> {
     const TYPES: [(&str, &[&str]); 5] = [
         ("nfs", &["nfs", "efs."]),
         ("smb", &["smb", "cifs"]),
@@ -235,6 +243,6 @@ fn type_by_words(text: &str) -> Option<&'static str> {
     ];
     let found = TYPES
         .iter()
-        .find(|(_, words)| words.iter().any(|word| text.contains(word)));
+        .find(|(_, keywords)| keywords.iter().any(|keyword| text.contains(keyword)));
     found.map(|(name, _)| *name)
 }

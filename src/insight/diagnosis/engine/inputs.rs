@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{Text, Time},
-    insight::diagnosis::Case,
+    insight::diagnosis::DiagnosisInput,
 };
 
 /// Maximum lifetime of a cached result, in seconds. A rule may have searched for an object that did
 /// not exist yet.
-const LONGEST: i64 = 300;
+const MAX_LIFETIME: i64 = 300;
 /// Minimum lifetime of a cached result whose inputs have not changed, in seconds.
-const SHORTEST: i64 = 10;
+const MIN_LIFETIME: i64 = 10;
 /// In a cluster with more pods than this, changes outside the namespaces that a diagnosis read are
 /// noticed after a delay.
-const LARGE: i64 = 1000;
+const LARGE_CLUSTER_PODS: i64 = 1000;
 /// That delay is one second for this many pods.
-const PODS_A_SECOND: i64 = 50;
+const PODS_PER_DELAY_SECOND: i64 = 50;
 
 /// The inputs of one or several diagnoses.
 #[derive(Clone, Debug)]
@@ -33,7 +33,7 @@ impl Default for Inputs {
         Self {
             namespaces: BTreeSet::new(),
             cluster: false,
-            lifetime: LONGEST,
+            lifetime: MAX_LIFETIME,
         }
     }
 }
@@ -52,7 +52,7 @@ impl Inputs {
     /// Records that a rule compared an age with a threshold. The result is cached for a quarter of
     /// that age, which bounds how late a crossed threshold is noticed.
     pub(crate) fn add_age(&mut self, seconds: i64) {
-        self.lifetime = self.lifetime.min((seconds / 4).max(SHORTEST));
+        self.lifetime = self.lifetime.min((seconds / 4).max(MIN_LIFETIME));
     }
 
     pub(crate) fn add(&mut self, other: &Self) {
@@ -69,7 +69,7 @@ impl Inputs {
     }
 
     /// Captures the current state of the inputs.
-    pub(crate) fn stamp(self, case: &Case<'_>) -> Stamp {
+    pub(crate) fn stamp(self, case: &DiagnosisInput<'_>) -> Stamp {
         Stamp {
             local: self.local_version(case),
             cluster: cluster_version(case),
@@ -78,13 +78,16 @@ impl Inputs {
         }
     }
 
-    fn local_version(&self, case: &Case<'_>) -> u64 {
-        let of = |namespace: &Text| {
+    fn local_version(&self, case: &DiagnosisInput<'_>) -> u64 {
+        let version_of = |namespace: &Text| {
             case.inventory
                 .changes_in(namespace)
                 .wrapping_add(case.logs.fingerprint_of(namespace))
         };
-        self.namespaces.iter().map(of).fold(0, u64::wrapping_add)
+        self.namespaces
+            .iter()
+            .map(version_of)
+            .fold(0, u64::wrapping_add)
     }
 }
 
@@ -99,29 +102,31 @@ pub(crate) struct Stamp {
 
 impl Stamp {
     /// Whether the cached result is still valid. `is_fault` is whether the result reports a fault.
-    pub(crate) fn is_current(&self, case: &Case<'_>, is_fault: bool) -> bool {
+    pub(crate) fn is_current(&self, case: &DiagnosisInput<'_>, is_fault: bool) -> bool {
         let age = case.now.duration_since(self.at).as_secs();
         // Delay recomputation: a large cluster always changes somewhere, and a known fault always
         // has recent timestamps.
         let pods = i64::try_from(case.inventory.pods.len()).unwrap_or(i64::MAX);
-        let settling = if pods > LARGE {
-            (pods / PODS_A_SECOND).min(LONGEST)
+        let delay = if pods > LARGE_CLUSTER_PODS {
+            (pods / PODS_PER_DELAY_SECOND).min(MAX_LIFETIME)
         } else {
             0
         };
         let lifetime = if is_fault {
-            self.inputs.lifetime.max(settling)
+            self.inputs.lifetime.max(delay)
         } else {
             self.inputs.lifetime
         };
-        let elsewhere =
-            self.inputs.cluster && age >= settling && cluster_version(case) != self.cluster;
-        (0..lifetime).contains(&age) && !elsewhere && self.inputs.local_version(case) == self.local
+        let cluster_changed =
+            self.inputs.cluster && age >= delay && cluster_version(case) != self.cluster;
+        (0..lifetime).contains(&age)
+            && !cluster_changed
+            && self.inputs.local_version(case) == self.local
     }
 }
 
-fn cluster_version(case: &Case<'_>) -> u64 {
+fn cluster_version(case: &DiagnosisInput<'_>) -> u64 {
     case.inventory
-        .substance()
+        .version_without_repeats()
         .wrapping_add(case.logs.fingerprint())
 }

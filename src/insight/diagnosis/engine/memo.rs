@@ -9,7 +9,7 @@ use crate::{
     domain::{Custom, LogBook, LogKey, Pod, Service, Text, Workload},
     insight::{
         diagnosis::{
-            Case,
+            DiagnosisInput,
             engine::namespace_index::NamespaceIndex,
             logs::{digest::Digest, mentions::Mentions},
         },
@@ -40,10 +40,13 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Memo {
     /// Returns the digest of a fetched log.
-    pub(crate) fn digest(&self, case: &Case<'_>, key: &LogKey) -> Option<Arc<Digest>> {
+    pub(crate) fn digest(&self, case: &DiagnosisInput<'_>, key: &LogKey) -> Option<Arc<Digest>> {
         let (text, hash) = case.logs.hashed(key)?;
         let mut digests = locked(&self.digests);
-        if let Some((_, digest)) = digests.get(key).filter(|(known, _)| *known == hash) {
+        if let Some((_, digest)) = digests
+            .get(key)
+            .filter(|(cached_hash, _)| *cached_hash == hash)
+        {
             return Some(digest.clone());
         }
         let digest = Arc::new(Digest::of(text, case.runbooks));
@@ -67,8 +70,8 @@ impl Memo {
         let mut addresses = locked(&self.addresses);
         let index = addresses.get_or_insert_with(|| {
             let pairs = inventory.services.iter().flat_map(|service| {
-                let own = service.balancer.iter().chain([&service.cluster_ip]);
-                own.map(move |address| (address.clone(), service.clone()))
+                let service_addresses = service.balancer.iter().chain([&service.cluster_ip]);
+                service_addresses.map(move |address| (address.clone(), service.clone()))
             });
             Arc::new(pairs.collect())
         });
@@ -76,10 +79,10 @@ impl Memo {
     }
 
     /// Returns the unfinished pods whose name contains `part`.
-    pub(crate) fn pods_named(&self, inventory: &Inventory, word: &str) -> Vec<Arc<Pod>> {
+    pub(crate) fn pods_named(&self, inventory: &Inventory, part: &str) -> Vec<Arc<Pod>> {
         let mut searches = locked(&self.pods_named);
-        let found = searches.entry(word.to_owned()).or_insert_with(|| {
-            let finder = memchr::memmem::Finder::new(word);
+        let found = searches.entry(part.to_owned()).or_insert_with(|| {
+            let finder = memchr::memmem::Finder::new(part);
             let named = inventory
                 .pods
                 .iter()
@@ -102,12 +105,12 @@ impl Memo {
     }
 
     /// Returns the custom resources whose status reports a problem.
-    pub(crate) fn failing_resources(&self, case: &Case<'_>) -> Arc<[Arc<Custom>]> {
+    pub(crate) fn failing_resources(&self, case: &DiagnosisInput<'_>) -> Arc<[Arc<Custom>]> {
         let mut failing = locked(&self.failing);
         let found = failing.get_or_insert_with(|| {
-            let fails = |one: &&Arc<Custom>| {
+            let fails = |resource: &&Arc<Custom>| {
                 matches!(
-                    status::of(case.inventory, one, case.now),
+                    status::of(case.inventory, resource, case.now),
                     Status::Failing(_)
                 )
             };
@@ -121,10 +124,13 @@ impl Memo {
     }
 
     /// Returns the names mentioned in the error lines of all fetched logs.
-    pub(crate) fn mentions(&self, case: &Case<'_>) -> Arc<Mentions> {
+    pub(crate) fn mentions(&self, case: &DiagnosisInput<'_>) -> Arc<Mentions> {
         let version = case.logs.fingerprint();
         let mut mentions = locked(&self.mentions);
-        if let Some((_, index)) = mentions.as_ref().filter(|(known, _)| *known == version) {
+        if let Some((_, index)) = mentions
+            .as_ref()
+            .filter(|(cached_version, _)| *cached_version == version)
+        {
             return index.clone();
         }
         let digests = case
@@ -137,7 +143,7 @@ impl Memo {
     }
 
     /// Drops the inventory indexes, and the digests of logs that were removed.
-    pub(crate) fn next_survey(&self, logs: &LogBook) {
+    pub(crate) fn next_scan(&self, logs: &LogBook) {
         locked(&self.namespaces).clear();
         *locked(&self.addresses) = None;
         *locked(&self.failing) = None;

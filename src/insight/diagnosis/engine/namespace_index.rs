@@ -25,7 +25,7 @@ pub(crate) struct NamespaceIndex {
     clients: OnceLock<FxHashMap<String, Vec<Arc<Workload>>>>,
     all_workloads: Vec<Arc<Workload>>,
     /// Services that have a selector and select no ready pod.
-    silent: OnceLock<Vec<Arc<Service>>>,
+    without_ready_pods: OnceLock<Vec<Arc<Service>>>,
     all_services: Vec<Arc<Service>>,
 }
 
@@ -38,7 +38,7 @@ fn add<T>(index: &mut FxHashMap<Label, Vec<Arc<T>>>, labels: &Labels, object: &A
     }
 }
 
-fn under<'a, T>(index: &'a FxHashMap<Label, Vec<T>>, (key, value): (&Text, &Text)) -> &'a [T] {
+fn with_label<'a, T>(index: &'a FxHashMap<Label, Vec<T>>, (key, value): (&Text, &Text)) -> &'a [T] {
     index
         .get(&(key.clone(), value.clone()))
         .map_or(&[], Vec::as_slice)
@@ -46,7 +46,7 @@ fn under<'a, T>(index: &'a FxHashMap<Label, Vec<T>>, (key, value): (&Text, &Text
 
 /// Returns the objects that have the least common label of a selector.
 fn rarest<'a, T>(index: &'a FxHashMap<Label, Vec<T>>, selector: &Labels) -> &'a [T] {
-    let lists = selector.iter().map(|pair| under(index, pair));
+    let lists = selector.iter().map(|pair| with_label(index, pair));
     lists.min_by_key(|list| list.len()).unwrap_or_default()
 }
 
@@ -128,7 +128,7 @@ impl NamespaceIndex {
         selector: &'a Labels,
     ) -> impl Iterator<Item = &'a Arc<Workload>> {
         let candidates = rarest(&self.workloads, selector).iter();
-        candidates.filter(|one| one.template_labels.contains(selector))
+        candidates.filter(|workload| workload.template_labels.contains(selector))
     }
 
     /// Returns all Deployments, StatefulSets and DaemonSets.
@@ -141,20 +141,22 @@ impl NamespaceIndex {
         &'a self,
         labels: &'a Labels,
     ) -> impl Iterator<Item = &'a Arc<Service>> {
-        let candidates = labels.iter().flat_map(|pair| under(&self.services, pair));
+        let candidates = labels
+            .iter()
+            .flat_map(|pair| with_label(&self.services, pair));
         candidates.filter(|service| labels.contains(&service.selector))
     }
 
     /// Returns the Services that have a selector and no ready pod.
-    pub(crate) fn silent_services(&self) -> &[Arc<Service>] {
-        self.silent.get_or_init(|| {
-            let is_silent = |service: &&Arc<Service>| {
+    pub(crate) fn services_without_ready_pods(&self) -> &[Arc<Service>] {
+        self.without_ready_pods.get_or_init(|| {
+            let has_no_ready_pods = |service: &&Arc<Service>| {
                 let mut pods = self.pods(&service.selector);
                 !service.selector.is_empty() && !pods.any(|pod| workloads::is_ready(pod))
             };
             self.all_services
                 .iter()
-                .filter(is_silent)
+                .filter(has_no_ready_pods)
                 .cloned()
                 .collect()
         })
@@ -175,9 +177,9 @@ impl NamespaceIndex {
         let clients = self.clients.get_or_init(|| {
             let mut clients: FxHashMap<String, Vec<Arc<Workload>>> = FxHashMap::default();
             for workload in &self.all_workloads {
-                let required = addresses::of(&workload.template)
+                let required = addresses::in_spec(&workload.template)
                     .into_iter()
-                    .filter(|one| !one.is_optional());
+                    .filter(|address| !address.is_optional());
                 for address in required {
                     let name = address.host.split('.').next().unwrap_or_default();
                     clients

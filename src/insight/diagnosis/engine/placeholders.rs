@@ -6,7 +6,7 @@ use regex::Regex;
 
 use crate::{
     domain::{Backend, Claim, Kind, ObjectRef, Pod, Profile, VolumeSource},
-    insight::diagnosis::{Case, Facts},
+    insight::diagnosis::{DiagnosisInput, Facts},
 };
 
 /// Formats an object as command arguments: `deploy web -n media`, `node w1`.
@@ -23,7 +23,7 @@ pub(crate) fn target(object: &ObjectRef) -> String {
 }
 
 /// Returns all placeholder values for an object.
-pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
+pub(crate) fn for_object(case: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts {
     let inventory = case.inventory;
     let mut facts = Facts::from([
         ("kind".into(), object.kind.to_string()),
@@ -35,16 +35,16 @@ pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
     if !object.key.namespace.is_empty() {
         facts.insert("ns".into(), object.key.namespace.to_string());
     }
-    facts.extend(of_lab(case.profile));
+    facts.extend(profile_facts(case.profile));
     match &*object.kind {
         "Pod" => {
             if let Some(pod) = inventory.pods.get(&object.key) {
-                of_pod(case, pod, &mut facts);
+                add_pod_facts(case, pod, &mut facts);
             }
         }
         "PersistentVolumeClaim" => {
             if let Some(claim) = inventory.claims.get(&object.key) {
-                of_claim(case, claim, &mut facts);
+                add_claim_facts(case, claim, &mut facts);
             }
         }
         "VirtualMachine" | "VirtualMachineInstance" => {
@@ -73,10 +73,10 @@ pub(crate) fn of(case: &Case<'_>, object: &ObjectRef) -> Facts {
     facts
 }
 
-fn of_pod(case: &Case<'_>, pod: &Pod, facts: &mut Facts) {
+fn add_pod_facts(case: &DiagnosisInput<'_>, pod: &Pod, facts: &mut Facts) {
     let failing = pod.all_statuses().find(|status| !status.ready);
     let container = failing.map_or_else(
-        || pod.spec.containers.first().map(|one| &**one),
+        || pod.spec.containers.first().map(|container| &**container),
         |status| pod.spec.container(&status.name),
     );
     if let Some(container) = container {
@@ -104,7 +104,7 @@ fn of_pod(case: &Case<'_>, pod: &Pod, facts: &mut Facts) {
     }
 }
 
-fn of_claim(case: &Case<'_>, claim: &Claim, facts: &mut Facts) {
+fn add_claim_facts(case: &DiagnosisInput<'_>, claim: &Claim, facts: &mut Facts) {
     let inventory = case.inventory;
     facts.insert("claim".into(), claim.meta.key.name.to_string());
     facts.insert("wanted".into(), claim.requested.in_manifest());
@@ -134,7 +134,7 @@ fn of_claim(case: &Case<'_>, claim: &Claim, facts: &mut Facts) {
 }
 
 /// Returns the server of the first NFS volume that a pod mounts.
-fn nfs_server(case: &Case<'_>, pod: &Pod) -> Option<String> {
+fn nfs_server(case: &DiagnosisInput<'_>, pod: &Pod) -> Option<String> {
     let inventory = case.inventory;
     let inline = pod
         .spec
@@ -160,7 +160,7 @@ fn nfs_server(case: &Case<'_>, pod: &Pod) -> Option<String> {
 
 /// Returns the placeholder values from the profile, so that a fix can name the actual network or
 /// StorageClass.
-fn of_lab(profile: &Profile) -> Facts {
+fn profile_facts(profile: &Profile) -> Facts {
     let network = profile.networks.get("storage").map_or_else(
         || "the storage network".to_owned(),
         |block| format!("the storage network {block}"),
@@ -192,7 +192,7 @@ pub(crate) fn address(text: &str) -> Option<Ipv4Addr> {
     static ADDRESS: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"\b\d{1,3}(?:\.\d{1,3}){3}\b").ok());
     let mut found = ADDRESS.as_ref()?.find_iter(text);
-    found.find_map(|one| one.as_str().parse().ok())
+    found.find_map(|candidate| candidate.as_str().parse().ok())
 }
 
 #[cfg(test)]
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_is_known_by_its_capitals() {
+    fn variable_is_recognized_by_upper_case() {
         let text = "Error: Environment variable API_KEY must be defined";
         assert_eq!(variable(text).as_deref(), Some("API_KEY"));
         assert_eq!(variable("FATAL: no port"), None);

@@ -5,46 +5,54 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 use crate::{
     domain::ObjectRef,
     insight::diagnosis::{
-        Case, Cause, Evidence, Facts, Fix, Runbook, Via,
+        Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
         engine::{placeholders, signal::Finding},
         runbook::{fill, fill_known, fill_title},
     },
 };
 
 /// The confidence of a symptom is multiplied by this factor once a deeper cause is known.
-const SYMPTOM_SHARE: f64 = 0.45;
+const SYMPTOM_FACTOR: f64 = 0.45;
 /// Maximum number of causes in a diagnosis.
-const MOST: usize = 6;
+const MAX_CAUSES: usize = 6;
 /// The confidence of a pattern match that the objects do not confirm is compressed to just above
 /// this, which is below `CONFIRMED`.
 const UNCONFIRMED: f64 = 0.85;
 /// Additional evidence alone never raises a cause to this confidence.
 const CONFIRMED: f64 = 0.9;
 /// Maximum length of a title, in characters. The evidence contains the full quote.
-const LONGEST_TITLE: usize = 240;
+const MAX_TITLE_CHARS: usize = 240;
 
 /// Ranks the findings about a subject and renders them as causes.
-pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding>) -> Vec<Cause> {
+pub(crate) fn causes(
+    case: &DiagnosisInput<'_>,
+    subject: &ObjectRef,
+    findings: Vec<Finding>,
+) -> Vec<Cause> {
     let mut findings = merged_across_kinds(findings);
-    if findings.iter().any(|found| !found.is_note) {
-        findings.retain(|found| !found.is_note);
+    if findings.iter().any(|finding| !finding.is_note) {
+        findings.retain(|finding| !finding.is_note);
     }
     let deeper_known = findings
         .iter()
-        .any(|found| !found.symptom && found.confidence >= 0.5);
-    for found in &mut findings {
-        if found.symptom && deeper_known {
-            found.confidence *= SYMPTOM_SHARE;
+        .any(|finding| !finding.symptom && finding.confidence >= 0.5);
+    for finding in &mut findings {
+        if finding.symptom && deeper_known {
+            finding.confidence *= SYMPTOM_FACTOR;
         }
         // Several independent signals make a cause more likely, but never certain.
-        let signs = found.evidence.iter().filter(|one| one.supports).count();
-        let more = signs.saturating_sub(1).min(3);
-        let is_below = found.confidence < CONFIRMED;
+        let signals = finding
+            .evidence
+            .iter()
+            .filter(|evidence| evidence.supports)
+            .count();
+        let more = signals.saturating_sub(1).min(3);
+        let is_below = finding.confidence < CONFIRMED;
         for _ in 0..more {
-            found.confidence += (0.99 - found.confidence).max(0.0) * 0.1;
+            finding.confidence += (0.99 - finding.confidence).max(0.0) * 0.1;
         }
-        let most = if is_below { CONFIRMED - 0.01 } else { 1.0 };
-        found.confidence = (found.confidence.min(most) * 100.0).round() / 100.0;
+        let limit = if is_below { CONFIRMED - 0.01 } else { 1.0 };
+        finding.confidence = (finding.confidence.min(limit) * 100.0).round() / 100.0;
     }
     findings.sort_by(|a, b| {
         b.confidence
@@ -56,40 +64,40 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
     // "cause unknown" is not listed beside a cause of the same workload
     let explained: BTreeSet<ObjectRef> = findings
         .iter()
-        .filter(|found| {
-            !found.symptom && found.confidence >= 0.5 && found.cause != "app-error-unknown"
+        .filter(|finding| {
+            !finding.symptom && finding.confidence >= 0.5 && finding.cause != "app-error-unknown"
         })
-        .map(|found| case.inventory.workload_of(&found.object))
+        .map(|finding| case.inventory.workload_of(&finding.object))
         .collect();
-    findings.retain(|found| {
-        found.cause != "app-error-unknown"
-            || !explained.contains(&case.inventory.workload_of(&found.object))
+    findings.retain(|finding| {
+        finding.cause != "app-error-unknown"
+            || !explained.contains(&case.inventory.workload_of(&finding.object))
     });
     // Replicas fail in the same way, so report each cause once per workload.
-    let mut told = BTreeSet::new();
-    findings.retain(|found| {
-        told.insert((
-            case.inventory.workload_of(&found.object),
-            found.cause.clone(),
+    let mut reported = BTreeSet::new();
+    findings.retain(|finding| {
+        reported.insert((
+            case.inventory.workload_of(&finding.object),
+            finding.cause.clone(),
         ))
     });
-    findings.truncate(MOST);
+    findings.truncate(MAX_CAUSES);
     let mut ceiling = 1.0_f64;
-    for found in &mut findings {
-        if !found.confirmed && found.confidence > UNCONFIRMED {
+    for finding in &mut findings {
+        if !finding.confirmed && finding.confidence > UNCONFIRMED {
             // This preserves the order of unconfirmed causes.
-            found.confidence =
-                ((UNCONFIRMED + (found.confidence - UNCONFIRMED) * 0.25) * 100.0).round() / 100.0;
+            finding.confidence =
+                ((UNCONFIRMED + (finding.confidence - UNCONFIRMED) * 0.25) * 100.0).round() / 100.0;
         }
-        ceiling = ceiling.min(found.confidence);
-        found.confidence = ceiling;
+        ceiling = ceiling.min(finding.confidence);
+        finding.confidence = ceiling;
     }
     findings
         .into_iter()
-        .map(|mut found| {
-            let again = format!("oc get {}", placeholders::target(subject));
-            found.facts.insert("again".into(), again);
-            cause(case, found)
+        .map(|mut finding| {
+            let recheck = format!("oc get {}", placeholders::target(subject));
+            finding.facts.insert("again".into(), recheck);
+            cause(case, finding)
         })
         .collect()
 }
@@ -98,55 +106,61 @@ pub(crate) fn causes(case: &Case<'_>, subject: &ObjectRef, findings: Vec<Finding
 /// repeats its provisioner's log. Keeps the deepest one, then the most confident.
 fn merged_across_kinds(findings: Vec<Finding>) -> Vec<Finding> {
     let mut out: Vec<Finding> = Vec::with_capacity(findings.len());
-    for found in findings {
-        let same = out
-            .iter_mut()
-            .find(|held| held.cause == found.cause && held.object.kind != found.object.kind);
+    for finding in findings {
+        let same = out.iter_mut().find(|existing| {
+            existing.cause == finding.cause && existing.object.kind != finding.object.kind
+        });
         match same {
-            Some(held) if (held.depth, held.confidence) < (found.depth, found.confidence) => {
-                let shallow = std::mem::replace(held, found);
-                absorb(held, shallow);
+            Some(existing)
+                if (existing.depth, existing.confidence) < (finding.depth, finding.confidence) =>
+            {
+                let shallow = std::mem::replace(existing, finding);
+                absorb(existing, shallow);
             }
-            Some(held) => absorb(held, found),
-            None => out.push(found),
+            Some(existing) => absorb(existing, finding),
+            None => out.push(finding),
         }
     }
     out
 }
 
-fn absorb(held: &mut Finding, shallow: Finding) {
-    held.confidence = held.confidence.max(shallow.confidence);
-    held.symptom &= shallow.symptom;
-    held.confirmed |= shallow.confirmed;
-    held.is_note &= shallow.is_note;
-    for one in shallow.evidence {
-        if !held.evidence.iter().any(|known| known.quote == one.quote) {
-            held.evidence.push(one);
+fn absorb(kept: &mut Finding, shallow: Finding) {
+    kept.confidence = kept.confidence.max(shallow.confidence);
+    kept.symptom &= shallow.symptom;
+    kept.confirmed |= shallow.confirmed;
+    kept.is_note &= shallow.is_note;
+    for evidence in shallow.evidence {
+        if !kept
+            .evidence
+            .iter()
+            .any(|existing| existing.quote == evidence.quote)
+        {
+            kept.evidence.push(evidence);
         }
     }
     for (name, value) in shallow.facts {
-        held.facts.entry(name).or_insert(value);
+        kept.facts.entry(name).or_insert(value);
     }
 }
 
-fn cause(case: &Case<'_>, found: Finding) -> Cause {
+fn cause(case: &DiagnosisInput<'_>, finding: Finding) -> Cause {
     let blank = Runbook::default();
-    let runbook = case.runbooks.get(&found.runbook).unwrap_or(&blank);
-    let spoken = spoken(case, &found);
+    let runbook = case.runbooks.get(&finding.runbook).unwrap_or(&blank);
+    let display_facts = title_facts(case, &finding);
     let title = if runbook.title.is_empty() {
-        found.cause.to_string()
+        finding.cause.to_string()
     } else {
-        fill_title(&runbook.title, &with_whose_container(spoken.clone()))
+        fill_title(&runbook.title, &qualify_container(display_facts.clone()))
     };
-    let object = object_to_change(case, &found, runbook);
+    let object = object_to_change(case, &finding, runbook);
     Cause {
-        id: found.cause,
+        id: finding.cause,
         title: with_namespace(title, &object),
-        confidence: found.confidence,
+        confidence: finding.confidence,
         object,
-        evidence: distinct(found.evidence),
-        fix: fix(runbook, &spoken, &found.facts),
-        why: fill(&runbook.why, &found.facts),
+        evidence: distinct(finding.evidence),
+        fix: fix(runbook, &display_facts, &finding.facts),
+        why: fill(&runbook.why, &finding.facts),
         runbook: runbook.id.clone(),
         seen: runbook.seen.clone(),
     }
@@ -156,83 +170,89 @@ fn cause(case: &Case<'_>, found: Finding) -> Cause {
 /// position of the first.
 pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
     let mut out: Vec<Evidence> = Vec::with_capacity(all.len());
-    for mut one in all {
-        let line = one.quote.trim();
-        let beside =
-            |held: &Evidence| held.log.is_some() && one.log.is_some() && held.object == one.object;
-        if out
-            .iter()
-            .any(|held| beside(held) && (held.quote.contains(line) || is_again(&held.quote, line)))
-        {
+    for mut evidence in all {
+        let line = evidence.quote.trim();
+        let is_same_log = |existing: &Evidence| {
+            existing.log.is_some() && evidence.log.is_some() && existing.object == evidence.object
+        };
+        if out.iter().any(|existing| {
+            is_same_log(existing)
+                && (existing.quote.contains(line) || is_repeat(&existing.quote, line))
+        }) {
             continue;
         }
         let within = out
             .iter()
-            .position(|held| beside(held) && line.contains(held.quote.trim()));
+            .position(|existing| is_same_log(existing) && line.contains(existing.quote.trim()));
         let Some(at) = within else {
-            out.push(one);
+            out.push(evidence);
             continue;
         };
         let phrase = out[at]
             .telling
             .and_then(|(from, to)| out[at].quote.get(from..to));
-        if let Some((from, phrase)) = phrase.and_then(|text| Some((one.quote.find(text)?, text))) {
-            one.telling = Some((from, from + phrase.len()));
+        if let Some((from, phrase)) =
+            phrase.and_then(|text| Some((evidence.quote.find(text)?, text)))
+        {
+            evidence.telling = Some((from, from + phrase.len()));
         }
-        out[at] = one;
+        out[at] = evidence;
     }
     out
 }
 
 /// Whether two lines differ only in their digits, such as a timestamp.
-fn is_again(held: &str, line: &str) -> bool {
+fn is_repeat(existing: &str, line: &str) -> bool {
     let bare = |text: &str| -> String { text.chars().filter(|c| !c.is_ascii_digit()).collect() };
-    held.len() == line.len() && bare(held) == bare(line)
+    existing.len() == line.len() && bare(existing) == bare(line)
 }
 
 /// Returns the placeholder values for a title. A pod is named by its workload, because the pod name
 /// means nothing a day later. An address in the evidence is added with the profile network that
 /// contains it.
-fn spoken(case: &Case<'_>, found: &Finding) -> Facts {
-    let mut spoken = found.facts.clone();
-    if let Some(workload) = found.facts.get("workload")
-        && found.facts.get("name") == found.facts.get("pod")
+fn title_facts(case: &DiagnosisInput<'_>, finding: &Finding) -> Facts {
+    let mut facts = finding.facts.clone();
+    if let Some(workload) = finding.facts.get("workload")
+        && finding.facts.get("name") == finding.facts.get("pod")
     {
-        spoken.insert("name".into(), workload.clone());
+        facts.insert("name".into(), workload.clone());
     }
-    if &*found.object.kind == "PersistentVolumeClaim" {
-        let name = || found.object.key.name.to_string();
-        spoken.entry("claim".into()).or_insert_with(name);
+    if &*finding.object.kind == "PersistentVolumeClaim" {
+        let name = || finding.object.key.name.to_string();
+        facts.entry("claim".into()).or_insert_with(name);
     }
-    let mut quotes = found.evidence.iter().filter(|one| one.telling.is_some());
-    if let Some(address) = quotes.find_map(|one| placeholders::address(&one.quote)) {
+    let mut quotes = finding
+        .evidence
+        .iter()
+        .filter(|evidence| evidence.telling.is_some());
+    if let Some(address) = quotes.find_map(|evidence| placeholders::address(&evidence.quote)) {
         let network = case
             .profile
             .networks
             .iter()
-            .find(|(_, block)| contains(block, address));
+            .find(|(_, block)| cidr_contains(block, address));
         if let Some((name, _)) = network {
-            spoken.insert("network".into(), name.clone());
+            facts.insert("network".into(), name.clone());
         }
-        spoken.insert("address".into(), address.to_string());
+        facts.insert("address".into(), address.to_string());
     }
-    spoken
+    facts
 }
 
 /// Prefixes the container name with its workload, because many charts name every container `app` or
 /// `main`.
-fn with_whose_container(mut spoken: Facts) -> Facts {
-    if let (Some(workload), Some(container)) = (spoken.get("workload"), spoken.get("container"))
+fn qualify_container(mut facts: Facts) -> Facts {
+    if let (Some(workload), Some(container)) = (facts.get("workload"), facts.get("container"))
         && !workload.contains(container)
     {
-        let whole = format!("{workload}/{container}");
-        spoken.insert("container".into(), whole);
+        let qualified = format!("{workload}/{container}");
+        facts.insert("container".into(), qualified);
     }
-    spoken
+    facts
 }
 
 /// Whether a CIDR block such as `10.0.0.0/8` contains an address.
-fn contains(block: &str, address: Ipv4Addr) -> bool {
+fn cidr_contains(block: &str, address: Ipv4Addr) -> bool {
     let parsed = block.split_once('/').and_then(|(network, bits)| {
         let (network, bits): (Ipv4Addr, u32) = (network.parse().ok()?, bits.parse().ok()?);
         let mask = u32::MAX.checked_shl(32_u32.checked_sub(bits)?).unwrap_or(0);
@@ -243,8 +263,8 @@ fn contains(block: &str, address: Ipv4Addr) -> bool {
 
 /// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
 /// itself.
-fn fix(runbook: &Runbook, spoken: &Facts, facts: &Facts) -> Fix {
-    let mut steps = known_lines(&runbook.fix, spoken);
+fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
+    let mut steps = known_lines(&runbook.fix, display_facts);
     let is_specific = !steps.is_empty();
     if !is_specific {
         steps.push("Start from the evidence: the objects do not show what to change".into());
@@ -281,18 +301,18 @@ fn with_namespace(title: String, object: &ObjectRef) -> String {
     // A chain of errors ends with its cause, so cut the middle.
     let from = title
         .char_indices()
-        .nth(LONGEST_TITLE / 2)
+        .nth(MAX_TITLE_CHARS / 2)
         .map(|(at, _)| at);
     let to = title
         .char_indices()
-        .nth_back(LONGEST_TITLE / 2)
+        .nth_back(MAX_TITLE_CHARS / 2)
         .map(|(at, _)| at);
     if let Some((from, to)) = from.zip(to).filter(|(from, to)| from < to) {
         title.replace_range(from..to, "…");
     }
     let namespace = &object.key.namespace;
-    let of_proxmox = object.is_guest() || matches!(&*object.kind, "storage" | "pve-node");
-    if namespace.is_empty() || of_proxmox || title.contains(&format!("{namespace}/")) {
+    let is_proxmox = object.is_guest() || matches!(&*object.kind, "storage" | "pve-node");
+    if namespace.is_empty() || is_proxmox || title.contains(&format!("{namespace}/")) {
         title
     } else {
         format!("{namespace}: {title}")
@@ -309,19 +329,19 @@ fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
 
 /// Returns the object to fix. For a pod, that is its workload or the operator resource that owns
 /// it.
-fn object_to_change(case: &Case<'_>, found: &Finding, runbook: &Runbook) -> ObjectRef {
+fn object_to_change(case: &DiagnosisInput<'_>, finding: &Finding, runbook: &Runbook) -> ObjectRef {
     let inventory = case.inventory;
     let pod = inventory
         .pods
-        .get(&found.object.key)
-        .filter(|_| found.object.kind == "Pod");
+        .get(&finding.object.key)
+        .filter(|_| finding.object.kind == "Pod");
     let Some(pod) = pod.filter(|_| runbook.cause != "finalizer-stuck") else {
-        return found.object.clone();
+        return finding.object.clone();
     };
-    let workload = inventory.workload_of(&found.object);
-    if workload != found.object {
+    let workload = inventory.workload_of(&finding.object);
+    if workload != finding.object {
         return if workload.kind == "ReplicaSet" {
-            found.object.clone()
+            finding.object.clone()
         } else {
             workload
         };
@@ -336,7 +356,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_log_says_twice_is_quoted_once() {
+    fn repeated_log_line_is_quoted_once() {
         use crate::domain::LogKey;
         use crate::insight::diagnosis::engine::signal::Signal;
         let pod = ObjectRef::new("Pod", "a", "b");
@@ -347,18 +367,18 @@ mod tests {
             previous: false,
         };
         let line = |text: &str| Signal::line(&pod, "log:app", &key, text, None).evidence();
-        let told = Evidence {
+        let highlighted = Evidence {
             telling: Some((0, 5)),
             ..line("panic: no port")
         };
         let all = vec![
-            told,
+            highlighted,
             line("done"),
             line("x panic: no port\n  at a"),
             line(" done"),
         ];
         let kept = distinct(all);
-        let quotes: Vec<&str> = kept.iter().map(|one| &*one.quote).collect();
+        let quotes: Vec<&str> = kept.iter().map(|evidence| &*evidence.quote).collect();
         assert_eq!(quotes, ["x panic: no port\n  at a", "done"]);
         assert_eq!(kept[0].telling, Some((2, 7)));
         let again = vec![
@@ -370,12 +390,12 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_in_its_network_alone() {
+    fn address_matches_only_its_own_network() {
         let address = Ipv4Addr::new(172, 16, 160, 100);
-        assert!(contains("172.16.160.0/24", address));
-        assert!(!contains("172.16.100.0/24", address));
-        assert!(contains("0.0.0.0/0", address));
-        assert!(!contains("172.16.160.0/33", address));
-        assert!(!contains("storage", address));
+        assert!(cidr_contains("172.16.160.0/24", address));
+        assert!(!cidr_contains("172.16.100.0/24", address));
+        assert!(cidr_contains("0.0.0.0/0", address));
+        assert!(!cidr_contains("172.16.160.0/33", address));
+        assert!(!cidr_contains("storage", address));
     }
 }

@@ -15,9 +15,9 @@ use crate::insight::diagnosis::{
 /// Number of lines read from the end of a log: enough for a Spring Boot trace with all its causes.
 const LAST_LINES: usize = 1000;
 /// Maximum number of distinct lines kept per log. The newest are kept.
-const MOST_KEPT: usize = 40;
+const MAX_ENTRIES: usize = 40;
 /// A longer line is a payload and is truncated to this many bytes.
-const LONGEST_LINE: usize = 4096;
+const MAX_LINE_BYTES: usize = 4096;
 
 /// One distinct line that is neither a stack frame nor logged at INFO.
 #[derive(Clone, Debug)]
@@ -78,17 +78,17 @@ impl Digest {
                 let is_retry = || {
                     ["efused", "onnection failed", "aiting for"]
                         .iter()
-                        .any(|word| text.contains(word))
+                        .any(|keyword| text.contains(keyword))
                 };
                 if distance < 4 && digest.retry.is_none() && is_retry() {
                     digest.retry = Some(Entry::new(&lines, at..at + 1, distance, runbooks));
                 }
                 continue;
             }
-            let is_full = digest.entries.len() >= MOST_KEPT;
-            let kept = *seen.entry(shape(text)).or_insert_with(|| {
-                let own = at..at + 1 + indented(&lines[at + 1..]);
-                let entry = (!is_full).then(|| Entry::new(&lines, own, distance, runbooks))?;
+            let is_full = digest.entries.len() >= MAX_ENTRIES;
+            let kept = *seen.entry(normalized_hash(text)).or_insert_with(|| {
+                let range = at..at + 1 + indented(&lines[at + 1..]);
+                let entry = (!is_full).then(|| Entry::new(&lines, range, distance, runbooks))?;
                 (entry.is_error || entry.matches || distance < 4).then(|| {
                     digest.entries.push(Entry { count: 0, ..entry });
                     digest.entries.len() - 1
@@ -112,12 +112,12 @@ impl Digest {
 impl Entry {
     fn new(
         lines: &[(&str, Role)],
-        own: Range<usize>,
+        range: Range<usize>,
         distance: usize,
         runbooks: &Runbooks,
     ) -> Self {
-        let (text, role) = lines[own.start];
-        let below = lines[own.start + 1..own.end].iter();
+        let (text, role) = lines[range.start];
+        let below = lines[range.start + 1..range.end].iter();
         let rest: String = below.flat_map(|(text, _)| ["\n", text]).collect();
         Self {
             matches: runbooks.matches_log(&format!("{text}{rest}"))
@@ -154,7 +154,7 @@ fn with_roles(text: &str) -> Vec<(&str, Role)> {
         .map(str::trim_end)
         .filter(|text| !text.is_empty())
     {
-        let end = (0..=LONGEST_LINE.min(text.len())).rfind(|at| text.is_char_boundary(*at));
+        let end = (0..=MAX_LINE_BYTES.min(text.len())).rfind(|at| text.is_char_boundary(*at));
         let text = &text[..end.unwrap_or_default()];
         // Python prints the source line below each frame.
         let is_source = text.starts_with("    ")
@@ -182,7 +182,7 @@ fn indented(lines: &[(&str, Role)]) -> usize {
 }
 
 /// Hashes a line so that lines differing only in timestamps, counters and request IDs are equal.
-fn shape(text: &str) -> u64 {
+fn normalized_hash(text: &str) -> u64 {
     let mut hasher = FxHasher::default();
     let words = text.as_bytes().split(|byte| !byte.is_ascii_alphanumeric());
     for word in words.filter(|word| !word.iter().any(u8::is_ascii_digit)) {

@@ -23,7 +23,7 @@ const ANNOUNCEMENTS: [&str; 12] = [
     "a complete log of this run",
 ];
 /// A longer message says more than that the program exits.
-const LONGEST_ANNOUNCEMENT: usize = 64;
+const MAX_ANNOUNCEMENT_LEN: usize = 64;
 
 /// Returns the line range of the fatal error, including its continuation lines.
 pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
@@ -46,7 +46,11 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
     let head = match (described.filter(|at| *at < lines.len()), thrown, logged) {
         (Some(at), ..) => at,
         // The program survived the exception, so the later error is the fatal one.
-        (None, Some(thrown), Some(logged)) if went_on(&lines[thrown..logged.max(thrown)]) => logged,
+        (None, Some(thrown), Some(logged))
+            if survived_exception(&lines[thrown..logged.max(thrown)]) =>
+        {
+            logged
+        }
         (None, Some(thrown), _) => root_cause(lines, thrown),
         (None, None, logged) => logged?,
     };
@@ -54,7 +58,7 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
 }
 
 /// Whether the program logged ordinary work after the exception that begins these lines.
-fn went_on(lines: &[(&str, Role)]) -> bool {
+fn survived_exception(lines: &[(&str, Role)]) -> bool {
     let caught = lines
         .first()
         .is_some_and(|(_, role)| *role == Role::Exception);
@@ -64,8 +68,8 @@ fn went_on(lines: &[(&str, Role)]) -> bool {
 
 fn announces_end(text: &str) -> bool {
     let lower = text.to_ascii_lowercase();
-    ANNOUNCEMENTS.iter().any(|words| lower.contains(words))
-        && line::message(text).len() <= LONGEST_ANNOUNCEMENT
+    ANNOUNCEMENTS.iter().any(|phrase| lower.contains(phrase))
+        && line::message(text).len() <= MAX_ANNOUNCEMENT_LEN
 }
 
 /// Java, .NET and Node print the root cause last. Python prints it first, and Rust's `anyhow` lists the

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// The level of a plain-text line must start within this many bytes.
-const HEADER: usize = 72;
+const HEADER_BYTES: usize = 72;
 
 /// Keywords that mark a line without a level as an error.
 const ERROR_WORDS: [&str; 27] = [
@@ -205,7 +205,7 @@ fn first_word(text: &str) -> &str {
 fn header_level(text: &str) -> Option<(Role, usize)> {
     let bytes = text.as_bytes();
     let mut at = 0;
-    while at < bytes.len().min(HEADER) {
+    while at < bytes.len().min(HEADER_BYTES) {
         let is_word = |byte: &&u8| byte.is_ascii_alphanumeric() || **byte == b'_';
         let length = bytes[at..].iter().take_while(is_word).count();
         if (3..=9).contains(&length) && bytes[at].is_ascii_alphabetic() {
@@ -252,12 +252,12 @@ fn named_level(word: &str) -> Option<Role> {
 pub(crate) fn message(line: &str) -> String {
     let text = line.trim();
     let fields = match serde_json::from_str::<Value>(text) {
-        Ok(Value::Object(object)) => joined(|key| {
+        Ok(Value::Object(object)) => message_with_error(|key| {
             let value = object.get(key)?;
             let text = value.as_str().or_else(|| value["message"].as_str());
             text.map(str::to_owned)
         }),
-        _ if text.contains("level=") => joined(|key| logfmt_value(text, key)),
+        _ if text.contains("level=") => message_with_error(|key| logfmt_value(text, key)),
         _ => None,
     };
     if let Some(fields) = fields {
@@ -283,13 +283,13 @@ pub(crate) fn message(line: &str) -> String {
 }
 
 /// Joins the message and error fields of a structured line.
-fn joined(value: impl Fn(&str) -> Option<String>) -> Option<String> {
-    let said = ["msg", "message", "log_message", "@message", "event"];
-    let error = ["error", "err", "exception"];
+fn message_with_error(value: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let message_keys = ["msg", "message", "log_message", "@message", "event"];
+    let error_keys = ["error", "err", "exception"];
     let first = |keys: &[&str]| keys.iter().find_map(|key| value(key));
-    match (first(&said), first(&error)) {
-        (Some(said), Some(error)) => Some(format!("{said}: {error}")),
-        (said, error) => said.or(error),
+    match (first(&message_keys), first(&error_keys)) {
+        (Some(message), Some(error)) => Some(format!("{message}: {error}")),
+        (message, error) => message.or(error),
     }
 }
 
@@ -310,7 +310,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_have_the_role_that_their_program_gave_them() {
+    fn roles_are_detected_in_common_log_formats() {
         for (expected, line) in [
             (
                 Role::Frame,

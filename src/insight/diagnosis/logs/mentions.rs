@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// Minimum length of an indexed name. Shorter ones match unrelated text too often.
-const SHORTEST: usize = 3;
+const MIN_NAME_LEN: usize = 3;
 
 /// The error lines of all logs, indexed by the names that they mention.
 #[derive(Debug)]
@@ -40,12 +40,17 @@ impl Mentions {
     }
 
     /// Returns the error lines that contain `name` as a whole word, in log order.
-    pub(crate) fn of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (&'a LogKey, &'a Entry)> {
+    pub(crate) fn lines_with<'a>(
+        &'a self,
+        name: &'a str,
+    ) -> impl Iterator<Item = (&'a LogKey, &'a Entry)> {
         let hash = FxBuildHasher.hash_one(name);
-        let from = self.names.partition_point(|(known, ..)| *known < hash);
+        let from = self
+            .names
+            .partition_point(|(name_hash, ..)| *name_hash < hash);
         let same = self.names[from..]
             .iter()
-            .take_while(move |(known, ..)| *known == hash);
+            .take_while(move |(name_hash, ..)| *name_hash == hash);
         same.map(|(_, log, nth)| {
             let (key, digest) = &self.logs[*log as usize];
             (key, &digest.entries[*nth as usize])
@@ -63,5 +68,5 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
         .flat_map(|word| {
             std::iter::once(word).chain(word.split('.').filter(move |part| *part != word))
         })
-        .filter(|word| word.len() >= SHORTEST)
+        .filter(|word| word.len() >= MIN_NAME_LEN)
 }

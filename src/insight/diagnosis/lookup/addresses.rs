@@ -72,12 +72,12 @@ pub(crate) struct Address {
 impl Address {
     /// Whether programs usually work without this address, as with a tracing collector.
     pub(crate) fn is_optional(&self) -> bool {
-        let words = format!("{} {}", self.setting, self.host).to_uppercase();
-        OPTIONAL.iter().any(|word| words.contains(word))
+        let text = format!("{} {}", self.setting, self.host).to_uppercase();
+        OPTIONAL.iter().any(|keyword| text.contains(keyword))
     }
 
     /// Formats the address, such as `redis:6379`.
-    pub(crate) fn written(&self) -> String {
+    pub(crate) fn host_and_port(&self) -> String {
         self.port
             .map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))
     }
@@ -115,12 +115,15 @@ impl Address {
 }
 
 /// Returns the addresses of all containers in a pod spec.
-pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
+pub(crate) fn in_spec(spec: &PodSpec) -> Vec<Address> {
     let mut all = Vec::new();
     for container in spec.all_containers() {
         let mut add = |setting: &str, value: &str| {
             let upper = setting.to_uppercase().replace('-', "_");
-            if NO_DESTINATION.iter().any(|word| has_word(&upper, word)) {
+            if NO_DESTINATION
+                .iter()
+                .any(|word| has_excluding_keyword(&upper, word))
+            {
                 return;
             }
             let bare = HOST_SETTINGS.iter().any(|end| upper.ends_with(end));
@@ -129,7 +132,7 @@ pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
                     container: container.name.clone(),
                     setting: setting.to_owned(),
                     host: host.to_owned(),
-                    port: port.or_else(|| port_beside(container, setting)),
+                    port: port.or_else(|| companion_port(container, setting)),
                 });
             }
         };
@@ -138,8 +141,8 @@ pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
                 add(&variable.name, value);
             }
         }
-        let words = container.command.iter().chain(&container.args);
-        for (flag, value) in words.filter_map(|word| word.split_once('=')) {
+        let args = container.command.iter().chain(&container.args);
+        for (flag, value) in args.filter_map(|arg| arg.split_once('=')) {
             if flag.starts_with('-') && !flag.contains(' ') {
                 add(flag, value);
             }
@@ -150,22 +153,22 @@ pub(crate) fn of(spec: &PodSpec) -> Vec<Address> {
 
 /// Whether a setting name contains a keyword that rules it out as an address. Service addresses are
 /// exempt: `USER_SERVICE_ADDR` is not a user name.
-fn has_word(name: &str, word: &str) -> bool {
-    let serves = name.contains("SERVICE")
-        || name.ends_with("_ADDR") && !matches!(word, "LISTEN" | "BIND" | "ADVERTISE");
-    !serves && name.contains(word)
+fn has_excluding_keyword(name: &str, keyword: &str) -> bool {
+    let is_service_address = name.contains("SERVICE")
+        || name.ends_with("_ADDR") && !matches!(keyword, "LISTEN" | "BIND" | "ADVERTISE");
+    !is_service_address && name.contains(keyword)
 }
 
 /// Returns the port from the companion variable, such as `DB_PORT` for `DB_HOST`.
-fn port_beside(container: &Container, setting: &str) -> Option<i32> {
+fn companion_port(container: &Container, setting: &str) -> Option<i32> {
     let stem = setting
         .strip_suffix("_HOST")
         .or_else(|| setting.strip_suffix("_HOSTNAME"))?;
-    let beside = container
+    let companion = container
         .env
         .iter()
-        .find(|one| one.name.strip_suffix("_PORT") == Some(stem))?;
-    match &beside.value {
+        .find(|variable| variable.name.strip_suffix("_PORT") == Some(stem))?;
+    match &companion.value {
         EnvValue::Literal(port) => port.parse().ok(),
         _ => None,
     }

@@ -11,15 +11,15 @@ use crate::{
 };
 
 /// Matches the conditions and status messages against the runbooks.
-pub(crate) fn read_texts(cx: &mut Context<'_>, object: &Custom) {
+pub(crate) fn match_status(cx: &mut Context<'_>, object: &Custom) {
     let reference = object.reference();
-    for one in &object.conditions {
-        let path = format!("status.conditions[{}]", one.kind);
+    for condition in &object.conditions {
+        let path = format!("status.conditions[{}]", condition.kind);
         cx.match_runbooks(&Signal::field(
             &reference,
-            format!("condition:{}", one.kind),
+            format!("condition:{}", condition.kind),
             &path,
-            &*one.message,
+            &*condition.message,
         ));
     }
     for (path, text) in messages(object) {
@@ -28,18 +28,22 @@ pub(crate) fn read_texts(cx: &mut Context<'_>, object: &Custom) {
 }
 
 /// Matches only the unhealthy conditions against the runbooks.
-pub(crate) fn read_bad(cx: &mut Context<'_>, object: &Custom) {
+pub(crate) fn match_bad_conditions(cx: &mut Context<'_>, object: &Custom) {
     let reference = object.reference();
-    for one in object.conditions.iter().filter(|one| one.is_bad()) {
-        let path = format!("status.conditions[{}]", one.kind);
-        let topic = format!("condition:{}", one.kind);
-        let text = format!("{}: {}", one.reason, one.message);
+    for condition in object
+        .conditions
+        .iter()
+        .filter(|condition| condition.is_bad())
+    {
+        let path = format!("status.conditions[{}]", condition.kind);
+        let topic = format!("condition:{}", condition.kind);
+        let text = format!("{}: {}", condition.reason, condition.message);
         cx.match_runbooks(&Signal::field(&reference, topic, &path, text));
     }
 }
 
 /// Returns the first status messages as evidence.
-pub(crate) fn words(object: &Custom) -> Vec<Evidence> {
+pub(crate) fn status_evidence(object: &Custom) -> Vec<Evidence> {
     let reference = object.reference();
     messages(object)
         .into_iter()

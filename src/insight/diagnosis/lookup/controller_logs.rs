@@ -23,37 +23,37 @@ const CONTROLLERS: [(&str, &str); 7] = [
     ("BackupStorageLocation", "velero"),
 ];
 /// Shorter names match unrelated text in logs too often.
-const SHORTEST: usize = 4;
+const MIN_NAME_LEN: usize = 4;
 /// Maximum number of containers of one controller whose logs are read.
-const MOST: usize = 6;
+const MAX_CONTAINERS: usize = 6;
 /// No more logs are requested once a cause has this confidence.
-const KNOWN: f64 = 0.65;
+const SUFFICIENT_CONFIDENCE: f64 = 0.65;
 /// Weight of another program's log line, slightly below that of the object's own status.
-const SECOND_HAND: f64 = 0.9;
+const INDIRECT_WEIGHT: f64 = 0.9;
 
 /// Matches the errors that other pods log about the examined objects. If a cause is already known,
 /// they only add evidence to it.
-pub(crate) fn listen(cx: &mut Context<'_>) {
-    let known = cx.knows(KNOWN);
+pub(crate) fn match_mentions(cx: &mut Context<'_>) {
+    let cause_known = cx.has_root_cause(SUFFICIENT_CONFIDENCE);
     let seen: Vec<ObjectRef> = cx.seen().cloned().collect();
     for (kind, controller) in CONTROLLERS {
-        if !known && seen.iter().any(|one| one.kind == kind) {
-            log_evidence::ask(cx, controller);
+        if !cause_known && seen.iter().any(|object| object.kind == kind) {
+            log_evidence::request_controller_logs(cx, controller);
         }
     }
     let mentions = cx.mentions();
-    for one in &seen {
-        for name in names(cx, one) {
-            let lines = mentions.of(&name).filter(|(key, entry)| {
+    for object in &seen {
+        for name in names(cx, object) {
+            let lines = mentions.lines_with(&name).filter(|(key, entry)| {
                 !cx.has_seen(&ObjectRef::new("Pod", &key.namespace, &key.pod))
-                    && is_in_reach(key, &entry.text, one)
+                    && matches_namespace(key, &entry.text, object)
             });
-            let last: BTreeMap<&LogKey, &Entry> = lines.take(MOST * 8).collect();
+            let last: BTreeMap<&LogKey, &Entry> = lines.take(MAX_CONTAINERS * 8).collect();
             for (key, entry) in last {
-                complaint(
+                apply_mention(
                     cx,
-                    &Signal::line(one, "event:Said", key, &entry.text, None),
-                    known,
+                    &Signal::line(object, "event:Said", key, &entry.text, None),
+                    cause_known,
                 );
             }
         }
@@ -62,25 +62,25 @@ pub(crate) fn listen(cx: &mut Context<'_>) {
 
 /// Matches the last error of each container whose name contains `name_part`, preferring an error
 /// about `object`. Requests the logs that were not fetched yet.
-pub(crate) fn of_controller(cx: &mut Context<'_>, object: &ObjectRef, word: &str) {
-    let pods = cx.inventory().pods.iter().filter(|one| !one.is_finished());
-    let all = pods.flat_map(|one| {
-        one.spec
+pub(crate) fn match_controller_errors(cx: &mut Context<'_>, object: &ObjectRef, name_part: &str) {
+    let pods = cx.inventory().pods.iter().filter(|pod| !pod.is_finished());
+    let containers = pods.flat_map(|pod| {
+        pod.spec
             .containers
             .iter()
-            .map(move |container| (one, container))
+            .map(move |container| (pod, container))
     });
-    let own = all.filter(|(_, container)| container.name.contains(word));
-    for (one, container) in own.take(MOST) {
-        cx.request_log(one, &container.name);
-        let key = LogKey::of(&one.meta.key, &container.name, false);
+    let matching = containers.filter(|(_, container)| container.name.contains(name_part));
+    for (pod, container) in matching.take(MAX_CONTAINERS) {
+        cx.request_log(pod, &container.name);
+        let key = LogKey::of(&pod.meta.key, &container.name, false);
         let Some(digest) = cx.digest(&key) else {
             continue;
         };
         // A controller that fails entirely does not name the objects that it manages.
         let named = digest
             .errors()
-            .rfind(|entry| speaks_of(&key, &entry.text, object));
+            .rfind(|entry| line_mentions(&key, &entry.text, object));
         if let Some(entry) = named.or_else(|| digest.errors().next_back()) {
             cx.match_runbooks(&Signal::line(object, "event:Said", &key, &entry.text, None));
         }
@@ -88,22 +88,24 @@ pub(crate) fn of_controller(cx: &mut Context<'_>, object: &ObjectRef, word: &str
 }
 
 /// Returns the last matching line of the first fetched log that has one.
-pub(crate) fn line(cx: &Context<'_>, fits: impl Fn(&str) -> bool) -> Option<Evidence> {
-    last_line(cx, |_, line| fits(line))
+pub(crate) fn find_line(cx: &Context<'_>, predicate: impl Fn(&str) -> bool) -> Option<Evidence> {
+    last_line(cx, |_, line| predicate(line))
 }
 
 /// Like `find_line`, but searches the errors of the other pods in a pod's namespace.
-pub(crate) fn error_beside(
+pub(crate) fn find_error_in_namespace(
     cx: &Context<'_>,
-    one: &Pod,
-    fits: impl Fn(&str) -> bool,
+    pod: &Pod,
+    predicate: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
-    let beside = cx.case.logs.in_namespace(one.meta.namespace());
-    beside
-        .filter(|key| key.pod != *one.meta.name())
+    let logs = cx.case.logs.in_namespace(pod.meta.namespace());
+    logs.filter(|key| key.pod != *pod.meta.name())
         .find_map(|key| {
             let digest = cx.digest(key)?;
-            let entry = digest.entries.iter().rfind(|entry| fits(&entry.text))?;
+            let entry = digest
+                .entries
+                .iter()
+                .rfind(|entry| predicate(&entry.text))?;
             Some(Signal::entry("log:app", key, entry, None).evidence())
         })
 }
@@ -112,9 +114,11 @@ pub(crate) fn error_beside(
 pub(crate) fn line_about(
     cx: &Context<'_>,
     object: &ObjectRef,
-    fits: impl Fn(&str) -> bool,
+    predicate: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
-    last_line(cx, |key, line| speaks_of(key, line, object) && fits(line))
+    last_line(cx, |key, line| {
+        line_mentions(key, line, object) && predicate(line)
+    })
 }
 
 /// Returns a line in which a program other than Argo CD names an object.
@@ -126,27 +130,30 @@ pub(crate) fn writer(cx: &Context<'_>, object: &ObjectRef) -> Option<Evidence> {
 pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option<Signal> {
     let mentions = cx.mentions();
     let mut lines = mentions
-        .of(kind)
+        .lines_with(kind)
         .map(|(key, entry)| (key, entry, entry.text.replace('\\', "")));
-    let (place, what) = (
+    let (in_namespace, action) = (
         format!("in the namespace \"{namespace}\""),
         format!("create resource \"{kind}\""),
     );
-    let (key, entry, _) = lines.find(|(.., text)| text.contains(&what) && text.contains(&place))?;
+    let (key, entry, _) =
+        lines.find(|(.., text)| text.contains(&action) && text.contains(&in_namespace))?;
     Some(Signal::entry("log:app", key, entry, None))
 }
 
-fn last_line(cx: &Context<'_>, fits: impl Fn(&LogKey, &str) -> bool) -> Option<Evidence> {
+fn last_line(cx: &Context<'_>, predicate: impl Fn(&LogKey, &str) -> bool) -> Option<Evidence> {
     cx.depends_on_cluster();
     cx.case.logs.iter().find_map(|(key, text)| {
-        let line = log_tail::tail(text).filter(|line| fits(key, line)).last()?;
+        let line = log_tail::tail(text)
+            .filter(|line| predicate(key, line))
+            .last()?;
         let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
         Some(Signal::line(&pod, "log:app", key, line, None).evidence())
     })
 }
 
 /// Matches the last error of an object's operator, whose pod is named after the object's kind.
-pub(crate) fn operator_of(cx: &mut Context<'_>, object: &Custom) {
+pub(crate) fn match_operator_errors(cx: &mut Context<'_>, object: &Custom) {
     let kind = object.kind.to_lowercase();
     let logs = cx.case.logs.iter();
     for (key, _) in logs.filter(|(key, _)| key.pod.replace('-', "").contains(&kind)) {
@@ -157,10 +164,10 @@ pub(crate) fn operator_of(cx: &mut Context<'_>, object: &Custom) {
     }
 }
 
-fn complaint(cx: &mut Context<'_>, signal: &Signal, known: bool) {
-    if !known {
+fn apply_mention(cx: &mut Context<'_>, signal: &Signal, cause_known: bool) {
+    if !cause_known {
         cx.match_runbooks(&Signal {
-            weight: SECOND_HAND,
+            weight: INDIRECT_WEIGHT,
             ..signal.clone()
         });
         return;
@@ -181,7 +188,7 @@ fn names(cx: &Context<'_>, object: &ObjectRef) -> Vec<String> {
         "ConfigMap",
         "Service",
     ];
-    if object.key.name.len() < SHORTEST || shared.contains(&&*object.kind) {
+    if object.key.name.len() < MIN_NAME_LEN || shared.contains(&&*object.kind) {
         return Vec::new();
     }
     let mut names = vec![object.key.name.to_string()];
@@ -196,11 +203,11 @@ fn names(cx: &Context<'_>, object: &ObjectRef) -> Vec<String> {
     names
 }
 
-fn speaks_of(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
-    csi_drivers::bears(line, &object.key.name) && is_in_reach(key, line, object)
+fn line_mentions(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
+    csi_drivers::contains_word(line, &object.key.name) && matches_namespace(key, line, object)
 }
 
 /// Whether a line comes from an object's namespace or mentions that namespace.
-fn is_in_reach(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
+fn matches_namespace(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
     key.namespace == object.key.namespace || line.contains(&*object.key.namespace)
 }

@@ -18,47 +18,50 @@ const COMMON: [&str; 9] = [
 
 /// Whether a pod spec runs a CSI driver or provisioner, judging by container names and arguments.
 pub(crate) fn is_driver(spec: &PodSpec) -> bool {
-    let configures = |word: &str| {
-        word.contains("csi.sock")
+    let configures = |arg: &str| {
+        arg.contains("csi.sock")
             || ["--csi", "--drivername", "--driver-name="]
                 .iter()
-                .any(|flag| word.starts_with(flag))
+                .any(|flag| arg.starts_with(flag))
     };
     provisions(spec)
-        || spec.containers.iter().any(|one| {
-            one.name.split('-').any(|word| word == "csi")
-                || one.name.contains("driver-registrar")
-                || one.image.contains("node-driver-registrar")
-                || one
+        || spec.containers.iter().any(|container| {
+            container.name.split('-').any(|segment| segment == "csi")
+                || container.name.contains("driver-registrar")
+                || container.image.contains("node-driver-registrar")
+                || container
                     .args
                     .iter()
-                    .chain(&one.command)
-                    .any(|word| configures(word))
+                    .chain(&container.command)
+                    .any(|arg| configures(arg))
         })
 }
 
 /// Whether a pod spec has a provisioner container.
 fn provisions(spec: &PodSpec) -> bool {
-    spec.containers.iter().any(|one| {
-        one.name.contains("provisioner")
-            || one.image.contains("provisioner")
-            || (one.image.contains("topolvm") && one.name.contains("controller"))
+    spec.containers.iter().any(|container| {
+        container.name.contains("provisioner")
+            || container.image.contains("provisioner")
+            || (container.image.contains("topolvm") && container.name.contains("controller"))
     })
 }
 
 /// Whether a pod spec mentions a driver in an argument, variable or path.
 pub(crate) fn mentions(spec: &PodSpec, driver: &str) -> bool {
-    let in_containers = spec.all_containers().any(|one| {
-        let words = one.args.iter().chain(&one.command);
-        let configures = one.env.iter().any(|variable| match &variable.value {
+    let in_containers = spec.all_containers().any(|container| {
+        let args = container.args.iter().chain(&container.command);
+        let configures = container.env.iter().any(|variable| match &variable.value {
             // Compare the whole name: `local/nfs` does not serve `nfs`.
             EnvValue::Literal(text) if &*variable.name == PROVISIONER_NAME => **text == *driver,
             EnvValue::Literal(text) => text.contains(driver),
             _ => false,
         });
         configures
-            || words.into_iter().any(|text| text.contains(driver))
-            || one.mounts.iter().any(|mount| mount.path.contains(driver))
+            || args.into_iter().any(|text| text.contains(driver))
+            || container
+                .mounts
+                .iter()
+                .any(|mount| mount.path.contains(driver))
     });
     in_containers
         || spec.volumes.iter().any(|volume| matches!(&volume.source, VolumeSource::HostPath(path, _) if path.contains(driver)))
@@ -89,7 +92,7 @@ fn strip_affixes(name: &str) -> &str {
 }
 
 /// Whether `name` contains `word` as a whole word.
-pub(crate) fn bears(name: &str, word: &str) -> bool {
+pub(crate) fn contains_word(name: &str, word: &str) -> bool {
     let edge = |c: Option<char>| c.is_none_or(|c| !c.is_ascii_alphanumeric());
     name.match_indices(word).any(|(at, found)| {
         edge(name[..at].chars().next_back()) && edge(name[at + found.len()..].chars().next())
@@ -102,11 +105,11 @@ fn is_lvms(spec: &PodSpec, driver: &str) -> bool {
         && spec
             .containers
             .iter()
-            .any(|one| one.image.contains("/lvms"))
+            .any(|container| container.image.contains("/lvms"))
 }
 
 /// Returns the workloads that most likely provision a driver's volumes.
-pub(crate) fn makers(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
+pub(crate) fn provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     cx.memo
         .provisioners(driver, || search_provisioners(cx, driver))
 }
@@ -121,24 +124,24 @@ fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     ]
     .into_iter()
     .flat_map(|kind| inventory.workloads(kind).iter())
-    .filter_map(|one| {
-        let key = &one.meta.key;
+    .filter_map(|workload| {
+        let key = &workload.meta.key;
         let named = key.name.contains(stem) || key.namespace.contains(stem);
         // `nas` is a part of `truenas` too
-        let bears = bears(&key.name, stem) || bears(&key.namespace, stem);
-        let mentioned = mentions(&one.template, driver) || is_lvms(&one.template, driver);
-        let makes = provisions(&one.template);
-        let daemon = one.kind == WorkloadKind::DaemonSet;
-        let score = match (mentioned, named, makes, daemon) {
+        let whole_word = contains_word(&key.name, stem) || contains_word(&key.namespace, stem);
+        let mentioned = mentions(&workload.template, driver) || is_lvms(&workload.template, driver);
+        let is_provisioner = provisions(&workload.template);
+        let daemon = workload.kind == WorkloadKind::DaemonSet;
+        let score = match (mentioned, named, is_provisioner, daemon) {
             (true, _, true, _) => 6,
-            (_, true, true, _) if bears => 5,
+            (_, true, true, _) if whole_word => 5,
             (true, _, false, false) => 4,
             (_, true, true, _) => 3,
             (_, true, false, false) if key.name.contains("controller") => 2,
             _ => return None,
         };
-        (mentioned || !belongs_to_other_driver(cx, &one.meta.key, &one.template, driver))
-            .then(|| (score, one.clone()))
+        (mentioned || !belongs_to_other_driver(cx, &workload.meta.key, &workload.template, driver))
+            .then(|| (score, workload.clone()))
     })
     .collect();
     if found.is_empty() {
@@ -149,50 +152,57 @@ fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     found
         .into_iter()
         .filter(|(score, _)| *score == best)
-        .map(|(_, one)| one)
+        .map(|(_, workload)| workload)
         .collect()
 }
 
 /// Whether a workload or pod belongs to another registered driver. One vendor's drivers have
 /// similar names, so only the differing parts count.
 fn belongs_to_other_driver(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: &str) -> bool {
-    let is_called_as = |this: &str, and_not: &str| {
+    let is_named_after = |this: &str, other_driver: &str| {
         let words = this.split(['.', '/']).map(strip_affixes);
-        let mut own = words.filter(|word| !COMMON.contains(word) && !bears(and_not, word));
-        own.any(|word| bears(&key.name, word) || bears(&key.namespace, word))
+        let mut own =
+            words.filter(|word| !COMMON.contains(word) && !contains_word(other_driver, word));
+        own.any(|word| contains_word(&key.name, word) || contains_word(&key.namespace, word))
     };
     let registered = cx
         .inventory()
         .csi_drivers
         .iter()
-        .map(|one| &**one.meta.name());
+        .map(|csi_driver| &**csi_driver.meta.name());
     registered.filter(|other| *other != driver).any(|other| {
-        (mentions(spec, other) || is_called_as(other, driver)) && !is_called_as(driver, other)
+        (mentions(spec, other) || is_named_after(other, driver)) && !is_named_after(driver, other)
     })
 }
 
 /// Returns the only provisioner that is down and belongs to no other registered driver.
 fn only_stopped_provisioner(cx: &Context<'_>, driver: &str) -> Option<Arc<Workload>> {
-    let mut stopped = cx.inventory().deployments.iter().filter(|one| {
-        one.ready == 0
-            && provisions(&one.template)
-            && !belongs_to_other_driver(cx, &one.meta.key, &one.template, driver)
+    let mut stopped = cx.inventory().deployments.iter().filter(|deployment| {
+        deployment.ready == 0
+            && provisions(&deployment.template)
+            && !belongs_to_other_driver(cx, &deployment.meta.key, &deployment.template, driver)
     });
     let first = stopped.next().cloned();
     first.filter(|_| stopped.next().is_none())
 }
 
 /// Returns the pods of a driver on the nodes that a message names.
-pub(crate) fn plugin_on(cx: &Context<'_>, driver: &str, message: &str) -> Vec<Arc<Pod>> {
+pub(crate) fn node_plugin_pods(cx: &Context<'_>, driver: &str, message: &str) -> Vec<Arc<Pod>> {
     let sets = cx.inventory().daemon_sets.iter();
     let stem = stem(driver);
-    let of_driver = sets.filter(|one| {
-        let key = &one.meta.key;
-        mentions(&one.template, driver) || bears(&key.name, stem) || bears(&key.namespace, stem)
+    let of_driver = sets.filter(|set| {
+        let key = &set.meta.key;
+        mentions(&set.template, driver)
+            || contains_word(&key.name, stem)
+            || contains_word(&key.namespace, stem)
     });
-    let pods = of_driver.flat_map(|one| pods_of(cx, one));
-    pods.filter(|one| one.node.as_deref().is_some_and(|node| bears(message, node)))
-        .collect()
+    let pods = of_driver.flat_map(|set| pods_of(cx, set));
+    pods.filter(|pod| {
+        pod.node
+            .as_deref()
+            .is_some_and(|node| contains_word(message, node))
+    })
+    .collect()
 }
 
 /// Maximum number of related pods to examine.
@@ -200,19 +210,28 @@ const MAX_RELATED: usize = 24;
 
 /// Returns the pods related to a driver: those in its provisioners' dedicated namespaces or, if no
 /// provisioner is known, those named after it.
-pub(crate) fn kin(cx: &Context<'_>, driver: &str, makers: &[Arc<Workload>]) -> Vec<Arc<Pod>> {
+pub(crate) fn related_pods(
+    cx: &Context<'_>,
+    driver: &str,
+    provisioners: &[Arc<Workload>],
+) -> Vec<Arc<Pod>> {
     let shared = |namespace: &str| matches!(namespace, "default" | "kube-system");
     let pods = &cx.inventory().pods;
     // One vendor's drivers share a namespace, but fail independently.
-    let is_own = |one: &&Arc<Pod>| {
-        !is_driver(&one.spec)
-            || mentions(&one.spec, driver)
-            || !belongs_to_other_driver(cx, &one.meta.key, &one.spec, driver)
+    let is_own = |pod: &&Arc<Pod>| {
+        !is_driver(&pod.spec)
+            || mentions(&pod.spec, driver)
+            || !belongs_to_other_driver(cx, &pod.meta.key, &pod.spec, driver)
     };
-    let namespaces: BTreeSet<&Text> = makers.iter().map(|one| &one.meta.key.namespace).collect();
+    let namespaces: BTreeSet<&Text> = provisioners
+        .iter()
+        .map(|workload| &workload.meta.key.namespace)
+        .collect();
     if !namespaces.is_empty() {
-        let own = namespaces.into_iter().filter(|one| !shared(one));
-        let neighbours = own.flat_map(|one| pods.in_namespace(one));
+        let dedicated = namespaces
+            .into_iter()
+            .filter(|namespace| !shared(namespace));
+        let neighbours = dedicated.flat_map(|namespace| pods.in_namespace(namespace));
         return neighbours
             .filter(is_own)
             .take(MAX_RELATED)
@@ -221,7 +240,9 @@ pub(crate) fn kin(cx: &Context<'_>, driver: &str, makers: &[Arc<Workload>]) -> V
     }
     let stem = stem(driver);
     pods.iter()
-        .filter(|one| bears(&one.meta.key.namespace, stem) || bears(&one.meta.key.name, stem))
+        .filter(|pod| {
+            contains_word(&pod.meta.key.namespace, stem) || contains_word(&pod.meta.key.name, stem)
+        })
         .filter(is_own)
         .take(MAX_RELATED)
         .cloned()

@@ -10,18 +10,18 @@ use regex::Regex;
 use crate::{domain::Service, insight::diagnosis::engine::context::Context};
 
 /// Matches name resolution errors.
-static NO_NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let words = [
+static RESOLUTION_ERROR: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    let patterns = [
         r"\bENOTFOUND|EAI_AGAIN|no such host|server misbehaving|nodename nor servname|getaddrinfo failed",
         r"could not translate host name|name or service not known|name does not resolve|NXDOMAIN|bad address",
         r"temporary failure in name resolution|DNS (resolution|lookup|query)[^\n]{0,20}fail|non-existing domain",
         r"(can.?t|can ?not|unable to|failed to|could not|could ?n.t) (be )?(resolve|look ?up)|no resolvable",
         r"host not found in upstream|unknown ?host|UnknownHostException|unknown mysql server host",
     ];
-    Regex::new(&format!("(?i){}", words.join("|"))).ok()
+    Regex::new(&format!("(?i){}", patterns.join("|"))).ok()
 });
 /// Matches resolution errors about things other than hosts, such as modules or placeholders.
-static NO_HOST: LazyLock<Option<Regex>> = LazyLock::new(|| {
+static NON_HOST_RESOLUTION: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)").ok()
 });
 /// Matches anything that looks like a host name.
@@ -30,22 +30,23 @@ static HOSTS: LazyLock<Option<Regex>> =
 
 /// Whether a text reports that a host name does not resolve.
 pub(crate) fn is_unresolved(text: &str) -> bool {
-    let says =
-        |words: &LazyLock<Option<Regex>>| words.as_ref().is_some_and(|one| one.is_match(text));
-    says(&NO_NAME) && !says(&NO_HOST)
+    let is_match = |pattern: &LazyLock<Option<Regex>>| {
+        pattern.as_ref().is_some_and(|regex| regex.is_match(text))
+    };
+    is_match(&RESOLUTION_ERROR) && !is_match(&NON_HOST_RESOLUTION)
 }
 
 /// Returns the host name that a line reports as unresolvable.
-pub(crate) fn lost_name(text: &str) -> Option<String> {
+pub(crate) fn unresolved_name(text: &str) -> Option<String> {
     static NAME: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(r#"(?i)(?:(?:ENOTFOUND|EAI_AGAIN) |lookup |server host '|(?:can.?t|cannot) resolve ["']?|host name "|could not resolve host:? '?|bad address '?|unknown ?host:? |UnknownHostException: |upstream "|resolve (?:host )?["']?|address of ["']?|host ["'])([A-Za-z0-9][A-Za-z0-9._-]*)|([A-Za-z0-9][A-Za-z0-9.-]*)(?::\d+)?["']?[:,]? (?:Name or service not known|Temporary failure in name resolution|Name does not resolve|no such host)"#).ok()
     });
     // Fall back to a host name with a port.
-    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    static HOST_AND_PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(r#"(?:^|[\s('"/@\[])([A-Za-z][A-Za-z0-9-]*(?:\.[A-Za-z0-9-]+)*):\d{2,5}\b"#).ok()
     });
     let named = NAME.as_ref()?.captures(text);
-    let found = named.or_else(|| PLACE.as_ref()?.captures(text))?;
+    let found = named.or_else(|| HOST_AND_PORT.as_ref()?.captures(text))?;
     found
         .get(1)
         .or_else(|| found.get(2))
@@ -53,31 +54,37 @@ pub(crate) fn lost_name(text: &str) -> Option<String> {
 }
 
 /// Whether a text names its destination: an IP address, or a host with a domain or a port.
-pub(crate) fn names_place(text: &str) -> bool {
-    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
-        let places = [
+pub(crate) fn names_destination(text: &str) -> bool {
+    static HOST_AND_PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let patterns = [
             r"\b\d{1,3}(?:\.\d{1,3}){3}\b",
             r"\b[a-z0-9-]+(?:\.[a-z0-9-]+){2,}:\d{2,5}\b",
             r#"(?:\b(?:to|reach|reaching|host|server at|dial tcp)[ =:]+|//|@)["'`\[(]?[a-z0-9-]+(?:(?:\.[a-z0-9-]+)+|:\d{2,5})\b"#,
         ];
-        Regex::new(&format!("(?i){}", places.join("|"))).ok()
+        Regex::new(&format!("(?i){}", patterns.join("|"))).ok()
     });
-    PLACE.as_ref().is_some_and(|place| place.is_match(text))
+    HOST_AND_PORT
+        .as_ref()
+        .is_some_and(|regex| regex.is_match(text))
 }
 
 /// Returns the Service that a line names as a destination, ignoring ordinary words that equal a
 /// Service name.
-pub(crate) fn addressed(cx: &Context<'_>, namespace: &str, text: &str) -> Option<Arc<Service>> {
-    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+pub(crate) fn destination_service(
+    cx: &Context<'_>,
+    namespace: &str,
+    text: &str,
+) -> Option<Arc<Service>> {
+    static HOST_AND_PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(r#"(?i)(?:waiting for|connect(?:ing)? to|reach(?:ing)?|host[ =]|//|@)\s?["'`\[(]?([a-z0-9][\w.-]*)|\b([a-z0-9][\w.-]*)[:/]\d"#).ok()
     });
-    let places = PLACE.as_ref()?.captures_iter(text);
-    let mut names = places.filter_map(|found| found.get(1).or_else(|| found.get(2)));
+    let destinations = HOST_AND_PORT.as_ref()?.captures_iter(text);
+    let mut names = destinations.filter_map(|found| found.get(1).or_else(|| found.get(2)));
     names.find_map(|name| service_in(cx, namespace, name.as_str()))
 }
 
 /// Whether a text contains a host name as a whole word.
-pub(crate) fn says(text: &str, name: &str) -> bool {
+pub(crate) fn contains_host(text: &str, name: &str) -> bool {
     let hosts = HOSTS.as_ref();
     hosts.is_some_and(|hosts| {
         hosts.find_iter(text).any(|word| {
@@ -127,24 +134,27 @@ pub(crate) fn service_in(cx: &Context<'_>, namespace: &str, text: &str) -> Optio
     };
     let by_host = || {
         let mut hosts = found.iter().filter(|_| !is_lookup);
-        hosts.find_map(|word| published(cx, word.as_str()))
+        hosts.find_map(|word| service_for_host(cx, word.as_str()))
     };
     by_address.or_else(|| by_name().or_else(by_host).cloned())
 }
 
 /// Returns the Service behind the host of an Ingress or Route.
-fn published<'a>(cx: &Context<'a>, host: &str) -> Option<&'a Arc<Service>> {
+fn service_for_host<'a>(cx: &Context<'a>, host: &str) -> Option<&'a Arc<Service>> {
     if !host.contains('.') {
         return None;
     }
     let inventory = cx.case.inventory;
-    let of_ingress = inventory.ingresses.iter().find_map(|one| {
-        let rule = one.rules.iter().find(|(known, ..)| **known == *host)?;
-        inventory.services.find(one.meta.namespace(), &rule.2)
+    let of_ingress = inventory.ingresses.iter().find_map(|ingress| {
+        let rule = ingress
+            .rules
+            .iter()
+            .find(|(rule_host, ..)| **rule_host == *host)?;
+        inventory.services.find(ingress.meta.namespace(), &rule.2)
     });
     of_ingress.or_else(|| {
         let mut routes = inventory.custom("Route")?.iter();
-        let route = routes.find(|one| one.text("spec.host") == Some(host))?;
+        let route = routes.find(|route| route.text("spec.host") == Some(host))?;
         let service = route.text("spec.to.name")?;
         inventory.services.find(route.meta.namespace(), service)
     })
@@ -161,8 +171,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_names_a_place_by_an_address_a_domain_or_a_port() {
-        for (text, names) in [
+    fn destination_is_an_address_a_domain_or_a_port() {
+        for (text, expected) in [
             ("error connecting to smtp.gmail.com:587", true),
             ("smtp.gmail.com:587: connection refused", true),
             (
@@ -175,7 +185,7 @@ mod tests {
             ("main.go:42: could not connect to server", false),
             ("12:01:07 failed to connect. Retrying", false),
         ] {
-            assert_eq!(names_place(text), names, "{text}");
+            assert_eq!(names_destination(text), expected, "{text}");
         }
     }
 }

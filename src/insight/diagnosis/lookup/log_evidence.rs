@@ -15,33 +15,33 @@ use crate::{
 };
 
 /// Maximum number of pods of one controller whose logs are read.
-const MOST_PODS: usize = 3;
+const MAX_PODS: usize = 3;
 /// Maximum number of lines of one log that are quoted for one cause.
-const MOST_LINES: usize = 2;
+const MAX_LINES: usize = 2;
 
 /// Requests the logs of a controller that were not fetched yet. `controller` is part of its pod and
 /// container names.
-pub(crate) fn ask(cx: &mut Context<'_>, controller: &str) {
-    written_by(cx, controller, |_| false);
+pub(crate) fn request_controller_logs(cx: &mut Context<'_>, controller: &str) {
+    find_controller_line(cx, controller, |_| false);
 }
 
 /// Returns the last matching line in the logs of a controller, and requests those that were not
 /// fetched yet. `controller` is part of its pod and container names.
-pub(crate) fn written_by(
+pub(crate) fn find_controller_line(
     cx: &mut Context<'_>,
     controller: &str,
-    tells: impl Fn(&str) -> bool,
+    predicate: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
     cx.depends_on_cluster();
     let named = cx.memo.pods_named(cx.inventory(), controller);
     let pods = named.iter();
     let is_own = |container: &Container| container.name.ends_with(controller);
     let mut writers: Vec<(&Arc<Pod>, &Container)> = pods
-        .filter_map(|one| {
-            let mut all = one.spec.containers.iter().map(|container| &**container);
+        .filter_map(|pod| {
+            let mut all = pod.spec.containers.iter().map(|container| &**container);
             let first = all.clone().next()?;
             Some((
-                one,
+                pod,
                 all.find(|container| is_own(container)).unwrap_or(first),
             ))
         })
@@ -50,15 +50,15 @@ pub(crate) fn written_by(
     // name too.
     writers.sort_by_key(|(_, container)| !is_own(container));
     let mut last = None;
-    for (one, container) in writers.into_iter().take(MOST_PODS) {
-        let key = LogKey::of(&one.meta.key, &container.name, false);
+    for (pod, container) in writers.into_iter().take(MAX_PODS) {
+        let key = LogKey::of(&pod.meta.key, &container.name, false);
         match cx.case.logs.at(&key) {
             None => cx.wanted.push(key),
             Some(log) => {
                 let lines = log.map(log_tail::tail).into_iter().flatten();
-                let line = lines.filter(|line| tells(line)).last();
+                let line = lines.filter(|line| predicate(line)).last();
                 let signal =
-                    line.map(|line| Signal::line(&one.reference(), "log:app", &key, line, None));
+                    line.map(|line| Signal::line(&pod.reference(), "log:app", &key, line, None));
                 last = signal.or(last);
             }
         }
@@ -68,19 +68,19 @@ pub(crate) fn written_by(
 
 /// Quotes the lines that support a known cause from the logs of the pods that the findings refer
 /// to. Never adds a new cause.
-pub(crate) fn logs(cx: &mut Context<'_>) {
+pub(crate) fn quote_pod_logs(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
     let objects: BTreeSet<ObjectRef> = cx
         .findings
         .iter()
-        .map(|found| found.object.clone())
+        .map(|finding| finding.object.clone())
         .collect();
     for object in objects.iter().filter_map(|object| inventory.object(object)) {
         let pods: Vec<Arc<Pod>> = match &object {
             Object::Pod(pod) => vec![pod.clone()],
             other => inventory
                 .pods_owned_by(&other.meta().uid)
-                .take(MOST_PODS)
+                .take(MAX_PODS)
                 .cloned()
                 .collect(),
         };
@@ -101,7 +101,7 @@ pub(crate) fn quote(cx: &mut Context<'_>, topic: &str, key: &LogKey) {
         for hit in runbooks.log_hits(topic, &entry.text, None) {
             let count = quoted.entry(&hit.runbook.cause).or_default();
             *count += 1;
-            if *count <= MOST_LINES {
+            if *count <= MAX_LINES {
                 cx.support(
                     &hit.runbook.cause,
                     &[Signal::entry(topic, key, entry, None).evidence_of(&hit)],
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::{Key, Object, PodSpec},
-        insight::diagnosis::among,
+        insight::diagnosis::with_objects,
     };
 
     fn pod(name: &str, containers: &[&str]) -> Object {
@@ -144,10 +144,10 @@ mod tests {
             let containers = ["setup", "kube-apiserver", "kube-apiserver-cert-syncer"];
             pod(&format!("kube-apiserver-{name}"), &containers)
         });
-        among([guards, servers].concat(), |cx| {
-            assert!(written_by(cx, "kube-apiserver", |_| true).is_none());
-            let asked: Vec<&str> = cx.wanted.iter().map(|key| &*key.container).collect();
-            assert_eq!(asked, ["kube-apiserver"; 3]);
+        with_objects([guards, servers].concat(), |cx| {
+            assert!(find_controller_line(cx, "kube-apiserver", |_| true).is_none());
+            let requested: Vec<&str> = cx.wanted.iter().map(|key| &*key.container).collect();
+            assert_eq!(requested, ["kube-apiserver"; 3]);
         });
     }
 }

@@ -14,7 +14,7 @@ use crate::{
 /// Number of lines that [`tail`] reads from the end of a log.
 const LAST_LINES: usize = 300;
 /// Maximum number of error lines quoted per container.
-const MOST_ERRORS: usize = 5;
+const MAX_ERRORS: usize = 5;
 
 /// Returns the digests of a container's fetched, non-empty logs, the previous run first.
 pub(crate) fn digests(
@@ -32,7 +32,7 @@ pub(crate) fn digests(
 
 /// Returns the log of a container's last failure: the current one if the container has just
 /// terminated, otherwise the previous one. A log with a fatal error takes precedence.
-pub(crate) fn of_failure(
+pub(crate) fn failure_log(
     cx: &Context<'_>,
     pod: &Pod,
     status: &ContainerStatus,
@@ -47,7 +47,7 @@ pub(crate) fn of_failure(
 
 /// Returns the fatal error of a container, then its other errors, newest first.
 pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<Signal> {
-    let Some((key, digest)) = of_failure(cx, pod, status) else {
+    let Some((key, digest)) = failure_log(cx, pod, status) else {
         return Vec::new();
     };
     let is_fatal = |entry: &Entry| {
@@ -57,7 +57,7 @@ pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus)
             .is_some_and(|fatal| fatal.text == entry.text)
     };
     let others = digest.errors().rev().filter(|entry| !is_fatal(entry));
-    let errors = digest.fatal.iter().chain(others).take(MOST_ERRORS);
+    let errors = digest.fatal.iter().chain(others).take(MAX_ERRORS);
     errors
         .map(|entry| Signal::entry("log:app", &key, entry, None))
         .collect()
@@ -67,7 +67,7 @@ pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus)
 /// error keyword.
 pub(crate) fn last_lines(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<Signal> {
     let mut lines = last_errors(cx, pod, status);
-    if let Some((key, digest)) = of_failure(cx, pod, status) {
+    if let Some((key, digest)) = failure_log(cx, pod, status) {
         let last = digest
             .entries
             .iter()
@@ -100,7 +100,7 @@ pub(crate) fn log_topic(pod: &Pod, container: &str) -> &'static str {
 }
 
 /// Returns the current or else the previous termination of a container.
-pub(crate) fn ended(status: &ContainerStatus) -> Option<&Terminated> {
+pub(crate) fn last_termination(status: &ContainerStatus) -> Option<&Terminated> {
     match &status.state {
         ContainerState::Terminated(end) => Some(end),
         _ => status.last.as_deref(),

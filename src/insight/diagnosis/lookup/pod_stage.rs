@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use crate::{
     domain::{
-        Claim, Conditions, ContainerState, ContainerStatus, HealthProbe, Kind, Pod, Time, Truth,
+        Claim, ConditionStatus, Conditions, ContainerState, ContainerStatus, HealthProbe, Kind,
+        Pod, Time,
     },
     insight::{
         diagnosis::{engine::context::Context, lookup::workloads, rules::pod::probes},
@@ -13,25 +14,25 @@ use crate::{
 };
 
 /// Seconds that a pod may take to start before that counts as a fault.
-const GRACE: i64 = 90;
+const GRACE_SECONDS: i64 = 90;
 /// A running pod that crashed less than this many seconds ago is still unhealthy.
-const FLAPPING: i64 = 900;
+const FLAPPING_SECONDS: i64 = 900;
 /// The kubelet's maximum restart backoff, in seconds.
-const LONGEST_BACKOFF: i64 = 300;
+const MAX_BACKOFF_SECONDS: i64 = 300;
 /// A working scheduler responds within this many seconds.
 const SCHEDULER_DELAY: i64 = 30;
 /// Seconds that an image pull may take.
-const LONGEST_PULL: i64 = 900;
+const MAX_PULL_SECONDS: i64 = 900;
 /// Upper limit of the startup time that a pod's probes can allow, in seconds.
-const LONGEST_START: i64 = 1800;
+const MAX_STARTUP_SECONDS: i64 = 1800;
 
 /// The stage of a pod, for the purpose of diagnosis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
     /// No problem.
-    Well,
+    Healthy,
     /// Still starting, within the grace period.
-    Young,
+    WithinGrace,
     /// Waiting to be scheduled.
     Unscheduled,
     /// Scheduled, but its containers do not start.
@@ -49,26 +50,26 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     let age = |since: Option<_>| since.map_or(i64::MAX, |since| cx.age(since));
     if let Some(since) = pod.meta.deleting.time() {
         let grace = pod.spec.grace_seconds.unwrap_or(30);
-        return if cx.age(since) > grace + GRACE {
+        return if cx.age(since) > grace + GRACE_SECONDS {
             Stage::Stuck
         } else {
-            Stage::Well
+            Stage::Healthy
         };
     }
     if &*pod.phase == "Succeeded" {
-        return Stage::Well;
+        return Stage::Healthy;
     }
     if &*pod.phase == "Failed" {
-        return if has_moved_on(cx, pod) || superseded::pod(cx.inventory(), pod) {
-            Stage::Well
+        return if is_leftover_launcher(cx, pod) || superseded::pod(cx.inventory(), pod) {
+            Stage::Healthy
         } else {
             Stage::Failed
         };
     }
-    let young = age(pod.meta.created.time()) < GRACE;
+    let is_new = age(pod.meta.created.time()) < GRACE_SECONDS;
     if pod.node.is_none() {
-        return if young && awaits_scheduler(cx, pod) {
-            Stage::Young
+        return if is_new && awaits_scheduler(cx, pod) {
+            Stage::WithinGrace
         } else {
             Stage::Unscheduled
         };
@@ -76,7 +77,7 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     if crashes(cx, pod) {
         return Stage::Running;
     }
-    if waits_badly(pod) || young && cannot_start(cx, pod) {
+    if is_blocked(pod) || is_new && cannot_start(cx, pod) {
         return Stage::Starting;
     }
     let started = pod.statuses.iter().any(|status| {
@@ -87,7 +88,7 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     });
     let ready = pod.conditions.as_slice().condition("Ready").map_or_else(
         || started && pod.statuses.iter().all(|status| status.ready),
-        |ready| ready.status == Truth::True,
+        |ready| ready.status == ConditionStatus::True,
     );
     // A container that has completed is never ready again, and does not need to be.
     let working = &*pod.spec.restart_policy != "Always"
@@ -97,15 +98,15 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
         });
     let ready = ready || started && working;
     match (started, ready) {
-        (_, true) => Stage::Well,
+        (_, true) => Stage::Healthy,
         (true, false)
             if running_since(pod).is_some_and(|since| cx.age(since) < startup_allowance(pod))
                 && !keeps_failing_readiness(cx, pod) =>
         {
-            Stage::Young
+            Stage::WithinGrace
         }
         (true, false) => Stage::Running,
-        (false, false) if young || is_pulling(cx, pod) => Stage::Young,
+        (false, false) if is_new || is_pulling(cx, pod) => Stage::WithinGrace,
         (false, false) => Stage::Starting,
     }
 }
@@ -119,11 +120,11 @@ fn startup_allowance(pod: &Pod) -> i64 {
         .iter()
         .filter(|status| status.restarts == 0)
         .filter_map(|status| pod.spec.container(&status.name))
-        .filter_map(|one| one.startup.as_ref().or(one.readiness.as_ref()))
+        .filter_map(|container| container.startup.as_ref().or(container.readiness.as_ref()))
         .map(budget)
         .max()
         .unwrap_or_default()
-        .clamp(GRACE, LONGEST_START)
+        .clamp(GRACE_SECONDS, MAX_STARTUP_SECONDS)
 }
 
 /// Whether the pod's latest event is an image pull in progress. Large images take minutes.
@@ -133,7 +134,9 @@ fn is_pulling(cx: &Context<'_>, pod: &Pod) -> bool {
         .last()
         .is_some_and(|event| {
             &*event.reason == "Pulling"
-                && event.last.is_some_and(|since| cx.age(since) < LONGEST_PULL)
+                && event
+                    .last
+                    .is_some_and(|since| cx.age(since) < MAX_PULL_SECONDS)
         })
 }
 
@@ -168,11 +171,11 @@ pub(crate) fn is_main(pod: &Pod, container: &str) -> bool {
     pod.spec
         .containers
         .iter()
-        .any(|one| *one.name == *container)
+        .any(|candidate| *candidate.name == *container)
 }
 
 /// Whether a container is waiting for a reason that does not resolve by itself.
-fn waits_badly(pod: &Pod) -> bool {
+fn is_blocked(pod: &Pod) -> bool {
     pod.all_statuses().any(|status| {
         matches!(&status.state, ContainerState::Waiting { reason, .. }
             if !matches!(&**reason, "" | "ContainerCreating" | "PodInitializing"))
@@ -181,14 +184,14 @@ fn waits_badly(pod: &Pod) -> bool {
 
 /// Whether a pod is a leftover launcher of a VM that now runs in another pod. How its containers
 /// ended after the migration is irrelevant.
-pub(crate) fn has_moved_on(cx: &Context<'_>, pod: &Pod) -> bool {
+pub(crate) fn is_leftover_launcher(cx: &Context<'_>, pod: &Pod) -> bool {
     let owner = pod.meta.controller();
     let owner = owner.filter(|owner| &*owner.kind == "VirtualMachineInstance");
     let vmis = &cx.inventory().vmis;
     let vmi = owner.and_then(|owner| vmis.find(pod.meta.namespace(), &owner.name));
     vmi.is_some_and(|vmi| {
         let pods = workloads::launcher_pods(cx, vmi);
-        pods.iter().any(|one| &*one.phase == "Running")
+        pods.iter().any(|launcher| &*launcher.phase == "Running")
     })
 }
 
@@ -202,7 +205,7 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
             .get(&(Kind::Pod.as_str().into(), pod.meta.key.clone()))
             .is_empty()
     };
-    if has_events() && probes::fail_for_good(cx, pod, status) {
+    if has_events() && probes::fail_permanently(cx, pod, status) {
         return true;
     }
     // A container ends with the reason `Unknown` when its node goes down.
@@ -220,35 +223,38 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
     let lived = last
         .started
         .map(|start| end.duration_since(start).as_secs());
-    let is_short = lived.is_some_and(|seconds| seconds < FLAPPING);
+    let is_short = lived.is_some_and(|seconds| seconds < FLAPPING_SECONDS);
     match (status.restarts, lived) {
         (_, _) if last.reason == "OOMKilled" => {
-            uptime < lived.map_or(FLAPPING, |lived| (2 * lived).clamp(FLAPPING, 86_400))
+            uptime
+                < lived.map_or(FLAPPING_SECONDS, |lived| {
+                    (2 * lived).clamp(FLAPPING_SECONDS, 86_400)
+                })
         }
         (2, _) => last.exit_code != 0 && is_short && uptime < lived.unwrap_or_default().max(30),
-        (_, None) => last.exit_code != 0 && uptime < FLAPPING,
+        (_, None) => last.exit_code != 0 && uptime < FLAPPING_SECONDS,
         (_, Some(lived)) if last.exit_code != 0 => {
-            lived < 86_400 && uptime < (2 * lived).max(LONGEST_BACKOFF)
+            lived < 86_400 && uptime < (2 * lived).max(MAX_BACKOFF_SECONDS)
         }
-        (_, Some(_)) => is_main(pod, &status.name) && is_short && uptime < FLAPPING,
+        (_, Some(_)) => is_main(pod, &status.name) && is_short && uptime < FLAPPING_SECONDS,
     }
 }
 
 /// Whether a new pod may still be scheduled without intervention: the scheduler has not responded
 /// yet, or the pod waits for a PVC that is being provisioned.
 fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
-    let refused = pod
+    let unschedulable = pod
         .conditions
         .as_slice()
         .condition("PodScheduled")
-        .filter(|one| one.reason == "Unschedulable");
+        .filter(|condition| condition.reason == "Unschedulable");
     let event = || {
         cx.events("Pod", pod)
             .into_iter()
             .rfind(|event| event.reason == "FailedScheduling")
     };
-    let Some(message) = refused
-        .map(|one| &one.message)
+    let Some(message) = unschedulable
+        .map(|condition| &condition.message)
         .or_else(|| Some(&event()?.message))
     else {
         return !pod.spec.gates.is_empty()
@@ -261,14 +267,14 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
     let mut claims = pod
         .claims()
         .filter_map(|key| cx.inventory().claims.get(&key));
-    let is_refused = |claim: &Arc<Claim>| {
+    let is_failing = |claim: &Arc<Claim>| {
         let events = cx.events("PersistentVolumeClaim", &**claim);
         let is_static = claim.class_name().is_some_and(|name| name.is_empty());
-        let complains = events
+        let has_warning = events
             .iter()
             .any(|event| event.warning || event.reason == "FailedBinding");
         claim.phase == "Pending"
-            && (complains
+            && (has_warning
                 || is_static
                     && claim
                         .meta
@@ -277,7 +283,7 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
                         .is_some_and(|at| cx.age(at) > SCHEDULER_DELAY))
     };
     (message.contains("unbound immediate") || message.contains("waiting for ephemeral volume"))
-        && !claims.any(is_refused)
+        && !claims.any(is_failing)
 }
 
 /// Whether the kubelet failed to set up a new pod for a reason other than a startup race.
@@ -301,7 +307,7 @@ fn cannot_start(cx: &Context<'_>, pod: &Pod) -> bool {
             || event.count >= 2 && event.message.contains("not found");
         (last.warning || last.reason == "SandboxChanged")
             && is_definite
-            && !RACES.iter().any(|words| event.message.contains(words))
+            && !RACES.iter().any(|phrase| event.message.contains(phrase))
     })
 }
 

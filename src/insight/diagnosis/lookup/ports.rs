@@ -28,7 +28,7 @@ pub(crate) fn probes(container: &Container) -> impl Iterator<Item = (&'static st
 }
 
 /// Returns the port of a probe as specified: a number or a name.
-pub(crate) fn written(probe: &HealthProbe) -> Option<String> {
+pub(crate) fn probe_port(probe: &HealthProbe) -> Option<String> {
     match &probe.action {
         ProbeAction::Http(_, port, _) | ProbeAction::Tcp(port) => Some(port.to_string()),
         ProbeAction::Grpc(port) => Some(port.to_string()),
@@ -38,24 +38,29 @@ pub(crate) fn written(probe: &HealthProbe) -> Option<String> {
 
 /// Resolves a port number, or the name of a declared port, to a number.
 pub(crate) fn number(container: &Container, port: &str) -> Option<i32> {
-    let named = || container.ports.iter().find(|one| *one.name == *port);
+    let named = || {
+        container
+            .ports
+            .iter()
+            .find(|declared| *declared.name == *port)
+    };
     port.parse()
         .ok()
-        .or_else(|| named().map(|one| one.container))
+        .or_else(|| named().map(|declared| declared.container))
 }
 
 /// Returns the port number that a probe uses.
-pub(crate) fn of_probe(container: &Container, probe: &HealthProbe) -> Option<i32> {
-    number(container, &written(probe)?)
+pub(crate) fn probe_port_number(container: &Container, probe: &HealthProbe) -> Option<i32> {
+    number(container, &probe_port(probe)?)
 }
 
 /// Returns all ports that a container declares or is probed on.
 pub(crate) fn declared_or_probed(container: &Container) -> impl Iterator<Item = i32> {
-    let probed = probes(container).filter_map(|(_, probe)| of_probe(container, probe));
+    let probed = probes(container).filter_map(|(_, probe)| probe_port_number(container, probe));
     container
         .ports
         .iter()
-        .map(|one| one.container)
+        .map(|port| port.container)
         .chain(probed)
 }
 
@@ -91,8 +96,12 @@ pub(crate) fn is_auxiliary(name: &str) -> bool {
 }
 
 /// Returns the protocol of a port, which defaults to TCP.
-pub(crate) fn protocol(written: &str) -> &str {
-    if written.is_empty() { "TCP" } else { written }
+pub(crate) fn protocol(specified: &str) -> &str {
+    if specified.is_empty() {
+        "TCP"
+    } else {
+        specified
+    }
 }
 
 /// Returns the target port of a Service port, as a number or a name.
@@ -104,11 +113,11 @@ pub(crate) fn target(port: &ServicePort) -> String {
 }
 
 /// Formats the ports of a Service, such as `80, 443`.
-pub(crate) fn of_service(service: &Service) -> String {
+pub(crate) fn format_service_ports(service: &Service) -> String {
     let ports: Vec<String> = service
         .ports
         .iter()
-        .map(|one| one.port.to_string())
+        .map(|port| port.port.to_string())
         .collect();
     ports.join(", ")
 }

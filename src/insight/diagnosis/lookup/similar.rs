@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_typo_is_a_small_difference_and_a_sibling_is_none() {
+    fn small_differences_are_typos_and_siblings_are_not() {
         assert!(is_typo("order_service", "OrderService"));
         assert!(is_typo("postgress", "postgres"));
         assert!(!is_typo("shopping", "billing"));

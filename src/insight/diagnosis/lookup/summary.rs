@@ -3,18 +3,23 @@
 use crate::{
     domain::{Conditions, Object, Time, counted},
     insight::{
-        diagnosis::{Case, engine::context::span},
+        diagnosis::{DiagnosisInput, engine::context::span},
         status,
     },
 };
 
 /// Describes the state of an object, such as `Pending for 14m`.
-pub(crate) fn words(case: &Case<'_>, object: &Object) -> String {
-    let since = |word: &str, at: Option<Time>| {
+pub(crate) fn describe(case: &DiagnosisInput<'_>, object: &Object) -> String {
+    let since = |state: &str, at: Option<Time>| {
         // A dump's clock is its newest timestamp, so the age of that object is unknown.
         at.filter(|at| *at < case.now).map_or_else(
-            || word.to_owned(),
-            |at| format!("{word} for {}", span(case.now.duration_since(at).as_secs())),
+            || state.to_owned(),
+            |at| {
+                format!(
+                    "{state} for {}",
+                    span(case.now.duration_since(at).as_secs())
+                )
+            },
         )
     };
     let meta = object.meta();
@@ -36,17 +41,17 @@ pub(crate) fn words(case: &Case<'_>, object: &Object) -> String {
                 .conditions
                 .as_slice()
                 .condition("Ready")
-                .and_then(|one| one.since.time());
-            let word = pod.status_word();
+                .and_then(|condition| condition.since.time());
+            let status = pod.status_word();
             let restarts = pod.restarts();
-            let state = since(&word, ready.or(meta.created.time()));
+            let state = since(&status, ready.or(meta.created.time()));
             if restarts > 0 {
                 format!("{state}, {}", counted(restarts, "restart"))
             } else {
                 state
             }
         }
-        Object::Workload(one) => one.ready_words(),
+        Object::Workload(workload) => workload.ready_words(),
         Object::App(app) => format!("{} {}", app.sync.as_str(), app.true_health().as_str()),
         Object::Vm(vm) => vm.status.to_string(),
         Object::Vmi(vmi) => since(&vmi.phase, vmi.running_since),

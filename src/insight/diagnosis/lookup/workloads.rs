@@ -12,46 +12,47 @@ use crate::{
 };
 
 /// Returns the desired and ready replica counts as evidence.
-pub(crate) fn counts(one: &Workload) -> Evidence {
-    let path = match one.kind {
+pub(crate) fn counts(workload: &Workload) -> Evidence {
+    let path = match workload.kind {
         // A DaemonSet has no desired count in its spec.
         WorkloadKind::DaemonSet => "status.numberReady",
         _ => "spec.replicas",
     };
-    field(&one.reference(), path, one.ready_words())
+    field(&workload.reference(), path, workload.ready_words())
 }
 
 /// Returns the workloads that should back a Service: those that it selects, or else those named
 /// after it that lack ready pods.
-pub(crate) fn behind(cx: &Context<'_>, service: &Service) -> Vec<Arc<Workload>> {
+pub(crate) fn backing_workloads(cx: &Context<'_>, service: &Service) -> Vec<Arc<Workload>> {
     let namespace = service.meta.namespace();
     let selected = selected_by(cx, namespace, &service.selector);
     if !selected.is_empty() {
         return selected;
     }
     let kinds = [WorkloadKind::Deployment, WorkloadKind::StatefulSet];
-    let beside = kinds.map(|kind| cx.inventory().workloads(kind).in_namespace(namespace));
-    let named = |one: &Workload| csi_drivers::bears(one.meta.name(), service.meta.name());
-    let beside = beside.into_iter().flatten();
-    beside
-        .filter(|one| named(one) && one.ready < one.desired)
+    let in_namespace = kinds.map(|kind| cx.inventory().workloads(kind).in_namespace(namespace));
+    let named =
+        |workload: &Workload| csi_drivers::contains_word(workload.meta.name(), service.meta.name());
+    let in_namespace = in_namespace.into_iter().flatten();
+    in_namespace
+        .filter(|workload| named(workload) && workload.ready < workload.desired)
         .cloned()
         .collect()
 }
 
 /// Returns the image of a container.
 pub(crate) fn image_of<'s>(spec: &'s PodSpec, container: &str) -> &'s str {
-    spec.container(container).map_or("", |one| &one.image)
+    spec.container(container).map_or("", |found| &found.image)
 }
 
 pub(crate) fn launcher_pods(cx: &Context<'_>, vmi: &Vmi) -> Vec<Arc<Pod>> {
     cx.inventory()
         .pods
         .in_namespace(&vmi.meta.key.namespace)
-        .filter(|one| {
-            one.meta.controller().is_some_and(|owner| {
+        .filter(|pod| {
+            pod.meta.controller().is_some_and(|owner| {
                 &*owner.kind == "VirtualMachineInstance" && owner.name == vmi.meta.key.name
-            }) || one
+            }) || pod
                 .meta
                 .labels
                 .is("vm.kubevirt.io/name", &vmi.meta.key.name)
@@ -100,7 +101,7 @@ pub(crate) fn pods_of(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Pod>> {
     let sets = replica_sets(cx, workload);
     let owners = std::iter::once(workload).chain(sets.iter().map(|set| &**set));
     let mut pods: Vec<Arc<Pod>> = owners
-        .flat_map(|one| cx.inventory().pods_owned_by(&one.meta.uid))
+        .flat_map(|owner| cx.inventory().pods_owned_by(&owner.meta.uid))
         .cloned()
         .collect();
     pods.sort_by(|a, b| a.meta.key.cmp(&b.meta.key));

@@ -12,7 +12,7 @@ const LOW_CONFIDENCE: f64 = 0.4;
 /// Checks the StorageClass of each pending PVC that the diagnosis visited.
 pub(crate) fn examine(cx: &mut Context<'_>) {
     let waiting: Vec<&Claim> = cx.pending_claims().collect();
-    for claim in waiting.into_iter().filter(|one| one.volume.is_empty()) {
+    for claim in waiting.into_iter().filter(|claim| claim.volume.is_empty()) {
         if let Some(class) = claim.class_name() {
             check_capacity(cx, claim, class);
             several_defaults(cx, class);
@@ -22,17 +22,17 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
 
 /// Compares the request with the largest volume that CSIStorageCapacity reports anywhere.
 fn check_capacity(cx: &mut Context<'_>, claim: &Claim, class: &str) {
-    let largest = |one: &StorageCapacity| {
-        if one.maximum.is_zero() {
-            (one.capacity, "capacity")
+    let largest = |report: &StorageCapacity| {
+        if report.maximum.is_zero() {
+            (report.capacity, "capacity")
         } else {
-            (one.maximum, "maximumVolumeSize")
+            (report.maximum, "maximumVolumeSize")
         }
     };
     let reports = cx.inventory().storage_capacities.iter();
     let Some(best) = reports
-        .filter(|one| *one.class == *class)
-        .max_by_key(|one| largest(one))
+        .filter(|report| *report.class == *class)
+        .max_by_key(|report| largest(report))
     else {
         return;
     };
@@ -70,21 +70,24 @@ fn several_defaults(cx: &mut Context<'_>, class: &str) {
     let defaults: Vec<_> = inventory
         .classes
         .iter()
-        .filter(|one| one.is_default())
+        .filter(|storage_class| storage_class.is_default())
         .collect();
     let newest = inventory
         .default_class()
-        .filter(|one| **one.meta.name() == *class);
+        .filter(|storage_class| **storage_class.meta.name() == *class);
     let Some(newest) = newest.filter(|_| defaults.len() > 1) else {
         return;
     };
-    let names: Vec<&str> = defaults.iter().map(|one| &**one.meta.name()).collect();
+    let names: Vec<&str> = defaults
+        .iter()
+        .map(|storage_class| &**storage_class.meta.name())
+        .collect();
     let names = names.join(", ");
     cx.fail("more than one StorageClass is the default", names.clone());
     let path = "metadata.annotations[storageclass.kubernetes.io/is-default-class]";
     let evidence = defaults
         .iter()
-        .map(|one| field(&one.reference(), path, "true"));
+        .map(|storage_class| field(&storage_class.reference(), path, "true"));
     cx.report(
         "several-default-storageclasses",
         &newest.reference(),

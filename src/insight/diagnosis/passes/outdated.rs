@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Causes that name a missing object whose kind has no struct of its own or is cluster-scoped.
-const OTHERS: [(&str, &str, &str); 3] = [
+const OTHER_MISSING: [(&str, &str, &str); 3] = [
     ("serviceaccount-missing", "ServiceAccount", "account"),
     ("priorityclass-missing", "PriorityClass", "class"),
     ("storageclass-missing", "StorageClass", "class"),
@@ -20,28 +20,28 @@ const OTHERS: [(&str, &str, &str); 3] = [
 /// that exists.
 pub(crate) fn examine(cx: &mut Context<'_>) {
     let typed = quota::MISSING.map(|(cause, kind, fact)| (cause, kind.as_str(), fact));
-    for (cause, kind, fact) in typed.into_iter().chain(OTHERS) {
+    for (cause, kind, fact) in typed.into_iter().chain(OTHER_MISSING) {
         let inventory = cx.inventory();
-        let existing = |found: &Finding| {
-            let name = found.facts.get(fact).filter(|_| found.cause == cause)?;
-            let places = [&*found.object.key.namespace, ""].into_iter();
-            places
+        let existing = |finding: &Finding| {
+            let name = finding.facts.get(fact).filter(|_| finding.cause == cause)?;
+            let namespaces = [&*finding.object.key.namespace, ""].into_iter();
+            namespaces
                 .map(|namespace| ObjectRef::new(kind, namespace, name))
-                .find(|one| inventory.object(one).is_some())
+                .find(|reference| inventory.object(reference).is_some())
         };
-        for found in cx
+        for finding in cx
             .findings
             .iter_mut()
-            .filter(|found| found.cause == cause && found.facts.contains_key(fact))
+            .filter(|finding| finding.cause == cause && finding.facts.contains_key(fact))
         {
-            found.confirmed |= inventory.is_listed(kind);
+            finding.confirmed |= inventory.is_listed(kind);
         }
         let outdated: Vec<Finding> = cx
             .findings
-            .extract_if(.., |found| existing(found).is_some())
+            .extract_if(.., |finding| existing(finding).is_some())
             .collect();
-        for found in outdated {
-            let Some(object) = existing(&found) else {
+        for finding in outdated {
+            let Some(object) = existing(&finding) else {
                 continue;
             };
             cx.pass(
@@ -50,9 +50,9 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
             );
             cx.report(
                 "missing-object-exists-now",
-                &found.object,
+                &finding.object,
                 0.4,
-                found.evidence,
+                finding.evidence,
                 &[("existing", &object.to_string())],
             );
         }

@@ -24,9 +24,9 @@ use crate::{
 };
 
 /// Maximum number of evidence quotes to follow.
-const MOST: usize = 12;
+const MAX_QUOTES: usize = 12;
 /// Confidence cap for a cause that must have a deeper cause which was not found.
-const UNSEEN: f64 = 0.7;
+const UNKNOWN_ROOT_CONFIDENCE: f64 = 0.7;
 /// Matches the CNI plugin in a sandbox error: `type="cilium-cni"`.
 static PLUGIN: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"plugin type="([a-z]+)"#).ok());
@@ -41,131 +41,147 @@ static KIND: LazyLock<Option<Regex>> = LazyLock::new(|| {
 
 /// Looks for upstream causes of all findings so far, for a subject in `namespace`.
 pub(crate) fn follow(cx: &mut Context<'_>, namespace: &str) {
-    let blamed = cx.findings.iter().filter(|found| !found.symptom);
-    let told: Vec<(Text, String, Option<Text>)> = blamed
-        .flat_map(|found| found.evidence.iter().map(move |one| (found, one)))
-        .filter(|(_, one)| one.log.is_none())
-        .map(|(found, one)| {
-            let node = if &*one.object.kind == "Node" {
-                Some(one.object.key.name.clone())
+    let causes = cx.findings.iter().filter(|finding| !finding.symptom);
+    let quotes: Vec<(Text, String, Option<Text>)> = causes
+        .flat_map(|finding| {
+            finding
+                .evidence
+                .iter()
+                .map(move |evidence| (finding, evidence))
+        })
+        .filter(|(_, evidence)| evidence.log.is_none())
+        .map(|(finding, evidence)| {
+            let node = if &*evidence.object.kind == "Node" {
+                Some(evidence.object.key.name.clone())
             } else {
-                let pod = cx.inventory().pods.get(&one.object.key);
+                let pod = cx.inventory().pods.get(&evidence.object.key);
                 pod.and_then(|pod| pod.node.clone())
             };
-            (found.cause.clone(), one.quote.clone(), node)
+            (finding.cause.clone(), evidence.quote.clone(), node)
         })
-        .take(MOST)
+        .take(MAX_QUOTES)
         .collect();
-    for (cause, quote, node) in told {
+    for (cause, quote, node) in quotes {
         let before = cx.findings.len();
-        let mut silent = false;
+        let mut unresponsive = false;
         if cause.contains("cni") {
             network(cx, &cause, &quote, node.as_deref());
         } else if &*cause == "insufficient-extended-resource" {
             device(cx, &quote);
         } else if &*cause == "missing-crd" {
-            definition(cx, &quote);
+            missing_crd(cx, &quote);
         } else {
-            silent = service_dependency::behind(cx, namespace, &quote);
+            unresponsive = service_dependency::examine_backends(cx, namespace, &quote);
         }
-        if !cx.demote_if_deeper(&cause, before) && silent {
+        if !cx.demote_if_deeper(&cause, before) && unresponsive {
             // The real cause is why the service does not respond, and that is not visible.
-            cx.cap_confidence(&cause, UNSEEN);
+            cx.cap_confidence(&cause, UNKNOWN_ROOT_CONFIDENCE);
         }
     }
 }
 
 /// Examines the unhealthy network plugin pods on a node.
 fn network(cx: &mut Context<'_>, cause: &str, quote: &str, node: Option<&str>) {
-    let named = PLUGIN.as_ref().and_then(|one| one.captures(quote));
-    let name = named.as_ref().map_or("", |found| &found[1]);
+    let captures = PLUGIN.as_ref().and_then(|regex| regex.captures(quote));
+    let name = captures.as_ref().map_or("", |captures| &captures[1]);
     cx.depends_on_cluster();
-    let beside = cx.inventory().pods_on(node.unwrap_or_default());
-    let is_plugin = |one: &Pod| {
-        let daemon = one
+    let node_pods = cx.inventory().pods_on(node.unwrap_or_default());
+    let is_plugin = |pod: &Pod| {
+        let daemon = pod
             .meta
             .controller()
             .is_some_and(|owner| &*owner.kind == "DaemonSet");
-        daemon && (one.spec.host_network || !name.is_empty() && one.meta.name().contains(name))
+        daemon && (pod.spec.host_network || !name.is_empty() && pod.meta.name().contains(name))
     };
-    let sick: Vec<Arc<Pod>> = beside
-        .filter(|one| is_plugin(one) && pod_stage::stage(cx, one) != Stage::Well)
+    let unhealthy: Vec<Arc<Pod>> = node_pods
+        .filter(|pod| is_plugin(pod) && pod_stage::stage(cx, pod) != Stage::Healthy)
         .cloned()
         .collect();
-    for one in sick {
+    for plugin in unhealthy {
         let before = cx.findings.len();
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, &one);
+        cx.descend(&plugin.reference(), |cx| {
+            pod::examine(cx, &plugin);
         });
         // It is not known which dependency the plugin cannot reach, only that the plugin is
         // failing.
         let unknown = cx.findings[before..].iter_mut();
-        for found in unknown.filter(|found| found.object == one.reference()) {
-            if &*found.cause == "dependency-refused" {
-                found.confidence = found.confidence.min(UNSEEN - 0.1);
+        for finding in unknown.filter(|finding| finding.object == plugin.reference()) {
+            if &*finding.cause == "dependency-refused" {
+                finding.confidence = finding.confidence.min(UNKNOWN_ROOT_CONFIDENCE - 0.1);
             }
         }
-        let words = complaints(cx, &one);
-        cx.support(cause, &words);
+        let evidence = last_log_lines(cx, &plugin);
+        cx.support(cause, &evidence);
     }
 }
 
 /// Examines the device plugin: a DaemonSet whose name or image shares a word with the device name.
 fn device(cx: &mut Context<'_>, quote: &str) {
-    let named = DEVICE.as_ref().and_then(|one| one.captures(quote));
-    let Some(device) = named.map(|found| found[1].to_owned()) else {
+    let captures = DEVICE.as_ref().and_then(|regex| regex.captures(quote));
+    let Some(device) = captures.map(|captures| captures[1].to_owned()) else {
         return;
     };
     let words: Vec<&str> = device
         .split(['.', '/', '-'])
         .filter(|word| word.len() > 2 && !matches!(*word, "com" | "org" | "devices"))
         .collect();
-    let sets = cx.inventory().daemon_sets.iter();
-    let offers = sets.filter(|one| {
-        let images = one.template.containers.iter().map(|one| &*one.image);
-        let told: Vec<&str> = images.chain([one.meta.name().as_ref()]).collect();
-        let says = |word: &str| told.iter().any(|text| text.contains(word));
-        one.ready < one.desired.max(1) && says("plugin") && words.iter().any(|word| says(word))
+    let daemon_sets = cx.inventory().daemon_sets.iter();
+    let plugins = daemon_sets.filter(|daemon_set| {
+        let images = daemon_set
+            .template
+            .containers
+            .iter()
+            .map(|container| &*container.image);
+        let names: Vec<&str> = images.chain([daemon_set.meta.name().as_ref()]).collect();
+        let mentions = |word: &str| names.iter().any(|text| text.contains(word));
+        daemon_set.ready < daemon_set.desired.max(1)
+            && mentions("plugin")
+            && words.iter().any(|word| mentions(word))
     });
-    for one in offers.cloned().collect::<Vec<_>>() {
-        cx.descend(&one.reference(), |cx| {
-            workload::examine(cx, &one);
+    for daemon_set in plugins.cloned().collect::<Vec<_>>() {
+        cx.descend(&daemon_set.reference(), |cx| {
+            workload::examine(cx, &daemon_set);
         });
-        for plugin in workloads::pods_of(cx, &one) {
-            let words = complaints(cx, &plugin);
-            cx.support("insufficient-extended-resource", &words);
+        for plugin in workloads::pods_of(cx, &daemon_set) {
+            let evidence = last_log_lines(cx, &plugin);
+            cx.support("insufficient-extended-resource", &evidence);
         }
     }
 }
 
 /// Returns the last log lines of a pod's containers that are not ready.
-fn complaints(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
-    let ill = pod.all_statuses().filter(|status| !status.ready);
-    let words = ill.flat_map(|status| log_tail::last_lines(cx, pod, status));
-    words.take(2).map(|signal| signal.evidence()).collect()
+fn last_log_lines(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
+    let not_ready = pod.all_statuses().filter(|status| !status.ready);
+    let lines = not_ready.flat_map(|status| log_tail::last_lines(cx, pod, status));
+    lines.take(2).map(|signal| signal.evidence()).collect()
 }
 
 /// Examines the Application that should have installed a missing CRD.
-fn definition(cx: &mut Context<'_>, quote: &str) {
-    let named = KIND.as_ref().and_then(|one| one.captures(quote));
-    let kind = named.and_then(|found| {
-        found
+fn missing_crd(cx: &mut Context<'_>, quote: &str) {
+    let captures = KIND.as_ref().and_then(|regex| regex.captures(quote));
+    let kind = captures.and_then(|captures| {
+        captures
             .iter()
             .skip(1)
             .flatten()
             .next()
-            .map(|one| one.as_str().to_lowercase())
+            .map(|group| group.as_str().to_lowercase())
     });
     let Some(kind) = kind else { return };
-    let brings = |app: &App| {
-        let mut parts = app.resources.iter();
-        parts.any(|one| {
-            &*one.kind == "CustomResourceDefinition"
-                && one.name.starts_with(&kind)
-                && one.sync != SyncStatus::Synced
+    let has_unsynced_crd = |app: &App| {
+        let mut resources = app.resources.iter();
+        resources.any(|resource| {
+            &*resource.kind == "CustomResourceDefinition"
+                && resource.name.starts_with(&kind)
+                && resource.sync != SyncStatus::Synced
         })
     };
-    let found = cx.inventory().apps.iter().find(|one| brings(one)).cloned();
+    let found = cx
+        .inventory()
+        .apps
+        .iter()
+        .find(|app| has_unsynced_crd(app))
+        .cloned();
     if let Some(app) = found {
         cx.descend(&app.reference(), |cx| {
             argocd::examine(cx, &app);
@@ -174,18 +190,18 @@ fn definition(cx: &mut Context<'_>, quote: &str) {
 }
 
 /// Examines the failing pods of a component, identified by a keyword in their name or namespace.
-pub(crate) fn failing_pods_of(cx: &mut Context<'_>, words: &[&str]) {
+pub(crate) fn failing_pods_of(cx: &mut Context<'_>, keywords: &[&str]) {
     cx.depends_on_cluster();
     let inventory = cx.inventory();
     let unhealthy = inventory.indexes.unwell_pods.iter();
-    let named = unhealthy.filter(|key| {
-        words
+    let matching = unhealthy.filter(|key| {
+        keywords
             .iter()
             .any(|word| key.name.contains(word) || key.namespace.contains(word))
     });
-    for one in named.filter_map(|key| inventory.pods.get(key)).take(2) {
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, one);
+    for pod in matching.filter_map(|key| inventory.pods.get(key)).take(2) {
+        cx.descend(&pod.reference(), |cx| {
+            pod::examine(cx, pod);
         });
     }
 }
@@ -193,7 +209,7 @@ pub(crate) fn failing_pods_of(cx: &mut Context<'_>, words: &[&str]) {
 /// Follows a PVC that the Ceph driver cannot provision or mount to the CephCluster, if that reports
 /// a problem.
 pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
-    const AT_THE_DRIVER: [&str; 4] = [
+    const DRIVER_CAUSES: [&str; 4] = [
         "provision",
         "mount-failed",
         "orphaned-backend",
@@ -204,12 +220,12 @@ pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
     let Some(clusters) = inventory.custom("CephCluster") else {
         return;
     };
-    let of_pods = cx
+    let pending_pods = cx
         .seen()
-        .filter(|one| one.kind == "Pod")
-        .filter_map(|one| inventory.pods.get(&one.key))
+        .filter(|reference| reference.kind == "Pod")
+        .filter_map(|reference| inventory.pods.get(&reference.key))
         .filter(|pod| pod.phase == "Pending");
-    let mut claims = of_pods
+    let mut claims = pending_pods
         .flat_map(|pod| pod.claims())
         .filter_map(|key| inventory.claims.get(&key))
         .map(|claim| &**claim)
@@ -221,18 +237,18 @@ pub(crate) fn storage_cluster(cx: &mut Context<'_>) {
         class.is_some_and(|class| class.provisioner.contains("ceph"))
     });
     drop(claims);
-    let is_shallow = |found: &&Finding| {
-        AT_THE_DRIVER
+    let is_shallow = |finding: &&Finding| {
+        DRIVER_CAUSES
             .iter()
-            .any(|cause| found.cause.starts_with(cause))
+            .any(|cause| finding.cause.starts_with(cause))
     };
     let shallow: Vec<Text> = cx
         .findings
         .iter()
         .filter(is_shallow)
-        .map(|found| found.cause.clone())
+        .map(|finding| finding.cause.clone())
         .collect();
-    if !on_ceph || shallow.is_empty() && cx.knows(0.5) {
+    if !on_ceph || shallow.is_empty() && cx.has_root_cause(0.5) {
         return;
     }
     let before = cx.findings.len();
@@ -252,7 +268,7 @@ fn lvms_cluster(cx: &mut Context<'_>) {
         .pending_claims()
         .filter_map(|claim| inventory.classes.find("", claim.class_name()?))
         .any(|class| class.provisioner.contains("topolvm"));
-    if !on_lvms || !cx.blames("backend-out-of-space") || cx.blames("lvm-") {
+    if !on_lvms || !cx.has_cause("backend-out-of-space") || cx.has_cause("lvm-") {
         return;
     }
     for cluster in inventory
@@ -269,23 +285,24 @@ fn lvms_cluster(cx: &mut Context<'_>) {
 /// Attributes problems between a CSI driver and its backend to the driver, where one fix covers all
 /// its PVCs.
 pub(crate) fn driver(cx: &mut Context<'_>) {
-    const AT_THE_DRIVER: [&str; 3] = [
+    const DRIVER_CAUSES: [&str; 3] = [
         "provisioner-auth",
         "provisioner-unreachable-backend",
         "provisioner-api-version-mismatch",
     ];
-    for at in 0..cx.findings.len() {
-        let (found, inventory) = (&cx.findings[at], cx.inventory());
-        let claim = inventory.claims.get(&found.object.key).filter(|_| {
-            found.object.kind == "PersistentVolumeClaim" && AT_THE_DRIVER.contains(&&*found.cause)
+    for index in 0..cx.findings.len() {
+        let (finding, inventory) = (&cx.findings[index], cx.inventory());
+        let claim = inventory.claims.get(&finding.object.key).filter(|_| {
+            finding.object.kind == "PersistentVolumeClaim"
+                && DRIVER_CAUSES.contains(&&*finding.cause)
         });
         let Some(class) = claim.and_then(|claim| inventory.classes.find("", claim.class_name()?))
         else {
             continue;
         };
-        let controller = csi_drivers::makers(cx, &class.provisioner)
+        let controller = csi_drivers::provisioners(cx, &class.provisioner)
             .first()
-            .map(|one| one.reference());
-        cx.findings[at].object = controller.unwrap_or_else(|| class.reference());
+            .map(|workload| workload.reference());
+        cx.findings[index].object = controller.unwrap_or_else(|| class.reference());
     }
 }

@@ -9,56 +9,56 @@ use crate::{
 
 /// Follows the unavailable webhooks found so far to the workloads that serve them.
 pub(crate) fn follow(cx: &mut Context<'_>) {
-    to_configuration(cx);
-    let blamed: Vec<(String, String)> = cx
+    attribute_to_configuration(cx);
+    let services: Vec<(String, String)> = cx
         .findings
         .iter()
-        .filter(|found| &*found.cause == "webhook-unavailable")
-        .filter_map(|found| {
+        .filter(|finding| &*finding.cause == "webhook-unavailable")
+        .filter_map(|finding| {
             Some((
-                found.facts.get("service")?.clone(),
-                found.facts.get("service_ns")?.clone(),
+                finding.facts.get("service")?.clone(),
+                finding.facts.get("service_ns")?.clone(),
             ))
         })
         .collect();
-    for (service, namespace) in blamed {
+    for (service, namespace) in services {
         let Some(service) = cx.inventory().services.find(&namespace, &service).cloned() else {
             continue;
         };
-        for one in workloads::selected_by(cx, &namespace, &service.selector) {
-            answers(cx, &one);
+        for workload in workloads::selected_by(cx, &namespace, &service.selector) {
+            check_workload(cx, &workload);
         }
     }
 }
 
 /// Checks whether a webhook's workload has a ready pod, and examines the workload if it has none.
-fn answers(cx: &mut Context<'_>, one: &Arc<Workload>) {
-    let object = one.reference();
+fn check_workload(cx: &mut Context<'_>, workload: &Arc<Workload>) {
+    let object = workload.reference();
     let name = object.short();
     cx.expect(
-        one.ready > 0,
+        workload.ready > 0,
         format!("{name} has a ready pod"),
         format!("{name} has no ready pod"),
-        one.ready_words(),
+        workload.ready_words(),
     );
-    cx.support("webhook-unavailable", &[workloads::counts(one)]);
-    if one.ready > 0 || one.desired == 0 {
+    cx.support("webhook-unavailable", &[workloads::counts(workload)]);
+    if workload.ready > 0 || workload.desired == 0 {
         return;
     }
     let before = cx.findings.len();
     cx.descend(&object, |cx| {
-        workload::examine(cx, one);
+        workload::examine(cx, workload);
     });
     cx.demote_if_deeper("webhook-unavailable", before);
 }
 
 /// Attributes a missing webhook Service or an untrusted certificate to the webhook configuration,
 /// where one fix covers everything that it blocks.
-fn to_configuration(cx: &mut Context<'_>) {
+fn attribute_to_configuration(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
-    for found in cx.findings.iter_mut().filter(|found| {
+    for finding in cx.findings.iter_mut().filter(|finding| {
         matches!(
-            &*found.runbook,
+            &*finding.runbook,
             "webhook-service-missing" | "webhook-certificate-invalid"
         )
     }) {
@@ -67,14 +67,15 @@ fn to_configuration(cx: &mut Context<'_>) {
             "MutatingWebhookConfiguration",
         ]
         .map(|kind| inventory.custom(kind));
-        let mut all = tables.into_iter().flatten().flat_map(|table| table.iter());
-        let name = found.facts.get("hook").map(String::as_str);
-        if let Some(own) = all.find(|one| {
-            one.list("webhooks")
+        let mut configurations = tables.into_iter().flatten().flat_map(|table| table.iter());
+        let name = finding.facts.get("hook").map(String::as_str);
+        if let Some(owner) = configurations.find(|configuration| {
+            configuration
+                .list("webhooks")
                 .iter()
                 .any(|hook| hook["name"].as_str() == name)
         }) {
-            found.object = own.reference();
+            finding.object = owner.reference();
         }
     }
 }

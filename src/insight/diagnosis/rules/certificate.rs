@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Condition, Conditions, Custom, Truth},
+    domain::{Condition, ConditionStatus, Conditions, Custom},
     insight::{
         diagnosis::{
             engine::{
@@ -25,12 +25,12 @@ const ISSUANCE_GRACE: i64 = 600;
 const CHILD_KINDS: [&str; 3] = ["CertificateRequest", "Order", "Challenge"];
 
 /// Whether issuance started recently and has no error yet.
-pub(crate) fn is_on_its_way(cx: &Context<'_>, object: &Custom) -> bool {
+pub(crate) fn is_being_issued(cx: &Context<'_>, object: &Custom) -> bool {
     let conditions = object.conditions.as_slice();
     let issuing = conditions
         .condition("Issuing")
-        .filter(|one| one.status == Truth::True)
-        .and_then(|one: &Condition| one.since.time());
+        .filter(|condition| condition.status == ConditionStatus::True)
+        .and_then(|condition: &Condition| condition.since.time());
     let Some(since) = issuing.filter(|since| cx.age(*since) < ISSUANCE_GRACE) else {
         return false;
     };
@@ -38,8 +38,8 @@ pub(crate) fn is_on_its_way(cx: &Context<'_>, object: &Custom) -> bool {
     let failed_before = attempts.and_then(serde_json::Value::as_i64).unwrap_or(0) > 0;
     let failed = children(cx, object)
         .iter()
-        .any(|one| status::has_ended(one) || has_error(one));
-    !failed_before && !failed && end(cx, object).is_none() && cx.age(since) >= 0
+        .any(|child| status::has_failed(child) || has_error(child));
+    !failed_before && !failed && expiry_problem(cx, object).is_none() && cx.age(since) >= 0
 }
 
 /// Whether a Certificate never got a status and the cert-manager controller has a fault.
@@ -51,18 +51,19 @@ pub(crate) fn is_unattended(cx: &mut Context<'_>, object: &Custom) -> bool {
         return false;
     }
     let deployments = cx.inventory().deployments.iter();
-    let controller = deployments.filter(|one| one.meta.name().starts_with("cert-manager"));
+    let controller =
+        deployments.filter(|deployment| deployment.meta.name().starts_with("cert-manager"));
     let before = cx.findings.len();
-    for one in controller.cloned().collect::<Vec<_>>() {
-        cx.descend(&one.reference(), |cx| {
-            workload::examine(cx, &one);
+    for deployment in controller.cloned().collect::<Vec<_>>() {
+        cx.descend(&deployment.reference(), |cx| {
+            workload::examine(cx, &deployment);
         });
     }
     cx.findings.len() > before
 }
 
-fn has_error(one: &Custom) -> bool {
-    conditions::messages(one).iter().any(|(_, text)| {
+fn has_error(object: &Custom) -> bool {
+    conditions::messages(object).iter().any(|(_, text)| {
         let text = text.to_lowercase();
         ["error", "fail", "denied", "invalid"]
             .iter()
@@ -72,7 +73,7 @@ fn has_error(one: &Custom) -> bool {
 
 /// Returns the status field and a description if the certificate has expired or its renewal is
 /// overdue.
-pub(crate) fn end(cx: &Context<'_>, object: &Custom) -> Option<(String, String)> {
+pub(crate) fn expiry_problem(cx: &Context<'_>, object: &Custom) -> Option<(String, String)> {
     let (date, description) = match lapse(object, cx.case.now)? {
         Lapse::Expired(ended) => ("notAfter", format!("expired {} ago", span(cx.age(ended)))),
         Lapse::Overdue(due) => (
@@ -85,24 +86,28 @@ pub(crate) fn end(cx: &Context<'_>, object: &Custom) -> Option<(String, String)>
 
 /// Examines a Certificate's requests, orders, challenges and issuer.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
-    for one in children(cx, object) {
-        conditions::read_texts(cx, &one);
-        cx.read_events(&one.kind, &one.meta, |event| event.warning);
-        challenge(cx, &one);
+    for child in children(cx, object) {
+        conditions::match_status(cx, &child);
+        cx.read_events(&child.kind, &child.meta, |event| event.warning);
+        challenge(cx, &child);
     }
     issuer(cx, object);
-    if !cx.knows(0.6) {
-        controller_logs::of_controller(cx, &object.reference(), "cert-manager-controller");
+    if !cx.has_root_cause(0.6) {
+        controller_logs::match_controller_errors(
+            cx,
+            &object.reference(),
+            "cert-manager-controller",
+        );
     }
-    if let Some((date, description)) = end(cx, object) {
+    if let Some((date, description)) = expiry_problem(cx, object) {
         let reference = object.reference();
         let path = format!("status.{date}");
         let text = object.text(&path).unwrap_or_default().to_owned();
         let evidence = vec![field(&reference, &path, text)];
         // Whatever blocks the renewal is the deeper cause.
-        let confidence = if cx.knows(0.7) { 0.6 } else { 0.85 };
-        let ended = date == "notAfter";
-        let cause = if ended {
+        let confidence = if cx.has_root_cause(0.7) { 0.6 } else { 0.85 };
+        let expired = date == "notAfter";
+        let cause = if expired {
             "certificate-expired"
         } else {
             "certificate-not-renewed"
@@ -118,16 +123,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
 }
 
 /// Reports a Challenge that has a `status.reason`, whatever its wording.
-fn challenge(cx: &mut Context<'_>, one: &Custom) {
-    let reason = one.text("status.reason").unwrap_or_default();
-    let (cause, confidence) = match one.text("spec.type") {
+fn challenge(cx: &mut Context<'_>, object: &Custom) {
+    let reason = object.text("status.reason").unwrap_or_default();
+    let (cause, confidence) = match object.text("spec.type") {
         Some("DNS-01") => ("acme-dns01-failed", 0.85),
         // Lower, so that a runbook that matches the reason can name what does not respond.
         Some("HTTP-01") => ("challenge-not-answered", 0.7),
         _ => return,
     };
     if !reason.is_empty() {
-        let reference = one.reference();
+        let reference = object.reference();
         let evidence = Signal::field(&reference, "status", "status.reason", reason).evidence();
         cx.report(cause, &reference, confidence, vec![evidence], &[]);
     }
@@ -141,14 +146,15 @@ fn children(cx: &Context<'_>, object: &Custom) -> Vec<Arc<Custom>> {
         .iter()
         .filter_map(|kind| inventory.custom(kind))
         .flat_map(|table| table.in_namespace(namespace))
-        .filter(|one| is_named_after(one, object) || is_owned_by(cx, one, object))
+        .filter(|child| is_named_after(child, object) || is_owned_by(cx, child, object))
         .cloned()
         .collect()
 }
 
 /// `NAME-1`, `NAME-1-2345`: cert-manager numbers the objects it creates for a Certificate.
-fn is_named_after(one: &Custom, object: &Custom) -> bool {
-    one.meta
+fn is_named_after(child: &Custom, object: &Custom) -> bool {
+    child
+        .meta
         .key
         .name
         .strip_prefix(&*object.meta.key.name)
@@ -157,17 +163,17 @@ fn is_named_after(one: &Custom, object: &Custom) -> bool {
 }
 
 /// Whether `ancestor` is an owner of `child`, at most three levels up.
-fn is_owned_by(cx: &Context<'_>, one: &Custom, above: &Custom) -> bool {
-    let mut owner = one.meta.owners.first().cloned();
+fn is_owned_by(cx: &Context<'_>, child: &Custom, ancestor: &Custom) -> bool {
+    let mut owner = child.meta.owners.first().cloned();
     for _ in 0..3 {
-        let Some(up) = owner else { return false };
-        if up.name == above.meta.key.name && up.kind == above.kind {
+        let Some(parent) = owner else { return false };
+        if parent.name == ancestor.meta.key.name && parent.kind == ancestor.kind {
             return true;
         }
         owner = cx
             .inventory()
-            .custom(&up.kind)
-            .and_then(|table| table.find(&one.meta.key.namespace, &up.name))
+            .custom(&parent.kind)
+            .and_then(|table| table.find(&child.meta.key.namespace, &parent.name))
             .and_then(|found| found.meta.owners.first().cloned());
     }
     false
@@ -200,7 +206,7 @@ fn issuer(cx: &mut Context<'_>, object: &Custom) {
     let conditions = issuer.conditions.as_slice();
     let Some(ready) = conditions
         .condition("Ready")
-        .filter(|one| one.status == Truth::False)
+        .filter(|condition| condition.status == ConditionStatus::False)
     else {
         cx.pass(format!("issuer {name} is ready"), "");
         return;
@@ -211,12 +217,12 @@ fn issuer(cx: &mut Context<'_>, object: &Custom) {
     );
     let before = cx.findings.len();
     cx.descend(&reference, |cx| {
-        conditions::read_texts(cx, &issuer);
+        conditions::match_status(cx, &issuer);
         issuer_backend::examine(cx, &issuer);
     });
     let deeper = cx.findings[before..]
         .iter()
-        .any(|found| found.confidence >= 0.7);
+        .any(|finding| finding.confidence >= 0.7);
     let evidence = field(
         &reference,
         "status.conditions[Ready].message",

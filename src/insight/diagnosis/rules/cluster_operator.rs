@@ -10,19 +10,19 @@ use crate::{
 };
 
 /// Maximum number of pods to examine per operator.
-const MOST_PODS: usize = 4;
+const MAX_PODS: usize = 4;
 
 /// Examines the unhealthy pods in an operator's related namespaces.
 pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
     let namespaces: Vec<&str> = operator
         .list("status.relatedObjects")
         .iter()
-        .filter(|one| one["resource"] == "namespaces")
-        .filter_map(|one| one["name"].as_str())
+        .filter(|related| related["resource"] == "namespaces")
+        .filter_map(|related| related["name"].as_str())
         .collect();
     let reference = operator.reference();
     let before = cx.findings.len();
-    let mut looked = 0;
+    let mut examined = 0;
     for namespace in namespaces {
         let pods: Vec<_> = cx
             .inventory()
@@ -30,36 +30,39 @@ pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
             .in_namespace(namespace)
             .cloned()
             .collect();
-        for one in pods {
-            if looked == MOST_PODS
-                || matches!(pod_stage::stage(cx, &one), Stage::Well | Stage::Young)
+        for pod in pods {
+            if examined == MAX_PODS
+                || matches!(
+                    pod_stage::stage(cx, &pod),
+                    Stage::Healthy | Stage::WithinGrace
+                )
             {
                 continue;
             }
-            looked += 1;
-            cx.descend(&one.reference(), |cx| {
-                pod::examine(cx, &one);
+            examined += 1;
+            cx.descend(&pod.reference(), |cx| {
+                pod::examine(cx, &pod);
             });
         }
     }
     let deeper = cx.findings[before..]
         .iter()
-        .any(|found| !found.symptom && found.confidence >= 0.5);
-    let conditions = operator.conditions.iter().filter(|one| {
-        let bad = match &*one.kind {
-            "Available" => crate::domain::Truth::False,
-            "Degraded" => crate::domain::Truth::True,
+        .any(|finding| !finding.symptom && finding.confidence >= 0.5);
+    let conditions = operator.conditions.iter().filter(|condition| {
+        let bad = match &*condition.kind {
+            "Available" => crate::domain::ConditionStatus::False,
+            "Degraded" => crate::domain::ConditionStatus::True,
             _ => return false,
         };
-        one.status == bad
+        condition.status == bad
     });
     let mut evidence = Vec::new();
-    let mut said = String::new();
-    for one in conditions {
-        let path = format!("status.conditions[{}].message", one.kind);
-        let text = format!("{}: {}", one.reason, one.message);
-        if said.is_empty() {
-            said.clone_from(&text);
+    let mut message = String::new();
+    for condition in conditions {
+        let path = format!("status.conditions[{}].message", condition.kind);
+        let text = format!("{}: {}", condition.reason, condition.message);
+        if message.is_empty() {
+            message.clone_from(&text);
         }
         evidence.push(signal::field(&reference, &path, text));
     }
@@ -68,6 +71,6 @@ pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
         &reference,
         if deeper { 0.5 } else { 0.7 },
         evidence,
-        &[("message", &said)],
+        &[("message", &message)],
     );
 }

@@ -27,7 +27,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     let reference = object.reference();
     let name = reference.short();
     let is_certificate = object.kind == "Certificate";
-    if is_certificate && certificate::is_on_its_way(cx, object) {
+    if is_certificate && certificate::is_being_issued(cx, object) {
         cx.pass(format!("{name} is being issued"), "");
         return false;
     }
@@ -45,7 +45,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
         _ => Vec::new(),
     };
     let lapse = is_certificate
-        .then(|| certificate::end(cx, object))
+        .then(|| certificate::expiry_problem(cx, object))
         .into_iter()
         .flatten();
     problems.extend(lapse.map(|(name, text)| Problem {
@@ -59,16 +59,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
         return not_failing(cx, object, &status) | forwarding;
     }
     cx.depends_on_cluster();
-    for one in &problems {
+    for problem in &problems {
         cx.fail(
-            format!("{name} reports a problem in {}", one.name),
-            one.text.clone(),
+            format!("{name} reports a problem in {}", problem.name),
+            problem.text.clone(),
         );
     }
-    let own = cx.findings.len();
+    let before = cx.findings.len();
     read_status(cx, object, &problems);
     cx.read_events(&object.kind, &object.meta, |event| event.warning);
-    let matched = cx.findings.len() > own;
+    let matched = cx.findings.len() > before;
     match &*object.kind {
         "Certificate" => certificate::examine(cx, object),
         "ClusterOperator" => cluster_operator::operands(cx, object),
@@ -77,10 +77,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     }
     let explained = forwarding || !is_certificate && related::examine(cx, object, &problems);
     if !matched
-        && cx.findings[own..]
+        && cx.findings[before..]
             .iter()
-            .all(|found| found.object != reference)
-        && (cx.findings.len() == own || !is_certificate)
+            .all(|finding| finding.object != reference)
+        && (cx.findings.len() == before || !is_certificate)
     {
         quote_status(cx, object, &problems);
     }
@@ -89,14 +89,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
         let repeated = cx
             .findings
             .iter_mut()
-            .skip(own)
-            .filter(|found| found.object == reference);
+            .skip(before)
+            .filter(|finding| finding.object == reference);
         repeated
-            .filter(|found| !found.confirmed || found.confidence < 0.9)
-            .for_each(|found| found.symptom = true);
+            .filter(|finding| !finding.confirmed || finding.confidence < 0.9)
+            .for_each(|finding| finding.symptom = true);
     } else if !is_certificate {
         issuer_backend::examine(cx, object);
-        errors_of_its_pods(cx, object, own);
+        add_pod_errors(cx, object, before);
     }
     true
 }
@@ -127,14 +127,14 @@ fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
         .as_i64()
         .filter(|seen| *seen < object.meta.generation && *status == Status::Progressing)
     {
-        let words = format!(
+        let text = format!(
             "{observed}, but metadata.generation is {}",
             object.meta.generation
         );
         let evidence = vec![field(
             &object.reference(),
             "status.observedGeneration",
-            words,
+            text,
         )];
         cx.report_or_note(
             false,
@@ -156,13 +156,18 @@ fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
 
 fn read_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     let reference = object.reference();
-    for one in problems {
-        let topic = if one.is_condition {
-            format!("condition:{}", one.name)
+    for problem in problems {
+        let topic = if problem.is_condition {
+            format!("condition:{}", problem.name)
         } else {
             "status".into()
         };
-        cx.match_runbooks(&Signal::field(&reference, topic, &one.path, &*one.text));
+        cx.match_runbooks(&Signal::field(
+            &reference,
+            topic,
+            &problem.path,
+            &*problem.text,
+        ));
     }
     for (path, text) in conditions::messages(object) {
         cx.match_runbooks(&Signal::field(&reference, "status", &path, text));
@@ -174,18 +179,18 @@ fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     let reference = object.reference();
     let mut evidence: Vec<Evidence> = problems
         .iter()
-        .map(|one| field(&reference, &one.path, &*one.text))
+        .map(|problem| field(&reference, &problem.path, &*problem.text))
         .collect();
-    evidence.extend(conditions::words(object));
+    evidence.extend(conditions::status_evidence(object));
     let warning = cx
         .events(&object.kind, object)
         .into_iter()
         .rfind(|event| event.warning);
     evidence.extend(warning.map(|event| Signal::event(event).evidence()));
-    evidence.sort_by_key(|one| std::cmp::Reverse(one.quote.len()));
+    evidence.sort_by_key(|item| std::cmp::Reverse(item.quote.len()));
     let message = evidence
         .first()
-        .map(|one| one.quote.clone())
+        .map(|item| item.quote.clone())
         .unwrap_or_default();
     cx.report(
         "resource-health-degraded",
@@ -198,12 +203,12 @@ fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
 
 /// Adds errors from the object's pods as evidence. An operator's status often says only that
 /// something failed, while its pods log why.
-fn errors_of_its_pods(cx: &mut Context<'_>, object: &Custom, since: usize) {
+fn add_pod_errors(cx: &mut Context<'_>, object: &Custom, since: usize) {
     let causes: Vec<Text> = cx
         .findings
         .iter()
         .skip(since)
-        .map(|found| found.cause.clone())
+        .map(|finding| finding.cause.clone())
         .collect();
     for pod in cx.inventory().pods_owned_by(&object.meta.uid).take(2) {
         let Some(status) = pod.statuses.first() else {

@@ -17,37 +17,37 @@ use crate::{
 const RECENT: i64 = 1200;
 
 /// Confidence of a cause that rests only on the last warning.
-const GUESS: f64 = 0.45;
+const FALLBACK_CONFIDENCE: f64 = 0.45;
 
 /// Reports the subject's last warning if no better cause was found.
 pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
-    if cx.findings.iter().any(|found| found.confidence >= 0.3) {
+    if cx.findings.iter().any(|finding| finding.confidence >= 0.3) {
         return;
     }
     let reference = object.reference();
     if let Some(event) = last_warning(cx, &reference.kind, object.meta()) {
-        note(cx, "unexplained", &reference, GUESS, event);
+        report_event(cx, "unexplained", &reference, FALLBACK_CONFIDENCE, event);
     } else if cx.findings.is_empty() {
-        silent(cx, object, &reference);
+        report_state(cx, object, &reference);
     }
 }
 
 /// Reports the last warning of a pod that does not start.
-pub(crate) fn pod(cx: &mut Context<'_>, one: &Pod) {
-    let reference = one.reference();
-    let Some(event) = last_warning(cx, "Pod", &one.meta) else {
+pub(crate) fn pod(cx: &mut Context<'_>, pod: &Pod) {
+    let reference = pod.reference();
+    let Some(event) = last_warning(cx, "Pod", &pod.meta) else {
         return;
     };
     let id = match &*event.reason {
         "FailedMount" | "FailedAttachVolume" | "FailedMapVolume"
-            if on_nfs(cx, one, &event.message) =>
+            if on_nfs(cx, pod, &event.message) =>
         {
             "mount-failed-nfs"
         }
         "FailedMount" | "FailedAttachVolume" | "FailedMapVolume" => "mount-failed",
         _ => "unexplained",
     };
-    note(cx, id, &reference, GUESS, event);
+    report_event(cx, id, &reference, FALLBACK_CONFIDENCE, event);
 }
 
 /// Reports the last warning of a PVC that is not being provisioned.
@@ -59,11 +59,11 @@ pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
     // The failing component is known, even if the reason is not.
     let (id, confidence) = match &*event.reason {
         "ProvisioningFailed" => ("provisioning-failed", 0.5),
-        _ => ("unexplained", GUESS),
+        _ => ("unexplained", FALLBACK_CONFIDENCE),
     };
-    note(cx, id, &reference, confidence, event);
-    let words = provisioner::last_words(cx, claim);
-    cx.support("provisioner-error-dataset", &words);
+    report_event(cx, id, &reference, confidence, event);
+    let evidence = provisioner::last_errors(cx, claim);
+    cx.support("provisioner-error-dataset", &evidence);
 }
 
 /// Reports the message with which a controller's request to create a pod was rejected.
@@ -72,13 +72,19 @@ pub(crate) fn refusal(cx: &mut Context<'_>, signal: &Signal) {
     cx.report(
         "unexplained",
         &signal.object,
-        GUESS,
+        FALLBACK_CONFIDENCE,
         vec![signal.evidence()],
         &facts,
     );
 }
 
-fn note(cx: &mut Context<'_>, id: &str, reference: &ObjectRef, confidence: f64, event: &Event) {
+fn report_event(
+    cx: &mut Context<'_>,
+    id: &str,
+    reference: &ObjectRef,
+    confidence: f64,
+    event: &Event,
+) {
     let message = event.message.to_string();
     let facts = [
         ("message", message.as_str()),
@@ -118,8 +124,8 @@ fn last_warning<'a>(
 }
 
 /// Quotes the object's state, for when there is not even a warning event.
-fn silent(cx: &mut Context<'_>, object: &Object, reference: &ObjectRef) {
-    let state = summary::words(&cx.case, object);
+fn report_state(cx: &mut Context<'_>, object: &Object, reference: &ObjectRef) {
+    let state = summary::describe(&cx.case, object);
     let evidence: Vec<Evidence> = vec![field(reference, "status", state.clone())];
     cx.report(
         "unexplained",

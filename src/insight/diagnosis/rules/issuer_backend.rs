@@ -22,25 +22,25 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
     else {
         return;
     };
-    let known: Vec<Text> = cx
+    let causes: Vec<Text> = cx
         .findings
         .iter()
-        .map(|found| found.cause.clone())
+        .map(|finding| finding.cause.clone())
         .collect();
     let before = cx.findings.len();
     cx.descend(&service.reference(), |cx| {
         service::examine(cx, &service);
     });
-    for one in service::live_pods(cx, &service).iter().take(2) {
-        for container in &one.spec.containers {
-            cx.request_log(one, &container.name);
+    for pod in service::live_pods(cx, &service).iter().take(2) {
+        for container in &pod.spec.containers {
+            cx.request_log(pod, &container.name);
         }
-        let errors = one
+        let errors = pod
             .statuses
             .iter()
-            .flat_map(|status| log_tail::last_errors(cx, one, status));
+            .flat_map(|status| log_tail::last_errors(cx, pod, status));
         let errors: Vec<Signal> = errors.take(3).collect();
-        if workloads::is_ready(one) {
+        if workloads::is_ready(pod) {
             for error in &errors {
                 cx.match_runbooks(&Signal {
                     weight: 0.9,
@@ -49,7 +49,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
             }
         }
         let evidence: Vec<Evidence> = errors.iter().map(Signal::evidence).collect();
-        for cause in &known {
+        for cause in &causes {
             cx.support(cause, &evidence);
         }
     }
@@ -60,7 +60,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
 fn address_in(value: &Value) -> Option<&str> {
     match value {
         Value::String(text) => text.contains("://").then_some(text),
-        Value::Array(all) => all.iter().find_map(address_in),
+        Value::Array(items) => items.iter().find_map(address_in),
         Value::Object(fields) => fields.values().find_map(address_in),
         _ => None,
     }

@@ -43,43 +43,44 @@ pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
     let Some(object) = cx.inventory().object(reference) else {
         return false;
     };
-    let mut trouble = false;
-    cx.descend(reference, |cx| trouble = examine(cx, &object));
-    trouble
+    let mut failing = false;
+    cx.descend(reference, |cx| failing = examine(cx, &object));
+    failing
 }
 
 /// Examines an object of any kind.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
-    let trouble = match object {
+    let failing = match object {
         // The rules for these kinds handle stuck deletion themselves.
-        Object::Pod(one) => return pod::examine(cx, one),
+        Object::Pod(pod) => return pod::examine(cx, pod),
         Object::Claim(claim) => return pvc::examine(cx, claim),
         Object::App(app) => return argocd::examine(cx, app),
         Object::Namespace(namespace) => return namespace::examine(cx, namespace),
-        Object::Workload(one) => workload::examine(cx, one),
+        Object::Workload(workload) => workload::examine(cx, workload),
         Object::Job(job) => workload::job(cx, job),
         Object::CronJob(cron) => workload::cron_job(cx, cron),
-        Object::StorageClass(one) => storage_class::examine(cx, one),
+        Object::StorageClass(class) => storage_class::examine(cx, class),
         Object::Node(node) => node::examine(cx, node),
         Object::Vm(vm) => vm::examine_vm(cx, vm),
         Object::Vmi(vmi) => vm::examine_vmi(cx, vmi),
         Object::DataVolume(volume) => data_volume::examine(cx, volume),
-        Object::Service(one) => {
-            service::examine(cx, one)
-                || warnings::examine(cx, &object.reference(), &one.meta, false)
+        Object::Service(service) => {
+            service::examine(cx, service)
+                || warnings::examine(cx, &object.reference(), &service.meta, false)
         }
-        Object::Ingress(one) => {
-            routes::ingress(cx, one) || warnings::examine(cx, &object.reference(), &one.meta, false)
+        Object::Ingress(ingress) => {
+            routes::ingress(cx, ingress)
+                || warnings::examine(cx, &object.reference(), &ingress.meta, false)
         }
-        Object::Volume(one) => volume(cx, one),
+        Object::Volume(pv) => volume(cx, pv),
         Object::Custom(custom) => custom_resource::examine(cx, custom),
         _ => warnings::examine(cx, &object.reference(), object.meta(), false),
     };
-    trouble | deleted(cx, object)
+    failing | stuck_terminating(cx, object)
 }
 
 /// Reports an object that is stuck terminating because a finalizer is not being removed.
-fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
+fn stuck_terminating(cx: &mut Context<'_>, object: &Object) -> bool {
     let meta = object.meta();
     let late = meta
         .deleting
@@ -89,13 +90,17 @@ fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
         return false;
     }
     let reference = object.reference();
-    let list: Vec<&str> = meta.finalizers.iter().map(|one| &**one).collect();
-    let list = list.join(", ");
-    let mut evidence = vec![field(&reference, "metadata.finalizers", list.clone())];
+    let finalizers: Vec<&str> = meta
+        .finalizers
+        .iter()
+        .map(|finalizer| &**finalizer)
+        .collect();
+    let finalizers = finalizers.join(", ");
+    let mut evidence = vec![field(&reference, "metadata.finalizers", finalizers.clone())];
     if let Object::Custom(custom) = object {
-        evidence.extend(conditions::words(custom));
+        evidence.extend(conditions::status_evidence(custom));
     }
-    evidence.extend(told_by_namespace(cx, meta));
+    evidence.extend(namespace_condition(cx, meta));
     let events = cx.inventory().events_about(&reference.kind, meta);
     evidence.extend(
         events
@@ -107,26 +112,30 @@ fn deleted(cx: &mut Context<'_>, object: &Object) -> bool {
     );
     cx.fail(
         format!("{} is stuck terminating", reference.short()),
-        list.clone(),
+        finalizers.clone(),
     );
     cx.report(
         "finalizer-stuck",
         &reference,
         0.93,
         evidence,
-        &[("finalizer", &list)],
+        &[("finalizer", &finalizers)],
     );
     true
 }
 
 /// Returns the namespace condition that names one of the object's finalizers.
-fn told_by_namespace(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
+fn namespace_condition(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
     let namespace = cx.inventory().namespaces.find("", meta.namespace())?;
     let mut conditions = namespace.conditions.iter();
-    let names_one = |text: &str| meta.finalizers.iter().any(|one| text.contains(&**one));
-    let told = conditions.find(|one| names_one(&one.message))?;
-    let path = format!("status.conditions[{}]", told.kind);
-    Some(field(&namespace.reference(), &path, &*told.message))
+    let names_finalizer = |text: &str| {
+        meta.finalizers
+            .iter()
+            .any(|finalizer| text.contains(&**finalizer))
+    };
+    let condition = conditions.find(|condition| names_finalizer(&condition.message))?;
+    let path = format!("status.conditions[{}]", condition.kind);
+    Some(field(&namespace.reference(), &path, &*condition.message))
 }
 
 /// Examines the subject of the diagnosis. If it looks healthy, also checks it against related
@@ -134,8 +143,8 @@ fn told_by_namespace(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
 pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
     examine(cx, object)
         || match object {
-            Object::Pod(one) => pod::while_ready(cx, one),
-            Object::Workload(one) => workload::while_ready(cx, one),
+            Object::Pod(pod) => pod::while_ready(cx, pod),
+            Object::Workload(workload) => workload::while_ready(cx, workload),
             Object::Node(_) => warnings::examine(cx, &object.reference(), object.meta(), true),
             _ => false,
         }

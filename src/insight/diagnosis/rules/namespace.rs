@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Conditions, Namespace, Truth},
+    domain::{ConditionStatus, Conditions, Namespace},
     insight::diagnosis::{
         engine::{
             context::Context,
@@ -37,13 +37,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
     let mut evidence: Vec<_> = namespace
         .conditions
         .iter()
-        .filter(|one| one.status == Truth::True)
-        .map(|one| {
+        .filter(|condition| condition.status == ConditionStatus::True)
+        .map(|condition| {
             Signal::field(
                 &object,
-                format!("condition:{}", one.kind),
-                &format!("status.conditions[{}]", one.kind),
-                format!("{}: {}", one.reason, one.message),
+                format!("condition:{}", condition.kind),
+                &format!("status.conditions[{}]", condition.kind),
+                format!("{}: {}", condition.reason, condition.message),
             )
             .evidence()
         })
@@ -55,7 +55,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         .conditions
         .as_slice()
         .condition("NamespaceDeletionDiscoveryFailure")
-        .filter(|one| one.status == Truth::True)
+        .filter(|condition| condition.status == ConditionStatus::True)
     {
         let before = cx.findings.len();
         let apis = cx
@@ -69,8 +69,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         }) {
             rules::resource(cx, &api.reference());
         }
-        for found in &mut cx.findings[before..] {
-            found.confidence = found.confidence.max(0.75);
+        for finding in &mut cx.findings[before..] {
+            finding.confidence = finding.confidence.max(0.75);
         }
         cx.demote_if_deeper("namespace-terminating", before);
     }

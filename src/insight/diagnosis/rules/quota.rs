@@ -18,7 +18,7 @@ pub(crate) fn behind_missing(
     kind: Kind,
     missing: &Key,
     shallow: &str,
-    known: &[Evidence],
+    prior_evidence: &[Evidence],
 ) -> bool {
     let quotas = cx.inventory().quotas.in_namespace(&missing.namespace);
     let mut limits = quotas.flat_map(|quota| {
@@ -51,7 +51,7 @@ pub(crate) fn behind_missing(
         &format!("status.used[{resource}]"),
         fill.clone(),
     )];
-    evidence.extend(known.iter().cloned());
+    evidence.extend(prior_evidence.iter().cloned());
     let what = format!("{} {}", kind.as_str(), missing.name);
     cx.fail(
         format!("ResourceQuota {} leaves no room for {what}", quota.meta.key),
@@ -99,21 +99,22 @@ fn leaves_no_room(
         .inventory()
         .volumes
         .iter()
-        .filter(|one| one.claim.is_none());
-    (left <= Quantity::whole(1 << 30) || waiting.any(|one| one.capacity > left)).then_some(0.7)
+        .filter(|volume| volume.claim.is_none());
+    (left <= Quantity::whole(1 << 30) || waiting.any(|volume| volume.capacity > left))
+        .then_some(0.7)
 }
 
 /// Checks the quotas for the Secrets, ConfigMaps and PVCs that findings report as missing.
 pub(crate) fn behind_findings(cx: &mut Context<'_>) {
     for (cause, kind, fact) in MISSING {
-        let found = cx
+        let finding = cx
             .findings
             .iter()
-            .find(|found| found.cause == cause && found.confidence >= 0.5);
-        let missing = found.and_then(|found| {
+            .find(|finding| finding.cause == cause && finding.confidence >= 0.5);
+        let missing = finding.and_then(|finding| {
             Some((
-                Key::new(&found.object.key.namespace, found.facts.get(fact)?),
-                found.evidence.clone(),
+                Key::new(&finding.object.key.namespace, finding.facts.get(fact)?),
+                finding.evidence.clone(),
             ))
         });
         if let Some((key, evidence)) = missing {
@@ -147,7 +148,7 @@ pub(crate) fn without_service(cx: &mut Context<'_>, workload: &Workload) -> bool
         .template
         .containers
         .iter()
-        .flat_map(|one| &one.ports);
+        .flat_map(|container| &container.ports);
     let Some(port) = declared.find(|port| !ports::is_auxiliary(&port.name)) else {
         return false;
     };

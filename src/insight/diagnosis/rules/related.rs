@@ -16,49 +16,49 @@ use crate::{
 };
 
 /// Maximum number of related objects to examine per resource.
-const MOST: usize = 4;
+const MAX_RELATED: usize = 4;
 
 /// Examines the related objects. Returns whether one of them has a cause of its own.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) -> bool {
-    let mut behind = Vec::new();
-    referenced(cx, object, &object.body["spec"], "", &mut behind);
-    behind.extend(by_convention(cx, object, problems));
+    let mut related = Vec::new();
+    referenced(cx, object, &object.body["spec"], "", &mut related);
+    related.extend(by_convention(cx, object, problems));
     let failing = cx.memo.failing_resources(&cx.case);
     let failing = failing.iter().filter(|other| {
-        let named = |one: &Problem| names(&one.text, other);
+        let named = |problem: &Problem| names(&problem.text, other);
         (owns(object, &other.meta) || problems.iter().any(named)) && !owns(other, &object.meta)
     });
-    behind.extend(failing.map(|other| other.reference()));
-    behind.retain(|other| *other != object.reference() && is_failing(cx, other));
+    related.extend(failing.map(|other| other.reference()));
+    related.retain(|other| *other != object.reference() && is_failing(cx, other));
     let workloads = cx.index(object.meta.namespace());
-    let short = workloads
+    let unready = workloads
         .all_workloads()
         .iter()
-        .filter(|one| one.ready < one.desired && owns(object, &one.meta));
-    behind.extend(short.map(|one| one.reference()));
+        .filter(|workload| workload.ready < workload.desired && owns(object, &workload.meta));
+    related.extend(unready.map(|workload| workload.reference()));
     let jobs = cx.inventory().jobs.in_namespace(object.meta.namespace());
-    behind.extend(
+    related.extend(
         jobs.filter(|job| job.succeeded == 0 && owns(object, &job.meta))
             .map(|job| job.reference()),
     );
     let pods = cx.inventory().pods_owned_by(&object.meta.uid);
-    behind.extend(
+    related.extend(
         pods.filter(|pod| !workloads::is_ready(pod))
             .map(|pod| pod.reference()),
     );
     let before = cx.findings.len();
-    let mut known = false;
-    for other in behind.iter().take(MOST) {
+    let mut explained = false;
+    for other in related.iter().take(MAX_RELATED) {
         rules::resource(cx, other);
-        known |= cx
+        explained |= cx
             .findings
             .iter()
-            .any(|found| found.object == *other && !found.symptom);
+            .any(|finding| finding.object == *other && !finding.symptom);
     }
-    known
+    explained
         || cx.findings[before..]
             .iter()
-            .any(|found| !found.symptom && found.confidence >= 0.3)
+            .any(|finding| !finding.symptom && finding.confidence >= 0.3)
 }
 
 fn is_failing(cx: &Context<'_>, object: &ObjectRef) -> bool {
@@ -72,10 +72,11 @@ fn is_failing(cx: &Context<'_>, object: &ObjectRef) -> bool {
 }
 
 fn owns(owner: &Custom, meta: &Meta) -> bool {
-    let is_it = |one: &Owner| {
-        one.name == *owner.meta.name() && owner.kind.split('.').next() == Some(&one.kind)
+    let is_owner = |owner_ref: &Owner| {
+        owner_ref.name == *owner.meta.name()
+            && owner.kind.split('.').next() == Some(&owner_ref.kind)
     };
-    meta.owners.iter().any(is_it)
+    meta.owners.iter().any(is_owner)
         && (owner.meta.namespace().is_empty() || owner.meta.namespace() == meta.namespace())
 }
 
@@ -83,7 +84,7 @@ fn owns(owner: &Custom, meta: &Meta) -> bool {
 fn names(message: &str, object: &Custom) -> bool {
     let kind = object.kind.split('.').next().unwrap_or_default();
     message.contains(&**object.meta.name())
-        && csi_drivers::bears(message, object.meta.name())
+        && csi_drivers::contains_word(message, object.meta.name())
         && message.to_lowercase().contains(&kind.to_lowercase())
 }
 
@@ -113,10 +114,12 @@ fn referenced(
                 let namespace = value["namespace"]
                     .as_str()
                     .unwrap_or(object.meta.namespace());
-                let mut places = [namespace, ""]
+                let mut candidates = [namespace, ""]
                     .map(|namespace| ObjectRef::new(kind, namespace, name))
                     .into_iter();
-                found.extend(places.find(|one| cx.inventory().object(one).is_some()));
+                found.extend(
+                    candidates.find(|candidate| cx.inventory().object(candidate).is_some()),
+                );
             }
             for (field, inner) in fields {
                 referenced(cx, object, inner, field, found);
@@ -152,14 +155,14 @@ fn by_convention(cx: &Context<'_>, object: &Custom, problems: &[Problem]) -> Vec
         named("InstallPlan", None, "status.installPlanRef.name"),
         named("GatewayClass", Some(""), "spec.gatewayClassName"),
     ];
-    let says = |words: &str| problems.iter().any(|one| one.text.contains(words));
-    if says("metrics.k8s.io") || says("metrics API") {
+    let mentions = |phrase: &str| problems.iter().any(|problem| problem.text.contains(phrase));
+    if mentions("metrics.k8s.io") || mentions("metrics API") {
         let metrics =
-            of_kind("APIService").filter(|one| one.meta.name().ends_with("metrics.k8s.io"));
-        all.extend(metrics.map(|one| Some(one.reference())));
+            of_kind("APIService").filter(|api| api.meta.name().ends_with("metrics.k8s.io"));
+        all.extend(metrics.map(|api| Some(api.reference())));
     }
     if object.kind.starts_with("Ceph") {
-        all.extend(of_kind("CephCluster").map(|one| Some(one.reference())));
+        all.extend(of_kind("CephCluster").map(|cluster| Some(cluster.reference())));
     }
     all.into_iter().flatten().collect()
 }

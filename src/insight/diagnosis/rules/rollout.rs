@@ -9,14 +9,14 @@ use crate::{
 };
 
 /// Seconds after which a workload with no status at all counts as not observed by its controller.
-const UNATTENDED: i64 = 60;
+const OBSERVATION_GRACE: i64 = 60;
 
 /// Returns whether a rollout has stalled. A cause found in its pods, if any, is more specific.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let object = workload.reference();
     let progressing = workload.conditions.as_slice().condition("Progressing");
-    if let Some(stalled) =
-        progressing.filter(|one| one.reason == "ProgressDeadlineExceeded" && !workload.paused)
+    if let Some(stalled) = progressing
+        .filter(|condition| condition.reason == "ProgressDeadlineExceeded" && !workload.paused)
     {
         cx.fail(
             format!("The rollout of {} passed its deadline", workload.meta.key),
@@ -45,15 +45,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
             .meta
             .created
             .time()
-            .is_some_and(|at| cx.age(at) > UNATTENDED);
+            .is_some_and(|at| cx.age(at) > OBSERVATION_GRACE);
     if workload.observed_generation == 0 && !fault {
         return false;
     }
-    let words = format!(
+    let text = format!(
         "{}, but metadata.generation is {}",
         workload.observed_generation, workload.meta.generation
     );
-    let evidence = vec![field(&object, "status.observedGeneration", words)];
+    let evidence = vec![field(&object, "status.observedGeneration", text)];
     if fault {
         cx.fail(
             format!("No controller has observed {}", workload.meta.key),

@@ -9,7 +9,7 @@ use crate::{
 pub(crate) const RECENT: i64 = 600;
 /// Minimum number of occurrences. A warning that occurs less often may come from a single failed
 /// attempt.
-const REPEATED: i32 = 3;
+const MIN_OCCURRENCES: i32 = 3;
 
 /// Reports a recurring warning, only as a note if the object's status is healthy. Returns whether
 /// it is a fault.
@@ -21,7 +21,9 @@ pub(crate) fn examine(
 ) -> bool {
     let events = cx.inventory().events_about(&object.kind, meta);
     let is_current = |event: &Event| {
-        event.warning && event.count >= REPEATED && event.last.is_some_and(|at| cx.age(at) < RECENT)
+        event.warning
+            && event.count >= MIN_OCCURRENCES
+            && event.last.is_some_and(|at| cx.age(at) < RECENT)
     };
     let Some(newest) = events.iter().rfind(|event| is_current(event)) else {
         return false;

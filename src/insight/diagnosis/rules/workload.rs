@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Conditions, CronJob, Job, Meta, Object, ObjectRef, Pod, Truth, Workload},
+    domain::{ConditionStatus, Conditions, CronJob, Job, Meta, Object, ObjectRef, Pod, Workload},
     insight::{
         diagnosis::{
             engine::{context::Context, signal::Signal},
@@ -18,74 +18,78 @@ use crate::{
 };
 
 /// Maximum number of pods to examine per controller.
-const MOST_PODS: usize = 4;
+const MAX_PODS: usize = 4;
 
 /// Examines a workload. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
-    let short = workload.ready < workload.desired;
+    let lacks_ready = workload.ready < workload.desired;
     let name = workload.reference().short();
     cx.expect(
-        !short,
+        !lacks_ready,
         format!("{name} has all its pods"),
         format!("{name} lacks ready pods"),
         workload.ready_words(),
     );
-    let mut trouble = !short && write_conflict::examine(cx, workload);
+    let mut failing = !lacks_ready && write_conflict::examine(cx, workload);
     if workload.desired == 0 {
-        return trouble;
+        return failing;
     }
-    let mut looked = 0;
-    for one in workloads::pods_of(cx, workload) {
-        match pod_stage::stage(cx, &one) {
-            Stage::Well | Stage::Young => continue,
+    let mut examined = 0;
+    for replica in workloads::pods_of(cx, workload) {
+        match pod_stage::stage(cx, &replica) {
+            Stage::Healthy | Stage::WithinGrace => continue,
             // If all desired pods are ready, a failed pod has already been replaced.
-            Stage::Failed if !short => continue,
+            Stage::Failed if !lacks_ready => continue,
             _ => {}
         }
-        if looked < MOST_PODS {
-            looked += 1;
-            cx.descend(&one.reference(), |cx| {
-                pod::examine(cx, &one);
+        if examined < MAX_PODS {
+            examined += 1;
+            cx.descend(&replica.reference(), |cx| {
+                pod::examine(cx, &replica);
             });
         }
-        trouble = true;
+        failing = true;
     }
     // During a rollout the old pods can all be ready while the new ones are rejected.
-    if short || workload.is_refused() {
-        trouble |= creation(cx, workload);
+    if lacks_ready || workload.is_refused() {
+        failing |= creation(cx, workload);
     }
     let before = cx.findings.len();
     let stalled = rollout::examine(cx, workload);
-    if trouble {
-        for found in &mut cx.findings[before..] {
-            found.symptom = true;
-            found.confidence = found.confidence.min(0.1);
+    if failing {
+        for finding in &mut cx.findings[before..] {
+            finding.symptom = true;
+            finding.confidence = finding.confidence.min(0.1);
         }
     }
-    trouble | stalled
+    failing | stalled
 }
 
 /// Whether a workload lacks ready pods only because they are still starting. A StatefulSet creates
 /// one pod at a time; if there are too few and none is starting, nothing is creating them.
-pub(crate) fn is_on_its_way(cx: &Context<'_>, workload: &Workload) -> bool {
+pub(crate) fn is_starting(cx: &Context<'_>, workload: &Workload) -> bool {
     if workload.ready >= workload.desired {
         return false;
     }
     let mut pods = workloads::pods_of(cx, workload);
-    pods.retain(|one| !one.is_finished());
-    let is_young = |one: &Arc<Pod>| pod_stage::stage(cx, one) == Stage::Young;
+    pods.retain(|pod| !pod.is_finished());
+    let is_young = |pod: &Arc<Pod>| pod_stage::stage(cx, pod) == Stage::WithinGrace;
     let wanted = usize::try_from(workload.desired).unwrap_or_default();
     pods.len() >= wanted || pods.iter().any(is_young)
 }
 
 /// Whether all of a workload's pods are ready and up to date, and no condition reports a problem.
-pub(crate) fn is_whole(cx: &Context<'_>, object: &ObjectRef) -> bool {
-    let Some(Object::Workload(one)) = cx.inventory().object(object) else {
+pub(crate) fn is_healthy(cx: &Context<'_>, object: &ObjectRef) -> bool {
+    let Some(Object::Workload(workload)) = cx.inventory().object(object) else {
         return false;
     };
-    let complains = one.conditions.iter().any(|condition| condition.is_bad());
-    let newest = one.observed_generation >= one.meta.generation && one.updated >= one.desired;
-    newest && one.ready >= one.desired && !complains
+    let has_bad_condition = workload
+        .conditions
+        .iter()
+        .any(|condition| condition.is_bad());
+    let up_to_date = workload.observed_generation >= workload.meta.generation
+        && workload.updated >= workload.desired;
+    up_to_date && workload.ready >= workload.desired && !has_bad_condition
 }
 
 /// Examines what prevents a controller from creating pods. Returns whether anything does.
@@ -121,8 +125,8 @@ fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
     if workload.desired == 0 || has_all && !workload.is_refused() {
         return 0;
     }
-    let told = refusals(cx, workload.kind.kind().as_str(), &workload.meta);
-    told + failure(workload).map_or(0, |signal| cx.match_runbooks(&signal))
+    let hits = refusals(cx, workload.kind.kind().as_str(), &workload.meta);
+    hits + failure(workload).map_or(0, |signal| cx.match_runbooks(&signal))
 }
 
 /// Returns the condition in which a controller reports that it cannot create a pod.
@@ -149,7 +153,7 @@ fn last_refusal(cx: &Context<'_>, kind: &str, meta: &Meta) -> Option<Signal> {
 
 /// Matches the runbooks against a controller's warnings since it last created a pod.
 fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
-    let made = cx
+    let last_created = cx
         .inventory()
         .events_about(kind, meta)
         .iter()
@@ -157,7 +161,8 @@ fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
         .filter_map(|event| event.last)
         .max();
     cx.read_events(kind, meta, |event| {
-        event.warning && made.is_none_or(|made| event.last.is_none_or(|last| last >= made))
+        event.warning
+            && last_created.is_none_or(|created| event.last.is_none_or(|last| last >= created))
     })
 }
 
@@ -168,11 +173,14 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
         .conditions
         .as_slice()
         .condition("Failed")
-        .filter(|one| one.status == Truth::True)
+        .filter(|condition| condition.status == ConditionStatus::True)
         .cloned();
     if superseded::job(cx.inventory(), job) {
         cx.pass(
-            format!("Job {} was superseded by a later Job that completed", job.meta.key),
+            format!(
+                "Job {} was superseded by a later Job that completed",
+                job.meta.key
+            ),
             "",
         );
         return false;
@@ -183,24 +191,27 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
         format!("Job {} has failed", job.meta.key),
         failed
             .as_ref()
-            .map_or(String::new(), |one| one.message.to_string()),
+            .map_or(String::new(), |condition| condition.message.to_string()),
     );
     if job.succeeded >= job.completions.max(1) {
         return false;
     }
-    let mut trouble = failed.is_some();
+    let mut failing = failed.is_some();
     let pods: Vec<_> = cx
         .inventory()
         .pods_owned_by(&job.meta.uid)
         .cloned()
         .collect();
-    for one in pods.iter().rev().take(MOST_PODS) {
-        if matches!(pod_stage::stage(cx, one), Stage::Well | Stage::Young) {
+    for job_pod in pods.iter().rev().take(MAX_PODS) {
+        if matches!(
+            pod_stage::stage(cx, job_pod),
+            Stage::Healthy | Stage::WithinGrace
+        ) {
             continue;
         }
-        trouble = true;
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, one);
+        failing = true;
+        cx.descend(&job_pod.reference(), |cx| {
+            pod::examine(cx, job_pod);
         });
     }
     let hits = cx.read_events("Job", &job.meta, |event| event.warning);
@@ -209,10 +220,10 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
         && let Some(signal) = last_refusal(cx, "Job", &job.meta)
     {
         fallback::refusal(cx, &signal);
-        trouble = true;
+        failing = true;
     }
     if let Some(failed) = failed
-        && !cx.knows(0.5)
+        && !cx.has_root_cause(0.5)
     {
         let signal = Signal::field(
             &object,
@@ -222,7 +233,7 @@ pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
         );
         cx.report("job-failed", &object, 0.5, vec![signal.evidence()], &[]);
     }
-    trouble || hits > 0
+    failing || hits > 0
 }
 
 /// Examines a CronJob through its newest Job. Returns whether it is failing.
@@ -251,15 +262,15 @@ pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
         })
         .max_by_key(|job| job.meta.created.time())
         .cloned();
-    let mut trouble = false;
+    let mut failing = false;
     if let Some(newest) = newest {
         let reference = newest.reference();
-        cx.descend(&reference, |cx| trouble = job(cx, &newest));
+        cx.descend(&reference, |cx| failing = job(cx, &newest));
     }
     let hits = cx.read_events("CronJob", &cron.meta, |event| {
         event.warning && event.last > cron.last_success
     });
-    trouble || hits > 0
+    failing || hits > 0
 }
 
 /// Checks for problems that a workload can have while its pods are ready. Returns whether it is
@@ -287,6 +298,6 @@ pub(crate) fn while_ready(cx: &mut Context<'_>, workload: &Workload) -> bool {
                 .all(|(own, wanted)| own.env == wanted.env);
             (is_current, has_log(pod))
         });
-    newest.is_some_and(|one| pod::while_ready(cx, one)) | service::in_front_of(cx, workload)
+    newest.is_some_and(|pod| pod::while_ready(cx, pod)) | service::in_front_of(cx, workload)
         || quota::without_service(cx, workload)
 }

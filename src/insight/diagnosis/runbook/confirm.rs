@@ -1,6 +1,6 @@
 //! Conditions on objects that confirm the match of a runbook pattern.
 
-use crate::insight::diagnosis::{Facts, Late};
+use crate::insight::diagnosis::{Facts, LazyRegex};
 
 /// The facts that a condition may name, besides dotted paths into a custom resource.
 pub(crate) const FACT_NAMES: [&str; 19] = [
@@ -27,7 +27,7 @@ pub(crate) const FACT_NAMES: [&str; 19] = [
 
 /// The `confirm` table of a runbook: for each fact, a regex that its whole value must match.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Confirmation(Vec<(String, Late)>);
+pub(crate) struct Confirmation(Vec<(String, LazyRegex)>);
 
 /// The result of checking a match against the objects, ordered from worst to best.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,8 +43,8 @@ pub(crate) enum Agreement {
 impl Confirmation {
     /// Creates a confirmation from pairs of fact name and validated regex.
     pub(crate) fn new(conditions: impl IntoIterator<Item = (String, String)>) -> Self {
-        let whole = |(fact, text)| (fact, Late::new(format!("^(?s:{text})$")));
-        Self(conditions.into_iter().map(whole).collect())
+        let anchored = |(fact, text)| (fact, LazyRegex::new(format!("^(?s:{text})$")));
+        Self(conditions.into_iter().map(anchored).collect())
     }
 
     /// Compares the conditions with the values of the facts.

@@ -29,17 +29,17 @@ impl Topics {
     /// # Errors
     /// Returns the error message if the regex is invalid.
     pub fn new(expression: &str) -> Result<Self, String> {
-        let whole = format!("^(?:{expression})$");
-        regex_syntax::parse(&whole).map_err(|why| why.to_string())?;
+        let anchored = format!("^(?:{expression})$");
+        regex_syntax::parse(&anchored).map_err(|err| err.to_string())?;
         meta::Regex::builder()
             .configure(meta::Config::new().onepass(false).dfa(false).hybrid(false))
             .syntax(syntax::Config::new().unicode(false).utf8(false))
-            .build(&whole)
+            .build(&anchored)
             .map(|topics| Self {
                 topics,
                 confirm: Confirmation::default(),
             })
-            .map_err(|why| why.to_string())
+            .map_err(|err| err.to_string())
     }
 
     /// Whether a topic matches.
@@ -51,7 +51,7 @@ impl Topics {
 
 /// A regex that is compiled on first use.
 #[derive(Clone, Debug, Default)]
-pub struct Late {
+pub struct LazyRegex {
     text: String,
     compiled: OnceLock<Option<Regex>>,
     /// The regex without Unicode support, which matches the same on ASCII text and is a fraction of
@@ -59,7 +59,7 @@ pub struct Late {
     ascii: OnceLock<Option<bytes::Regex>>,
 }
 
-impl Late {
+impl LazyRegex {
     /// Wraps a regex that was already validated.
     #[must_use]
     pub const fn new(text: String) -> Self {
@@ -99,9 +99,9 @@ impl Late {
     /// Returns the position of the first match and its named groups. `name`, `name2`, … are the
     /// same name in different alternatives.
     pub(crate) fn find(&self, text: &str) -> Option<((usize, usize), Facts)> {
-        let fact = |name: &str, place: std::ops::Range<usize>| {
+        let fact = |name: &str, range: std::ops::Range<usize>| {
             let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
-            (base.to_owned(), text[place].to_owned())
+            (base.to_owned(), text[range].to_owned())
         };
         if let Some(regex) = self.for_ascii(text) {
             let groups = regex.captures(text.as_bytes())?;
@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn topics_are_met_as_a_whole() {
+    fn topics_must_match_in_full() {
         let topics = Topics::new("log:app|event:Failed(Mount|.*Volume)").unwrap();
         for (topic, expected) in [
             ("log:app", true),

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use crate::insight::diagnosis::{
-    Late, Pattern, Runbook, Topics, Via,
+    LazyRegex, Pattern, Runbook, Topics, Via,
     runbook::{
         LOG_TOPICS,
         confirm::{self, Confirmation},
@@ -18,7 +18,7 @@ use crate::insight::diagnosis::{
 /// The bundled runbook files, concatenated and compressed by `build.rs`.
 const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/runbooks.toml.gz"));
 /// The file name reported for the bundled runbooks.
-const OWN: &str = "bundled";
+const BUNDLED_FILE: &str = "bundled";
 
 /// An error in a runbook file, with its location.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -56,7 +56,7 @@ struct Entry {
     #[serde(default)]
     elsewhere: bool,
     #[serde(default)]
-    via: ViaWord,
+    via: RawVia,
     fix: Vec<String>,
     #[serde(default)]
     glass: Vec<String>,
@@ -74,7 +74,7 @@ struct Entry {
 
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum ViaWord {
+enum RawVia {
     #[default]
     Git,
     Ansible,
@@ -85,8 +85,8 @@ enum ViaWord {
 #[serde(deny_unknown_fields)]
 struct Match {
     on: Spanned<String>,
-    text: Spanned<Words>,
-    not: Option<Spanned<Words>>,
+    text: Spanned<RawPattern>,
+    not: Option<Spanned<RawPattern>>,
     #[serde(default)]
     exit: Vec<i32>,
     confidence: Option<Spanned<f64>>,
@@ -99,14 +99,14 @@ type ConfirmTable = BTreeMap<String, Spanned<String>>;
 /// A regex, or a list of regexes of which one must match, ignoring case.
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum Words {
+enum RawPattern {
     One(String),
     Any(Vec<String>),
 }
 
-impl Words {
+impl RawPattern {
     /// Combines the alternatives into one regex.
-    fn whole(&self) -> String {
+    fn combined(&self) -> String {
         match self {
             Self::One(text) => text.clone(),
             Self::Any(texts) => format!("(?i){}", texts.join("|")),
@@ -117,10 +117,10 @@ impl Words {
     fn check(&self) -> Result<(), String> {
         if let Self::Any(texts) = self {
             for text in texts {
-                check(text).map_err(|why| format!("`{text}`: {why}"))?;
+                check(text).map_err(|err| format!("`{text}`: {err}"))?;
             }
         }
-        check(&self.whole())
+        check(&self.combined())
     }
 }
 
@@ -131,12 +131,12 @@ impl Words {
 pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
     let mut text = String::new();
     let unpacked = GzDecoder::new(PACKED).read_to_string(&mut text);
-    unpacked.map_err(|why| RunbookError {
-        file: OWN.into(),
+    unpacked.map_err(|err| RunbookError {
+        file: BUNDLED_FILE.into(),
         line: 0,
-        why: why.to_string(),
+        why: err.to_string(),
     })?;
-    parse(OWN, &text, true)
+    parse(BUNDLED_FILE, &text, true)
 }
 
 /// Parses one runbook file.
@@ -147,26 +147,26 @@ pub fn parse_runbooks(file: &str, text: &str) -> Result<Vec<Runbook>, RunbookErr
     parse(file, text, false)
 }
 
-fn parse(file: &str, text: &str, is_own: bool) -> Result<Vec<Runbook>, RunbookError> {
+fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<Runbook>, RunbookError> {
     let mut reader = Reader {
         file,
         text,
-        is_own,
+        is_bundled,
         topics: BTreeMap::new(),
     };
     let parsed: File = toml::from_str(text).map_err(|error| {
-        let at = error.span().map_or(0, |span| span.start);
-        reader.fault(at, error.message().trim_end().replace('\n', "; "))
+        let offset = error.span().map_or(0, |span| span.start);
+        reader.error_at(offset, error.message().trim_end().replace('\n', "; "))
     })?;
-    let mut first: BTreeMap<String, usize> = BTreeMap::new();
+    let mut seen_ids: BTreeMap<String, usize> = BTreeMap::new();
     let mut out = Vec::with_capacity(parsed.runbook.len());
     for entry in parsed.runbook {
-        let (id, at) = (entry.id.get_ref(), entry.id.span().start);
-        if let Some(before) = first.insert(id.clone(), at) {
+        let (id, offset) = (entry.id.get_ref(), entry.id.span().start);
+        if let Some(before) = seen_ids.insert(id.clone(), offset) {
             let line = reader.line(before);
-            let why =
+            let message =
                 format!("`id`: `{id}` is already defined on line {line}: expected a unique id");
-            return Err(reader.fault(at, why));
+            return Err(reader.error_at(offset, message));
         }
         out.push(reader.runbook(entry)?);
     }
@@ -175,17 +175,17 @@ fn parse(file: &str, text: &str, is_own: bool) -> Result<Vec<Runbook>, RunbookEr
 
 /// Validates a regex.
 fn check(text: &str) -> Result<(), String> {
-    regex_syntax::parse(text).map_err(|why| why.to_string())?;
+    regex_syntax::parse(text).map_err(|err| err.to_string())?;
     // Only a counted repetition can make a short regex too large. Compiling every regex would slow
     // down startup.
     if text.contains('{') {
-        Regex::new(text).map_err(|why| why.to_string())?;
+        Regex::new(text).map_err(|err| err.to_string())?;
     }
     Ok(())
 }
 
 /// The prefixes of signal topics.
-const FAMILIES: [&str; 12] = [
+const TOPIC_PREFIXES: [&str; 12] = [
     "app",
     "condition",
     "ended",
@@ -201,11 +201,11 @@ const FAMILIES: [&str; 12] = [
 ];
 
 /// Returns an error message if it is clear that no signal can have this topic.
-fn never_met(topic: &str) -> Option<String> {
+fn unknown_topic_error(topic: &str) -> Option<String> {
     let (family, _) = topic.split_once(':')?;
     let is_word = family.bytes().all(|c| c.is_ascii_lowercase() || c == b'-');
-    let (name, known) = if is_word && !FAMILIES.contains(&family) {
-        (family, &FAMILIES[..])
+    let (name, known) = if is_word && !TOPIC_PREFIXES.contains(&family) {
+        (family, &TOPIC_PREFIXES[..])
     } else {
         let topics = Topics::new(topic).ok().filter(|_| family == "log")?;
         let is_met = LOG_TOPICS.iter().any(|log| topics.has(log));
@@ -223,78 +223,80 @@ struct Reader<'a> {
     text: &'a str,
     /// Whether the file is bundled. A test validates its regexes, which would otherwise dominate
     /// startup time.
-    is_own: bool,
+    is_bundled: bool,
     /// Cache of compiled topic regexes. A file repeats the same few many times.
     topics: BTreeMap<String, Topics>,
 }
 
 impl Reader<'_> {
     /// Returns the line number of a byte offset, starting at 1.
-    fn line(&self, at: usize) -> usize {
-        let before = self.text.get(..at).unwrap_or(self.text);
+    fn line(&self, offset: usize) -> usize {
+        let before = self.text.get(..offset).unwrap_or(self.text);
         before.matches('\n').count() + 1
     }
 
-    fn fault(&self, at: usize, why: String) -> RunbookError {
+    fn error_at(&self, offset: usize, message: String) -> RunbookError {
         RunbookError {
             file: self.file.into(),
-            line: self.line(at),
-            why,
+            line: self.line(offset),
+            why: message,
         }
     }
 
-    fn no_expression(&self, at: usize, field: &str, why: &str) -> RunbookError {
-        let why = why.replace('\n', " ");
-        self.fault(
-            at,
-            format!("`{field}`: expected a regular expression: {why}"),
+    fn invalid_regex(&self, offset: usize, field: &str, err: &str) -> RunbookError {
+        let err = err.replace('\n', " ");
+        self.error_at(
+            offset,
+            format!("`{field}`: expected a regular expression: {err}"),
         )
     }
 
     /// Validates a confidence, or returns `default` if none is given.
-    fn share(&self, value: Option<&Spanned<f64>>, or: f64) -> Result<f64, RunbookError> {
-        let Some(value) = value else { return Ok(or) };
+    fn confidence(&self, value: Option<&Spanned<f64>>, default: f64) -> Result<f64, RunbookError> {
+        let Some(value) = value else {
+            return Ok(default);
+        };
         let given = *value.get_ref();
         if (0.0..=1.0).contains(&given) {
             return Ok(given);
         }
-        let why = format!("`confidence`: {given} is out of range: expected 0 to 1");
-        Err(self.fault(value.span().start, why))
+        let message = format!("`confidence`: {given} is out of range: expected 0 to 1");
+        Err(self.error_at(value.span().start, message))
     }
 
     fn topics(&mut self, on: &Spanned<String>) -> Result<Topics, RunbookError> {
-        if let Some(known) = self.topics.get(on.get_ref()) {
-            return Ok(known.clone());
+        if let Some(cached) = self.topics.get(on.get_ref()) {
+            return Ok(cached.clone());
         }
         let topics = Topics::new(on.get_ref())
-            .map_err(|why| self.no_expression(on.span().start, "on", &why))?;
-        if let Some(why) = on.get_ref().split('|').find_map(never_met) {
-            return Err(self.fault(on.span().start, why));
+            .map_err(|err| self.invalid_regex(on.span().start, "on", &err))?;
+        if let Some(message) = on.get_ref().split('|').find_map(unknown_topic_error) {
+            return Err(self.error_at(on.span().start, message));
         }
         self.topics.insert(on.get_ref().clone(), topics.clone());
         Ok(topics)
     }
 
-    fn words(&self, words: &Spanned<Words>, field: &str) -> Result<Late, RunbookError> {
-        if !self.is_own {
-            let checked = words.get_ref().check();
-            checked.map_err(|why| self.no_expression(words.span().start, field, &why))?;
+    fn regex(&self, regex: &Spanned<RawPattern>, field: &str) -> Result<LazyRegex, RunbookError> {
+        if !self.is_bundled {
+            let checked = regex.get_ref().check();
+            checked.map_err(|err| self.invalid_regex(regex.span().start, field, &err))?;
         }
-        Ok(Late::new(words.get_ref().whole()))
+        Ok(LazyRegex::new(regex.get_ref().combined()))
     }
 
     fn confirmation(&self, conditions: &ConfirmTable) -> Result<Confirmation, RunbookError> {
         for (fact, text) in conditions {
-            let at = text.span().start;
+            let offset = text.span().start;
             if !fact.contains('.') && !confirm::FACT_NAMES.contains(&fact.as_str()) {
                 let known = confirm::FACT_NAMES.join(", ");
-                let why = format!(
+                let message = format!(
                     "`confirm`: unknown fact `{fact}`: expected a dotted path or one of {known}"
                 );
-                return Err(self.fault(at, why));
+                return Err(self.error_at(offset, message));
             }
-            if !self.is_own {
-                check(text.get_ref()).map_err(|why| self.no_expression(at, fact, &why))?;
+            if !self.is_bundled {
+                check(text.get_ref()).map_err(|err| self.invalid_regex(offset, fact, &err))?;
             }
         }
         let plain = conditions
@@ -306,30 +308,30 @@ impl Reader<'_> {
     /// Builds a pattern. `confidence` and `confirm` are the runbook's defaults.
     fn pattern(
         &mut self,
-        one: Match,
+        entry: Match,
         confidence: f64,
         confirm: &ConfirmTable,
     ) -> Result<Pattern, RunbookError> {
-        let not = one.not.as_ref();
-        let mut on = self.topics(&one.on)?;
-        on.confirm = self.confirmation(one.confirm.as_ref().unwrap_or(confirm))?;
+        let not = entry.not.as_ref();
+        let mut on = self.topics(&entry.on)?;
+        on.confirm = self.confirmation(entry.confirm.as_ref().unwrap_or(confirm))?;
         Ok(Pattern {
             on,
-            text: self.words(&one.text, "text")?,
-            not: not.map(|not| self.words(not, "not")).transpose()?,
-            exit: one.exit,
-            confidence: self.share(one.confidence.as_ref(), confidence)?,
+            text: self.regex(&entry.text, "text")?,
+            not: not.map(|not| self.regex(not, "not")).transpose()?,
+            exit: entry.exit,
+            confidence: self.confidence(entry.confidence.as_ref(), confidence)?,
         })
     }
 
     fn runbook(&mut self, entry: Entry) -> Result<Runbook, RunbookError> {
         if entry.title.get_ref().trim().is_empty() {
-            let at = entry.title.span().start;
-            return Err(self.fault(at, "`title`: expected a line of text".into()));
+            let offset = entry.title.span().start;
+            return Err(self.error_at(offset, "`title`: expected a line of text".into()));
         }
-        let confidence = self.share(entry.confidence.as_ref(), 0.9)?;
+        let confidence = self.confidence(entry.confidence.as_ref(), 0.9)?;
         let patterns = entry.r#match.into_iter();
-        let patterns = patterns.map(|one| self.pattern(one, confidence, &entry.confirm));
+        let patterns = patterns.map(|pattern| self.pattern(pattern, confidence, &entry.confirm));
         let patterns = patterns.collect::<Result<_, _>>()?;
         let id = entry.id.into_inner();
         Ok(Runbook {
@@ -343,9 +345,9 @@ impl Reader<'_> {
             symptom: entry.symptom,
             elsewhere: entry.elsewhere,
             via: match entry.via {
-                ViaWord::Git => Via::Git,
-                ViaWord::Ansible => Via::Ansible,
-                ViaWord::BreakGlass => Via::BreakGlass,
+                RawVia::Git => Via::Git,
+                RawVia::Ansible => Via::Ansible,
+                RawVia::BreakGlass => Via::BreakGlass,
             },
             fix: entry.fix,
             glass: entry.glass,
@@ -363,14 +365,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_bundled_files_are_sound() {
+    fn bundled_runbooks_are_valid() {
         let all = bundled_runbooks().unwrap();
         for runbook in &all {
             assert!(!runbook.fix.is_empty(), "{} has no fix", runbook.id);
             for pattern in &runbook.patterns {
                 let all = std::iter::once(&pattern.text).chain(&pattern.not);
-                for one in all {
-                    assert!(one.get().is_some(), "{}: {}", runbook.id, one.text());
+                for regex in all {
+                    assert!(regex.get().is_some(), "{}: {}", runbook.id, regex.text());
                 }
             }
         }

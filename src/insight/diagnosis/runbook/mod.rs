@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use crate::{
     domain::Text,
-    insight::diagnosis::{Late, Topics, Via},
+    insight::diagnosis::{LazyRegex, Topics, Via},
 };
 use confirm::Confirmation;
 use prefilter::Prefilter;
@@ -63,9 +63,9 @@ pub struct Pattern {
     /// Signal topics, such as `event:FailedMount`, `waiting:ErrImagePull` or `log`.
     pub on: Topics,
     /// Regex that the signal's text must match.
-    pub text: Late,
+    pub text: LazyRegex,
     /// Optional regex that the signal's text must not match.
-    pub not: Option<Late>,
+    pub not: Option<LazyRegex>,
     /// Exit codes of the container; empty means any.
     pub exit: Vec<i32>,
     /// Confidence of a match of this pattern; the runbook's unless overridden.
@@ -81,9 +81,9 @@ pub struct Runbooks {
     all: Vec<Runbook>,
     by_id: BTreeMap<Text, usize>,
     /// Runbook index and pattern index of each regex in the prefilter.
-    places: Vec<(usize, usize)>,
+    indices: Vec<(usize, usize)>,
     /// Whether each pattern applies to log lines.
-    of_logs: Vec<bool>,
+    applies_to_logs: Vec<bool>,
     prefilter: Prefilter,
 }
 
@@ -106,19 +106,19 @@ impl Runbooks {
     pub fn new(runbooks: Vec<Runbook>) -> Self {
         let mut out = Self::default();
         for runbook in runbooks {
-            if let Some(at) = out.by_id.get(&runbook.id) {
-                out.all[*at] = runbook;
+            if let Some(index) = out.by_id.get(&runbook.id) {
+                out.all[*index] = runbook;
             } else {
                 out.by_id.insert(runbook.id.clone(), out.all.len());
                 out.all.push(runbook);
             }
         }
         let mut texts = Vec::new();
-        for (at, runbook) in out.all.iter().enumerate() {
+        for (index, runbook) in out.all.iter().enumerate() {
             for (nth, pattern) in runbook.patterns.iter().enumerate() {
-                let of_logs = LOG_TOPICS.iter().any(|topic| pattern.on.has(topic));
-                out.of_logs.push(of_logs);
-                out.places.push((at, nth));
+                let applies_to_logs = LOG_TOPICS.iter().any(|topic| pattern.on.has(topic));
+                out.applies_to_logs.push(applies_to_logs);
+                out.indices.push((index, nth));
                 texts.push(pattern.text.text().to_owned());
             }
         }
@@ -134,7 +134,7 @@ impl Runbooks {
     /// Returns the runbook with this id.
     #[must_use]
     pub fn get(&self, id: &str) -> Option<&Runbook> {
-        self.by_id.get(id).map(|at| &self.all[*at])
+        self.by_id.get(id).map(|index| &self.all[*index])
     }
 
     /// Returns the patterns that match a signal's topic, text and exit code.
@@ -169,12 +169,12 @@ impl Runbooks {
             .prefilter
             .passing(line)
             .into_iter()
-            .filter(|nth| self.of_logs[*nth]);
+            .filter(|nth| self.applies_to_logs[*nth]);
         passing.any(|nth| self.pattern(nth).text.is_match(line))
     }
 
     fn pattern(&self, nth: usize) -> &Pattern {
-        let (runbook, pattern) = self.places[nth];
+        let (runbook, pattern) = self.indices[nth];
         &self.all[runbook].patterns[pattern]
     }
 
@@ -184,14 +184,14 @@ impl Runbooks {
         self.prefilter
             .passing(line)
             .into_iter()
-            .filter(|nth| self.of_logs[*nth])
+            .filter(|nth| self.applies_to_logs[*nth])
             .filter_map(|nth| self.hit(nth, topic, line, exit))
             .collect()
     }
 
     fn hit(&self, nth: usize, topic: &str, text: &str, exit: Option<i32>) -> Option<Hit<'_>> {
-        let (at, pattern) = self.places[nth];
-        let runbook = &self.all[at];
+        let (index, pattern) = self.indices[nth];
+        let runbook = &self.all[index];
         let pattern = &runbook.patterns[pattern];
         if !pattern.on.has(topic) {
             return None;
@@ -235,8 +235,8 @@ pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
             break;
         };
         let inner = &after[1..close];
-        let (name, words) = match inner.split_once('|') {
-            Some((name, words)) => (name, Some(words)),
+        let (name, fallback) = match inner.split_once('|') {
+            Some((name, fallback)) => (name, Some(fallback)),
             None => (inner, None),
         };
         let is_name = !name.is_empty()
@@ -244,8 +244,8 @@ pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
                 .bytes()
                 .all(|byte| byte.is_ascii_lowercase() || byte == b'_');
         let fact = facts.get(name).map(String::as_str);
-        let fact = fact.filter(|fact| words.is_none() || !fact.is_empty());
-        match (fact.or(words), is_name) {
+        let fact = fact.filter(|fact| fallback.is_none() || !fact.is_empty());
+        match (fact.or(fallback), is_name) {
             (Some(value), true) => out.push_str(value),
             (None, true) => {
                 known = false;
@@ -265,7 +265,7 @@ pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
 /// first alternative whose facts are all known. If there is none, the part is omitted.
 #[must_use]
 pub fn fill_title(template: &str, facts: &Facts) -> String {
-    let known = |wording: &&str| {
+    let is_complete = |wording: &&str| {
         let mut names = wording.split('{').skip(1);
         names.all(|name| {
             name.split('}')
@@ -282,7 +282,7 @@ pub fn fill_title(template: &str, facts: &Facts) -> String {
             rest = after;
             continue;
         };
-        out.push_str(part.split('|').find(known).unwrap_or_default());
+        out.push_str(part.split('|').find(is_complete).unwrap_or_default());
         rest = after;
     }
     out.push_str(rest);
@@ -294,7 +294,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_title_leaves_out_what_is_not_known() {
+    fn title_omits_parts_with_unknown_facts() {
         let title = "[{claim} is full ({share} %)|the volume of {name} is full][, ×{times}]";
         let mut facts = Facts::from([("name".into(), "plex".into())]);
         assert_eq!(fill_title(title, &facts), "the volume of plex is full");
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn fills_what_is_known_and_names_what_is_not() {
+    fn fills_known_facts_and_marks_unknown_ones() {
         let facts = Facts::from([("name".into(), "plex".into())]);
         assert_eq!(
             fill("oc get pvc {name} -n {ns} -o jsonpath='{.spec}'", &facts),

@@ -14,18 +14,18 @@ use regex_syntax::{
 use rustc_hash::FxHashMap;
 
 /// Minimum length of a literal. Shorter ones occur in nearly every line.
-const SHORTEST: usize = 3;
+const MIN_LITERAL_LEN: usize = 3;
 
 /// A prefilter over the patterns of all runbooks. The automaton is built on first use, so never
 /// before the first frame is drawn.
 #[derive(Debug, Default)]
 pub(crate) struct Prefilter {
     patterns: Vec<String>,
-    built: OnceLock<Option<Built>>,
+    built: OnceLock<Option<LiteralIndex>>,
 }
 
 #[derive(Debug)]
-struct Built {
+struct LiteralIndex {
     literals: AhoCorasick,
     requirements: Vec<Requirement>,
     /// For each literal, the patterns that become worth checking when it occurs.
@@ -53,11 +53,11 @@ impl Prefilter {
 
     /// Returns the indices of the patterns that may match, in order.
     pub(crate) fn passing(&self, text: &str) -> Vec<usize> {
-        let Some(built) = self.built.get_or_init(|| Built::new(&self.patterns)) else {
+        let Some(built) = self.built.get_or_init(|| LiteralIndex::new(&self.patterns)) else {
             return (0..self.patterns.len()).collect();
         };
         let matches = built.literals.find_overlapping_iter(text);
-        let mut found: Vec<usize> = matches.map(|one| one.pattern().as_usize()).collect();
+        let mut found: Vec<usize> = matches.map(|found| found.pattern().as_usize()).collect();
         found.sort_unstable();
         found.dedup();
         let triggered = found.iter().flat_map(|id| &built.triggered[*id]);
@@ -69,7 +69,7 @@ impl Prefilter {
     }
 }
 
-impl Built {
+impl LiteralIndex {
     fn new(patterns: &[String]) -> Option<Self> {
         let mut literals = Literals::default();
         let requirements: Vec<Requirement> = patterns
@@ -188,7 +188,7 @@ impl Literals {
     fn literal(&mut self, run: &mut Vec<u8>) -> Option<Requirement> {
         let bytes = std::mem::take(run);
         let length = bytes.len();
-        if length < SHORTEST {
+        if length < MIN_LITERAL_LEN {
             return None;
         }
         let id = *self.ids.entry(bytes).or_insert_with_key(|bytes| {
@@ -236,8 +236,13 @@ mod tests {
     #[test]
     fn no_bundled_pattern_that_matches_is_filtered_out() {
         let runbooks = bundled_runbooks().unwrap();
-        let patterns: Vec<_> = runbooks.iter().flat_map(|one| &one.patterns).collect();
-        let texts = patterns.iter().map(|one| one.text.text().to_owned());
+        let patterns: Vec<_> = runbooks
+            .iter()
+            .flat_map(|runbook| &runbook.patterns)
+            .collect();
+        let texts = patterns
+            .iter()
+            .map(|pattern| pattern.text.text().to_owned());
         let prefilter = Prefilter::new(texts.collect());
         let table = include_str!("../../../../tests/signs/signs.tsv");
         for text in table.lines().filter_map(|line| line.splitn(4, '\t').nth(3)) {

@@ -4,47 +4,47 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::super::{Finding, Severity, build::bare, estate::Estate};
+use super::super::{Finding, Severity, build::ownerless_finding, context::PolicyContext};
 use crate::domain::{Custom, Key, Meta, ObjectRef};
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found: BTreeMap<Key, Finding> = BTreeMap::new();
     for kind in ["ClusterRoleBinding", "RoleBinding"] {
-        let bindings = of
+        let bindings = cx
             .inventory
             .custom(kind)
             .into_iter()
             .flat_map(|table| table.iter());
         for binding in bindings {
-            let Some(words) = too_broad(of, binding) else {
+            let Some(grant) = too_broad(cx, binding) else {
                 continue;
             };
-            let accounts = accounts(binding).filter(|account| of.judges(&account.namespace));
+            let accounts = accounts(binding).filter(|account| cx.in_scope(&account.namespace));
             for account in accounts {
                 let finding = found
                     .entry(account.clone())
-                    .or_insert_with(|| start(of, &account));
+                    .or_insert_with(|| account_finding(cx, &account));
                 let at = format!("{kind} {}", binding.meta.key);
-                *finding = finding.clone().saw(at, words.clone());
+                *finding = finding.clone().with_evidence(at, grant.clone());
             }
         }
     }
     found.into_values().collect()
 }
 
-fn start(of: &Estate<'_>, account: &Key) -> Finding {
+fn account_finding(cx: &PolicyContext<'_>, account: &Key) -> Finding {
     let (id, severity, kind) = (
         "service-account-too-broad",
         Severity::Critical,
         "ServiceAccount",
     );
-    let known = of
+    let existing = cx
         .inventory
         .custom(kind)
         .and_then(|table| table.get(account));
-    match known {
-        Some(known) => of.finding(id, severity, kind, &known.meta),
-        None => bare(id, severity, ObjectRef::at(kind, account)),
+    match existing {
+        Some(existing) => cx.finding(id, severity, kind, &existing.meta),
+        None => ownerless_finding(id, severity, ObjectRef::at(kind, account)),
     }
 }
 
@@ -53,15 +53,15 @@ fn accounts(binding: &Custom) -> impl Iterator<Item = Key> {
     let Meta { key, .. } = &binding.meta;
     let subjects = binding.list("subjects").iter();
     subjects
-        .filter(|one| one["kind"] == "ServiceAccount")
-        .filter_map(|one| {
-            let namespace = one["namespace"].as_str().unwrap_or(&key.namespace);
-            Some(Key::new(namespace, one["name"].as_str()?))
+        .filter(|subject| subject["kind"] == "ServiceAccount")
+        .filter_map(|subject| {
+            let namespace = subject["namespace"].as_str().unwrap_or(&key.namespace);
+            Some(Key::new(namespace, subject["name"].as_str()?))
         })
 }
 
 /// Describes the excessive permission that a binding grants, if any.
-fn too_broad(of: &Estate<'_>, binding: &Custom) -> Option<String> {
+fn too_broad(cx: &PolicyContext<'_>, binding: &Custom) -> Option<String> {
     let kind = binding.text("roleRef.kind")?;
     let name = binding.text("roleRef.name")?;
     if kind == "ClusterRole" && name == "cluster-admin" {
@@ -72,24 +72,24 @@ fn too_broad(of: &Estate<'_>, binding: &Custom) -> Option<String> {
     } else {
         ""
     };
-    let role = of.inventory.custom(kind)?.find(namespace, name)?;
+    let role = cx.inventory.custom(kind)?.find(namespace, name)?;
     role.list("rules").iter().find_map(|rule| {
-        let resource = all_of_secrets(rule)?;
+        let resource = full_secret_access(rule)?;
         Some(format!("grants {name}: every verb (*) on {resource}"))
     })
 }
 
 /// Returns the resource entry (`secrets` or `*`) through which a rule grants every verb on all
 /// Secrets.
-fn all_of_secrets(rule: &Value) -> Option<&str> {
+fn full_secret_access(rule: &Value) -> Option<&str> {
     let has = |field: &str, wanted: &[&str]| {
         let listed = rule[field].as_array().into_iter().flatten();
         listed
             .filter_map(Value::as_str)
-            .find(|one| wanted.contains(one))
+            .find(|entry| wanted.contains(entry))
     };
-    let of_core = rule["apiGroups"].is_null() || has("apiGroups", &["", "*"]).is_some();
-    let of_all = rule["resourceNames"].as_array().is_none_or(Vec::is_empty);
+    let in_core_group = rule["apiGroups"].is_null() || has("apiGroups", &["", "*"]).is_some();
+    let any_name = rule["resourceNames"].as_array().is_none_or(Vec::is_empty);
     has("verbs", &["*"])?;
-    has("resources", &["secrets", "*"]).filter(|_| of_core && of_all)
+    has("resources", &["secrets", "*"]).filter(|_| in_core_group && any_name)
 }

@@ -2,37 +2,40 @@
 
 use serde_json::json;
 
-use super::super::{Finding, Severity, build::bare, estate::Estate, load::Load, patch::manifest};
+use super::super::{
+    Finding, Severity, build::ownerless_finding, context::PolicyContext, patch::manifest,
+    workload::PolicyWorkload,
+};
 use crate::{
     domain::{DisruptionBudget, Kind, ObjectRef},
     insight::capacity::{self, Share},
 };
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
-    let mut found: Vec<Finding> = of
-        .loads
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
+    let mut found: Vec<Finding> = cx
+        .workloads
         .iter()
-        .filter_map(|load| no_budget(of, load))
+        .filter_map(|workload| missing_pdb(cx, workload))
         .collect();
     found.extend(
-        of.of(&of.inventory.budgets)
-            .filter_map(|budget| blocks(of, budget)),
+        cx.scoped(&cx.inventory.budgets)
+            .filter_map(|budget| blocks_drain(cx, budget)),
     );
-    if of.only.is_none() {
-        found.extend(full(of));
+    if cx.only_namespace.is_none() {
+        found.extend(over_threshold(cx));
     }
     found
 }
 
-fn no_budget(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
+fn missing_pdb(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
     let is_spread = matches!(
-        load.kind,
+        workload.kind,
         Kind::Deployment | Kind::StatefulSet | Kind::ReplicaSet
     );
-    let labels = load.labels?;
-    let namespace = &load.meta.key.namespace;
-    let mut budgets = of.inventory.budgets.in_namespace(namespace);
-    if !is_spread || load.replicas < 2 || budgets.any(|one| one.selector.matches(labels)) {
+    let labels = workload.labels?;
+    let namespace = &workload.meta.key.namespace;
+    let mut budgets = cx.inventory.budgets.in_namespace(namespace);
+    if !is_spread || workload.replicas < 2 || budgets.any(|pdb| pdb.selector.matches(labels)) {
         return None;
     }
     let pairs: serde_json::Map<_, _> = labels
@@ -45,81 +48,82 @@ fn no_budget(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
         kind.as_str(),
         &kind.api_version(),
         namespace,
-        &load.meta.key.name,
+        &workload.meta.key.name,
         change,
     );
     Some(
-        of.load_finding("pdb-missing", Severity::Low, load)
-            .saw(
+        cx.workload_finding("pdb-missing", Severity::Low, workload)
+            .with_evidence(
                 "spec.replicas",
-                format!("{} replicas, and no PDB selects them", load.replicas),
+                format!("{} replicas, and no PDB selects them", workload.replicas),
             )
-            .patched(budget),
+            .with_patch(budget),
     )
 }
 
-fn blocks(of: &Estate<'_>, budget: &DisruptionBudget) -> Option<Finding> {
-    let is_of_machine = budget
+fn blocks_drain(cx: &PolicyContext<'_>, budget: &DisruptionBudget) -> Option<Finding> {
+    let belongs_to_vm = budget
         .meta
         .owners
         .iter()
         .any(|owner| *owner.kind == *Kind::Vmi.as_str());
-    let is_well = budget.expected > 0 && budget.healthy >= budget.expected;
-    if is_of_machine || !is_well || budget.allowed != 0 {
+    let is_healthy = budget.expected > 0 && budget.healthy >= budget.expected;
+    if belongs_to_vm || !is_healthy || budget.allowed != 0 {
         return None;
     }
-    let words = format!(
+    let quote = format!(
         "0, though {} of {} pods are healthy",
         budget.healthy, budget.expected
     );
     Some(
-        of.finding(
+        cx.finding(
             "pdb-blocks-drain",
             Severity::Medium,
             Kind::DisruptionBudget.as_str(),
             &budget.meta,
         )
-        .saw("status.disruptionsAllowed", words),
+        .with_evidence("status.disruptionsAllowed", quote),
     )
 }
 
 /// Reports the nodes, and the cluster, whose requests exceed the threshold.
-fn full(of: &Estate<'_>) -> Vec<Finding> {
+fn over_threshold(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let id = "capacity-over-threshold";
-    let blades = capacity::blades(of.inventory, of.profile);
-    let cluster = capacity::cluster(of.inventory, of.profile, &blades);
+    let capacities = capacity::nodes(cx.inventory, cx.profile);
+    let cluster = capacity::cluster(cx.inventory, cx.profile, &capacities);
     let over = |cpu: &Share, memory: &Share| -> Vec<(&str, String)> {
         [("cpu", cpu), ("memory", memory)]
             .into_iter()
             .filter_map(|(name, share)| {
-                let asked = share.requested_share()?;
-                (asked > of.profile.policy.requested)
-                    .then(|| (name, format!("{:.0} % requested", asked * 100.0)))
+                let requested = share.requested_share()?;
+                (requested > cx.profile.policy.requested)
+                    .then(|| (name, format!("{:.0} % requested", requested * 100.0)))
             })
             .collect()
     };
-    let nodes = blades.iter().filter_map(|blade| {
-        let seen = over(&blade.cpu, &blade.memory);
-        let node = of.inventory.nodes.find("", &blade.node)?;
-        (!seen.is_empty()).then(|| {
+    let nodes = capacities.iter().filter_map(|capacity| {
+        let evidence = over(&capacity.cpu, &capacity.memory);
+        let node = cx.inventory.nodes.find("", &capacity.node)?;
+        (!evidence.is_empty()).then(|| {
             (
-                of.finding(id, Severity::High, Kind::Node.as_str(), &node.meta),
-                seen,
+                cx.finding(id, Severity::High, Kind::Node.as_str(), &node.meta),
+                evidence,
             )
         })
     });
-    let seen = over(&cluster.cpu, &cluster.memory);
-    let whole = (!seen.is_empty()).then(|| {
+    let evidence = over(&cluster.cpu, &cluster.memory);
+    let cluster_finding = (!evidence.is_empty()).then(|| {
         (
-            bare(id, Severity::High, ObjectRef::new("Cluster", "", "cluster")),
-            seen,
+            ownerless_finding(id, Severity::High, ObjectRef::new("Cluster", "", "cluster")),
+            evidence,
         )
     });
     nodes
-        .chain(whole)
+        .chain(cluster_finding)
         .map(|(finding, seen)| {
-            seen.into_iter()
-                .fold(finding, |finding, (name, words)| finding.saw(name, words))
+            seen.into_iter().fold(finding, |finding, (name, quote)| {
+                finding.with_evidence(name, quote)
+            })
         })
         .collect()
 }

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 
 use super::{
-    super::{Finding, Severity, Unjudged, build::bare, estate::Estate},
+    super::{Finding, Severity, Unjudged, build::ownerless_finding, context::PolicyContext},
     storage::BACKUP_AGE,
 };
 use crate::{
@@ -14,21 +14,21 @@ use crate::{
 const RULE: &str = "storage-no-recent-backup";
 
 /// Reports the guests without a recent usable backup.
-pub(in crate::insight::policy) fn find(of: &Estate<'_>) -> Vec<Finding> {
-    let guests = needing_backup(of);
-    guests.filter_map(|guest| no_backup(of, guest)).collect()
+pub(in crate::insight::policy) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
+    let guests = needing_backup(cx);
+    guests.filter_map(|guest| no_backup(cx, guest)).collect()
 }
 
 /// Reports the Proxmox VE installations whose guests or backups could not be read.
-pub(in crate::insight::policy) fn not_checked(of: &Estate<'_>) -> Vec<Unjudged> {
-    if of.only.is_some() || of.profile.policy.off.iter().any(|id| id == RULE) {
+pub(in crate::insight::policy) fn not_checked(cx: &PolicyContext<'_>) -> Vec<Unjudged> {
+    if cx.only_namespace.is_some() || cx.profile.policy.off.iter().any(|id| id == RULE) {
         return Vec::new();
     }
-    let unread = of.inventory.sources.keys().filter_map(|id| match id {
-        SourceId::Proxmox(host) if !of.inventory.proxmox.contains_key(host) => Some(host),
+    let unread = cx.inventory.sources.keys().filter_map(|id| match id {
+        SourceId::Proxmox(host) if !cx.inventory.proxmox.contains_key(host) => Some(host),
         _ => None,
     });
-    let unknown = needing_backup(of).filter(|guest| guest.backup_status() == GuestBackup::Unknown);
+    let unknown = needing_backup(cx).filter(|guest| guest.backup_status() == GuestBackup::Unknown);
     let mut hosts: Vec<_> = unread.chain(unknown.map(|guest| &guest.host)).collect();
     hosts.dedup();
     let gap = |host| Unjudged {
@@ -39,30 +39,34 @@ pub(in crate::insight::policy) fn not_checked(of: &Estate<'_>) -> Vec<Unjudged> 
 }
 
 /// Guests that start at boot, or have backups listed. They belong to no namespace.
-fn needing_backup<'a>(of: &'a Estate<'_>) -> impl Iterator<Item = &'a Guest> {
-    let states = of.inventory.proxmox.values().filter(|_| of.only.is_none());
+fn needing_backup<'a>(cx: &'a PolicyContext<'_>) -> impl Iterator<Item = &'a Guest> {
+    let states = cx
+        .inventory
+        .proxmox
+        .values()
+        .filter(|_| cx.only_namespace.is_none());
     let guests = states.flat_map(|state| &state.guests);
     guests.filter(|guest| {
         !guest.template && (guest.onboot == Some(true) || !guest.backups.is_empty())
     })
 }
 
-fn no_backup(of: &Estate<'_>, guest: &Guest) -> Option<Finding> {
-    let days = match of.profile.backup_max_age_days {
+fn no_backup(cx: &PolicyContext<'_>, guest: &Guest) -> Option<Finding> {
+    let days = match cx.profile.backup_max_age_days {
         0 => BACKUP_AGE,
         days => days,
     };
     let max_age = SignedDuration::from_hours(24 * i64::from(days));
     let evidence = match guest.backup_status() {
-        GuestBackup::Usable(at) if of.now.duration_since(at) > max_age => {
+        GuestBackup::Usable(at) if cx.now.duration_since(at) > max_age => {
             format!("the newest usable one is from {}", at.strftime("%Y-%m-%d"))
         }
         GuestBackup::Missing(defect) => GuestBackup::describe_missing(defect),
         GuestBackup::Usable(_) | GuestBackup::Unknown => return None,
     };
     let object = ObjectRef::new(guest.kind.as_str(), &guest.host, &guest.id.to_string());
-    let mut finding =
-        bare(RULE, Severity::High, object).saw(format!("backups of {}", guest.name), evidence);
+    let mut finding = ownerless_finding(RULE, Severity::High, object)
+        .with_evidence(format!("backups of {}", guest.name), evidence);
     finding.why = "If the guest's disks are lost, there is no recent backup to restore.".into();
     finding.fix.summary =
         "Add the guest to a backup job, or fix the job: pvesh get /cluster/backup".into();

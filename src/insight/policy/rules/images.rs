@@ -4,68 +4,74 @@ use serde_json::json;
 
 use super::super::{
     Finding, Severity,
-    estate::Estate,
-    load::{Load, Post},
+    context::PolicyContext,
     patch::manifest,
-    software::{is_floating, is_login_of_docker_hub, is_of_docker_hub},
+    software::{is_docker_hub_image, is_docker_hub_login, is_floating},
+    workload::{ContainerKind, PolicyWorkload},
 };
 use crate::domain::{Container, Custom};
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
-    for load in &of.loads {
+    for workload in &cx.workloads {
         found.extend(
-            load.containers()
-                .filter_map(|(post, one)| floating(of, load, post, one)),
+            workload
+                .containers()
+                .filter_map(|(container_kind, container)| {
+                    floating(cx, workload, container_kind, container)
+                }),
         );
-        found.extend(anonymous(of, load));
-        found.extend(own_pull_secret(of, load));
+        found.extend(anonymous(cx, workload));
+        found.extend(own_pull_secret(cx, workload));
     }
     found.extend(
-        of.custom("ServiceAccount")
-            .filter_map(|account| of_account(of, account)),
+        cx.custom("ServiceAccount")
+            .filter_map(|account| account_pull_secret(cx, account)),
     );
     found
 }
 
 fn floating(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
 ) -> Option<Finding> {
     if container.image.is_empty() || !is_floating(&container.image) {
         return None;
     }
     // pin the digest that is running now, which is known to work
-    let running = load.pods.iter().find_map(|pod| {
+    let running = workload.pods.iter().find_map(|pod| {
         let id = &pod.status_of(&container.name)?.image_id;
         let digest = &id[id.find("sha256:")?..];
         let name = container.image.trim_end_matches(":latest");
         Some(format!("{name}@{digest}"))
     });
-    let finding = of
-        .load_finding("image-latest-tag", Severity::Medium, load)
-        .within(container)
-        .saw(load.path_in(post, container, "image"), &*container.image);
+    let finding = cx
+        .workload_finding("image-latest-tag", Severity::Medium, workload)
+        .in_container(container)
+        .with_evidence(
+            workload.container_path(container_kind, container, "image"),
+            &*container.image,
+        );
     Some(match running {
         Some(image) => {
             let change = json!({"image": image});
-            finding.patched(load.patch_container(post, container, change))
+            finding.with_patch(workload.patch_container(container_kind, container, change))
         }
         None => finding,
     })
 }
 
 /// Reports Docker Hub images if the global pull secret has no Docker Hub credentials.
-fn anonymous(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let mut images = load
+fn anonymous(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let mut images = workload
         .containers()
-        .map(|(_, one)| &one.image)
-        .filter(|image| is_of_docker_hub(image));
+        .map(|(_, container)| &container.image)
+        .filter(|image| is_docker_hub_image(image));
     let first = images.next()?;
-    let (severity, words) = match &of.extras.logins {
-        Some(logins) if logins.iter().any(|host| is_login_of_docker_hub(host)) => return None,
+    let (severity, quote) = match &cx.extras.logins {
+        Some(logins) if logins.iter().any(|host| is_docker_hub_login(host)) => return None,
         Some(_) => (Severity::Medium, "has no login for Docker Hub"),
         None => (
             Severity::Low,
@@ -74,41 +80,45 @@ fn anonymous(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
     };
     let (namespace, name) = super::super::Extras::PULL_SECRET;
     Some(
-        of.load_finding("image-docker-hub-unauthenticated", severity, load)
-            .saw(load.path("containers[*].image"), &**first)
-            .saw(format!("Secret {namespace}/{name}"), words),
+        cx.workload_finding("image-docker-hub-unauthenticated", severity, workload)
+            .with_evidence(workload.path("containers[*].image"), &**first)
+            .with_evidence(format!("Secret {namespace}/{name}"), quote),
     )
 }
 
 /// Whether a pull secret is one that OpenShift creates for every ServiceAccount.
-fn is_own_of_platform(name: &str) -> bool {
+fn is_platform_pull_secret(name: &str) -> bool {
     name.contains("-dockercfg-")
 }
 
-fn own_pull_secret(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let secrets = load.spec.pull_secrets.iter().map(|name| &**name);
-    let named: Vec<&str> = secrets.filter(|name| !is_own_of_platform(name)).collect();
+fn own_pull_secret(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let secrets = workload.spec.pull_secrets.iter().map(|name| &**name);
+    let named: Vec<&str> = secrets
+        .filter(|name| !is_platform_pull_secret(name))
+        .collect();
     if named.is_empty() {
         return None;
     }
     Some(
-        of.load_finding("image-pull-secret-per-pod", Severity::Medium, load)
-            .saw(load.path("imagePullSecrets"), named.join(", "))
-            .patched(load.change(json!({"imagePullSecrets": null}))),
+        cx.workload_finding("image-pull-secret-per-pod", Severity::Medium, workload)
+            .with_evidence(workload.path("imagePullSecrets"), named.join(", "))
+            .with_patch(workload.patch_pod_spec(json!({"imagePullSecrets": null}))),
     )
 }
 
 /// Reports a ServiceAccount that a workload uses and that has its own pull secret.
-fn of_account(of: &Estate<'_>, account: &Custom) -> Option<Finding> {
+fn account_pull_secret(cx: &PolicyContext<'_>, account: &Custom) -> Option<Finding> {
     let key = &account.meta.key;
     let secrets = account
         .list("imagePullSecrets")
         .iter()
-        .filter_map(|one| one["name"].as_str());
-    let named: Vec<&str> = secrets.filter(|name| !is_own_of_platform(name)).collect();
+        .filter_map(|reference| reference["name"].as_str());
+    let named: Vec<&str> = secrets
+        .filter(|name| !is_platform_pull_secret(name))
+        .collect();
     let is_used = || {
-        of.loads_in(&key.namespace).any(|load| {
-            let name = &*load.spec.service_account;
+        cx.workloads_in(&key.namespace).any(|workload| {
+            let name = &*workload.spec.service_account;
             *key.name == *if name.is_empty() { "default" } else { name }
         })
     };
@@ -117,14 +127,14 @@ fn of_account(of: &Estate<'_>, account: &Custom) -> Option<Finding> {
     }
     let change = json!({"imagePullSecrets": null});
     Some(
-        of.finding(
+        cx.finding(
             "image-pull-secret-per-pod",
             Severity::Medium,
             "ServiceAccount",
             &account.meta,
         )
-        .saw("imagePullSecrets", named.join(", "))
-        .patched(manifest(
+        .with_evidence("imagePullSecrets", named.join(", "))
+        .with_patch(manifest(
             "ServiceAccount",
             "v1",
             &key.namespace,

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use serde_json::json;
 
-use super::super::{Finding, Severity, estate::Estate, patch::patch};
+use super::super::{Finding, Severity, context::PolicyContext, patch::patch};
 use crate::domain::{Conditions, Custom, Ingress, Kind, Service, ServicePort, Time};
 
 const INSECURE: &str = "route.openshift.io/insecure-policy";
@@ -16,10 +16,10 @@ const ISSUERS: [&str; 3] = [
 /// Ports commonly used for HTTP.
 const HTTP_PORTS: [i32; 9] = [80, 443, 8000, 8008, 8080, 8081, 8088, 8443, 8888];
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
-    let managed = of.managed_namespaces();
-    for route in of.custom(Kind::Route.as_str()) {
+    let managed = cx.managed_namespaces();
+    for route in cx.custom(Kind::Route.as_str()) {
         // OpenShift copies the certificate into the Routes that it generates from Ingresses
         if route
             .meta
@@ -32,49 +32,49 @@ pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
         if managed.contains(&*route.meta.key.namespace) {
             let host = route.text("spec.host").unwrap_or_default();
             found.push(
-                of.finding(
+                cx.finding(
                     "route-not-ingress",
                     Severity::Medium,
                     &route.kind,
                     &route.meta,
                 )
-                .saw(
+                .with_evidence(
                     "metadata.ownerReferences",
                     format!("no Ingress owns it; host {host}"),
                 ),
             );
         }
-        found.extend(inline(of, route));
+        found.extend(inline_certificate(cx, route));
     }
-    for ingress in of.of(&of.inventory.ingresses) {
-        let solves = ingress
+    for ingress in cx.scoped(&cx.inventory.ingresses) {
+        let is_solver = ingress
             .meta
             .labels
             .has("acme.cert-manager.io/http01-solver");
-        if !solves {
-            found.extend(certificate(of, ingress));
-            found.extend(encrypted(of, ingress));
+        if !is_solver {
+            found.extend(certificate(cx, ingress));
+            found.extend(tls(cx, ingress));
         }
     }
     found.extend(
-        of.of(&of.inventory.services)
-            .filter_map(|service| balancer(of, service)),
+        cx.scoped(&cx.inventory.services)
+            .filter_map(|service| http_load_balancer(cx, service)),
     );
     found.extend(
-        of.custom(Kind::Certificate.as_str())
-            .filter_map(|one| expiring(of, one)),
+        cx.custom(Kind::Certificate.as_str())
+            .filter_map(|custom| expiring(cx, custom)),
     );
     found
 }
 
-fn inline(of: &Estate<'_>, route: &Custom) -> Option<Finding> {
+fn inline_certificate(cx: &PolicyContext<'_>, route: &Custom) -> Option<Finding> {
     let fields = [
         "certificate",
         "key",
         "caCertificate",
         "destinationCACertificate",
     ];
-    let there: Vec<&str> = fields
+    let present: Vec<&str> = fields
         .into_iter()
         .filter(|field| {
             route
@@ -82,28 +82,28 @@ fn inline(of: &Estate<'_>, route: &Custom) -> Option<Finding> {
                 .is_some_and(|text| !text.trim().is_empty())
         })
         .collect();
-    if there.is_empty() {
+    if present.is_empty() {
         return None;
     }
-    let finding = of.finding(
+    let finding = cx.finding(
         "route-inline-certificate",
         Severity::High,
         &route.kind,
         &route.meta,
     );
-    Some(there.into_iter().fold(finding, |finding, field| {
-        finding.saw(
+    Some(present.into_iter().fold(finding, |finding, field| {
+        finding.with_evidence(
             format!("spec.tls.{field}"),
             "inline in the Route (not shown)",
         )
     }))
 }
 
-fn of_ingress(of: &Estate<'_>, id: &str, ingress: &Ingress) -> Finding {
-    of.finding(id, Severity::Medium, Kind::Ingress.as_str(), &ingress.meta)
+fn ingress_finding(cx: &PolicyContext<'_>, id: &str, ingress: &Ingress) -> Finding {
+    cx.finding(id, Severity::Medium, Kind::Ingress.as_str(), &ingress.meta)
 }
 
-fn certificate(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
+fn certificate(cx: &PolicyContext<'_>, ingress: &Ingress) -> Option<Finding> {
     let meta = &ingress.meta;
     if ISSUERS.iter().any(|key| {
         meta.annotations
@@ -112,34 +112,36 @@ fn certificate(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
     }) {
         return None;
     }
-    let certificates = of.inventory.custom(Kind::Certificate.as_str());
+    let certificates = cx.inventory.custom(Kind::Certificate.as_str());
     let has = |secret: &str| {
         certificates
             .into_iter()
             .flat_map(|table| table.in_namespace(&meta.key.namespace))
-            .any(|one| one.text("spec.secretName") == Some(secret))
+            .any(|certificate| certificate.text("spec.secretName") == Some(secret))
     };
-    let open = ingress.tls.iter().find(|(_, secret)| !has(secret));
-    let words = match open {
+    let unmanaged = ingress.tls.iter().find(|(_, secret)| !has(secret));
+    let quote = match unmanaged {
         None if ingress.tls.is_empty() => "no issuer annotation and no TLS Secret".to_owned(),
         None => return None,
-        Some((_, secret)) if secret.is_empty() => "no issuer annotation and no secretName".to_owned(),
+        Some((_, secret)) if secret.is_empty() => {
+            "no issuer annotation and no secretName".to_owned()
+        }
         Some((_, secret)) => format!("no issuer annotation, and no Certificate manages {secret}"),
     };
-    let issuer = of
+    let issuer = cx
         .inventory
         .custom(Kind::ClusterIssuer.as_str())
         .and_then(|all| all.keys().next());
     let issuer = issuer.map_or("letsencrypt", |key| &*key.name);
     let change = json!({"metadata": {"annotations": {ISSUERS[0]: issuer}}});
     Some(
-        of_ingress(of, "ingress-no-cert-manager", ingress)
-            .saw(format!("metadata.annotations[{}]", ISSUERS[0]), words)
-            .patched(patch(Kind::Ingress, meta, change)),
+        ingress_finding(cx, "ingress-no-cert-manager", ingress)
+            .with_evidence(format!("metadata.annotations[{}]", ISSUERS[0]), quote)
+            .with_patch(patch(Kind::Ingress, meta, change)),
     )
 }
 
-fn encrypted(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
+fn tls(cx: &PolicyContext<'_>, ingress: &Ingress) -> Option<Finding> {
     let meta = &ingress.meta;
     if ingress.tls.is_empty() {
         let mut hosts: Vec<&str> = ingress.rules.iter().map(|(host, ..)| &**host).collect();
@@ -147,12 +149,9 @@ fn encrypted(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
         hosts.dedup();
         let tls = json!([{"hosts": hosts, "secretName": format!("{}-tls", meta.key.name)}]);
         return Some(
-            of_ingress(of, "ingress-no-tls", ingress)
-                .saw(
-                    "spec.tls",
-                    format!("not set; hosts: {}", hosts.join(", ")),
-                )
-                .patched(patch(Kind::Ingress, meta, json!({"spec": {"tls": tls}}))),
+            ingress_finding(cx, "ingress-no-tls", ingress)
+                .with_evidence("spec.tls", format!("not set; hosts: {}", hosts.join(", ")))
+                .with_patch(patch(Kind::Ingress, meta, json!({"spec": {"tls": tls}}))),
         );
     }
     // OpenShift redirects by default
@@ -162,13 +161,13 @@ fn encrypted(of: &Estate<'_>, ingress: &Ingress) -> Option<Finding> {
     }
     let change = json!({"metadata": {"annotations": {INSECURE: "Redirect"}}});
     Some(
-        of_ingress(of, "ingress-tls-not-redirected", ingress)
-            .saw(format!("metadata.annotations[{INSECURE}]"), &**policy)
-            .patched(patch(Kind::Ingress, meta, change)),
+        ingress_finding(cx, "ingress-tls-not-redirected", ingress)
+            .with_evidence(format!("metadata.annotations[{INSECURE}]"), &**policy)
+            .with_patch(patch(Kind::Ingress, meta, change)),
     )
 }
 
-fn balancer(of: &Estate<'_>, service: &Service) -> Option<Finding> {
+fn http_load_balancer(cx: &PolicyContext<'_>, service: &Service) -> Option<Finding> {
     let speaks_http = |port: &ServicePort| {
         &*port.protocol == "TCP"
             && (HTTP_PORTS.contains(&port.port)
@@ -178,7 +177,7 @@ fn balancer(of: &Estate<'_>, service: &Service) -> Option<Finding> {
                     .any(|word| matches!(word, "http" | "https" | "web")))
     };
     let is_http = !service.ports.is_empty() && service.ports.iter().all(speaks_http);
-    if &*service.kind != "LoadBalancer" || !is_http || is_way_in(of, service) {
+    if &*service.kind != "LoadBalancer" || !is_http || is_ingress_controller(cx, service) {
         return None;
     }
     let ports: Vec<String> = service
@@ -187,14 +186,14 @@ fn balancer(of: &Estate<'_>, service: &Service) -> Option<Finding> {
         .map(|port| port.port.to_string())
         .collect();
     Some(
-        of.finding(
+        cx.finding(
             "service-loadbalancer-for-http",
             Severity::Low,
             Kind::Service.as_str(),
             &service.meta,
         )
-        .saw("spec.ports", format!("{}: HTTP only", ports.join(", ")))
-        .patched(patch(
+        .with_evidence("spec.ports", format!("{}: HTTP only", ports.join(", ")))
+        .with_patch(patch(
             Kind::Service,
             &service.meta,
             json!({"spec": {"type": "ClusterIP"}}),
@@ -203,17 +202,21 @@ fn balancer(of: &Estate<'_>, service: &Service) -> Option<Finding> {
 }
 
 /// Whether a Service belongs to the ingress controller itself: Ingresses are served at its address.
-fn is_way_in(of: &Estate<'_>, service: &Service) -> bool {
-    let mut served = of.inventory.ingresses.iter().flat_map(|one| &one.addresses);
+fn is_ingress_controller(cx: &PolicyContext<'_>, service: &Service) -> bool {
+    let mut served = cx
+        .inventory
+        .ingresses
+        .iter()
+        .flat_map(|ingress| &ingress.addresses);
     served.any(|address| service.balancer.contains(address))
 }
 
-fn expiring(of: &Estate<'_>, certificate: &Custom) -> Option<Finding> {
-    let ends: Option<Time> = certificate
+fn expiring(cx: &PolicyContext<'_>, certificate: &Custom) -> Option<Finding> {
+    let expiry: Option<Time> = certificate
         .text("status.notAfter")
         .and_then(|at| at.parse().ok());
-    let rules = &of.profile.policy;
-    let left = ends.map(|at| at.duration_since(of.now));
+    let rules = &cx.profile.policy;
+    let left = expiry.map(|at| at.duration_since(cx.now));
     let within = |days: u32| {
         left.is_some_and(|left| left <= SignedDuration::from_hours(24 * i64::from(days)))
     };
@@ -226,24 +229,24 @@ fn expiring(of: &Estate<'_>, certificate: &Custom) -> Option<Finding> {
         return None;
     };
     let kind = Kind::Certificate.as_str();
-    let mut finding = of.finding("certificate-expiring", severity, kind, &certificate.meta);
-    if let (Some(at), true) = (ends, within(rules.certificate_days)) {
+    let mut finding = cx.finding("certificate-expiring", severity, kind, &certificate.meta);
+    if let (Some(at), true) = (expiry, within(rules.certificate_days)) {
         let days = left.map_or(0, |left| left.as_hours() / 24);
         let day = at.strftime("%Y-%m-%d");
-        let words = if days < 0 || left.is_some_and(|left| left.is_negative()) {
+        let quote = if days < 0 || left.is_some_and(|left| left.is_negative()) {
             format!("expired on {day}")
         } else {
             format!("expires in {days} days, on {day}")
         };
-        finding = finding.saw("status.notAfter", words);
+        finding = finding.with_evidence("status.notAfter", quote);
     }
-    if let Some(told) = conditions
+    if let Some(ready) = conditions
         .condition("Ready")
         .filter(|_| conditions.fails("Ready"))
     {
-        finding = finding.saw(
+        finding = finding.with_evidence(
             "status.conditions[Ready]",
-            format!("False: {}", told.message),
+            format!("False: {}", ready.message),
         );
     }
     Some(finding)

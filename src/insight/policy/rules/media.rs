@@ -5,140 +5,155 @@ use serde_json::json;
 
 use super::super::{
     Finding, Severity,
-    estate::Estate,
-    fuse::is_named,
-    load::{Load, Post},
+    context::PolicyContext,
+    fuse::is_listed_sidecar,
+    workload::{ContainerKind, PolicyWorkload},
 };
 use crate::domain::{Container, Key, Labels, Mount, NodeTerm, PodSpec, Text, VolumeSource};
 
 /// Minimum speed of a fast link, in Gbit/s.
-const FAST: u32 = 10;
+const FAST_LINK_GBIT: u32 = 10;
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
-    for load in of.loads.iter().filter(|load| load.is_lasting()) {
-        let is_app = is_media_app(of, load);
+    for workload in cx
+        .workloads
+        .iter()
+        .filter(|workload| workload.is_long_running())
+    {
+        let is_app = is_media_app(cx, workload);
         if is_app {
-            found.extend(slow(of, load));
-            found.extend(no_sidecars(of, load));
+            found.extend(on_slow_node(cx, workload));
+            found.extend(no_sidecars(cx, workload));
         }
-        if is_app || load.spec.all_containers().any(|one| is_named(of, one)) {
-            for (post, container) in load.containers() {
-                found.extend(below_parent(of, load, post, container));
-                found.extend(no_propagation(of, load, post, container));
+        if is_app
+            || workload
+                .spec
+                .all_containers()
+                .any(|container| is_listed_sidecar(cx, container))
+        {
+            for (container_kind, container) in workload.containers() {
+                found.extend(below_parent(cx, workload, container_kind, container));
+                found.extend(no_propagation(cx, workload, container_kind, container));
             }
         }
     }
     found
 }
 
-fn is_media_app(of: &Estate<'_>, load: &Load<'_>) -> bool {
-    let apps = &of.profile.media.apps;
-    let name = load
+fn is_media_app(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> bool {
+    let apps = &cx.profile.media.apps;
+    let name = workload
         .meta
         .labels
         .get("app.kubernetes.io/name")
-        .unwrap_or(&load.meta.key.name);
-    [name, &load.meta.key.name]
+        .unwrap_or(&workload.meta.key.name);
+    [name, &workload.meta.key.name]
         .into_iter()
         .any(|name| apps.iter().any(|app| **app == **name))
 }
 
 /// Reports an app that does not prefer the nodes with fast links, or that runs on a slow one.
-fn slow(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let blades = &of.profile.blades;
+fn on_slow_node(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let nodes = &cx.profile.blades;
     let is_fast = |name: &str| {
-        blades
+        nodes
             .get(name)
-            .is_some_and(|blade| blade.link_gbit >= FAST)
+            .is_some_and(|node| node.link_gbit >= FAST_LINK_GBIT)
     };
     let is_slow = |name: &str| {
-        blades
+        nodes
             .get(name)
-            .is_some_and(|blade| (1..FAST).contains(&blade.link_gbit))
+            .is_some_and(|node| (1..FAST_LINK_GBIT).contains(&node.link_gbit))
     };
-    if !blades.keys().any(|name| is_fast(name)) {
+    if !nodes.keys().any(|name| is_fast(name)) {
         return None;
     }
     let weight = |of_kind: &dyn Fn(&str) -> bool| {
-        let names = blades.keys().filter(|name| of_kind(name));
+        let names = nodes.keys().filter(|name| of_kind(name));
         names
-            .map(|name| wish(of, load, name))
+            .map(|name| preference_weight(cx, workload, name))
             .max()
             .unwrap_or_default()
     };
     let (fast, slow) = (weight(&is_fast), weight(&is_slow));
     let field = "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution";
-    let mut seen = Vec::new();
+    let mut evidence = Vec::new();
     if slow > 0 && slow >= fast {
-        seen.push((
-            load.path(field),
+        evidence.push((
+            workload.path(field),
             "prefers a node with a slow link".to_owned(),
         ));
     } else if fast == 0 {
-        seen.push((
-            load.path(field),
-            format!("no preference for the nodes with {FAST}G links"),
+        evidence.push((
+            workload.path(field),
+            format!("no preference for the nodes with {FAST_LINK_GBIT}G links"),
         ));
     }
-    for pod in load.pods.iter().filter(|pod| !pod.is_finished()) {
+    for pod in workload.pods.iter().filter(|pod| !pod.is_finished()) {
         if let Some(node) = pod.node.as_ref().filter(|node| is_slow(node)) {
-            seen.push((
+            evidence.push((
                 format!("Pod {}", pod.meta.key),
                 format!("runs on {node}, whose link is slow"),
             ));
         }
     }
-    if seen.is_empty() {
+    if evidence.is_empty() {
         return None;
     }
-    let names: Vec<&String> = blades.keys().filter(|name| is_fast(name)).collect();
+    let names: Vec<&String> = nodes.keys().filter(|name| is_fast(name)).collect();
     let rule = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": names});
-    let wishes = json!([{"weight": 100, "preference": {"matchExpressions": [rule]}}]);
+    let preferences = json!([{"weight": 100, "preference": {"matchExpressions": [rule]}}]);
     let change = json!({"affinity": {"nodeAffinity": {
-        "preferredDuringSchedulingIgnoredDuringExecution": wishes,
+        "preferredDuringSchedulingIgnoredDuringExecution": preferences,
     }}});
-    let finding = of.load_finding("media-app-on-slow-blade", Severity::Low, load);
-    let finding = seen
-        .into_iter()
-        .fold(finding, |finding, (at, words)| finding.saw(at, words));
-    Some(finding.patched(load.change(change)))
+    let finding = cx.workload_finding("media-app-on-slow-blade", Severity::Low, workload);
+    let finding = evidence.into_iter().fold(finding, |finding, (at, quote)| {
+        finding.with_evidence(at, quote)
+    });
+    Some(finding.with_patch(workload.patch_pod_spec(change)))
 }
 
 /// Returns how much an app prefers a node: the total weight of the preferred affinity terms that
 /// the node matches.
-fn wish(of: &Estate<'_>, load: &Load<'_>, blade: &str) -> i32 {
-    let known = of.inventory.nodes.get(&Key::new("", blade));
-    let by_name = Labels::new(vec![("kubernetes.io/hostname".into(), blade.into())]);
-    let labels = known.map_or(&by_name, |node| &node.meta.labels);
+fn preference_weight(
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    node_name: &str,
+) -> i32 {
+    let existing = cx.inventory.nodes.get(&Key::new("", node_name));
+    let by_name = Labels::new(vec![("kubernetes.io/hostname".into(), node_name.into())]);
+    let labels = existing.map_or(&by_name, |node| &node.meta.labels);
     let accepts = |term: &NodeTerm| {
-        let name = |key: &str| (key == "metadata.name").then_some(blade);
-        term.labels
+        let name = |key: &str| (key == "metadata.name").then_some(node_name);
+        term.labels.iter().all(|requirement| {
+            requirement.accepts(labels.get(&requirement.key).map(|value| &**value))
+        }) && term
+            .fields
             .iter()
-            .all(|one| one.accepts(labels.get(&one.key).map(|value| &**value)))
-            && term.fields.iter().all(|one| one.accepts(name(&one.key)))
+            .all(|requirement| requirement.accepts(name(&requirement.key)))
     };
-    let wishes = &load.spec.affinity.node_preferred;
-    wishes
+    let preferences = &workload.spec.affinity.node_preferred;
+    preferences
         .iter()
         .filter(|(_, term)| accepts(term))
         .map(|(weight, _)| weight)
         .sum()
 }
 
-fn no_sidecars(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let wanted = of.profile.media.sidecars.iter();
+fn no_sidecars(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let wanted = cx.profile.media.sidecars.iter();
     let missing: Vec<&str> = wanted
-        .filter(|name| load.spec.container(name).is_none())
+        .filter(|name| workload.spec.container(name).is_none())
         .map(String::as_str)
         .collect();
     if missing.is_empty() {
         return None;
     }
     Some(
-        of.load_finding("media-no-rclone-sidecars", Severity::Medium, load)
-            .saw(
-                load.path("containers"),
+        cx.workload_finding("media-no-rclone-sidecars", Severity::Medium, workload)
+            .with_evidence(
+                workload.path("containers"),
                 format!("without {}", missing.join(" and ")),
             ),
     )
@@ -146,13 +161,18 @@ fn no_sidecars(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
 
 /// Reports a container that mounts only subdirectories of the shared directory.
 fn below_parent(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
 ) -> Option<Finding> {
-    let parent = of.profile.media.mount.trim_end_matches('/');
-    if parent.is_empty() || container.mounts.iter().any(|mount| is_whole(mount, parent)) {
+    let parent = cx.profile.media.mount.trim_end_matches('/');
+    if parent.is_empty()
+        || container
+            .mounts
+            .iter()
+            .any(|mount| mounts_parent(mount, parent))
+    {
         return None;
     }
     let mount = container.mounts.iter().find(|mount| {
@@ -164,34 +184,38 @@ fn below_parent(
     })?;
     let change = json!({"volumeMounts": [{"name": &*mount.volume, "mountPath": parent}]});
     Some(
-        of.load_finding("media-mount-not-parent", Severity::Medium, load)
-            .within(container)
-            .saw(
-                load.path_in(post, container, &format!("volumeMounts[{}]", mount.volume)),
+        cx.workload_finding("media-mount-not-parent", Severity::Medium, workload)
+            .in_container(container)
+            .with_evidence(
+                workload.container_path(
+                    container_kind,
+                    container,
+                    &format!("volumeMounts[{}]", mount.volume),
+                ),
                 format!("{} instead of {parent}", mount.path),
             )
-            .patched(load.patch_container(post, container, change)),
+            .with_patch(workload.patch_container(container_kind, container, change)),
     )
 }
 
-fn is_whole(mount: &Mount, parent: &str) -> bool {
+fn mounts_parent(mount: &Mount, parent: &str) -> bool {
     mount.path.trim_end_matches('/') == parent && mount.sub_path.is_empty()
 }
 
 fn no_propagation(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
 ) -> Option<Finding> {
-    let shared = shared_volumes(of, load.spec);
+    let shared = shared_volumes(cx, workload.spec);
     let mounts = || {
         container
             .mounts
             .iter()
             .filter(|mount| shared.contains(&&mount.volume))
     };
-    let (severity, wanted) = if is_named(of, container) {
+    let (severity, wanted) = if is_listed_sidecar(cx, container) {
         if mounts().any(|mount| &*mount.propagation == "Bidirectional") {
             return None;
         }
@@ -202,51 +226,57 @@ fn no_propagation(
         }
         (Severity::Low, "HostToContainer")
     };
-    let finding = of
-        .load_finding("media-mount-propagation", severity, load)
-        .within(container);
+    let finding = cx
+        .workload_finding("media-mount-propagation", severity, workload)
+        .in_container(container);
     let Some(mount) = mounts().next() else {
-        let at = load.path_in(post, container, "volumeMounts");
-        return Some(finding.saw(at, "shares no volume with another container"));
+        let at = workload.container_path(container_kind, container, "volumeMounts");
+        return Some(finding.with_evidence(at, "shares no volume with another container"));
     };
     let change = json!({"volumeMounts": [{
         "name": &*mount.volume, "mountPath": &*mount.path, "mountPropagation": wanted,
     }]});
-    let at = load.path_in(
-        post,
+    let at = workload.container_path(
+        container_kind,
         container,
         &format!("volumeMounts[{}].mountPropagation", mount.volume),
     );
     Some(
         finding
-            .saw(at, format!("not {wanted}"))
-            .patched(load.patch_container(post, container, change)),
+            .with_evidence(at, format!("not {wanted}"))
+            .with_patch(workload.patch_container(container_kind, container, change)),
     )
 }
 
 /// Returns the volumes through which mount sidecars expose their mounts: those shared with another
 /// container, except configuration volumes.
-fn shared_volumes<'a>(of: &Estate<'_>, spec: &'a PodSpec) -> Vec<&'a Text> {
+fn shared_volumes<'a>(cx: &PolicyContext<'_>, spec: &'a PodSpec) -> Vec<&'a Text> {
     let is_config = |volume: &Text| {
         let source = spec
             .volumes
             .iter()
-            .find(|one| one.name == *volume)
-            .map(|one| &one.source);
+            .find(|declared| declared.name == *volume)
+            .map(|declared| &declared.source);
         matches!(
             source,
             Some(VolumeSource::Secret(_) | VolumeSource::ConfigMap(_) | VolumeSource::Projected(_))
         )
     };
-    let sidecars = || spec.all_containers().filter(|one| is_named(of, one));
-    let others = || spec.all_containers().filter(|one| !is_named(of, one));
+    let sidecars = || {
+        spec.all_containers()
+            .filter(|container| is_listed_sidecar(cx, container))
+    };
+    let others = || {
+        spec.all_containers()
+            .filter(|container| !is_listed_sidecar(cx, container))
+    };
     sidecars()
-        .flat_map(|one| &one.mounts)
+        .flat_map(|container| &container.mounts)
         .map(|mount| &mount.volume)
         .filter(|volume| {
             !is_config(volume)
                 && others()
-                    .flat_map(|one| &one.mounts)
+                    .flat_map(|container| &container.mounts)
                     .any(|mount| mount.volume == **volume)
         })
         .collect()

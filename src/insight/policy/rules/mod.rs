@@ -6,7 +6,6 @@ mod git;
 pub(super) mod guests;
 mod images;
 mod ingress;
-mod machines;
 mod media;
 mod network;
 mod placement;
@@ -15,11 +14,12 @@ mod resources;
 mod secrets;
 mod security;
 mod storage;
+mod vms;
 
-use super::{Finding, estate::Estate};
+use super::{Finding, context::PolicyContext};
 
 /// Returns the findings of all rules, in no particular order.
-pub(super) fn all(estate: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn all(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let families = [
         resources::find,
         probes::find,
@@ -29,12 +29,12 @@ pub(super) fn all(estate: &Estate<'_>) -> Vec<Finding> {
         access::find,
         network::find,
         storage::find,
-        machines::find,
+        vms::find,
         placement::find,
         media::find,
         images::find,
         ingress::find,
         capacity::find,
     ];
-    families.into_iter().flat_map(|find| find(estate)).collect()
+    families.into_iter().flat_map(|find| find(cx)).collect()
 }

@@ -2,24 +2,24 @@
 
 use serde_json::json;
 
-use super::super::{Finding, Severity, estate::Estate, patch::manifest};
+use super::super::{Finding, Severity, context::PolicyContext, patch::manifest};
 use crate::domain::{Kind, Labels, NetworkPolicy, Selector, Text};
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
-    let missing = of
-        .busy_namespaces()
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
+    let missing = cx
+        .workload_namespaces()
         .into_iter()
-        .filter_map(|name| missing(of, name));
+        .filter_map(|name| missing(cx, name));
     let mut found: Vec<Finding> = missing.collect();
-    for policy in of.of(&of.inventory.network_policies) {
-        found.extend(own_namespace(of, policy));
-        found.extend(nothing(of, policy));
+    for policy in cx.scoped(&cx.inventory.network_policies) {
+        found.extend(own_namespace(cx, policy));
+        found.extend(selects_nothing(cx, policy));
     }
     found
 }
 
-fn missing(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
-    if of
+fn missing(cx: &PolicyContext<'_>, namespace: &Text) -> Option<Finding> {
+    if cx
         .inventory
         .network_policies
         .in_namespace(namespace)
@@ -28,9 +28,9 @@ fn missing(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
     {
         return None;
     }
-    let with_pods = of
-        .loads_in(namespace)
-        .filter(|load| load.replicas > 0 || !load.pods.is_empty())
+    let with_pods = cx
+        .workloads_in(namespace)
+        .filter(|workload| workload.replicas > 0 || !workload.pods.is_empty())
         .count();
     if with_pods == 0 {
         return None;
@@ -41,12 +41,12 @@ fn missing(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
         "ingress": [{"from": [{"podSelector": {}}]}],
     });
     Some(
-        of.namespace_finding("networkpolicy-missing", Severity::Medium, namespace)
-            .saw(
+        cx.namespace_finding("networkpolicy-missing", Severity::Medium, namespace)
+            .with_evidence(
                 format!("NetworkPolicy {namespace}/*"),
                 format!("none; workloads in the namespace: {with_pods}"),
             )
-            .patched(manifest(
+            .with_patch(manifest(
                 Kind::NetworkPolicy.as_str(),
                 &Kind::NetworkPolicy.api_version(),
                 namespace,
@@ -56,10 +56,11 @@ fn missing(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
     )
 }
 
-fn own_namespace(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
+fn own_namespace(cx: &PolicyContext<'_>, policy: &NetworkPolicy) -> Option<Finding> {
     let namespace = &policy.meta.key.namespace;
-    let labels = labels_of_namespace(of, namespace);
-    let is_empty = |one: &Selector| one.labels.is_empty() && one.expressions.is_empty();
+    let labels = labels_of_namespace(cx, namespace);
+    let is_empty =
+        |selector: &Selector| selector.labels.is_empty() && selector.expressions.is_empty();
     let wrong: Vec<&str> = policy
         .peers
         .iter()
@@ -79,18 +80,20 @@ fn own_namespace(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
     }
     let kind = Kind::NetworkPolicy.as_str();
     let id = "networkpolicy-selects-own-namespace";
-    let mut finding = of.finding(id, Severity::Medium, kind, &policy.meta);
+    let mut finding = cx.finding(id, Severity::Medium, kind, &policy.meta);
     for field in wrong {
-        let words = format!("matches the labels of {namespace} itself, without a podSelector");
-        finding = finding.saw(format!("spec.{field}.namespaceSelector"), words);
+        let quote = format!("matches the labels of {namespace} itself, without a podSelector");
+        finding = finding.with_evidence(format!("spec.{field}.namespaceSelector"), quote);
     }
     Some(finding)
 }
 
 /// Returns the labels of a namespace, always including the one with its name.
-fn labels_of_namespace(of: &Estate<'_>, namespace: &Text) -> Labels {
-    let known = of.inventory.namespaces.find("", namespace);
-    let own = known.into_iter().flat_map(|one| one.meta.labels.iter());
+fn labels_of_namespace(cx: &PolicyContext<'_>, namespace: &Text) -> Labels {
+    let existing = cx.inventory.namespaces.find("", namespace);
+    let own = existing
+        .into_iter()
+        .flat_map(|object| object.meta.labels.iter());
     let mut pairs: Vec<(Text, Text)> = own
         .map(|(key, value)| (key.clone(), value.clone()))
         .collect();
@@ -101,28 +104,30 @@ fn labels_of_namespace(of: &Estate<'_>, namespace: &Text) -> Labels {
     Labels::new(pairs)
 }
 
-fn nothing(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
+fn selects_nothing(cx: &PolicyContext<'_>, policy: &NetworkPolicy) -> Option<Finding> {
     let namespace = &policy.meta.key.namespace;
     let selector = &policy.pods;
     // an empty selector also covers all future pods
     if selector.labels.is_empty() && selector.expressions.is_empty() {
         return None;
     }
-    let pods = of
+    let pods = cx
         .inventory
         .pods
         .in_namespace(namespace)
         .map(|pod| &pod.meta.labels);
     // include workloads that have no pods at the moment
-    let templates = of.loads_in(namespace).filter_map(|load| load.labels);
-    let machines = of
+    let templates = cx
+        .workloads_in(namespace)
+        .filter_map(|workload| workload.labels);
+    let vms = cx
         .inventory
         .vms
         .in_namespace(namespace)
         .map(|vm| &vm.spec.labels);
     if pods
         .chain(templates)
-        .chain(machines)
+        .chain(vms)
         .any(|labels| selector.matches(labels))
     {
         return None;
@@ -132,18 +137,18 @@ fn nothing(of: &Estate<'_>, policy: &NetworkPolicy) -> Option<Finding> {
         .iter()
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
-    let words = if pairs.is_empty() {
+    let quote = if pairs.is_empty() {
         "no pod matches its expressions".to_owned()
     } else {
         format!("no pod has {}", pairs.join(", "))
     };
     Some(
-        of.finding(
+        cx.finding(
             "networkpolicy-selects-nothing",
             Severity::Low,
             Kind::NetworkPolicy.as_str(),
             &policy.meta,
         )
-        .saw("spec.podSelector", words),
+        .with_evidence("spec.podSelector", quote),
     )
 }

@@ -2,65 +2,78 @@
 
 use serde_json::json;
 
-use super::super::{Finding, Severity, estate::Estate, load::Load};
+use super::super::{Finding, Severity, context::PolicyContext, workload::PolicyWorkload};
 use crate::domain::{Kind, Labels, Node, NodeTerm, Requirement};
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
-    let apps = of.loads.iter().filter(|load| load.kind != Kind::DaemonSet);
-    apps.filter_map(|load| pinned(of, load)).collect()
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
+    let apps = cx
+        .workloads
+        .iter()
+        .filter(|workload| workload.kind != Kind::DaemonSet);
+    apps.filter_map(|workload| pinned(cx, workload)).collect()
 }
 
-fn pinned(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let spec = load.spec;
-    let mut seen = Vec::new();
+fn pinned(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let spec = workload.spec;
+    let mut evidence = Vec::new();
     let mut change = json!({});
     for (key, value) in spec.node_selector.iter() {
-        if is_one_blades(of, key, |found| found == Some(&**value)) {
-            seen.push((format!("nodeSelector[{key}]"), format!("{key}={value}")));
+        if selects_single_node(cx, key, |found| found == Some(&**value)) {
+            evidence.push((format!("nodeSelector[{key}]"), format!("{key}={value}")));
             change["nodeSelector"][&**key] = json!(null);
         }
     }
     // terms are alternatives, so one that pins no node leaves the scheduler a choice
     let terms = &spec.affinity.node_required;
-    if !terms.is_empty() && terms.iter().all(|term| pins(of, term)) {
-        let words: Vec<String> = terms
+    if !terms.is_empty() && terms.iter().all(|term| pins(cx, term)) {
+        let requirements: Vec<String> = terms
             .iter()
             .flat_map(|term| term.labels.iter().chain(&term.fields))
-            .map(told)
+            .map(describe)
             .collect();
         let field = "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution";
-        seen.push((field.to_owned(), words.join("; ")));
+        evidence.push((field.to_owned(), requirements.join("; ")));
         change["affinity"]["nodeAffinity"] = preferred_instead(terms);
     }
-    if seen.is_empty() {
+    if evidence.is_empty() {
         return None;
     }
-    let mut finding = of.load_finding("node-selector-hard", Severity::Medium, load);
-    for (field, words) in seen {
-        finding = finding.saw(load.path(&field), words);
+    let mut finding = cx.workload_finding("node-selector-hard", Severity::Medium, workload);
+    for (field, quote) in evidence {
+        finding = finding.with_evidence(workload.path(&field), quote);
     }
-    Some(finding.patched(load.change(change)))
+    Some(finding.with_patch(workload.patch_pod_spec(change)))
 }
 
-fn told(one: &Requirement) -> String {
-    format!("{} {} {}", one.key, one.operator, one.values.join(", "))
+fn describe(requirement: &Requirement) -> String {
+    format!(
+        "{} {} {}",
+        requirement.key,
+        requirement.operator,
+        requirement.values.join(", ")
+    )
 }
 
-fn pins(of: &Estate<'_>, term: &NodeTerm) -> bool {
-    term.fields.iter().any(|one| &*one.key == "metadata.name")
-        || term
-            .labels
-            .iter()
-            .any(|one| is_one_blades(of, &one.key, |found| one.accepts(found)))
+fn pins(cx: &PolicyContext<'_>, term: &NodeTerm) -> bool {
+    term.fields
+        .iter()
+        .any(|requirement| &*requirement.key == "metadata.name")
+        || term.labels.iter().any(|requirement| {
+            selects_single_node(cx, &requirement.key, |found| requirement.accepts(found))
+        })
 }
 
 /// Whether a label requirement matches exactly one node, or selects by hostname. Pinning to a
 /// storage node is intentional, and a single-node cluster offers no choice, so neither counts as
 /// matching one node.
-fn is_one_blades(of: &Estate<'_>, key: &str, accepts: impl Fn(Option<&str>) -> bool) -> bool {
-    let nodes = &of.inventory.nodes;
+fn selects_single_node(
+    cx: &PolicyContext<'_>,
+    key: &str,
+    accepts: impl Fn(Option<&str>) -> bool,
+) -> bool {
+    let nodes = &cx.inventory.nodes;
     let fits = |node: &Node| accepts(node.meta.labels.get(key).map(|value| &**value));
     let mut chosen = nodes.iter().filter(|node| fits(node));
     let first = chosen.next();
@@ -82,11 +95,11 @@ fn is_for_storage(labels: &Labels) -> bool {
 
 /// Converts required terms into preferred ones.
 fn preferred_instead(terms: &[NodeTerm]) -> serde_json::Value {
-    let rule = |one: &Requirement| {
-        let values: Vec<&str> = one.values.iter().map(|value| &**value).collect();
-        json!({"key": &*one.key, "operator": &*one.operator, "values": values})
+    let rule = |requirement: &Requirement| {
+        let values: Vec<&str> = requirement.values.iter().map(|value| &**value).collect();
+        json!({"key": &*requirement.key, "operator": &*requirement.operator, "values": values})
     };
-    let wishes: Vec<_> = terms
+    let preferences: Vec<_> = terms
         .iter()
         .map(|term| {
             let labels: Vec<_> = term.labels.iter().map(rule).collect();
@@ -103,6 +116,6 @@ fn preferred_instead(terms: &[NodeTerm]) -> serde_json::Value {
         .collect();
     json!({
         "requiredDuringSchedulingIgnoredDuringExecution": null,
-        "preferredDuringSchedulingIgnoredDuringExecution": wishes,
+        "preferredDuringSchedulingIgnoredDuringExecution": preferences,
     })
 }

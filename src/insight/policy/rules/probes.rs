@@ -4,32 +4,36 @@ use serde_json::json;
 
 use super::super::{
     Finding, Severity,
-    estate::Estate,
-    load::{Load, Post, tcp_port},
+    context::PolicyContext,
     software::{is_database_image, is_database_port},
+    workload::{ContainerKind, PolicyWorkload, tcp_port},
 };
 use crate::domain::{Container, Kind};
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
-    for load in &of.loads {
+    for workload in &cx.workloads {
         if matches!(
-            load.kind,
+            workload.kind,
             Kind::Deployment | Kind::StatefulSet | Kind::DaemonSet
         ) {
-            for container in &load.spec.containers {
-                found.extend(missing(of, load, container));
+            for container in &workload.spec.containers {
+                found.extend(missing(cx, workload, container));
             }
         }
-        for (post, container) in load.containers() {
-            found.extend(tcp_on_database(of, load, post, container));
+        for (container_kind, container) in workload.containers() {
+            found.extend(tcp_on_database(cx, workload, container_kind, container));
         }
     }
     found
 }
 
-fn missing(of: &Estate<'_>, load: &Load<'_>, container: &Container) -> Vec<Finding> {
-    let is_sidecar = of
+fn missing(
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container: &Container,
+) -> Vec<Finding> {
+    let is_sidecar = cx
         .profile
         .media
         .sidecars
@@ -60,18 +64,21 @@ fn missing(of: &Estate<'_>, load: &Load<'_>, container: &Container) -> Vec<Findi
     .filter(|(_, _, probe, _)| probe.is_none())
     .map(|(id, field, _, path)| {
         let probe = json!({field: {"httpGet": {"path": path, "port": port}, "periodSeconds": 10}});
-        of.load_finding(id, severity, load)
-            .within(container)
-            .saw(load.path_in(Post::Main, container, field), "not set")
-            .patched(load.patch_container(Post::Main, container, probe))
+        cx.workload_finding(id, severity, workload)
+            .in_container(container)
+            .with_evidence(
+                workload.container_path(ContainerKind::Main, container, field),
+                "not set",
+            )
+            .with_patch(workload.patch_container(ContainerKind::Main, container, probe))
     })
     .collect()
 }
 
 fn tcp_on_database(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
 ) -> Option<Finding> {
     let image = is_database_image(&container.image);
@@ -88,26 +95,27 @@ fn tcp_on_database(
     if bad.is_empty() {
         return None;
     }
-    let mut finding = of
-        .load_finding("probe-tcp-on-database", Severity::Medium, load)
-        .within(container);
+    let mut finding = cx
+        .workload_finding("probe-tcp-on-database", Severity::Medium, workload)
+        .in_container(container);
     let mut change = json!({});
     for (field, port) in bad {
-        let words = match port {
+        let quote = match port {
             0 => "only checks the connection, on a database image".to_owned(),
             _ => format!("only checks the connection to port {port}"),
         };
-        finding = finding.saw(
-            load.path_in(post, container, &format!("{field}.tcpSocket")),
-            words,
+        finding = finding.with_evidence(
+            workload.container_path(container_kind, container, &format!("{field}.tcpSocket")),
+            quote,
         );
-        change[field] = json!({"tcpSocket": null, "exec": {"command": question(container, port)}});
+        change[field] =
+            json!({"tcpSocket": null, "exec": {"command": health_command(container, port)}});
     }
-    Some(finding.patched(load.patch_container(post, container, change)))
+    Some(finding.with_patch(workload.patch_container(container_kind, container, change)))
 }
 
 /// Returns a command that checks whether a database responds.
-fn question(container: &Container, port: i32) -> Vec<&'static str> {
+fn health_command(container: &Container, port: i32) -> Vec<&'static str> {
     let image = &*container.image;
     if port == 6379 || image.contains("redis") || image.contains("valkey") {
         vec!["redis-cli", "ping"]

@@ -4,29 +4,41 @@ use serde_json::json;
 
 use super::super::{
     Finding, Severity,
-    estate::Estate,
-    load::{Load, Post},
+    context::PolicyContext,
     patch::manifest,
+    workload::{ContainerKind, PolicyWorkload},
 };
 use crate::domain::{Container, Kind, LimitItem, Quantity, ResourceList, Text};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
-    for load in &of.loads {
-        let defaults = defaults(of, &load.meta.key.namespace);
-        for (post, container) in load.containers() {
-            found.extend(no_requests(of, load, post, container, &defaults));
-            found.extend(no_limits(of, load, post, container, &defaults));
-            found.extend(far_above(of, load, post, container));
+    for workload in &cx.workloads {
+        let defaults = defaults(cx, &workload.meta.key.namespace);
+        for (container_kind, container) in workload.containers() {
+            found.extend(no_requests(
+                cx,
+                workload,
+                container_kind,
+                container,
+                &defaults,
+            ));
+            found.extend(no_limits(
+                cx,
+                workload,
+                container_kind,
+                container,
+                &defaults,
+            ));
+            found.extend(far_above(cx, workload, container_kind, container));
         }
-        found.extend(large(of, load));
+        found.extend(large(cx, workload));
     }
     found.extend(
-        of.busy_namespaces()
+        cx.workload_namespaces()
             .into_iter()
-            .filter_map(|name| no_limit_range(of, name)),
+            .filter_map(|name| no_limit_range(cx, name)),
     );
     found
 }
@@ -38,9 +50,9 @@ struct Defaults {
     limits: Vec<Text>,
 }
 
-fn defaults(of: &Estate<'_>, namespace: &str) -> Defaults {
+fn defaults(cx: &PolicyContext<'_>, namespace: &str) -> Defaults {
     let mut defaults = Defaults::default();
-    let ranges = of.inventory.limit_ranges.in_namespace(namespace);
+    let ranges = cx.inventory.limit_ranges.in_namespace(namespace);
     let items = ranges.flat_map(|range| &range.items);
     for LimitItem {
         kind,
@@ -68,22 +80,22 @@ fn defaults(of: &Estate<'_>, namespace: &str) -> Defaults {
 }
 
 fn no_requests(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
     defaults: &Defaults,
 ) -> Option<Finding> {
     let lacks = |name: &&str| {
         container.requests.get(name).is_none()
             && container.limits.get(name).is_none()
-            && !defaults.requests.iter().any(|known| known == name)
+            && !defaults.requests.iter().any(|resource| resource == name)
     };
     let lacking: Vec<&str> = ["cpu", "memory"].into_iter().filter(lacks).collect();
     if lacking.is_empty() {
         return None;
     }
-    let size = of.profile.sizes.get("small");
+    let size = cx.profile.sizes.get("small");
     let requests: serde_json::Map<_, _> = lacking
         .iter()
         .map(|name| {
@@ -97,17 +109,17 @@ fn no_requests(
         })
         .collect();
     Some(
-        of.load_finding("resources-missing-requests", Severity::High, load)
-            .within(container)
-            .saw(
-                load.path_in(post, container, "resources.requests"),
+        cx.workload_finding("resources-missing-requests", Severity::High, workload)
+            .in_container(container)
+            .with_evidence(
+                workload.container_path(container_kind, container, "resources.requests"),
                 format!(
                     "no {} request, and no LimitRange default",
                     lacking.join(" and no ")
                 ),
             )
-            .patched(load.patch_container(
-                post,
+            .with_patch(workload.patch_container(
+                container_kind,
                 container,
                 json!({"resources": {"requests": requests}}),
             )),
@@ -115,16 +127,17 @@ fn no_requests(
 }
 
 fn no_limits(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
     defaults: &Defaults,
 ) -> Option<Finding> {
     let lacks = |name: &str| {
-        container.limits.get(name).is_none() && !defaults.limits.iter().any(|known| *known == *name)
+        container.limits.get(name).is_none()
+            && !defaults.limits.iter().any(|resource| *resource == *name)
     };
-    let (severity, words) = match (lacks("memory"), lacks("cpu")) {
+    let (severity, quote) = match (lacks("memory"), lacks("cpu")) {
         (true, true) => (Severity::High, "no memory limit, and no CPU limit"),
         (true, false) => (Severity::High, "no memory limit"),
         (false, true) => (Severity::Low, "only the CPU limit is missing"),
@@ -133,53 +146,56 @@ fn no_limits(
     let mut limits = json!({});
     if lacks("memory") {
         limits["memory"] = match container.requests.get("memory") {
-            Some(request) => request.times(ratio(of)).to_string().into(),
+            Some(request) => request.times(ratio(cx)).to_string().into(),
             None => "512Mi".into(),
         };
     }
     if lacks("cpu") {
         limits["cpu"] = match container.requests.get("cpu") {
-            Some(request) => request.times(ratio(of)).to_string().into(),
+            Some(request) => request.times(ratio(cx)).to_string().into(),
             None => "500m".into(),
         };
     }
     Some(
-        of.load_finding("resources-missing-limits", severity, load)
-            .within(container)
-            .saw(load.path_in(post, container, "resources.limits"), words)
-            .patched(load.patch_container(
-                post,
+        cx.workload_finding("resources-missing-limits", severity, workload)
+            .in_container(container)
+            .with_evidence(
+                workload.container_path(container_kind, container, "resources.limits"),
+                quote,
+            )
+            .with_patch(workload.patch_container(
+                container_kind,
                 container,
                 json!({"resources": {"limits": limits}}),
             )),
     )
 }
 
-fn ratio(of: &Estate<'_>) -> i64 {
-    i64::from(of.profile.policy.limit_ratio.max(1))
+fn ratio(cx: &PolicyContext<'_>) -> i64 {
+    i64::from(cx.profile.policy.limit_ratio.max(1))
 }
 
 fn far_above(
-    of: &Estate<'_>,
-    load: &Load<'_>,
-    post: Post,
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
     container: &Container,
 ) -> Option<Finding> {
     let limit = container.limits.get("memory")?;
     let request = container.requests.get("memory")?;
-    if limit <= request.times(ratio(of)) {
+    if limit <= request.times(ratio(cx)) {
         return None;
     }
     Some(
-        of.load_finding("limits-far-above-requests", Severity::Low, load)
-            .within(container)
-            .saw(
-                load.path_in(post, container, "resources"),
+        cx.workload_finding("limits-far-above-requests", Severity::Low, workload)
+            .in_container(container)
+            .with_evidence(
+                workload.container_path(container_kind, container, "resources"),
                 format!(
                     "limit {}, request {}: more than {} times as much",
                     limit.bytes(),
                     request.bytes(),
-                    ratio(of)
+                    ratio(cx)
                 ),
             ),
     )
@@ -187,54 +203,57 @@ fn far_above(
 
 /// Reports a workload whose regular containers together have requests or limits above the profile's
 /// threshold, with no annotation to explain it.
-fn large(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let rules = &of.profile.policy;
-    if rules
-        .explained_by
-        .iter()
-        .any(|key| load.note(key).is_some_and(|why| !why.trim().is_empty()))
-    {
+fn large(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let rules = &cx.profile.policy;
+    if rules.explained_by.iter().any(|key| {
+        workload
+            .annotation(key)
+            .is_some_and(|reason| !reason.trim().is_empty())
+    }) {
         return None;
     }
     let sum = |list: fn(&Container) -> &ResourceList, name: &str| -> Quantity {
-        let main = load.spec.containers.iter();
-        main.filter_map(|one| list(one).get(name)).sum()
+        let main = workload.spec.containers.iter();
+        main.filter_map(|container| list(container).get(name)).sum()
     };
-    let mut words = Vec::new();
-    for (what, list) in [
+    let mut excesses = Vec::new();
+    for (field, list) in [
         (
             "requests",
-            (|one| &one.requests) as fn(&Container) -> &ResourceList,
+            (|container| &container.requests) as fn(&Container) -> &ResourceList,
         ),
-        ("limits", |one| &one.limits),
+        ("limits", |container| &container.limits),
     ] {
         let cpu = sum(list, "cpu");
         if cpu.as_f64() > rules.large_cpu {
-            words.push(format!("{what} {cpu} CPU"));
+            excesses.push(format!("{field} {cpu} CPU"));
         }
         let memory = sum(list, "memory");
         if memory.as_f64() > rules.large_memory_gib * GIB {
-            words.push(format!("{what} {} of memory", memory.bytes()));
+            excesses.push(format!("{field} {} of memory", memory.bytes()));
         }
     }
-    if words.is_empty() {
+    if excesses.is_empty() {
         return None;
     }
-    let mut finding = of
-        .load_finding("resources-large-undocumented", Severity::Medium, load)
-        .saw(load.path("containers[*].resources"), words.join(", "));
+    let mut finding = cx
+        .workload_finding("resources-large-undocumented", Severity::Medium, workload)
+        .with_evidence(
+            workload.path("containers[*].resources"),
+            excesses.join(", "),
+        );
     if let Some(key) = rules.explained_by.first() {
-        finding = finding.patched(super::super::patch::patch(
-            load.kind,
-            load.meta,
+        finding = finding.with_patch(super::super::patch::patch(
+            workload.kind,
+            workload.meta,
             json!({"metadata": {"annotations": {key: "explain why it needs this much"}}}),
         ));
     }
     Some(finding)
 }
 
-fn no_limit_range(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
-    if of
+fn no_limit_range(cx: &PolicyContext<'_>, namespace: &Text) -> Option<Finding> {
+    if cx
         .inventory
         .limit_ranges
         .in_namespace(namespace)
@@ -243,19 +262,19 @@ fn no_limit_range(of: &Estate<'_>, namespace: &Text) -> Option<Finding> {
     {
         return None;
     }
-    let loads = of.loads_in(namespace).count();
+    let workloads = cx.workloads_in(namespace).count();
     let limits = json!([{
         "type": "Container",
         "defaultRequest": {"cpu": "100m", "memory": "128Mi"},
         "default": {"cpu": "500m", "memory": "512Mi"},
     }]);
     Some(
-        of.namespace_finding("namespace-no-limitrange", Severity::Medium, namespace)
-            .saw(
+        cx.namespace_finding("namespace-no-limitrange", Severity::Medium, namespace)
+            .with_evidence(
                 format!("LimitRange {namespace}/*"),
-                format!("none; workloads in the namespace: {loads}"),
+                format!("none; workloads in the namespace: {workloads}"),
             )
-            .patched(manifest(
+            .with_patch(manifest(
                 Kind::LimitRange.as_str(),
                 "v1",
                 namespace,

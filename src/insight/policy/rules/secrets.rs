@@ -4,43 +4,44 @@ use serde_json::json;
 
 use super::super::{
     Finding, Severity,
-    estate::Estate,
+    context::PolicyContext,
     extras::names_object,
-    load::{Load, Post},
-    platform::{is_of_cert_manager, is_target, secret_type},
-    words::{may_be_secret, names_secret},
+    platform::{is_cert_manager_secret, is_external_secret_target, secret_type},
+    secret_patterns::{is_secret_name, may_be_secret},
+    workload::{ContainerKind, PolicyWorkload},
 };
 use crate::domain::{Conditions, ConfigObject, Container, Custom, EnvValue, Kind, Text};
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
-    let secrets = of
-        .of(&of.inventory.secrets)
-        .filter_map(|secret| by_hand(of, secret));
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
+    let secrets = cx
+        .scoped(&cx.inventory.secrets)
+        .filter_map(|secret| unmanaged(cx, secret));
     let mut found: Vec<Finding> = secrets.collect();
-    for load in &of.loads {
-        let literal = |(post, container)| literal(of, load, post, container);
-        found.extend(load.containers().filter_map(literal));
+    for workload in &cx.workloads {
+        let literal =
+            |(container_kind, container)| literal(cx, workload, container_kind, container);
+        found.extend(workload.containers().filter_map(literal));
     }
     found.extend(
-        of.of(&of.inventory.config_maps)
-            .filter_map(|map| in_config_map(of, map)),
+        cx.scoped(&cx.inventory.config_maps)
+            .filter_map(|map| in_config_map(cx, map)),
     );
     for (kind, condition, id) in [
         (Kind::SealedSecret, "Synced", "sealedsecret-not-synced"),
         (Kind::ExternalSecret, "Ready", "externalsecret-not-ready"),
     ] {
         found.extend(
-            of.custom(kind.as_str())
-                .filter_map(|one| unfilled(of, one, condition, id)),
+            cx.custom(kind.as_str())
+                .filter_map(|custom| not_synced(cx, custom, condition, id)),
         );
     }
     found
 }
 
-fn by_hand(of: &Estate<'_>, secret: &ConfigObject) -> Option<Finding> {
+fn unmanaged(cx: &PolicyContext<'_>, secret: &ConfigObject) -> Option<Finding> {
     let meta = &secret.meta;
     let labels = &meta.labels;
-    let by_program = labels.is("owner", "helm")
+    let is_managed = labels.is("owner", "helm")
         || labels.has("helm.sh/chart")
         || labels
             .get("app.kubernetes.io/managed-by")
@@ -48,88 +49,102 @@ fn by_hand(of: &Estate<'_>, secret: &ConfigObject) -> Option<Finding> {
                 let by = by.to_lowercase();
                 by == "helm" || by.contains("operator")
             });
-    if secret_type(of, meta) != "Opaque"
+    if secret_type(cx, meta) != "Opaque"
         || !meta.owners.is_empty()
-        || by_program
-        || is_of_cert_manager(of, meta)
-        || is_target(of, meta)
+        || is_managed
+        || is_cert_manager_secret(cx, meta)
+        || is_external_secret_target(cx, meta)
     {
         return None;
     }
     let kind = Kind::Secret.as_str();
     Some(
-        of.finding("secret-unmanaged", Severity::High, kind, meta)
-            .saw(
+        cx.finding("secret-unmanaged", Severity::High, kind, meta)
+            .with_evidence(
                 "metadata.ownerReferences",
                 "neither a SealedSecret nor an ExternalSecret",
             ),
     )
 }
 
-fn literal(of: &Estate<'_>, load: &Load<'_>, post: Post, container: &Container) -> Option<Finding> {
-    let namespace = &load.meta.key.namespace;
-    let open: Vec<&Text> = container
+fn literal(
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
+    container: &Container,
+) -> Option<Finding> {
+    let namespace = &workload.meta.key.namespace;
+    let plaintext: Vec<&Text> = container
         .env
         .iter()
-        .filter(|one| match &one.value {
+        .filter(|variable| match &variable.value {
             EnvValue::Literal(value) => {
-                names_secret(&one.name)
+                is_secret_name(&variable.name)
                     && may_be_secret(value)
-                    && !names_object(of.inventory, namespace, value)
+                    && !names_object(cx.inventory, namespace, value)
             }
             _ => false,
         })
-        .map(|one| &one.name)
+        .map(|variable| &variable.name)
         .collect();
-    if open.is_empty() {
+    if plaintext.is_empty() {
         return None;
     }
-    let secret = format!("{}-secrets", load.meta.key.name);
-    let env: Vec<_> = open
+    let secret = format!("{}-secrets", workload.meta.key.name);
+    let env: Vec<_> = plaintext
         .iter()
         .map(|name| {
             let key = json!({"secretKeyRef": {"name": secret, "key": &***name}});
             json!({"name": &***name, "value": null, "valueFrom": key})
         })
         .collect();
-    let mut finding = of
-        .load_finding("secret-in-env-literal", Severity::Critical, load)
-        .within(container);
-    for name in open {
-        let at = load.path_in(post, container, &format!("env[{name}].value"));
-        finding = finding.saw(at, "plaintext in the manifest (not shown)");
+    let mut finding = cx
+        .workload_finding("secret-in-env-literal", Severity::Critical, workload)
+        .in_container(container);
+    for name in plaintext {
+        let at = workload.container_path(container_kind, container, &format!("env[{name}].value"));
+        finding = finding.with_evidence(at, "plaintext in the manifest (not shown)");
     }
-    Some(finding.patched(load.patch_container(post, container, json!({"env": env}))))
+    Some(finding.with_patch(workload.patch_container(
+        container_kind,
+        container,
+        json!({"env": env}),
+    )))
 }
 
-fn in_config_map(of: &Estate<'_>, map: &ConfigObject) -> Option<Finding> {
-    let suspects = of.extras.suspects.get(&map.meta.key)?;
+fn in_config_map(cx: &PolicyContext<'_>, map: &ConfigObject) -> Option<Finding> {
+    let suspects = cx.extras.suspects.get(&map.meta.key)?;
     let kind = Kind::ConfigMap.as_str();
-    let mut finding = of.finding("secret-in-configmap", Severity::Critical, kind, &map.meta);
-    for (key, what) in suspects {
-        finding = finding.saw(
+    let mut finding = cx.finding("secret-in-configmap", Severity::Critical, kind, &map.meta);
+    for (key, secret_type) in suspects {
+        finding = finding.with_evidence(
             format!("data[{key}]"),
-            format!("looks like {what} (not shown)"),
+            format!("looks like {secret_type} (not shown)"),
         );
     }
     Some(finding)
 }
 
-fn unfilled(of: &Estate<'_>, one: &Custom, condition: &str, id: &str) -> Option<Finding> {
-    let conditions = one.conditions.as_slice();
+fn not_synced(
+    cx: &PolicyContext<'_>,
+    object: &Custom,
+    condition: &str,
+    id: &str,
+) -> Option<Finding> {
+    let conditions = object.conditions.as_slice();
     if !conditions.fails(condition) {
         return None;
     }
-    let told = conditions.condition(condition)?;
-    let words = if told.message.is_empty() {
-        &told.reason
+    let failed = conditions.condition(condition)?;
+    let quote = if failed.message.is_empty() {
+        &failed.reason
     } else {
-        &told.message
+        &failed.message
     };
     let at = format!("status.conditions[{condition}]");
-    let quote = format!("False: {words}");
+    let quote = format!("False: {quote}");
     Some(
-        of.finding(id, Severity::High, &one.kind, &one.meta)
-            .saw(at, quote),
+        cx.finding(id, Severity::High, &object.kind, &object.meta)
+            .with_evidence(at, quote),
     )
 }

@@ -4,10 +4,10 @@ use serde_json::json;
 
 use super::super::{
     Finding, Severity,
-    estate::Estate,
+    context::PolicyContext,
     fuse::is_fuse,
-    load::{Load, Post},
-    words::has_word,
+    secret_patterns::has_word,
+    workload::{ContainerKind, PolicyWorkload},
 };
 use crate::domain::{Container, Text, VolumeSource};
 
@@ -15,93 +15,98 @@ use crate::domain::{Container, Text, VolumeSource};
 const DANGEROUS: &str = "ALL SYS_ADMIN NET_ADMIN SYS_PTRACE SYS_MODULE SYS_RAWIO SYS_BOOT SYS_TIME DAC_READ_SEARCH \
     DAC_OVERRIDE NET_RAW BPF PERFMON MAC_ADMIN MAC_OVERRIDE SYSLOG";
 
-pub(super) fn find(of: &Estate<'_>) -> Vec<Finding> {
+pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
-    for load in &of.loads {
-        let forced = Forced::on(of, load);
-        for (post, container) in load.containers() {
-            let one = One {
-                of,
-                load,
-                post,
+    for workload in &cx.workloads {
+        let forced = Enforced::on(cx, workload);
+        for (container_kind, container) in workload.containers() {
+            let check = ContainerCheck {
+                cx,
+                workload,
+                container_kind,
                 container,
             };
-            let fuse = is_fuse(of, load.spec, container);
-            found.extend(one.privileged(fuse));
+            let fuse = is_fuse(cx, workload.spec, container);
+            found.extend(check.privileged(fuse));
             if fuse {
                 continue;
             }
-            if !forced.user {
-                found.extend(one.root());
+            if !forced.non_root {
+                found.extend(check.root());
             }
-            if !forced.rest {
-                found.extend(one.escalation());
-                found.extend(one.capabilities());
+            if !forced.hardened {
+                found.extend(check.escalation());
+                found.extend(check.capabilities());
             }
         }
-        if !forced.rest {
-            found.extend(no_seccomp(of, load));
+        if !forced.hardened {
+            found.extend(no_seccomp(cx, workload));
         }
-        found.extend(shares_host(of, load));
-        found.extend(default_account(of, load));
+        found.extend(shares_host(cx, workload));
+        found.extend(default_account(cx, workload));
     }
     found
 }
 
 /// The settings that OpenShift enforces on a workload's pods, even if the manifest omits them.
-struct Forced {
+struct Enforced {
     /// A non-root user.
-    user: bool,
+    non_root: bool,
     /// No privilege escalation, no capabilities, and a seccomp profile.
-    rest: bool,
+    hardened: bool,
 }
 
-impl Forced {
-    fn on(of: &Estate<'_>, load: &Load<'_>) -> Self {
-        let running = load.pods.iter().filter(|pod| &*pod.phase == "Running");
+impl Enforced {
+    fn on(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Self {
+        let running = workload.pods.iter().filter(|pod| &*pod.phase == "Running");
         let constraints: Vec<&Text> = running
             .filter_map(|pod| pod.meta.annotations.get("openshift.io/scc"))
             .collect();
         let all = |names: &[&str]| {
-            !constraints.is_empty() && constraints.iter().all(|one| names.contains(&&***one))
+            !constraints.is_empty() && constraints.iter().all(|scc| names.contains(&&***scc))
         };
-        let explicit_root = load
+        let explicit_root = workload
             .containers()
-            .any(|(_, one)| one.security.run_as_user == Some(0))
-            || load.spec.security.run_as_user == Some(0);
+            .any(|(_, container)| container.security.run_as_user == Some(0))
+            || workload.spec.security.run_as_user == Some(0);
         // if no pod is running, the namespace's UID range shows which user a pod would get
-        let ranged = || {
-            let namespace = of.inventory.namespaces.find("", &load.meta.key.namespace);
+        let has_uid_range = || {
+            let namespace = cx
+                .inventory
+                .namespaces
+                .find("", &workload.meta.key.namespace);
             constraints.is_empty()
                 && !explicit_root
-                && namespace
-                    .is_some_and(|one| one.meta.annotations.has("openshift.io/sa.scc.uid-range"))
+                && namespace.is_some_and(|object| {
+                    object.meta.annotations.has("openshift.io/sa.scc.uid-range")
+                })
         };
         Self {
-            user: all(&["restricted", "restricted-v2", "restricted-v3", "nonroot-v2"]) || ranged(),
-            rest: all(&["restricted-v2", "restricted-v3", "nonroot-v2"]),
+            non_root: all(&["restricted", "restricted-v2", "restricted-v3", "nonroot-v2"])
+                || has_uid_range(),
+            hardened: all(&["restricted-v2", "restricted-v3", "nonroot-v2"]),
         }
     }
 }
 
 /// Security checks of one container of a workload.
-struct One<'e, 'a> {
-    of: &'e Estate<'a>,
-    load: &'e Load<'a>,
-    post: Post,
+struct ContainerCheck<'e, 'a> {
+    cx: &'e PolicyContext<'a>,
+    workload: &'e PolicyWorkload<'a>,
+    container_kind: ContainerKind,
     container: &'a Container,
 }
 
-impl One<'_, '_> {
+impl ContainerCheck<'_, '_> {
     fn finding(&self, id: &str, severity: Severity) -> Finding {
-        self.of
-            .load_finding(id, severity, self.load)
-            .within(self.container)
+        self.cx
+            .workload_finding(id, severity, self.workload)
+            .in_container(self.container)
     }
 
     fn field(&self, name: &str) -> String {
-        self.load.path_in(
-            self.post,
+        self.workload.container_path(
+            self.container_kind,
             self.container,
             &format!("securityContext.{name}"),
         )
@@ -109,31 +114,33 @@ impl One<'_, '_> {
 
     fn change(&self, security: serde_json::Value) -> String {
         let change = json!({"securityContext": security});
-        self.load.patch_container(self.post, self.container, change)
+        self.workload
+            .patch_container(self.container_kind, self.container, change)
     }
 
     fn privileged(&self, fuse: bool) -> Option<Finding> {
         if self.container.security.privileged != Some(true) {
             return None;
         }
-        let seen = self.field("privileged");
+        let path = self.field("privileged");
         Some(if fuse {
-            self.finding("privileged-container", Severity::Low).saw(
-                seen,
-                "privileged: needed for a FUSE mount that the pod's other containers use",
-            )
+            self.finding("privileged-container", Severity::Low)
+                .with_evidence(
+                    path,
+                    "privileged: needed for a FUSE mount that the pod's other containers use",
+                )
         } else {
             self.finding("privileged-container", Severity::High)
-                .saw(seen, "privileged: true")
-                .patched(self.change(json!({"privileged": false})))
+                .with_evidence(path, "privileged: true")
+                .with_patch(self.change(json!({"privileged": false})))
         })
     }
 
     fn root(&self) -> Option<Finding> {
-        let (own, pod) = (&self.container.security, &self.load.spec.security);
+        let (own, pod) = (&self.container.security, &self.workload.spec.security);
         let user = own.run_as_user.or(pod.run_as_user);
         let not_root = own.run_as_non_root.or(pod.run_as_non_root) == Some(true);
-        let (at, words) = match user {
+        let (at, quote) = match user {
             Some(0) => ("runAsUser", "runAsUser 0, which is root"),
             Some(_) => return None,
             None if not_root => return None,
@@ -144,8 +151,8 @@ impl One<'_, '_> {
         };
         Some(
             self.finding("runs-as-root", Severity::High)
-                .saw(self.field(at), words)
-                .patched(self.change(match user {
+                .with_evidence(self.field(at), quote)
+                .with_patch(self.change(match user {
                     Some(_) => json!({"runAsUser": null, "runAsNonRoot": true}),
                     None => json!({"runAsNonRoot": true}),
                 })),
@@ -153,28 +160,31 @@ impl One<'_, '_> {
     }
 
     fn escalation(&self) -> Option<Finding> {
-        let words = match self.container.security.escalation {
+        let quote = match self.container.security.escalation {
             Some(false) => return None,
             Some(true) => "allowPrivilegeEscalation: true",
             None => "not set, which allows escalation",
         };
         Some(
             self.finding("privilege-escalation-allowed", Severity::Medium)
-                .saw(self.field("allowPrivilegeEscalation"), words)
-                .patched(self.change(json!({"allowPrivilegeEscalation": false}))),
+                .with_evidence(self.field("allowPrivilegeEscalation"), quote)
+                .with_patch(self.change(json!({"allowPrivilegeEscalation": false}))),
         )
     }
 
     fn capabilities(&self) -> Option<Finding> {
         let security = &self.container.security;
-        let plain = |name: &Text| name.to_uppercase().trim_start_matches("CAP_").to_owned();
+        let normalize = |name: &Text| name.to_uppercase().trim_start_matches("CAP_").to_owned();
         let added: Vec<String> = security
             .cap_add
             .iter()
-            .map(plain)
+            .map(normalize)
             .filter(|name| has_word(DANGEROUS, name))
             .collect();
-        let drops = security.cap_drop.iter().any(|name| plain(name) == "ALL");
+        let drops = security
+            .cap_drop
+            .iter()
+            .any(|name| normalize(name) == "ALL");
         if drops && added.is_empty() {
             return None;
         }
@@ -185,95 +195,95 @@ impl One<'_, '_> {
         };
         let mut finding = self.finding("capabilities-not-dropped", severity);
         if !drops {
-            finding = finding.saw(self.field("capabilities.drop"), "does not drop ALL");
+            finding = finding.with_evidence(self.field("capabilities.drop"), "does not drop ALL");
         }
         if !added.is_empty() {
-            let words = format!("adds {}", added.join(", "));
-            finding = finding.saw(self.field("capabilities.add"), words);
+            let quote = format!("adds {}", added.join(", "));
+            finding = finding.with_evidence(self.field("capabilities.add"), quote);
         }
-        Some(finding.patched(self.change(json!({"capabilities": {"drop": ["ALL"]}}))))
+        Some(finding.with_patch(self.change(json!({"capabilities": {"drop": ["ALL"]}}))))
     }
 }
 
-fn no_seccomp(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
+fn no_seccomp(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
     let is_good = |profile: &Text| matches!(&**profile, "RuntimeDefault" | "Localhost");
-    let pod = &load.spec.security.seccomp;
-    let open: Vec<&str> = load
+    let pod = &workload.spec.security.seccomp;
+    let unconfined: Vec<&str> = workload
         .containers()
-        .filter(|(_, one)| {
-            let own = &one.security.seccomp;
+        .filter(|(_, container)| {
+            let own = &container.security.seccomp;
             !is_good(if own.is_empty() { pod } else { own })
         })
-        .map(|(_, one)| &*one.name)
+        .map(|(_, container)| &*container.name)
         .collect();
-    if open.is_empty() {
+    if unconfined.is_empty() {
         return None;
     }
     let change = json!({"securityContext": {"seccompProfile": {"type": "RuntimeDefault"}}});
     Some(
-        of.load_finding("seccomp-missing", Severity::Low, load)
-            .saw(
-                load.path("securityContext.seccompProfile"),
+        cx.workload_finding("seccomp-missing", Severity::Low, workload)
+            .with_evidence(
+                workload.path("securityContext.seccompProfile"),
                 format!(
                     "neither RuntimeDefault nor Localhost for {}",
-                    open.join(", ")
+                    unconfined.join(", ")
                 ),
             )
-            .patched(load.change(change)),
+            .with_patch(workload.patch_pod_spec(change)),
     )
 }
 
-fn shares_host(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let spec = load.spec;
+fn shares_host(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let spec = workload.spec;
     let mut change = json!({});
-    let mut seen = Vec::new();
+    let mut evidence = Vec::new();
     for (field, shared) in [
         ("hostNetwork", spec.host_network),
         ("hostPID", spec.host_pid),
         ("hostIPC", spec.host_ipc),
     ] {
         if shared {
-            seen.push((field.to_owned(), format!("{field}: true")));
+            evidence.push((field.to_owned(), format!("{field}: true")));
             change[field] = false.into();
         }
     }
     for volume in &spec.volumes {
         if let VolumeSource::HostPath(path, _) = &volume.source {
-            seen.push((
+            evidence.push((
                 format!("volumes[{}].hostPath", volume.name),
                 format!("{path} on the node"),
             ));
         }
     }
-    if seen.is_empty() {
+    if evidence.is_empty() {
         return None;
     }
-    let mut finding = of.load_finding("host-namespace", Severity::High, load);
-    for (field, words) in seen {
-        finding = finding.saw(load.path(&field), words);
+    let mut finding = cx.workload_finding("host-namespace", Severity::High, workload);
+    for (field, quote) in evidence {
+        finding = finding.with_evidence(workload.path(&field), quote);
     }
     let has_switch = change.as_object().is_some_and(|fields| !fields.is_empty());
     Some(if has_switch {
-        finding.patched(load.change(change))
+        finding.with_patch(workload.patch_pod_spec(change))
     } else {
         finding
     })
 }
 
-fn default_account(of: &Estate<'_>, load: &Load<'_>) -> Option<Finding> {
-    let account = &load.spec.service_account;
+fn default_account(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+    let account = &workload.spec.service_account;
     if !account.is_empty() && &**account != "default" {
         return None;
     }
-    let name = &*load.meta.key.name;
-    let words = if account.is_empty() {
+    let name = &*workload.meta.key.name;
+    let quote = if account.is_empty() {
         "not set, so default is used"
     } else {
         "default"
     };
     Some(
-        of.load_finding("default-service-account", Severity::Medium, load)
-            .saw(load.path("serviceAccountName"), words)
-            .patched(load.change(json!({"serviceAccountName": name}))),
+        cx.workload_finding("default-service-account", Severity::Medium, workload)
+            .with_evidence(workload.path("serviceAccountName"), quote)
+            .with_patch(workload.patch_pod_spec(json!({"serviceAccountName": name}))),
     )
 }

@@ -4,32 +4,32 @@ use base64::Engine;
 use prost::encoding::{WireType, decode_key, decode_varint};
 use serde_json::{Map, Value, json};
 
-use super::encode::{Field, Many, SCHEMA, Type, message_of};
-use crate::lab::kube::kinds::Served;
+use super::encode::{Cardinality, Field, SCHEMA, Type, message_of};
+use crate::lab::kube::kinds::ServedKind;
 
 /// The wire value of a message field.
-enum Part<'a> {
-    Whole(u64),
+enum WireValue<'a> {
+    Varint(u64),
     Bytes(&'a [u8]),
 }
 
 /// Decodes an object of the given kind. Returns `None` if `raw` is not such an object.
 #[must_use]
-pub fn object(kind: &Served, raw: &[u8]) -> Option<Value> {
+pub fn object(kind: &ServedKind, raw: &[u8]) -> Option<Value> {
     message(message_of(kind)?, raw)
 }
 
-fn parts(mut raw: &[u8]) -> Option<Vec<(u32, Part<'_>)>> {
+fn parts(mut raw: &[u8]) -> Option<Vec<(u32, WireValue<'_>)>> {
     let mut out = Vec::new();
     while !raw.is_empty() {
         let (number, wire) = decode_key(&mut raw).ok()?;
         let part = match wire {
-            WireType::Varint => Part::Whole(decode_varint(&mut raw).ok()?),
+            WireType::Varint => WireValue::Varint(decode_varint(&mut raw).ok()?),
             WireType::LengthDelimited => {
                 let length = usize::try_from(decode_varint(&mut raw).ok()?).ok()?;
                 let (inner, rest) = raw.split_at_checked(length)?;
                 raw = rest;
-                Part::Bytes(inner)
+                WireValue::Bytes(inner)
             }
             // No message in the table uses another wire type.
             _ => return None,
@@ -51,24 +51,24 @@ fn message(message_number: usize, raw: &[u8]) -> Option<Value> {
     Some(Value::Object(out))
 }
 
-fn put(out: &mut Map<String, Value>, field: &Field, part: &Part<'_>) -> Option<()> {
+fn put(out: &mut Map<String, Value>, field: &Field, part: &WireValue<'_>) -> Option<()> {
     let name = field.name.to_owned();
-    match (field.many, part) {
-        (Many::Inline, Part::Bytes(raw)) => {
-            if let Value::Object(inner) = value(field.of, &Part::Bytes(raw))? {
+    match (field.cardinality, part) {
+        (Cardinality::Inline, WireValue::Bytes(raw)) => {
+            if let Value::Object(inner) = value(field.ty, &WireValue::Bytes(raw))? {
                 out.extend(inner);
             }
         }
-        (Many::List, _) => {
+        (Cardinality::List, _) => {
             let items = out.entry(name).or_insert_with(|| json!([]));
-            items.as_array_mut()?.push(value(field.of, part)?);
+            items.as_array_mut()?.push(value(field.ty, part)?);
         }
-        (Many::Map, Part::Bytes(raw)) => {
+        (Cardinality::Map, WireValue::Bytes(raw)) => {
             let mut entry = (String::new(), Value::Null);
             for (number, part) in parts(raw)? {
                 match (number, &part) {
-                    (1, Part::Bytes(key)) => entry.0 = String::from_utf8(key.to_vec()).ok()?,
-                    _ => entry.1 = value(field.of, &part)?,
+                    (1, WireValue::Bytes(key)) => entry.0 = String::from_utf8(key.to_vec()).ok()?,
+                    _ => entry.1 = value(field.ty, &part)?,
                 }
             }
             let pairs = out.entry(name).or_insert_with(|| json!({}));
@@ -76,47 +76,47 @@ fn put(out: &mut Map<String, Value>, field: &Field, part: &Part<'_>) -> Option<(
         }
         _ => {
             // An empty value means unset: the encoder writes it anyway.
-            let held = value(field.of, part)?;
-            if !held.is_null() && held != "" {
-                out.insert(name, held);
+            let decoded = value(field.ty, part)?;
+            if !decoded.is_null() && decoded != "" {
+                out.insert(name, decoded);
             }
         }
     }
     Some(())
 }
 
-fn value(of: Type, part: &Part<'_>) -> Option<Value> {
+fn value(of: Type, part: &WireValue<'_>) -> Option<Value> {
     Some(match (of, part) {
-        (Type::Whole, Part::Whole(number)) => json!(number.cast_signed()),
-        (Type::Truth, Part::Whole(number)) => json!(*number != 0),
-        (Type::Text, Part::Bytes(raw)) => json!(std::str::from_utf8(raw).ok()?),
-        (Type::Bytes, Part::Bytes(raw)) => {
+        (Type::Int, WireValue::Varint(number)) => json!(number.cast_signed()),
+        (Type::Bool, WireValue::Varint(number)) => json!(*number != 0),
+        (Type::Text, WireValue::Bytes(raw)) => json!(std::str::from_utf8(raw).ok()?),
+        (Type::Bytes, WireValue::Bytes(raw)) => {
             json!(base64::engine::general_purpose::STANDARD.encode(raw))
         }
-        (Type::Message(number), Part::Bytes(raw)) => message(number, raw)?,
-        (_, Part::Bytes(raw)) => scalar(of, raw)?,
+        (Type::Message(number), WireValue::Bytes(raw)) => message(number, raw)?,
+        (_, WireValue::Bytes(raw)) => scalar(of, raw)?,
         _ => return None,
     })
 }
 
 /// Decodes a message that JSON represents as a scalar.
 fn scalar(of: Type, raw: &[u8]) -> Option<Value> {
-    let (mut text, mut wholes) = (None, [0_i64; 3]);
+    let (mut text, mut integers) = (None, [0_i64; 3]);
     for (number, part) in parts(raw)? {
         match part {
-            Part::Bytes(raw) => text = Some(std::str::from_utf8(raw).ok()?.to_owned()),
-            Part::Whole(whole) => {
+            WireValue::Bytes(raw) => text = Some(std::str::from_utf8(raw).ok()?.to_owned()),
+            WireValue::Varint(integer) => {
                 let at = usize::try_from(number).ok()?;
-                *wholes.get_mut(at)? = whole.cast_signed();
+                *integers.get_mut(at)? = integer.cast_signed();
             }
         }
     }
     Some(match of {
-        Type::Time if wholes[1] == 0 => Value::Null,
+        Type::Time if integers[1] == 0 => Value::Null,
         Type::Time => json!(crate::lab::objects::stamp(
-            jiff::Timestamp::from_second(wholes[1]).ok()?
+            jiff::Timestamp::from_second(integers[1]).ok()?
         )),
-        Type::IntOrString if wholes[1] == 0 => json!(wholes[2]),
+        Type::IntOrString if integers[1] == 0 => json!(integers[2]),
         Type::Json => serde_json::from_str(&text?).ok()?,
         _ => json!(text?),
     })
@@ -129,11 +129,11 @@ mod tests {
     use crate::lab::kube::protobuf::encode;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn encoding_round_trips() {
         let kind = of_kind("Deployment").unwrap();
         let sent = json!({"kind": "Deployment", "apiVersion": "apps/v1", "metadata": {"name": "web", "labels": {"app": "web"}, "creationTimestamp": "2026-01-02T03:04:05Z"}, "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUnavailable": 1}}, "template": {"spec": {"containers": [{"name": "web", "image": "web:1", "resources": {"requests": {"cpu": "100m"}}}]}}}});
         let written = encode::object(kind, &sent);
-        let raw = super::super::enveloped(&written).unwrap();
+        let raw = super::super::unwrap_envelope(&written).unwrap();
         let mut read = object(kind, &raw).unwrap();
         read["kind"] = json!("Deployment");
         read["apiVersion"] = json!("apps/v1");

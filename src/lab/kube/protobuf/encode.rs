@@ -9,7 +9,7 @@ use base64::Engine;
 use prost::encoding::{WireType, encode_key, encode_varint};
 use serde_json::Value;
 
-use crate::lab::kube::kinds::Served;
+use crate::lab::kube::kinds::ServedKind;
 
 /// The four bytes before every body.
 const MAGIC: &[u8; 4] = b"k8s\0";
@@ -18,8 +18,8 @@ const MAGIC: &[u8; 4] = b"k8s\0";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Type {
     Text,
-    Whole,
-    Truth,
+    Int,
+    Bool,
     Bytes,
     Time,
     Quantity,
@@ -31,7 +31,7 @@ pub(super) enum Type {
 
 /// The cardinality of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Many {
+pub(super) enum Cardinality {
     One,
     List,
     Map,
@@ -44,8 +44,8 @@ pub(super) enum Many {
 pub(super) struct Field {
     pub name: &'static str,
     pub number: u32,
-    pub many: Many,
-    pub of: Type,
+    pub cardinality: Cardinality,
+    pub ty: Type,
 }
 
 /// All messages, by name and by number.
@@ -73,7 +73,7 @@ impl Schema {
             .map(|(_, fields)| {
                 fields
                     .split(' ')
-                    .filter_map(|one| field(one, &names))
+                    .filter_map(|spec| field(spec, &names))
                     .collect()
             })
             .collect();
@@ -86,15 +86,15 @@ fn field(text: &'static str, names: &HashMap<&'static str, usize>) -> Option<Fie
     let (name, rest) = text.split_once('=')?;
     let (number, of) = rest.split_once(':')?;
     let (many, of) = match (of.strip_prefix("[]"), of.strip_prefix("{}")) {
-        (Some(of), _) => (Many::List, of),
-        (_, Some(of)) => (Many::Map, of),
-        _ if name == "." => (Many::Inline, of),
-        _ => (Many::One, of),
+        (Some(of), _) => (Cardinality::List, of),
+        (_, Some(of)) => (Cardinality::Map, of),
+        _ if name == "." => (Cardinality::Inline, of),
+        _ => (Cardinality::One, of),
     };
     let of = match of {
         "string" => Type::Text,
-        "int" => Type::Whole,
-        "bool" => Type::Truth,
+        "int" => Type::Int,
+        "bool" => Type::Bool,
         "bytes" => Type::Bytes,
         "time" => Type::Time,
         "quantity" => Type::Quantity,
@@ -105,15 +105,15 @@ fn field(text: &'static str, names: &HashMap<&'static str, usize>) -> Option<Fie
     Some(Field {
         name,
         number: number.parse().ok()?,
-        many,
-        of,
+        cardinality: many,
+        ty: of,
     })
 }
 
 /// Returns the name of a kind's message in the table, or `None` for kinds without one, such as
 /// custom resources.
 #[must_use]
-pub fn message_name(kind: &Served) -> Option<String> {
+pub fn message_name(kind: &ServedKind) -> Option<String> {
     let prefix = match kind.group {
         "" => "",
         "apps" => "apps.",
@@ -128,19 +128,19 @@ pub fn message_name(kind: &Served) -> Option<String> {
 }
 
 /// Returns the index of a kind's message.
-pub(super) fn message_of(kind: &Served) -> Option<usize> {
+pub(super) fn message_of(kind: &ServedKind) -> Option<usize> {
     SCHEMA.names.get(message_name(kind)?.as_str()).copied()
 }
 
 /// Whether a kind is served in protobuf.
 #[must_use]
-pub fn has_protobuf(kind: &Served) -> bool {
+pub fn has_protobuf(kind: &ServedKind) -> bool {
     message_of(kind).is_some()
 }
 
 /// Encodes an object of the given kind, its metadata, or a `Status` sent in its place.
 #[must_use]
-pub fn object(kind: &Served, object: &Value) -> Vec<u8> {
+pub fn object(kind: &ServedKind, object: &Value) -> Vec<u8> {
     let message = match object["kind"].as_str() {
         Some("Status") => SCHEMA.names.get("meta.Status").copied(),
         Some("PartialObjectMetadata") => SCHEMA.names.get("meta.PartialObjectMetadata").copied(),
@@ -166,7 +166,7 @@ pub fn status(failure: &Value) -> Vec<u8> {
 /// Encodes a list. `envelope` holds its kind, version and metadata. `items` are objects of this
 /// kind, or their metadata.
 pub fn list<'v>(
-    kind: &Served,
+    kind: &ServedKind,
     envelope: &Value,
     items: impl Iterator<Item = Cow<'v, Value>>,
 ) -> Vec<u8> {
@@ -179,8 +179,8 @@ pub fn list<'v>(
     let mut raw = Vec::new();
     if let (Some(meta), Some(item)) = (SCHEMA.names.get("meta.ListMeta").copied(), item) {
         write_value(1, Type::Message(meta), &envelope["metadata"], &mut raw);
-        for one in items {
-            write_value(2, Type::Message(item), &one, &mut raw);
+        for object in items {
+            write_value(2, Type::Message(item), &object, &mut raw);
         }
     }
     wrapped(envelope, &raw)
@@ -188,11 +188,11 @@ pub fn list<'v>(
 
 /// Encodes a watch frame: a length prefix followed by the event, which has no envelope.
 #[must_use]
-pub fn frame(happened: &str, object: &[u8]) -> Vec<u8> {
+pub fn frame(event_type: &str, object: &[u8]) -> Vec<u8> {
     let mut inner = Vec::with_capacity(object.len() + 8);
     write_bytes(1, object, &mut inner);
     let mut event = Vec::with_capacity(inner.len() + 16);
-    write_bytes(1, happened.as_bytes(), &mut event);
+    write_bytes(1, event_type.as_bytes(), &mut event);
     write_bytes(2, &inner, &mut event);
     let length = u32::try_from(event.len()).unwrap_or(u32::MAX);
     let mut frame = length.to_be_bytes().to_vec();
@@ -221,28 +221,28 @@ fn wrapped(object: &Value, raw: &[u8]) -> Vec<u8> {
 
 fn write_message(message: usize, object: &Value, out: &mut Vec<u8>) {
     for field in SCHEMA.messages.get(message).into_iter().flatten() {
-        if field.many == Many::Inline {
-            write_value(field.number, field.of, object, out);
+        if field.cardinality == Cardinality::Inline {
+            write_value(field.number, field.ty, object, out);
             continue;
         }
-        match (&object[field.name], field.many) {
+        match (&object[field.name], field.cardinality) {
             (Value::Null, _) => {}
-            (Value::Array(items), Many::List) => {
-                for one in items {
-                    write_value(field.number, field.of, one, out);
+            (Value::Array(items), Cardinality::List) => {
+                for item in items {
+                    write_value(field.number, field.ty, item, out);
                 }
             }
-            (Value::Object(pairs), Many::Map) => {
+            (Value::Object(pairs), Cardinality::Map) => {
                 let mut keys: Vec<&String> = pairs.keys().collect();
                 keys.sort();
                 for key in keys {
                     let mut entry = Vec::new();
                     write_bytes(1, key.as_bytes(), &mut entry);
-                    write_value(2, field.of, &pairs[key], &mut entry);
+                    write_value(2, field.ty, &pairs[key], &mut entry);
                     write_bytes(field.number, &entry, out);
                 }
             }
-            (value, _) => write_value(field.number, field.of, value, out),
+            (value, _) => write_value(field.number, field.ty, value, out),
         }
     }
 }
@@ -250,8 +250,8 @@ fn write_message(message: usize, object: &Value, out: &mut Vec<u8>) {
 fn write_value(number: u32, of: Type, value: &Value, out: &mut Vec<u8>) {
     match of {
         Type::Text => write_bytes(number, value.as_str().unwrap_or_default().as_bytes(), out),
-        Type::Whole => write_whole(number, value.as_i64().unwrap_or_default(), out),
-        Type::Truth => write_whole(number, i64::from(value.as_bool().unwrap_or_default()), out),
+        Type::Int => write_int(number, value.as_i64().unwrap_or_default(), out),
+        Type::Bool => write_int(number, i64::from(value.as_bool().unwrap_or_default()), out),
         Type::Bytes => {
             let text = value.as_str().unwrap_or_default();
             let bytes = base64::engine::general_purpose::STANDARD.decode(text);
@@ -276,8 +276,8 @@ fn write_scalar(of: Type, value: &Value, inner: &mut Vec<u8>) {
         Type::Time => {
             let text = value.as_str().unwrap_or_default();
             if let Ok(at) = text.parse::<jiff::Timestamp>() {
-                write_whole(1, at.as_second(), inner);
-                write_whole(2, i64::from(at.subsec_nanosecond()), inner);
+                write_int(1, at.as_second(), inner);
+                write_int(2, i64::from(at.subsec_nanosecond()), inner);
             }
         }
         Type::Quantity => {
@@ -287,8 +287,8 @@ fn write_scalar(of: Type, value: &Value, inner: &mut Vec<u8>) {
             write_bytes(1, text.as_bytes(), inner);
         }
         Type::IntOrString => {
-            write_whole(1, i64::from(value.is_string()), inner);
-            write_whole(2, value.as_i64().unwrap_or_default(), inner);
+            write_int(1, i64::from(value.is_string()), inner);
+            write_int(2, value.as_i64().unwrap_or_default(), inner);
             write_bytes(3, value.as_str().unwrap_or_default().as_bytes(), inner);
         }
         _ => write_bytes(1, value.to_string().as_bytes(), inner),
@@ -301,7 +301,7 @@ fn write_bytes(number: u32, bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-fn write_whole(number: u32, value: i64, out: &mut Vec<u8>) {
+fn write_int(number: u32, value: i64, out: &mut Vec<u8>) {
     encode_key(number, WireType::Varint, out);
     // Negative numbers are 64-bit two's complement and take all ten bytes.
     encode_varint(u64::from_ne_bytes(value.to_ne_bytes()), out);
@@ -335,14 +335,14 @@ mod tests {
     }
 
     /// Normalizes empty values. Proto2 writes some and omits others, and both mean unset.
-    fn without_nothing(text: String) -> String {
-        let nothing = Regex::new(
+    fn without_empty_values(text: String) -> String {
+        let empty_value = Regex::new(
             r#"Some\((?:""|0|0\.0|false|\[\]|\w+ \{ (?:\w+: (?:None|\{\}|\[\])(?:, )?)* ?\}|\w+)\)"#,
         )
         .unwrap();
         let mut before = text;
         loop {
-            let after = nothing
+            let after = empty_value
                 .replace_all(&before, |found: &regex::Captures<'_>| {
                     let inner = &found[0][5..found[0].len() - 1];
                     let number = inner.parse::<i64>().is_ok_and(|number| number != 0);
@@ -362,14 +362,14 @@ mod tests {
 
     /// Encodes the recorded JSON, then decodes the result and the recorded protobuf with the full
     /// bindings and compares them.
-    fn same<L: Message + Default + Debug>(plural: &str) -> usize {
+    fn assert_same_encoding<L: Message + Default + Debug>(plural: &str) -> usize {
         let kind = KINDS.iter().find(|kind| kind.plural == plural).unwrap();
         let json: Value = serde_json::from_slice(&recording(&format!("{plural}.json"))).unwrap();
         let items = json["items"].as_array().unwrap();
         let mine = raw(&list(kind, &json, items.iter().map(Cow::Borrowed)));
         let real = raw(&recording(&format!("{plural}.pb")));
-        let mine = without_nothing(format!("{:?}", L::decode(mine.as_slice()).unwrap()));
-        let real = without_nothing(format!("{:?}", L::decode(real.as_slice()).unwrap()));
+        let mine = without_empty_values(format!("{:?}", L::decode(mine.as_slice()).unwrap()));
+        let real = without_empty_values(format!("{:?}", L::decode(real.as_slice()).unwrap()));
         let differs = mine
             .bytes()
             .zip(real.bytes())
@@ -396,31 +396,31 @@ mod tests {
             networking::v1 as networking, policy::v1 as policy, storage::v1 as storage,
         };
         let objects = [
-            same::<core::PodList>("pods"),
-            same::<core::NodeList>("nodes"),
-            same::<core::NamespaceList>("namespaces"),
-            same::<core::EventList>("events"),
-            same::<core::PersistentVolumeClaimList>("persistentvolumeclaims"),
-            same::<core::PersistentVolumeList>("persistentvolumes"),
-            same::<core::ServiceList>("services"),
-            same::<core::ResourceQuotaList>("resourcequotas"),
-            same::<core::LimitRangeList>("limitranges"),
-            same::<apps::DeploymentList>("deployments"),
-            same::<apps::ReplicaSetList>("replicasets"),
-            same::<apps::StatefulSetList>("statefulsets"),
-            same::<apps::DaemonSetList>("daemonsets"),
-            same::<apps::ControllerRevisionList>("controllerrevisions"),
-            same::<batch::JobList>("jobs"),
-            same::<batch::CronJobList>("cronjobs"),
-            same::<policy::PodDisruptionBudgetList>("poddisruptionbudgets"),
-            same::<networking::NetworkPolicyList>("networkpolicies"),
-            same::<networking::IngressList>("ingresses"),
-            same::<discovery::EndpointSliceList>("endpointslices"),
-            same::<storage::StorageClassList>("storageclasses"),
-            same::<storage::CSIDriverList>("csidrivers"),
-            same::<storage::CSINodeList>("csinodes"),
-            same::<storage::CSIStorageCapacityList>("csistoragecapacities"),
-            same::<storage::VolumeAttachmentList>("volumeattachments"),
+            assert_same_encoding::<core::PodList>("pods"),
+            assert_same_encoding::<core::NodeList>("nodes"),
+            assert_same_encoding::<core::NamespaceList>("namespaces"),
+            assert_same_encoding::<core::EventList>("events"),
+            assert_same_encoding::<core::PersistentVolumeClaimList>("persistentvolumeclaims"),
+            assert_same_encoding::<core::PersistentVolumeList>("persistentvolumes"),
+            assert_same_encoding::<core::ServiceList>("services"),
+            assert_same_encoding::<core::ResourceQuotaList>("resourcequotas"),
+            assert_same_encoding::<core::LimitRangeList>("limitranges"),
+            assert_same_encoding::<apps::DeploymentList>("deployments"),
+            assert_same_encoding::<apps::ReplicaSetList>("replicasets"),
+            assert_same_encoding::<apps::StatefulSetList>("statefulsets"),
+            assert_same_encoding::<apps::DaemonSetList>("daemonsets"),
+            assert_same_encoding::<apps::ControllerRevisionList>("controllerrevisions"),
+            assert_same_encoding::<batch::JobList>("jobs"),
+            assert_same_encoding::<batch::CronJobList>("cronjobs"),
+            assert_same_encoding::<policy::PodDisruptionBudgetList>("poddisruptionbudgets"),
+            assert_same_encoding::<networking::NetworkPolicyList>("networkpolicies"),
+            assert_same_encoding::<networking::IngressList>("ingresses"),
+            assert_same_encoding::<discovery::EndpointSliceList>("endpointslices"),
+            assert_same_encoding::<storage::StorageClassList>("storageclasses"),
+            assert_same_encoding::<storage::CSIDriverList>("csidrivers"),
+            assert_same_encoding::<storage::CSINodeList>("csinodes"),
+            assert_same_encoding::<storage::CSIStorageCapacityList>("csistoragecapacities"),
+            assert_same_encoding::<storage::VolumeAttachmentList>("volumeattachments"),
         ];
         assert!(objects.iter().sum::<usize>() > 60, "{objects:?}");
     }
@@ -439,14 +439,14 @@ mod tests {
 
     #[test]
     fn kinds_of_crds_have_no_protobuf() {
-        for (kind, there) in [
+        for (kind, expected) in [
             ("Pod", true),
             ("CSINode", true),
             ("Application", false),
             ("VolumeSnapshot", false),
         ] {
-            let kind = KINDS.iter().find(|one| one.kind == kind).unwrap();
-            assert_eq!(has_protobuf(kind), there, "{}", kind.kind);
+            let kind = KINDS.iter().find(|served| served.kind == kind).unwrap();
+            assert_eq!(has_protobuf(kind), expected, "{}", kind.kind);
         }
     }
 }

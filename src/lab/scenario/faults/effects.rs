@@ -10,7 +10,7 @@ use crate::lab::{
 };
 
 /// Applies or reverts the side effects of a fault.
-pub(super) fn of(world: &World, name: &str, on: bool, at: Timestamp) {
+pub(super) fn apply(world: &World, name: &str, on: bool, at: Timestamp) {
     match name {
         "csi-unreachable" => unreachable(world, on, at),
         "lvm-leftover" => leftover(world, on, at),
@@ -26,9 +26,9 @@ pub(super) fn of(world: &World, name: &str, on: bool, at: Timestamp) {
 /// Restarts the pods of a workload whose fault was turned off.
 pub(super) fn restart(world: &World, fault: &Fault) {
     for pod in world.all("Pod") {
-        let mine = pod["metadata"]["namespace"] == fault.namespace
+        let is_affected = pod["metadata"]["namespace"] == fault.namespace
             && pod["metadata"]["labels"]["app"] == fault.object;
-        if mine {
+        if is_affected {
             world.edit(
                 "Pod",
                 fault.namespace,
@@ -66,27 +66,27 @@ fn unreachable(world: &World, on: bool, at: Timestamp) {
 }
 
 fn leftover(world: &World, on: bool, at: Timestamp) {
-    let bad = "failed to create thin pool: thin pool thin-pool-1 already exists in volume group vg1 but was not created by LVMS";
+    let failure = "failed to create thin pool: thin pool thin-pool-1 already exists in volume group vg1 but was not created by LVMS";
     world.edit(
         "LVMVolumeGroupNodeStatus",
         "openshift-storage",
         "wow-ocp-node4",
         |object| {
             object["spec"]["nodeStatus"] = if on {
-                json!([{"name": "vg1", "status": "Failed", "reason": bad}])
+                json!([{"name": "vg1", "status": "Failed", "reason": failure}])
             } else {
                 json!([{"name": "vg1", "status": "Ready"}])
             };
             object["status"] = if on {
-                json!({"message": bad})
+                json!({"message": failure})
             } else {
                 json!({})
             };
         },
     );
     world.edit("LVMCluster", "openshift-storage", "lvmcluster", |object| {
-        let (state, word, reason, message) = if on { ("Degraded", "False", "VGsDegraded", bad) } else { ("Ready", "True", "ResourcesAvailable", "") };
-        object["status"] = json!({"state": state, "ready": !on, "conditions": [{"type": "ResourcesAvailable", "status": "True"}, {"type": "VolumeGroupsReady", "status": word, "reason": reason, "message": message}]});
+        let (state, ready_status, reason, message) = if on { ("Degraded", "False", "VGsDegraded", failure) } else { ("Ready", "True", "ResourcesAvailable", "") };
+        object["status"] = json!({"state": state, "ready": !on, "conditions": [{"type": "ResourcesAvailable", "status": "True"}, {"type": "VolumeGroupsReady", "status": ready_status, "reason": reason, "message": message}]});
     });
     if on && let Some(cluster) = world.find("LVMCluster", "openshift-storage", "lvmcluster") {
         event(
@@ -94,7 +94,7 @@ fn leftover(world: &World, on: bool, at: Timestamp) {
             &cluster,
             true,
             "VolumeGroupFailed",
-            &format!("error on node wow-ocp-node4: {bad}"),
+            &format!("error on node wow-ocp-node4: {failure}"),
             at,
         );
     }
@@ -112,9 +112,9 @@ fn selector(world: &World, on: bool) {
 }
 
 fn migratable(world: &World, on: bool, at: Timestamp) {
-    let why = "cannot migrate VMI: PVC win2022-root is not shared, live migration requires that all PVCs must be shared (using ReadWriteMany access mode)";
+    let message = "cannot migrate VMI: PVC win2022-root is not shared, live migration requires that all PVCs must be shared (using ReadWriteMany access mode)";
     let live = if on {
-        json!({"type": "LiveMigratable", "status": "False", "reason": "DisksNotLiveMigratable", "message": why})
+        json!({"type": "LiveMigratable", "status": "False", "reason": "DisksNotLiveMigratable", "message": message})
     } else {
         json!({"type": "LiveMigratable", "status": "True"})
     };
@@ -132,7 +132,7 @@ fn migratable(world: &World, on: bool, at: Timestamp) {
             &vmi,
             true,
             "Migrated",
-            &format!("EvictionStrategy is set but vmi is not migratable; {why}"),
+            &format!("EvictionStrategy is set but vmi is not migratable; {message}"),
             at,
         );
     }

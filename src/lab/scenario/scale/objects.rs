@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::lab::world::{letters, uid};
+use crate::lab::world::{name_suffix, uid};
 
 /// Number of pods in each application.
 pub const REPLICAS: usize = 6;
@@ -38,13 +38,13 @@ impl App {
     fn hash(&self) -> String {
         format!(
             "{}{}",
-            letters(self.nth as u64 + 77),
-            letters(self.nth as u64)
+            name_suffix(self.nth as u64 + 77),
+            name_suffix(self.nth as u64)
         )
     }
 
-    fn identity(&self, what: u64) -> String {
-        uid(OWN_UIDS + (self.nth as u64) * 8 + what)
+    fn object_uid(&self, slot: u64) -> String {
+        uid(OWN_UIDS + (self.nth as u64) * 8 + slot)
     }
 
     fn labels(&self) -> Value {
@@ -62,8 +62,8 @@ impl App {
     }
 
     /// Returns the objects other than pods: Deployment, ReplicaSet, Service, and any PVC and PV.
-    pub fn surroundings(&self, pods: usize) -> Vec<Value> {
-        let meta = |what: u64, name: &str| json!({"namespace": self.namespace, "name": name, "uid": self.identity(what), "labels": self.labels(), "generation": 1});
+    pub fn supporting_objects(&self, pods: usize) -> Vec<Value> {
+        let meta = |slot: u64, name: &str| json!({"namespace": self.namespace, "name": name, "uid": self.object_uid(slot), "labels": self.labels(), "generation": 1});
         let template = json!({"metadata": {"labels": self.pod_labels(), "annotations": {"checksum/config": format!("{:064x}", self.nth * 7919)}}, "spec": self.template()});
         let selector = json!({"matchLabels": {"app.kubernetes.io/name": self.name}});
         let condition = |kind: &str, reason: &str, message: &str| json!({"type": kind, "status": "True", "reason": reason, "message": message, "lastTransitionTime": self.time, "lastUpdateTime": self.time});
@@ -71,7 +71,7 @@ impl App {
         let mut deployment = meta(1, &self.name);
         deployment["annotations"] = json!({"deployment.kubernetes.io/revision": "1", "meta.helm.sh/release-name": self.name, "meta.helm.sh/release-namespace": self.namespace});
         let mut replica_set = meta(2, &set);
-        replica_set["ownerReferences"] = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": self.name, "uid": self.identity(1), "controller": true, "blockOwnerDeletion": true}]);
+        replica_set["ownerReferences"] = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": self.name, "uid": self.object_uid(1), "controller": true, "blockOwnerDeletion": true}]);
         replica_set["annotations"] = json!({"deployment.kubernetes.io/revision": "1", "deployment.kubernetes.io/desired-replicas": pods.to_string(), "deployment.kubernetes.io/max-replicas": (pods + 2).to_string()});
         let counts = json!({"replicas": pods, "readyReplicas": pods, "availableReplicas": pods, "observedGeneration": 1});
         let mut status = counts.clone();
@@ -101,10 +101,10 @@ impl App {
     }
 
     fn storage(&self, meta: &Value) -> [Value; 2] {
-        let volume = format!("pvc-{}", self.identity(4));
+        let volume = format!("pvc-{}", self.object_uid(4));
         [
             json!({"kind": "PersistentVolumeClaim", "metadata": meta, "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "20Gi"}}, "storageClassName": "nfs", "volumeMode": "Filesystem", "volumeName": volume}, "status": {"phase": "Bound", "accessModes": ["ReadWriteMany"], "capacity": {"storage": "20Gi"}}}),
-            json!({"kind": "PersistentVolume", "metadata": {"name": volume, "uid": self.identity(5), "annotations": {"pv.kubernetes.io/provisioned-by": "nfs.csi.example"}, "finalizers": ["kubernetes.io/pv-protection"]}, "spec": {"accessModes": ["ReadWriteMany"], "capacity": {"storage": "20Gi"}, "claimRef": {"kind": "PersistentVolumeClaim", "namespace": self.namespace, "name": meta["name"], "uid": meta["uid"]}, "csi": {"driver": "nfs.csi.example", "volumeHandle": volume}, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": "nfs", "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
+            json!({"kind": "PersistentVolume", "metadata": {"name": volume, "uid": self.object_uid(5), "annotations": {"pv.kubernetes.io/provisioned-by": "nfs.csi.example"}, "finalizers": ["kubernetes.io/pv-protection"]}, "spec": {"accessModes": ["ReadWriteMany"], "capacity": {"storage": "20Gi"}, "claimRef": {"kind": "PersistentVolumeClaim", "namespace": self.namespace, "name": meta["name"], "uid": meta["uid"]}, "csi": {"driver": "nfs.csi.example", "volumeHandle": volume}, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": "nfs", "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
         ]
     }
 
@@ -145,7 +145,12 @@ impl App {
 
     /// Builds a pod on a node. `number` is its index among all pods of the cluster.
     pub fn pod(&self, number: usize, node: &str, ready: bool) -> Value {
-        let name = format!("{}-{}-{}", self.name, self.hash(), letters(number as u64));
+        let name = format!(
+            "{}-{}-{}",
+            self.name,
+            self.hash(),
+            name_suffix(number as u64)
+        );
         let address = format!(
             "10.{}.{}.{}",
             128 + number / 62500,
@@ -153,7 +158,7 @@ impl App {
             number % 250
         );
         let mut spec = self.template();
-        let token = format!("kube-api-access-{}", letters(number as u64 + 13));
+        let token = format!("kube-api-access-{}", name_suffix(number as u64 + 13));
         spec["nodeName"] = json!(node);
         spec["priority"] = json!(0);
         spec["preemptionPolicy"] = json!("PreemptLowerPriority");
@@ -172,21 +177,21 @@ impl App {
             "kind": "Pod",
             "metadata": {"namespace": self.namespace, "name": name, "generateName": format!("{}-{}-", self.name, self.hash()), "labels": self.pod_labels(),
                 "annotations": {"checksum/config": format!("{:064x}", self.nth * 7919), "k8s.ovn.org/pod-networks": network.to_string(), "openshift.io/scc": "restricted-v2", "seccomp.security.alpha.kubernetes.io/pod": "runtime/default"},
-                "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": format!("{}-{}", self.name, self.hash()), "uid": self.identity(2), "controller": true, "blockOwnerDeletion": true}]},
+                "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": format!("{}-{}", self.name, self.hash()), "uid": self.object_uid(2), "controller": true, "blockOwnerDeletion": true}]},
             "spec": spec,
             "status": self.status(number, &address, ready),
         })
     }
 
     fn status(&self, number: usize, address: &str, ready: bool) -> Value {
-        let word = |holds: bool| if holds { "True" } else { "False" };
-        let condition = |kind: &str, holds: bool| {
-            let mut one = json!({"type": kind, "status": word(holds), "lastProbeTime": null, "lastTransitionTime": self.time});
-            if !holds {
-                one["reason"] = json!("ContainersNotReady");
-                one["message"] = json!("containers with unready status: [app]");
+        let status_text = |is_true: bool| if is_true { "True" } else { "False" };
+        let condition = |kind: &str, is_true: bool| {
+            let mut condition = json!({"type": kind, "status": status_text(is_true), "lastProbeTime": null, "lastTransitionTime": self.time});
+            if !is_true {
+                condition["reason"] = json!("ContainersNotReady");
+                condition["message"] = json!("containers with unready status: [app]");
             }
-            one
+            condition
         };
         let container = |name: &str, image: String, ready: bool| {
             let state = if ready {
@@ -220,6 +225,6 @@ impl App {
                 json!({"addresses": [pod["status"]["podIP"]], "conditions": {"ready": ready, "serving": ready, "terminating": false}, "nodeName": pod["spec"]["nodeName"], "targetRef": {"kind": "Pod", "namespace": self.namespace, "name": pod["metadata"]["name"]}})
             })
             .collect();
-        json!({"kind": "EndpointSlice", "metadata": {"namespace": self.namespace, "name": format!("{}-{}", self.name, letters(self.nth as u64 + 5)), "labels": {"kubernetes.io/service-name": self.name, "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io"}, "ownerReferences": [{"apiVersion": "v1", "kind": "Service", "name": self.name, "uid": self.identity(3), "controller": true, "blockOwnerDeletion": true}]}, "addressType": "IPv4", "endpoints": endpoints, "ports": [{"name": "http", "port": 8080, "protocol": "TCP"}, {"name": "metrics", "port": 9090, "protocol": "TCP"}]})
+        json!({"kind": "EndpointSlice", "metadata": {"namespace": self.namespace, "name": format!("{}-{}", self.name, name_suffix(self.nth as u64 + 5)), "labels": {"kubernetes.io/service-name": self.name, "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io"}, "ownerReferences": [{"apiVersion": "v1", "kind": "Service", "name": self.name, "uid": self.object_uid(3), "controller": true, "blockOwnerDeletion": true}]}, "addressType": "IPv4", "endpoints": endpoints, "ports": [{"name": "http", "port": 8080, "protocol": "TCP"}, {"name": "metrics", "port": 9090, "protocol": "TCP"}]})
     }
 }

@@ -8,7 +8,7 @@ pub struct Flag<'w> {
     /// The next word.
     pub next: Option<&'w str>,
     /// Whether the next word is the flag's value.
-    pub takes: bool,
+    pub takes_value: bool,
 }
 
 impl<'w> Flag<'w> {
@@ -23,7 +23,7 @@ impl<'w> Flag<'w> {
     pub fn value(&self) -> Option<&'w str> {
         match self.text.split_once('=') {
             Some((_, value)) => Some(value),
-            None => self.next.filter(|_| self.takes),
+            None => self.next.filter(|_| self.takes_value),
         }
     }
 
@@ -45,14 +45,15 @@ impl<'w> Flag<'w> {
             Some(value) => {
                 let joined = self.letters().zip(letter(name));
                 (self.name() == name && self.value() == Some(value))
-                    || joined.is_some_and(|(all, c)| all.ends_with(&format!("{c}{value}")))
+                    || joined.is_some_and(|(letters, c)| letters.ends_with(&format!("{c}{value}")))
             }
             // `--force=false` and `--remove 0` turn the flag off
             None if self.name() == name => self.value().is_none_or(|value| !is_off(value)),
             None => {
                 bundles
                     && letter(name).is_some_and(|letter| {
-                        self.letters().is_some_and(|all| all.contains(letter))
+                        self.letters()
+                            .is_some_and(|letters| letters.contains(letter))
                     })
             }
         }
@@ -61,20 +62,27 @@ impl<'w> Flag<'w> {
     /// Whether this is certainly the wanted flag. Used for read-only flags, so a letter does not
     /// count if it may be the value of an earlier one.
     #[must_use]
-    pub fn is_certainly(&self, wanted: &str, bundles: bool, takes: impl Fn(&str) -> bool) -> bool {
+    pub fn is_certainly(
+        &self,
+        wanted: &str,
+        bundles: bool,
+        takes_value: impl Fn(&str) -> bool,
+    ) -> bool {
         let (name, value) = split_entry(wanted);
         match value {
             Some(value) => self.name() == name && self.value() == Some(value),
             None if self.name() == name => !self.is_off(),
             None => {
-                let bundle = self.letters().filter(|all| {
-                    bundles && all.chars().all(|c| c.is_ascii_alphabetic()) && all.len() > 1
+                let bundle = self.letters().filter(|letters| {
+                    bundles && letters.chars().all(|c| c.is_ascii_alphabetic()) && letters.len() > 1
                 });
                 let parts = letter(name).zip(bundle);
                 parts
                     .and_then(|(letter, all)| all.split_once(letter))
                     .is_some_and(|(before, _)| {
-                        !before.chars().any(|other| takes(&format!("-{other}")))
+                        !before
+                            .chars()
+                            .any(|other| takes_value(&format!("-{other}")))
                     })
             }
         }
@@ -130,17 +138,22 @@ mod tests {
         Flag {
             text,
             next,
-            takes: false,
+            takes_value: false,
         }
     }
 
     #[test]
     fn a_read_only_flag_is_not_confused_with_a_value() {
-        let takes = |name: &str| name == "-S";
-        let sure = |text: &str| flag(text, None).is_certainly("-t", true, takes);
-        assert!(sure("-t") && sure("-ft") && sure("-vtf"));
-        assert!(!sure("-St") && !sure("-Stag=t") && !sure("--test") && !sure("-f"));
-        assert!(!flag("-ft", None).is_certainly("-t", false, takes));
+        let takes_value = |name: &str| name == "-S";
+        let is_test_flag = |text: &str| flag(text, None).is_certainly("-t", true, takes_value);
+        assert!(is_test_flag("-t") && is_test_flag("-ft") && is_test_flag("-vtf"));
+        assert!(
+            !is_test_flag("-St")
+                && !is_test_flag("-Stag=t")
+                && !is_test_flag("--test")
+                && !is_test_flag("-f")
+        );
+        assert!(!flag("-ft", None).is_certainly("-t", false, takes_value));
     }
 
     #[test]
@@ -158,12 +171,12 @@ mod tests {
         assert!(flag("-Fduv", None).may_be("-F", true));
         assert!(!flag("-Fduv", None).may_be("-F", false));
         assert!(!flag("--force=false", None).may_be("--force", false));
-        let expires = Flag {
+        let delete_op = Flag {
             text: "-o",
             next: Some("delete"),
-            takes: true,
+            takes_value: true,
         };
-        assert!(expires.may_be("-o delete", false) && !expires.may_be("-o show", false));
+        assert!(delete_op.may_be("-o delete", false) && !delete_op.may_be("-o show", false));
         assert!(flag("-odelete", None).may_be("-o delete", false));
     }
 }

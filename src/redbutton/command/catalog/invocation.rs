@@ -12,24 +12,24 @@ pub(in crate::redbutton::command) struct Call<'w> {
     /// The longest known verb, or else the first positional argument.
     pub verb: String,
     /// The tier of the verb, if the catalog lists it.
-    known: Option<Tier>,
+    verb_tier: Option<Tier>,
     /// Positional arguments.
     pub words: Vec<&'w str>,
     /// Flags.
     pub flags: Vec<Flag<'w>>,
     /// Whether the verb is only known at run time.
-    pub hidden: bool,
+    pub dynamic_verb: bool,
 }
 
 impl<'w> Call<'w> {
-    pub(in crate::redbutton::command) fn read(
+    pub(in crate::redbutton::command) fn parse(
         tool: &'static Tool,
         name: &'w str,
         arguments: &'w [Word],
     ) -> Self {
         let (positional, flags) = split_arguments(tool, name, arguments);
         let words: Vec<&str> = positional.iter().map(|word| word.text.as_str()).collect();
-        let (verb, known) = match tool.verb(&words) {
+        let (verb, verb_tier) = match tool.verb(&words) {
             Some((verb, tier)) => (verb, Some(tier)),
             None => (
                 words
@@ -38,28 +38,30 @@ impl<'w> Call<'w> {
                 None,
             ),
         };
-        let hidden = tool.default.is_none() && positional.first().is_some_and(|word| word.dynamic);
+        let dynamic_verb =
+            tool.default.is_none() && positional.first().is_some_and(|word| word.dynamic);
         Self {
             name,
             tool,
             verb,
-            known,
+            verb_tier,
             words,
             flags,
-            hidden,
+            dynamic_verb,
         }
     }
 
     /// Whether the verb is unknown.
-    pub(in crate::redbutton::command) fn is_unclear(&self) -> bool {
-        let nothing = self.known.is_none() && self.tool.default.is_none() && !self.words.is_empty();
-        self.hidden || nothing
+    pub(in crate::redbutton::command) fn has_unknown_verb(&self) -> bool {
+        let is_unlisted =
+            self.verb_tier.is_none() && self.tool.default.is_none() && !self.words.is_empty();
+        self.dynamic_verb || is_unlisted
     }
 
     /// Whether the verb is followed only by flags that take a value and by at most `max_args`
     /// positional arguments.
-    pub(super) fn stands_alone(&self, most: usize) -> bool {
-        self.words.len() <= self.verb.split(' ').count() + most
+    pub(super) fn has_at_most_args(&self, max_args: usize) -> bool {
+        self.words.len() <= self.verb.split(' ').count() + max_args
             && self
                 .flags
                 .iter()
@@ -70,19 +72,19 @@ impl<'w> Call<'w> {
     fn is_read_only_form(&self) -> bool {
         let mut alone = self.tool.alone.iter();
         alone.any(|entry| match entry.strip_suffix(":1") {
-            Some(verb) => verb == self.verb && self.stands_alone(1),
-            None => *entry == self.verb && self.stands_alone(0),
+            Some(verb) => verb == self.verb && self.has_at_most_args(1),
+            None => *entry == self.verb && self.has_at_most_args(0),
         })
     }
 
     /// Returns the dry-run flag, if any. The last one wins, as in `--dry-run --dry-run=false`.
-    pub(in crate::redbutton::command) fn dry(&self) -> Option<&'w str> {
+    pub(in crate::redbutton::command) fn dry_run_flag(&self) -> Option<&'w str> {
         // an unknown verb may give the flag another meaning
-        let known = self.known.is_some()
+        let known = self.verb_tier.is_some()
             || self.tool.default.is_some()
             || self.words.is_empty()
             || self.tool.always_has_dry_run(self.name);
-        if !known || self.hidden || self.tool.never_dry.contains(&self.verb) {
+        if !known || self.dynamic_verb || self.tool.never_dry.contains(&self.verb) {
             return None;
         }
         self.flags.iter().fold(None, |found, flag| {
@@ -96,13 +98,13 @@ impl<'w> Call<'w> {
 
     /// Returns the tier of the verb and flags together, and the text that determined it.
     pub(in crate::redbutton::command) fn tier(&self) -> (Tier, String) {
-        if let Some(flag) = self.dry() {
+        if let Some(flag) = self.dry_run_flag() {
             return (Tier::Observe, flag.to_owned());
         }
         let bare = self.tool.bare.filter(|_| self.words.is_empty());
-        let alone = self.is_read_only_form();
-        let mut tier = match self.known {
-            _ if alone => Tier::Observe,
+        let is_read_only_form = self.is_read_only_form();
+        let mut tier = match self.verb_tier {
+            _ if is_read_only_form => Tier::Observe,
             Some(tier) => tier,
             None => bare.or(self.tool.default).unwrap_or(Tier::Disrupt),
         };
@@ -143,24 +145,24 @@ impl<'w> Call<'w> {
 
     /// Whether the call asks for help: `help VERB`, `--help`, or `-h` if the tool accepts that.
     pub(in crate::redbutton::command) fn shows_help(&self) -> bool {
-        let verbs = self.tool.default.is_none();
+        let has_verbs = self.tool.default.is_none();
         let help = |flag: &Flag| {
             matches!(flag.text, "--help" | "-help") || (flag.text == "-h" && self.tool.short_help)
         };
-        let last = self.flags.last().is_some_and(help);
-        let only = self.words.is_empty() && self.flags.len() == 1;
-        let version = only && self.flags[0].text == "--version";
-        let has_help_verb = verbs && self.words.first() == Some(&"help");
-        version || has_help_verb || (last && (verbs || only))
+        let ends_with_help = self.flags.last().is_some_and(help);
+        let is_single_flag = self.words.is_empty() && self.flags.len() == 1;
+        let version = is_single_flag && self.flags[0].text == "--version";
+        let has_help_verb = has_verbs && self.words.first() == Some(&"help");
+        version || has_help_verb || (ends_with_help && (has_verbs || is_single_flag))
     }
 
     /// Returns the flag that makes a read-only call write its output to a file.
-    pub(in crate::redbutton::command) fn written(&self) -> Option<&'w str> {
+    pub(in crate::redbutton::command) fn output_file_flag(&self) -> Option<&'w str> {
         let writes = &catalog().words.writes;
-        let nowhere = |value: &str| matches!(value, "-" | "/dev/null" | "/dev/stdout");
+        let is_not_a_file = |value: &str| matches!(value, "-" | "/dev/null" | "/dev/stdout");
         let written = self.flags.iter().find(|flag| {
             writes.iter().any(|item| item == flag.name())
-                && !flag.value().or(flag.next).is_some_and(nowhere)
+                && !flag.value().or(flag.next).is_some_and(is_not_a_file)
         });
         written.map(|flag| flag.text)
     }
@@ -182,10 +184,14 @@ fn split_arguments<'w>(
             positional.push(word);
         } else {
             let first = positional.first().map_or("", |word| word.text.as_str());
-            let takes = tool.takes_value(name, first, text);
+            let takes_value = tool.takes_value(name, first, text);
             let next = rest.clone().next().map(|word| word.text.as_str());
-            flags.push(Flag { text, next, takes });
-            if takes {
+            flags.push(Flag {
+                text,
+                next,
+                takes_value,
+            });
+            if takes_value {
                 rest.next();
             }
         }

@@ -33,7 +33,7 @@ fn compound_verb(text: &str) -> Option<&str> {
 }
 
 /// Returns the first destructive verb among `words`.
-pub(in crate::redbutton::command) fn word(words: &[Word]) -> Option<String> {
+pub(in crate::redbutton::command) fn destructive_word(words: &[Word]) -> Option<String> {
     words
         .iter()
         .map(|word| word.text.to_lowercase())
@@ -41,7 +41,7 @@ pub(in crate::redbutton::command) fn word(words: &[Word]) -> Option<String> {
 }
 
 /// Returns a destructive verb that is part of a word, as in `rm$IFS-rf` or `{rm,-rf}`.
-pub(in crate::redbutton::command) fn piece(text: &str) -> Option<String> {
+pub(in crate::redbutton::command) fn destructive_fragment(text: &str) -> Option<String> {
     text.to_lowercase()
         .split(|c: char| !c.is_alphanumeric())
         .find(|piece| is_listed(&catalog().words.destroy, piece))
@@ -49,7 +49,7 @@ pub(in crate::redbutton::command) fn piece(text: &str) -> Option<String> {
 }
 
 /// Returns the first flag that is `--force` or is named after a destructive verb.
-pub(in crate::redbutton::command) fn flag(arguments: &[Word]) -> Option<String> {
+pub(in crate::redbutton::command) fn destructive_flag(arguments: &[Word]) -> Option<String> {
     arguments
         .iter()
         .map(|word| word.text.as_str())
@@ -71,17 +71,17 @@ pub(in crate::redbutton::command) fn name(name: &str) -> Option<String> {
 }
 
 /// Classifies the first keyword. Nouns before it are skipped.
-pub(in crate::redbutton::command) fn first(words: &[&str]) -> Keyword {
-    let known = &catalog().words;
+pub(in crate::redbutton::command) fn classify_first(words: &[&str]) -> Keyword {
+    let verbs = &catalog().words;
     for text in words.iter().map(|word| word.to_lowercase()) {
         let verb = compound_verb(&text).unwrap_or(&text);
         if destroys(&text) {
             return Keyword::Destroys(text);
         }
-        if is_listed(&known.change, &text) || is_listed(&known.change, verb) {
+        if is_listed(&verbs.change, &text) || is_listed(&verbs.change, verb) {
             return Keyword::Unclear;
         }
-        if is_listed(&known.read, &text) || is_listed(&known.read, verb) {
+        if is_listed(&verbs.read, &text) || is_listed(&verbs.read, verb) {
             return Keyword::Reads(text);
         }
     }

@@ -38,7 +38,7 @@ pub(super) fn catalog() -> &'static Catalog {
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Catalog {
     /// Verbs common to all tools.
-    pub words: Words,
+    pub words: CommonVerbs,
     /// Environment variables that affect what is run.
     pub env_vars: EnvVars,
     /// Flags of tools that run a command elsewhere.
@@ -56,7 +56,7 @@ pub(super) struct Catalog {
     /// Commands that run another command.
     pub wrapper: Vec<Wrapper>,
     /// Tools that are read-only unless given certain arguments.
-    pub reading: Vec<Reading>,
+    pub reading: Vec<ReadMostlyTool>,
     /// Tools with their verbs and flags.
     pub tool: Vec<Tool>,
 }
@@ -64,7 +64,7 @@ pub(super) struct Catalog {
 /// Verbs that mean the same for any tool.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-pub(super) struct Words {
+pub(super) struct CommonVerbs {
     /// Destructive verbs.
     pub destroy: Vec<String>,
     /// Verbs that change something.
@@ -201,7 +201,7 @@ pub(super) struct Wrapper {
 /// A tool that is read-only unless given certain arguments.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-pub(super) struct Reading {
+pub(super) struct ReadMostlyTool {
     /// Program names.
     pub names: Vec<String>,
     /// Letters of short flags that write or run something.
@@ -220,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_files_are_read() {
+    fn the_bundled_catalog_parses() {
         let file: Catalog = toml::from_str(&text().unwrap()).unwrap();
         assert!(file.tool.len() > 50 && file.wrapper.len() > 5);
     }

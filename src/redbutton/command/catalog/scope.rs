@@ -5,7 +5,7 @@ use super::invocation::Call;
 use crate::redbutton::Tier;
 
 /// Kinds whose deletion removes many other objects.
-const LARGE: [&str; 17] = [
+const CASCADING_KINDS: [&str; 17] = [
     "ns",
     "namespace",
     "namespaces",
@@ -26,7 +26,7 @@ const LARGE: [&str; 17] = [
 ];
 
 /// Tools that work on whole devices.
-const DEVICES: [&str; 12] = [
+const DEVICE_TOOLS: [&str; 12] = [
     "dd",
     "blkdiscard",
     "wipefs",
@@ -46,10 +46,10 @@ pub(in crate::redbutton::command) fn destructive_tier(call: &Call) -> Tier {
     let is_wide = match call.name {
         "oc" | "kubectl" | "k" | "kubecolor" => {
             call.has(&["--all", "-A", "--all-namespaces", "--all=true"])
-                || LARGE.contains(&kind(call))
+                || CASCADING_KINDS.contains(&kind(call))
         }
         "terraform" | "tofu" | "terragrunt" => call.verb == "destroy",
-        name => DEVICES.contains(&name) || name.starts_with("mkfs"),
+        name => DEVICE_TOOLS.contains(&name) || name.starts_with("mkfs"),
     };
     if is_wide {
         Tier::Catastrophe

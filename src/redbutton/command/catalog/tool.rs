@@ -74,7 +74,7 @@ impl Tool {
 
     /// Whether this call needs a confirmation even if the whole tool is approved.
     #[must_use]
-    pub fn is_firm(&self, words: &[&str]) -> bool {
+    pub fn always_confirms(&self, words: &[&str]) -> bool {
         let call = words.join(" ");
         self.firm.iter().any(|item| {
             call.strip_prefix(item.as_str())
@@ -85,7 +85,7 @@ impl Tool {
     /// Whether a flag takes the next word as its value for this verb.
     #[must_use]
     pub fn takes_value(&self, name: &str, verb: &str, flag: &str) -> bool {
-        let mut bound = bound_to(&self.values, name, verb);
+        let mut bound = applicable_flags(&self.values, name, verb);
         bound.any(|wanted| wanted == flag)
     }
 
@@ -104,10 +104,11 @@ impl Tool {
     /// Whether a flag makes the call a dry run, whatever its other flags.
     #[must_use]
     pub fn is_dry(&self, name: &str, verb: &str, flag: &Flag) -> bool {
-        let takes = |short: &str| self.takes_value(name, verb, short);
-        let mut bound = bound_to(&self.dry_flags, name, verb);
+        let takes_value = |short: &str| self.takes_value(name, verb, short);
+        let mut bound = applicable_flags(&self.dry_flags, name, verb);
         bound.any(|wanted| {
-            flag.is_certainly(wanted, self.bundles, takes) && (wanted.contains(' ') || flag.is_on())
+            flag.is_certainly(wanted, self.bundles, takes_value)
+                && (wanted.contains(' ') || flag.is_on())
         })
     }
 
@@ -124,19 +125,19 @@ impl Tool {
     /// The tier that a flag implies for this tool name and verb.
     #[must_use]
     pub fn flag(&self, name: &str, verb: &str, flag: &Flag) -> Option<Tier> {
-        let danger = |list: &[String]| {
-            bound_to(list, name, verb).any(|wanted| {
+        let is_listed_in = |list: &[String]| {
+            applicable_flags(list, name, verb).any(|wanted| {
                 flag.may_be(wanted, self.bundles)
                     || (self.abbreviates && is_abbreviation(flag.name(), wanted))
             })
         };
-        let takes = |short: &str| self.takes_value(name, verb, short);
-        let mut read_only = bound_to(&self.observe_flags, name, verb);
-        if danger(&self.destroy_flags) {
+        let takes_value = |short: &str| self.takes_value(name, verb, short);
+        let mut read_only = applicable_flags(&self.observe_flags, name, verb);
+        if is_listed_in(&self.destroy_flags) {
             Some(Tier::Destroy)
-        } else if danger(&self.disrupt_flags) {
+        } else if is_listed_in(&self.disrupt_flags) {
             Some(Tier::Disrupt)
-        } else if read_only.any(|wanted| flag.is_certainly(wanted, self.bundles, takes)) {
+        } else if read_only.any(|wanted| flag.is_certainly(wanted, self.bundles, takes_value)) {
             Some(Tier::Observe)
         } else {
             None
@@ -145,7 +146,11 @@ impl Tool {
 }
 
 /// The flags in a list that apply: `verb:-f` only to that verb, `tool:-f` only to that tool name.
-fn bound_to<'t>(list: &'t [String], name: &str, verb: &str) -> impl Iterator<Item = &'t str> {
+fn applicable_flags<'t>(
+    list: &'t [String],
+    name: &str,
+    verb: &str,
+) -> impl Iterator<Item = &'t str> {
     let first = verb.split(' ').next().unwrap_or_default();
     list.iter()
         .filter_map(move |entry| match entry.split_once(':') {
@@ -178,7 +183,11 @@ mod tests {
             }
             for verb in &tool.alone {
                 let verb = &verb.trim_end_matches(":1").to_owned();
-                assert!(seen.contains(verb), "{}: {verb} is not a listed verb", tool.names[0]);
+                assert!(
+                    seen.contains(verb),
+                    "{}: {verb} is not a listed verb",
+                    tool.names[0]
+                );
             }
         }
     }

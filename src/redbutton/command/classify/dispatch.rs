@@ -9,7 +9,7 @@ use crate::redbutton::command::{
 };
 
 /// Classifies a tool that has its own rules; `None` leaves it to the catalog.
-pub(in crate::redbutton::command) fn judge(
+pub(in crate::redbutton::command) fn classify(
     name: &str,
     arguments: &[Word],
     command: &str,
@@ -25,13 +25,13 @@ pub(in crate::redbutton::command) fn judge(
         "git" => git::push(arguments, command),
         "sed" | "gsed" => Some(scripts::sed(arguments, command)),
         "awk" | "gawk" | "mawk" | "nawk" => Some(scripts::awk(arguments, command)),
-        "yq" => Some(scripts::in_place(arguments, command)),
+        "yq" => Some(scripts::yq(arguments, command)),
         "python" | "python3" => python::print_only(arguments, command)
             .or_else(|| Some(scripts::script(name, arguments, command))),
         "perl" | "ruby" | "node" | "php" | "lua" => Some(scripts::script(name, arguments, command)),
         "tar" => Some(tar::tar(arguments, command)),
         "unzip" | "zip" | "zipinfo" | "gunzip" | "gzip" | "xz" | "zstd" | "bunzip2" | "7z" => {
-            Some(misc::pack(name, arguments, command))
+            Some(misc::archiver(name, arguments, command))
         }
         "openssl" => Some(misc::openssl(arguments, command)),
         "kill" => Some(misc::kill(arguments, command)),
@@ -40,7 +40,7 @@ pub(in crate::redbutton::command) fn judge(
         "nc" | "ncat" | "netcat" | "telnet" | "socat" => {
             Some(network::connect(name, arguments, command))
         }
-        "ip" | "nmcli" => network::objects(name, arguments, command),
+        "ip" | "nmcli" => network::ip_or_nmcli(name, arguments, command),
         "wipefs" => storage::wipefs(arguments, command),
         "dd" => storage::dd(arguments, command),
         "midclt" => Some(storage::midclt(arguments, command)),
@@ -52,6 +52,6 @@ pub(in crate::redbutton::command) fn judge(
             storage::resize(name, arguments, command)
         }
         "fio" => storage::fio(arguments, command),
-        _ => read_mostly::judge(name, arguments, command),
+        _ => read_mostly::classify(name, arguments, command),
     }
 }

@@ -12,18 +12,18 @@ use crate::redbutton::{
 };
 
 fn affects_execution(name: &str, value: &str) -> bool {
-    let known = &catalog().env_vars;
+    let env_vars = &catalog().env_vars;
     let is_listed = |list: &[String], text: &str| list.iter().any(|item| item == text);
     if name == "LESS" {
         // `+` starts a pager command
         return value.contains('+');
     }
-    if known.ends.iter().any(|end| name.ends_with(end)) {
-        return !is_listed(&known.plain_programs, value);
+    if env_vars.ends.iter().any(|end| name.ends_with(end)) {
+        return !is_listed(&env_vars.plain_programs, value);
     }
-    !is_listed(&known.plain, name)
-        && (is_listed(&known.names, name)
-            || known.starts.iter().any(|start| name.starts_with(start)))
+    !is_listed(&env_vars.plain, name)
+        && (is_listed(&env_vars.names, name)
+            || env_vars.starts.iter().any(|start| name.starts_with(start)))
 }
 
 /// Flags that only select objects or format output.
@@ -42,46 +42,46 @@ fn hides_flag(text: &str) -> bool {
 }
 
 /// Reports a substitution in an array index. These builtins evaluate it even inside quotes.
-pub(super) fn index(classifier: &mut Classifier, name: &str, words: &[Word]) {
+pub(super) fn check_array_index(classifier: &mut Classifier, name: &str, words: &[Word]) {
     const EVALUATE: [&str; 10] = [
         "[", "[[", "test", "declare", "typeset", "local", "export", "read", "printf", "unset",
     ];
-    let inside = |text: &&str| text.contains("[$(") || text.contains("[`");
+    let has_substitution = |text: &&str| text.contains("[$(") || text.contains("[`");
     if let Some(text) = texts(words)
-        .find(inside)
+        .find(has_substitution)
         .filter(|_| EVALUATE.contains(&name))
     {
-        let why = "runs a command in an array index";
-        classifier.report(part(text, Verdict::Ask, Tier::Disrupt, why, name));
+        let reason = "runs a command in an array index";
+        classifier.report(part(text, Verdict::Ask, Tier::Disrupt, reason, name));
     }
 }
 
 /// Reports a substitution that produces a flag: `$(echo --force)`.
-pub(super) fn echoed_flag(classifier: &mut Classifier, inner: &str) {
+pub(super) fn check_echoed_flag(classifier: &mut Classifier, inner: &str) {
     let command = inner.trim_start().split_once(char::is_whitespace);
     let echo = command.filter(|(program, _)| matches!(*program, "echo" | "printf"));
     if echo.is_some_and(|(_, text)| hides_flag(text)) {
-        let why = "a flag is built at run time";
-        classifier.report(part(inner, Verdict::Ask, Tier::Disrupt, why, inner));
+        let reason = "a flag is built at run time";
+        classifier.report(part(inner, Verdict::Ask, Tier::Disrupt, reason, inner));
     }
 }
 
 /// Reports the assignments that affect what is run, and classifies commands in their values.
-pub(super) fn assignments(classifier: &mut Classifier, words: &[Word]) {
+pub(super) fn check_assignments(classifier: &mut Classifier, words: &[Word]) {
     for word in words {
         let Some((name, value)) = word.text.split_once('=') else {
             continue;
         };
         let name = name.trim_end_matches('+');
         if hides_flag(value) {
-            let why = format!("`{name}` contains a flag for a later command");
-            classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
+            let reason = format!("`{name}` contains a flag for a later command");
+            classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, reason, name));
         }
         if affects_execution(name, value) {
-            let why = format!("`{name}` affects what is run");
-            classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, why, name));
+            let reason = format!("`{name}` affects what is run");
+            classifier.report(part(&word.text, Verdict::Ask, Tier::Disrupt, reason, name));
             if value.contains(' ') {
-                classifier.text(value);
+                classifier.classify_text(value);
             }
         }
     }

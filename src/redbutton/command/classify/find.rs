@@ -3,7 +3,7 @@
 use super::Classifier;
 use crate::redbutton::command::{
     Word,
-    verdict::{allowed, asked, destructive},
+    verdict::{allowed, destructive, needs_confirmation},
     words::joined,
 };
 
@@ -20,12 +20,12 @@ pub(in crate::redbutton::command) fn find(classifier: &mut Classifier, words: &[
                 let end = after
                     .iter()
                     .position(|item| matches!(item.text.as_str(), ";" | "+"));
-                let (inner, left) = after.split_at(end.unwrap_or(after.len()));
-                classifier.words(inner);
-                rest = left;
+                let (inner, remaining) = after.split_at(end.unwrap_or(after.len()));
+                classifier.classify_words(inner);
+                rest = remaining;
             }
             flag @ ("-fprint" | "-fprintf" | "-fls" | "-fprint0") => {
-                classifier.report(asked(&command, "writes to a file", flag));
+                classifier.report(needs_confirmation(&command, "writes to a file", flag));
             }
             _ => {}
         }

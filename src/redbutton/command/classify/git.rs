@@ -6,33 +6,36 @@ use crate::redbutton::{
     command::{
         Word,
         catalog::invocation::Call,
-        verdict::{Part, Verdict, asked, destructive},
+        verdict::{Part, Verdict, destructive, needs_confirmation},
         words::{after_flags, joined, texts},
     },
 };
 
 /// Flags before the verb that take the next word.
-const VALUES: [&str; 4] = ["-C", "-c", "--git-dir", "--work-tree"];
+const VALUE_FLAGS: [&str; 4] = ["-C", "-c", "--git-dir", "--work-tree"];
 
 /// Classifies the commands that git runs: from a setting, in each submodule, or during a bisection.
-pub(in crate::redbutton::command) fn programs(classifier: &mut Classifier, words: &[Word]) {
+pub(in crate::redbutton::command) fn classify_subcommands(
+    classifier: &mut Classifier,
+    words: &[Word],
+) {
     let arguments = &words[1..];
-    if let Some(part) = configured(arguments, &joined(words)) {
+    if let Some(part) = check_config_flags(arguments, &joined(words)) {
         classifier.report(part);
     }
-    if let [group, verb, rest @ ..] = after_flags(&VALUES, arguments)
+    if let [group, verb, rest @ ..] = after_flags(&VALUE_FLAGS, arguments)
         && matches!(
             (&*group.text, &*verb.text),
             ("submodule", "foreach") | ("bisect", "run")
         )
     {
-        classifier.text(&joined(after_flags::<&str>(&[], rest)));
+        classifier.classify_text(&joined(after_flags::<&str>(&[], rest)));
     }
 }
 
 /// Checks `git -c KEY=VALUE`, where the key may name a program that is run.
-fn configured(arguments: &[Word], command: &str) -> Option<Part> {
-    const PLAIN: [&str; 12] = [
+fn check_config_flags(arguments: &[Word], command: &str) -> Option<Part> {
+    const HARMLESS_KEYS: [&str; 12] = [
         "user.",
         "color.",
         "core.quotepath",
@@ -48,7 +51,9 @@ fn configured(arguments: &[Word], command: &str) -> Option<Part> {
     ];
     // an `ext::` URL is a command
     if let Some(address) = texts(arguments).find(|text| text.starts_with("ext::")) {
-        return Some(asked(command, "the URL runs a program", address).firm());
+        return Some(
+            needs_confirmation(command, "the URL runs a program", address).always_confirm(),
+        );
     }
     let mut rest = texts(arguments);
     while let Some(text) = rest.next().filter(|text| text.starts_with('-')) {
@@ -63,12 +68,13 @@ fn configured(arguments: &[Word], command: &str) -> Option<Part> {
             }
             _ => continue,
         };
-        if !PLAIN.iter().any(|plain| key.starts_with(plain)) {
+        if !HARMLESS_KEYS.iter().any(|plain| key.starts_with(plain)) {
             // approving the git verb does not approve this program
-            let asked = asked(command, "a setting may run a program", &key).firm();
+            let unconfirmed =
+                needs_confirmation(command, "a setting may run a program", &key).always_confirm();
             return Some(Part {
                 tier: Tier::Destroy,
-                ..asked
+                ..unconfirmed
             });
         }
     }
@@ -81,7 +87,7 @@ pub(in crate::redbutton::command) fn push(arguments: &[Word], command: &str) -> 
     // `push` must be the verb: only flags and their values may precede it
     let mut before = texts(&arguments[..at]);
     while let Some(text) = before.next() {
-        if VALUES.contains(&text) {
+        if VALUE_FLAGS.contains(&text) {
             before.next();
         } else if !text.starts_with('-') {
             return None;
@@ -95,22 +101,22 @@ pub(in crate::redbutton::command) fn push(arguments: &[Word], command: &str) -> 
 /// Corrects the catalog's verdict on a git call.
 pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
     let command = found.command.clone();
-    if call.dry().is_some() {
+    if call.dry_run_flag().is_some() {
         // a dry run still runs the remote program
         let program = ["--receive-pack", "--exec", "--upload-pack"];
-        let named = call
+        let program_flag = call
             .flags
             .iter()
             .find(|flag| program.contains(&flag.name()));
-        return match named {
-            Some(flag) => asked(&command, "runs another program", flag.text).firm(),
+        return match program_flag {
+            Some(flag) => {
+                needs_confirmation(&command, "runs another program", flag.text).always_confirm()
+            }
             None => found,
         };
     }
     match call.verb.as_str() {
-        "branch" | "tag" | "remote"
-            if names_something(call) && found.verdict == Verdict::Allowed =>
-        {
+        "branch" | "tag" | "remote" if names_new_ref(call) && found.verdict == Verdict::Allowed => {
             Part {
                 verdict: Verdict::Ask,
                 tier: Tier::Nudge,
@@ -130,8 +136,8 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
 
 /// Whether the call names a new ref or remote: `git branch NAME`, but not `git branch --contains
 /// NAME`.
-fn names_something(call: &Call) -> bool {
-    const LISTS: [&str; 14] = [
+fn names_new_ref(call: &Call) -> bool {
+    const LIST_FLAGS: [&str; 14] = [
         "-l",
         "--list",
         "-a",
@@ -147,7 +153,11 @@ fn names_something(call: &Call) -> bool {
         "--points-at",
         "-n",
     ];
-    call.words.len() > 1 && !call.flags.iter().any(|flag| LISTS.contains(&flag.name()))
+    call.words.len() > 1
+        && !call
+            .flags
+            .iter()
+            .any(|flag| LIST_FLAGS.contains(&flag.name()))
 }
 
 /// `git checkout -- FILE` discards uncommitted changes.

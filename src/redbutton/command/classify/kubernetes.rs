@@ -13,7 +13,7 @@ use crate::redbutton::{
             keywords::{self, Keyword},
             tool,
         },
-        verdict::{Part, Verdict, asked, destructive, part},
+        verdict::{Part, Verdict, destructive, needs_confirmation, part},
         words::{base_name, joined},
     },
 };
@@ -47,7 +47,7 @@ enum Hazard {
 impl Hazard {
     fn part(self, command: &str) -> Part {
         // the last word of `matched` is typed to confirm
-        let (why, matched) = match self {
+        let (reason, matched) = match self {
             Self::ClusterUpgrade => ("upgrades the cluster, which cannot be undone", "upgrade"),
             Self::ClusterAdmin => ("grants cluster-admin", CLUSTER_ADMIN),
             Self::ScaleManyToZero => ("stops every pod of every selected workload", "scale"),
@@ -60,7 +60,13 @@ impl Hazard {
                 "Delete",
             ),
         };
-        part(command, Verdict::Destructive, Tier::Destroy, why, matched)
+        part(
+            command,
+            Verdict::Destructive,
+            Tier::Destroy,
+            reason,
+            matched,
+        )
     }
 }
 
@@ -77,17 +83,17 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
     }
     match group(call) {
         // an unknown subcommand is classified by its words
-        "adm" if call.verb == "adm" => match keywords::first(&call.words[1..]) {
+        "adm" if call.verb == "adm" => match keywords::classify_first(&call.words[1..]) {
             Keyword::Destroys(word) => destructive(command, &word),
             _ => found,
         },
         "patch" if removes_finalizers(command) => destructive(command, "finalizers"),
-        "patch" if is_opaque_patch(call) => found.firm(),
+        "patch" if is_opaque_patch(call) => found.always_confirm(),
         "scale" if scales_to_zero(call) => {
-            asked(command, "stops all of its pods", "--replicas=0").firm()
+            needs_confirmation(command, "stops all of its pods", "--replicas=0").always_confirm()
         }
-        "scale" if selects_many(call) && replicas(call).any(is_expanded) => found.firm(),
-        "label" | "annotate" | "set" if removes_key(call) => found.firm(),
+        "scale" if selects_many(call) && replicas(call).any(is_expanded) => found.always_confirm(),
+        "label" | "annotate" | "set" if removes_key(call) => found.always_confirm(),
         _ => found,
     }
 }
@@ -96,7 +102,9 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
 pub(super) fn with_stdin(words: &[Word], input: &str) -> Option<Part> {
     let call = client_call(words).filter(writes_stdin)?;
     let assignments = manifest::assignments(input)?;
-    let hazard = assignments.iter().find_map(|set| sets_hazard(&call, set))?;
+    let hazard = assignments
+        .iter()
+        .find_map(|assignment| sets_hazard(&call, assignment))?;
     Some(hazard.part(&joined(words)))
 }
 
@@ -122,7 +130,7 @@ fn client_call(words: &[Word]) -> Option<Call<'_>> {
         .iter()
         .position(|word| is_client(base_name(&word.text)))?;
     let name = base_name(&words[start].text);
-    Some(Call::read(tool::tool(name)?, name, &words[start + 1..]))
+    Some(Call::parse(tool::tool(name)?, name, &words[start + 1..]))
 }
 
 /// Whether a call sends its standard input to the cluster.
@@ -134,7 +142,7 @@ fn writes_stdin(call: &Call) -> bool {
     matches!(
         call.verb.as_str(),
         "apply" | "create" | "replace" | "patch" | "auth reconcile"
-    ) && call.dry().is_none()
+    ) && call.dry_run_flag().is_none()
         && !is_set(call, "--local")
         && files.any(|file| matches!(file, "-" | "/dev/stdin"))
 }
@@ -158,18 +166,18 @@ fn hazard(call: &Call) -> Option<Hazard> {
         ("patch", _) => values(call, "-p", "--patch")
             .filter_map(manifest::assignments)
             .flatten()
-            .find_map(|set| sets_hazard(call, &set)),
+            .find_map(|assignment| sets_hazard(call, &assignment)),
         _ => grants_cluster_admin(call).then_some(Hazard::ClusterAdmin),
     }
 }
 
 /// The hazard in one field of a patch or a manifest.
-fn sets_hazard(call: &Call, set: &Assignment) -> Option<Hazard> {
-    if set.value.is_null() {
+fn sets_hazard(call: &Call, assignment: &Assignment) -> Option<Hazard> {
+    if assignment.value.is_null() {
         return None;
     }
-    let is = |text: &str| set.value == text;
-    let path: Vec<&str> = set.path.iter().map(String::as_str).collect();
+    let is = |text: &str| assignment.value == text;
+    let path: Vec<&str> = assignment.path.iter().map(String::as_str).collect();
     match path.as_slice() {
         ["spec", "desiredUpdate", ..] => Some(Hazard::ClusterUpgrade),
         ["spec", "taints", .., "effect"] if is("NoExecute") => Some(Hazard::NoExecuteTaint),

@@ -21,7 +21,7 @@ use super::{
     Line, Simple, Word,
     catalog::keywords,
     lex, pipeline,
-    verdict::{Judgement, Part, Verdict, asked, part},
+    verdict::{Judgement, Part, Verdict, needs_confirmation, part},
     words::{base_name, joined, strip_syntax},
 };
 use crate::{journal::Registry, redbutton::Tier};
@@ -35,10 +35,10 @@ const MAX_DEPTH: usize = 8;
 pub fn judge_line(text: &str, registry: &Registry) -> Judgement {
     let line = lex(text);
     let mut classifier = Classifier::new(registry);
-    classifier.line(&line);
+    classifier.classify_line(&line);
     Judgement {
         only_pipes: pipeline(text).is_some(),
-        ..Judgement::of(text.into(), classifier.parts, line.shell || line.pipes > 0)
+        ..Judgement::from_parts(text.into(), classifier.parts, line.shell || line.pipes > 0)
     }
 }
 
@@ -54,19 +54,25 @@ pub fn judge_words(words: &[String], registry: &Registry) -> Judgement {
         ..Simple::default()
     };
     let mut classifier = Classifier::new(registry);
-    classifier.command(&simple);
+    classifier.classify_command(&simple);
     let plain = || words.join(" ");
     let line = shlex::try_join(words.iter().map(String::as_str));
-    Judgement::of(line.unwrap_or_else(|_| plain()), classifier.parts, false)
+    Judgement::from_parts(line.unwrap_or_else(|_| plain()), classifier.parts, false)
 }
 
 /// Classifies a line that a script passes to a shell. The result is never `Allowed`.
-pub(super) fn embedded_shell_line(text: &str, command: &str, why: &str, matched: &str) -> Part {
-    let found = judge_line(text, &Registry::default());
-    if found.verdict == Verdict::Destructive {
-        part(command, found.verdict, found.tier, found.why, found.matched)
+pub(super) fn embedded_shell_line(text: &str, command: &str, reason: &str, matched: &str) -> Part {
+    let judgement = judge_line(text, &Registry::default());
+    if judgement.verdict == Verdict::Destructive {
+        part(
+            command,
+            judgement.verdict,
+            judgement.tier,
+            judgement.why,
+            judgement.matched,
+        )
     } else {
-        asked(command, why, matched)
+        needs_confirmation(command, reason, matched)
     }
 }
 
@@ -113,31 +119,31 @@ impl<'r> Classifier<'r> {
     }
 
     /// Classifies a nested shell line.
-    pub(super) fn text(&mut self, text: &str) {
-        self.deeper(|classifier| classifier.line(&lex(text)));
+    pub(super) fn classify_text(&mut self, classify_text: &str) {
+        self.descend(|classifier| classifier.classify_line(&lex(classify_text)));
     }
 
     /// Classifies a nested command.
-    pub(super) fn words(&mut self, words: &[Word]) {
+    pub(super) fn classify_words(&mut self, classify_words: &[Word]) {
         let simple = Simple {
-            words: words.to_vec(),
+            words: classify_words.to_vec(),
             ..Simple::default()
         };
-        self.deeper(|classifier| classifier.command(&simple));
+        self.descend(|classifier| classifier.classify_command(&simple));
     }
 
     /// The verdict that a command would get, without adding it.
     pub(super) fn trial_verdict(&mut self, words: &[Word]) -> Option<Verdict> {
         let mark = self.mark();
-        self.words(words);
+        self.classify_words(words);
         let verdict = self.worst_since(mark);
         self.parts.truncate(mark);
         verdict
     }
 
-    fn deeper(&mut self, step: impl FnOnce(&mut Self)) {
+    fn descend(&mut self, step: impl FnOnce(&mut Self)) {
         if self.depth >= MAX_DEPTH {
-            self.report(asked("", "commands are nested too deeply", ""));
+            self.report(needs_confirmation("", "commands are nested too deeply", ""));
             return;
         }
         self.depth += 1;
@@ -145,20 +151,25 @@ impl<'r> Classifier<'r> {
         self.depth -= 1;
     }
 
-    fn line(&mut self, line: &Line) {
-        for simple in &line.commands {
+    fn classify_line(&mut self, classify_line: &Line) {
+        for simple in &classify_line.commands {
             if !self.is_destructive_with_values(simple) {
-                self.command(simple);
+                self.classify_command(simple);
             }
             self.values.record(&simple.words);
         }
-        self.parts.extend(kubernetes::applied_dry_run(line));
-        for inner in &line.nested {
-            env_prefix::echoed_flag(self, inner);
-            self.text(inner);
+        self.parts
+            .extend(kubernetes::applied_dry_run(classify_line));
+        for inner in &classify_line.nested {
+            env_prefix::check_echoed_flag(self, inner);
+            self.classify_text(inner);
         }
-        if !line.whole {
-            self.report(asked("", "the line cannot be parsed completely", ""));
+        if !classify_line.whole {
+            self.report(needs_confirmation(
+                "",
+                "the line cannot be parsed completely",
+                "",
+            ));
         }
     }
 
@@ -169,37 +180,37 @@ impl<'r> Classifier<'r> {
             return false;
         };
         let mark = self.mark();
-        self.command(&Simple {
+        self.classify_command(&Simple {
             words,
             ..simple.clone()
         });
-        let found = self.worst_since(mark) == Some(Verdict::Destructive);
-        if !found {
+        let is_destructive = self.worst_since(mark) == Some(Verdict::Destructive);
+        if !is_destructive {
             self.parts.truncate(mark);
         }
-        found
+        is_destructive
     }
 
-    fn command(&mut self, simple: &Simple) {
-        self.redirects(simple);
+    fn classify_command(&mut self, simple: &Simple) {
+        self.classify_redirects(simple);
         let words = strip_syntax(&simple.words);
         let before = &simple.words[..simple.words.len() - words.len()];
-        env_prefix::assignments(self, before);
+        env_prefix::check_assignments(self, before);
         let Some(first) = words.first() else { return };
-        if is_hidden(first) {
-            self.hidden(words);
+        if is_dynamic_program(first) {
+            self.classify_dynamic(words);
             return;
         }
         let name = base_name(&first.text);
-        env_prefix::index(self, name, words);
+        env_prefix::check_array_index(self, name, words);
         let input = simple.input.as_deref();
         self.parts
             .extend(input.and_then(|input| kubernetes::with_stdin(words, input)));
         if wrappers::unwrap(self, name, words, simple) {
-            stdin::inside(self, words, simple);
+            stdin::classify_wrapped_input(self, words, simple);
             return;
         }
-        let mut found = tool::judge(name, words, self.registry);
+        let mut found = tool::classify(name, words, self.registry);
         if let Some(input) = &simple.input
             && let Some(interpreted) = stdin::interpreted(name, words, input)
             && (interpreted.verdict > found.verdict || found.matched.is_empty())
@@ -210,44 +221,46 @@ impl<'r> Classifier<'r> {
     }
 
     /// Classifies a command whose program is only known at run time, by its arguments.
-    fn hidden(&mut self, words: &[Word]) {
+    fn classify_dynamic(&mut self, words: &[Word]) {
         let command = joined(words);
         let first = &words[0].text;
-        let why = "what is run is only known at run time";
-        self.report(asked(&command, why, first));
-        if let Some(found) = keywords::word(&words[1..]).or_else(|| keywords::piece(first)) {
-            let why = "an argument is a destructive verb";
+        let reason = "what is run is only known at run time";
+        self.report(needs_confirmation(&command, reason, first));
+        if let Some(found) = keywords::destructive_word(&words[1..])
+            .or_else(|| keywords::destructive_fragment(first))
+        {
+            let reason = "an argument is a destructive verb";
             self.report(part(
                 &command,
                 Verdict::Destructive,
                 Tier::Destroy,
-                why,
+                reason,
                 found,
             ));
         }
     }
 
     /// A redirection to a file needs a confirmation; one to a device is destructive.
-    fn redirects(&mut self, simple: &Simple) {
+    fn classify_redirects(&mut self, simple: &Simple) {
         for item in simple.redirects.iter().filter(|item| item.writes) {
             let target = item.target.text.as_str();
             let shown = format!("> {target}");
             match target {
                 "/dev/null" | "/dev/stdout" | "/dev/stderr" | "/dev/tty" => {}
                 _ if target.starts_with("/dev/tcp/") || target.starts_with("/dev/udp/") => {
-                    self.report(asked(&shown, "opens a connection", target));
+                    self.report(needs_confirmation(&shown, "opens a connection", target));
                 }
                 _ if target.starts_with("/dev/") || target == "/proc/sysrq-trigger" => {
-                    let why = "overwrites a device";
+                    let reason = "overwrites a device";
                     self.report(part(
                         &shown,
                         Verdict::Destructive,
                         Tier::Catastrophe,
-                        why,
+                        reason,
                         target,
                     ));
                 }
-                _ => self.report(asked(&shown, "writes to a file", target)),
+                _ => self.report(needs_confirmation(&shown, "writes to a file", target)),
             }
         }
     }
@@ -255,7 +268,7 @@ impl<'r> Classifier<'r> {
 
 /// Whether the program name is a variable, a substitution or a brace expansion such as
 /// `{rm,-rf,x}`.
-fn is_hidden(first: &Word) -> bool {
+fn is_dynamic_program(first: &Word) -> bool {
     let braces = first.text.starts_with('{') && first.text.contains(',');
     braces || (first.dynamic && !matches!(first.text.as_str(), "[" | "[["))
 }

@@ -4,7 +4,7 @@ use super::{git, kubernetes};
 use crate::redbutton::command::{
     catalog::{flags::Flag, invocation::Call},
     tools::storage,
-    verdict::{Part, Verdict, allowed, asked, destructive},
+    verdict::{Part, Verdict, allowed, destructive, needs_confirmation},
 };
 
 /// Corrects the catalog's verdict on a call.
@@ -12,13 +12,15 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
     match call.name {
         "rsync" => rsync(call, found),
         "git" => git::adjust(call, found),
-        _ if call.dry().is_some() => found,
+        _ if call.dry_run_flag().is_some() => found,
         name if kubernetes::is_client(name) => kubernetes::adjust(call, found),
         "service" | "rc-service" if call.words.get(1..) == Some(&["status"]) => {
             allowed(&found.command, "status")
         }
         "vtysh" | "birdc"
-            if !call.flags.is_empty() && call.flags.iter().all(shows) && call.words.is_empty() =>
+            if !call.flags.is_empty()
+                && call.flags.iter().all(is_show_command)
+                && call.words.is_empty() =>
         {
             allowed(&found.command, "show")
         }
@@ -40,23 +42,25 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
 }
 
 /// Whether a flag is `-c 'show …'` for a router shell.
-fn shows(flag: &Flag) -> bool {
+fn is_show_command(flag: &Flag) -> bool {
     flag.name() == "-c" && flag.value().is_some_and(|text| text.starts_with("show "))
 }
 
 /// A dry run still runs the remote shell and the remote program.
 fn rsync(call: &Call, found: Part) -> Part {
-    let plain = |value: &str| {
+    let is_plain_ssh = |value: &str| {
         let mut words = value.split_whitespace();
         words.next() == Some("ssh") && !words.any(|word| word.starts_with("-o"))
     };
     let runs = call.flags.iter().find(|flag| {
-        let shell = flag.name() == "--rsh" || flag.letters().is_some_and(|all| all.contains('e'));
-        (shell && !flag.value().or(flag.next).is_some_and(plain)) || flag.name() == "--rsync-path"
+        let shell =
+            flag.name() == "--rsh" || flag.letters().is_some_and(|letters| letters.contains('e'));
+        (shell && !flag.value().or(flag.next).is_some_and(is_plain_ssh))
+            || flag.name() == "--rsync-path"
     });
     match runs {
         Some(flag) if found.verdict == Verdict::Allowed => {
-            asked(&found.command, "runs another program", flag.text)
+            needs_confirmation(&found.command, "runs another program", flag.text)
         }
         _ => found,
     }

@@ -6,25 +6,32 @@ use crate::redbutton::{
     command::{
         Word,
         catalog::{catalog, invocation::Call, tool},
-        verdict::{Verdict, allowed, asked, destructive, part},
+        verdict::{Verdict, allowed, destructive, needs_confirmation, part},
         words::{after_flags, joined, texts},
     },
 };
 
 /// Classifies the command in `oc exec POD -- CMD` and the like.
-pub(super) fn inside(classifier: &mut Classifier, name: &str, words: &[Word]) -> bool {
+pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Word]) -> bool {
     let values = &catalog().remote_exec.exec;
     // the tool's global flags precede the verb
-    let own = tool::tool(name).map_or(values, |tool| &tool.values);
-    let before = after_flags(own, &words[1..]);
+    let global_flags = tool::tool(name).map_or(values, |tool| &tool.values);
+    let before = after_flags(global_flags, &words[1..]);
     let Some((verb, mut rest)) = exec_verb(before).or_else(|| must_gather(before)) else {
         return false;
     };
     if runs_nothing(name, &words[1..], rest) {
         return false;
     }
-    if let Some(flag) = (verb == "observe").then(|| observer(rest)).flatten() {
-        classifier.report(asked(&joined(words), "runs another program", flag));
+    if let Some(flag) = (verb == "observe")
+        .then(|| observe_program_flag(rest))
+        .flatten()
+    {
+        classifier.report(needs_confirmation(
+            &joined(words),
+            "runs another program",
+            flag,
+        ));
     }
     if matches!(verb, "compose" | "container" | "guest") {
         let group = after_flags(values, rest);
@@ -34,39 +41,49 @@ pub(super) fn inside(classifier: &mut Classifier, name: &str, words: &[Word]) ->
         }
     }
     if let Some(text) = flag_value(rest, &["-c", "--command"]).filter(|_| verb == "ssh") {
-        classifier.text(text);
+        classifier.classify_text(text);
         return true;
     }
-    let starts = verb == "run" || before.get(1).is_some_and(|word| word.text == "run");
-    let inner = if starts && !matches!(name, "oc" | "kubectl" | "k" | "redbutton" | "toolbox") {
-        in_container(rest)
-    } else {
-        in_place(name, verb, rest)
-    };
+    let starts_container = verb == "run" || before.get(1).is_some_and(|word| word.text == "run");
+    let inner =
+        if starts_container && !matches!(name, "oc" | "kubectl" | "k" | "redbutton" | "toolbox") {
+            container_command(rest)
+        } else {
+            exec_command(name, verb, rest)
+        };
     if inner.is_empty() {
-        classifier.report(asked(&joined(words), "opens a remote shell", verb));
+        classifier.report(needs_confirmation(
+            &joined(words),
+            "opens a remote shell",
+            verb,
+        ));
         return true;
     }
     let mark = classifier.mark();
-    classifier.words(&inner);
-    if starts && name != "redbutton" && classifier.worst_since(mark) < Some(Verdict::Ask) {
-        classifier.report(asked(&joined(words), "starts a container", "run"));
+    classifier.classify_words(&inner);
+    if starts_container && name != "redbutton" && classifier.worst_since(mark) < Some(Verdict::Ask)
+    {
+        classifier.report(needs_confirmation(
+            &joined(words),
+            "starts a container",
+            "run",
+        ));
     }
     true
 }
 
 /// `oc observe … --delete PROGRAM` runs programs besides the one after `--`.
-fn observer(rest: &[Word]) -> Option<&str> {
-    let own = texts(rest).take_while(|text| *text != "--");
-    let mut flags = own.map(|text| text.split('=').next().unwrap_or(text));
+fn observe_program_flag(rest: &[Word]) -> Option<&str> {
+    let own_args = texts(rest).take_while(|text| *text != "--");
+    let mut flags = own_args.map(|text| text.split('=').next().unwrap_or(text));
     flags.find(|flag| matches!(*flag, "--delete" | "-d" | "--names"))
 }
 
 /// `docker run --help` and `kubectl run … --dry-run=client -- CMD` are left to the catalog.
 fn runs_nothing(name: &str, arguments: &[Word], rest: &[Word]) -> bool {
-    let own = texts(arguments).position(|text| text == "--");
-    let own = &arguments[..own.unwrap_or(arguments.len())];
-    let dry = |tool| Call::read(tool, name, own).dry().is_some();
+    let separator = texts(arguments).position(|text| text == "--");
+    let own_args = &arguments[..separator.unwrap_or(arguments.len())];
+    let dry = |tool| Call::parse(tool, name, own_args).dry_run_flag().is_some();
     let help = rest.first().is_some_and(|word| word.text == "--help");
     help || tool::tool(name).is_some_and(dry)
 }
@@ -86,7 +103,7 @@ pub(super) fn bundled_client(classifier: &mut Classifier, arguments: &[Word]) ->
     let dashes = after.first().is_some_and(|word| word.text == "--");
     let mut words = vec![client.clone()];
     words.extend_from_slice(&after[usize::from(dashes)..]);
-    classifier.words(&words);
+    classifier.classify_words(&words);
     true
 }
 
@@ -109,7 +126,7 @@ pub(super) fn tmux(classifier: &mut Classifier, arguments: &[Word]) {
     };
     let line = after_flags(&["-s", "-n", "-t", "-c", "-e", "-x", "-y"], rest);
     if RUN.contains(&verb.text.as_str()) && !line.is_empty() {
-        classifier.text(&joined(line));
+        classifier.classify_text(&joined(line));
     }
 }
 
@@ -144,7 +161,7 @@ fn must_gather(before: &[Word]) -> Option<(&str, &[Word])> {
 }
 
 /// The command after `--`, or after the flags and the pod's name.
-fn in_place(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
+fn exec_command(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
     let values = &catalog().remote_exec.exec;
     if verb == "unshare" || name == "toolbox" {
         return after_flags(values, rest).to_vec();
@@ -165,11 +182,11 @@ fn in_place(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
 }
 
 /// The command of a new container: its entry point, then the words after the image.
-fn in_container(rest: &[Word]) -> Vec<Word> {
+fn container_command(rest: &[Word]) -> Vec<Word> {
     let after = after_flags(&catalog().remote_exec.run, rest);
-    let own = &rest[..rest.len() - after.len()];
-    let entry = flag_value(own, &["--entrypoint"])
-        .or_else(|| texts(own).find_map(|text| text.strip_prefix("--entrypoint=")));
+    let own_args = &rest[..rest.len() - after.len()];
+    let entry = flag_value(own_args, &["--entrypoint"])
+        .or_else(|| texts(own_args).find_map(|text| text.strip_prefix("--entrypoint=")));
     let given = after.get(1..).unwrap_or_default();
     entry
         .map(Word::plain)
@@ -185,13 +202,13 @@ fn flag_value<'w>(words: &'w [Word], flags: &[&str]) -> Option<&'w str> {
 }
 
 /// `ssh [options] HOST COMMAND…` joins the words and passes them to the remote shell.
-pub(super) fn remote(classifier: &mut Classifier, arguments: &[Word]) {
+pub(super) fn classify_ssh(classifier: &mut Classifier, arguments: &[Word]) {
     let values = &catalog().remote_exec.ssh;
     let rest = after_flags(values, arguments);
     let after_host = after_flags(values, rest.get(1..).unwrap_or_default());
-    let own = &arguments[..arguments.len() - after_host.len()];
-    options(classifier, own);
-    if let Some(flag) = texts(own)
+    let own_args = &arguments[..arguments.len() - after_host.len()];
+    check_ssh_options(classifier, own_args);
+    if let Some(flag) = texts(own_args)
         .next()
         .filter(|flag| matches!(*flag, "-G" | "-V" | "-Q"))
     {
@@ -199,11 +216,15 @@ pub(super) fn remote(classifier: &mut Classifier, arguments: &[Word]) {
         return;
     }
     if after_host.is_empty() {
-        classifier.report(asked("ssh", "opens a shell on another host", "ssh"));
+        classifier.report(needs_confirmation(
+            "ssh",
+            "opens a shell on another host",
+            "ssh",
+        ));
         return;
     }
     let mark = classifier.mark();
-    classifier.text(&joined(after_host));
+    classifier.classify_text(&joined(after_host));
     // ssh itself is allowed only if the remote command is
     let verdict = if classifier.worst_since(mark) == Some(Verdict::Allowed) {
         Verdict::Allowed
@@ -220,15 +241,15 @@ pub(super) fn remote(classifier: &mut Classifier, arguments: &[Word]) {
 }
 
 /// Reports ssh options that run a local program, read an option file or write a log.
-fn options(classifier: &mut Classifier, own: &[Word]) {
-    for (at, text) in texts(own).enumerate() {
-        let next = own.get(at + 1).map_or("", |word| word.text.as_str());
+fn check_ssh_options(classifier: &mut Classifier, own_args: &[Word]) {
+    for (at, text) in texts(own_args).enumerate() {
+        let next = own_args.get(at + 1).map_or("", |word| word.text.as_str());
         let option = match text.strip_prefix("-o") {
             Some("") => next,
             Some(joined) => joined,
             None => {
                 if matches!(text, "-F" | "-E") && next != "/dev/null" {
-                    classifier.report(asked(
+                    classifier.report(needs_confirmation(
                         "ssh",
                         "reads its options from a file, or writes one",
                         text,
@@ -246,8 +267,12 @@ fn options(classifier: &mut Classifier, own: &[Word]) {
             .any(|item| item.eq_ignore_ascii_case(key.trim()))
             && value.trim() != "none"
         {
-            classifier.report(asked("ssh", "an option runs a local program", key));
-            classifier.text(value);
+            classifier.report(needs_confirmation(
+                "ssh",
+                "an option runs a local program",
+                key,
+            ));
+            classifier.classify_text(value);
         }
     }
 }
@@ -265,7 +290,7 @@ pub(super) fn ansible(classifier: &mut Classifier, arguments: &[Word]) {
     let reads = &catalog().remote_exec.ansible_reads;
     match module {
         "shell" | "command" | "raw" | "script" if !text.is_empty() => {
-            classifier.text(&free_form(text));
+            classifier.classify_text(&free_form(text));
         }
         _ if module.ends_with("_info") || module.ends_with("_facts") => {
             classifier.report(allowed("ansible", module));
@@ -280,8 +305,8 @@ pub(super) fn ansible(classifier: &mut Classifier, arguments: &[Word]) {
             classifier.report(destructive("ansible", "state=absent"));
         }
         _ => {
-            let why = format!("module {module} changes something");
-            classifier.report(asked("ansible", &why, module));
+            let reason = format!("module {module} changes something");
+            classifier.report(needs_confirmation("ansible", &reason, module));
         }
     }
 }

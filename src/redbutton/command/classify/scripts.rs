@@ -4,7 +4,7 @@ use super::embedded_shell_line;
 use crate::redbutton::command::{
     Word,
     catalog::catalog,
-    verdict::{Part, Verdict, allowed, asked, destructive},
+    verdict::{Part, Verdict, allowed, destructive, needs_confirmation},
     words::texts,
 };
 
@@ -19,9 +19,9 @@ pub(super) fn sed(arguments: &[Word], command: &str) -> Part {
         !word.starts_with('-') || word.starts_with("-e") || word.starts_with("--expression")
     });
     if in_place {
-        asked(command, "changes a file in place", "-i")
+        needs_confirmation(command, "changes a file in place", "-i")
     } else if from_file || scripts.any(writes_or_runs) {
-        asked(command, "the script writes or runs something", "sed")
+        needs_confirmation(command, "the script writes or runs something", "sed")
     } else {
         allowed(command, "sed")
     }
@@ -37,13 +37,13 @@ fn writes_or_runs(script: &str) -> bool {
         && tail.len() < 6
         && tail.contains(['e', 'w'])
         && tail.chars().all(|c| c.is_ascii_alphanumeric());
-    let alone = script.split([';', '\n', '}']).any(|piece| {
+    let has_command = script.split([';', '\n', '}']).any(|piece| {
         let piece = piece.trim_start_matches(|c: char| {
             c.is_ascii_digit() || c.is_whitespace() || matches!(c, '$' | ',' | '!')
         });
         piece.starts_with("e ") || piece.starts_with("w ") || piece == "e"
     });
-    flagged || alone || writes_at_address(script)
+    flagged || has_command || writes_at_address(script)
 }
 
 pub(super) fn awk(arguments: &[Word], command: &str) -> Part {
@@ -57,13 +57,13 @@ pub(super) fn awk(arguments: &[Word], command: &str) -> Part {
         "|\"",
         "|&",
     ];
-    if let Some(what) = runs.iter().find(|piece| text.contains(**piece)) {
+    if let Some(pattern) = runs.iter().find(|piece| text.contains(**piece)) {
         let literal = literals(&text).join("; ");
-        return embedded_shell_line(&literal, command, "the script runs something", what);
+        return embedded_shell_line(&literal, command, "the script runs something", pattern);
     }
     let from_file = texts(arguments).any(|word| word == "-f");
     if from_file || redirects(&text) {
-        asked(command, "the script writes or runs something", "awk")
+        needs_confirmation(command, "the script writes or runs something", "awk")
     } else {
         allowed(command, "awk")
     }
@@ -97,7 +97,7 @@ pub(super) fn script(name: &str, arguments: &[Word], command: &str) -> Part {
         .into_iter()
         .map(|literal| embedded_shell_line(literal, command, "runs another program", name))
         .find(|found| found.verdict == Verdict::Destructive);
-    worst.unwrap_or_else(|| asked(command, "runs another program", name))
+    worst.unwrap_or_else(|| needs_confirmation(command, "runs another program", name))
 }
 
 /// The string literals in a program.
@@ -106,7 +106,7 @@ fn literals(program: &str) -> Vec<&str> {
     of('"').chain(of('\'')).collect()
 }
 
-pub(super) fn in_place(arguments: &[Word], command: &str) -> Part {
+pub(super) fn yq(arguments: &[Word], command: &str) -> Part {
     let writes = texts(arguments).any(|word| {
         matches!(word, "-i" | "--inplace" | "--in-place" | "-s")
             || (word.starts_with('-')
@@ -115,7 +115,7 @@ pub(super) fn in_place(arguments: &[Word], command: &str) -> Part {
                 && word.len() < 4)
     });
     if writes {
-        asked(command, "changes a file in place", "-i")
+        needs_confirmation(command, "changes a file in place", "-i")
     } else {
         allowed(command, "yq")
     }
@@ -125,13 +125,13 @@ pub(super) fn in_place(arguments: &[Word], command: &str) -> Part {
 /// precedes a space.
 fn writes_at_address(script: &str) -> bool {
     let chars: Vec<char> = script.chars().collect();
-    chars.windows(3).any(|three| {
-        matches!(three[1], 'w' | 'W' | 'e')
+    chars.windows(3).any(|window| {
+        matches!(window[1], 'w' | 'W' | 'e')
             && matches!(
-                three[0],
+                window[0],
                 '/' | '|' | '#' | ',' | '$' | '!' | '}' | '{' | ';' | '0'..='9'
             )
-            && matches!(three[2], ' ' | '/')
+            && matches!(window[2], ' ' | '/')
     })
 }
 

@@ -5,7 +5,7 @@ use crate::redbutton::{
     Tier,
     command::{
         Simple, Word,
-        verdict::{Verdict, allowed, asked, destructive, part},
+        verdict::{Verdict, allowed, destructive, needs_confirmation, part},
         words::{after_flags, joined, texts},
     },
 };
@@ -28,25 +28,29 @@ pub(in crate::redbutton::command) fn shell(
         return classifier.report(allowed(name, "-n"));
     }
     if let Some(input) = &simple.input {
-        classifier.text(input);
+        classifier.classify_text(input);
     }
     if let Some(word) = command_text(arguments) {
         if word.dynamic {
-            classifier.report(asked(name, "what is run is only known at run time", name));
+            classifier.report(needs_confirmation(
+                name,
+                "what is run is only known at run time",
+                name,
+            ));
         }
-        classifier.text(&word.text);
+        classifier.classify_text(&word.text);
         return;
     }
     if let Some(text) = texts(arguments).find_map(|text| text.strip_prefix("--command=")) {
-        classifier.text(text);
+        classifier.classify_text(text);
         return;
     }
-    let why = if simple.piped {
+    let reason = if simple.piped {
         "runs its standard input"
     } else {
         "runs a script or opens a shell"
     };
-    classifier.report(asked(name, why, name));
+    classifier.report(needs_confirmation(name, reason, name));
 }
 
 /// The argument of `-c`: the first word after it that is not a flag, as in `bash -c -o pipefail --
@@ -56,8 +60,8 @@ fn command_text(arguments: &[Word]) -> Option<&Word> {
         text == "--command"
             || (text.starts_with('-') && !text.starts_with("--") && text.contains('c'))
     })?;
-    let own = &arguments[at].text;
-    let skip = usize::from(own.len() > 2 && !own.starts_with("--") && own.ends_with(['o', 'O']));
+    let flag = &arguments[at].text;
+    let skip = usize::from(flag.len() > 2 && !flag.starts_with("--") && flag.ends_with(['o', 'O']));
     let rest = arguments.get(at + 1 + skip..)?;
     after_flags(&["-o", "-O"], rest).first()
 }
@@ -70,9 +74,9 @@ pub(super) fn at(classifier: &mut Classifier, name: &str, arguments: &[Word], si
         _ => {}
     }
     if let Some(input) = &simple.input {
-        classifier.text(input);
+        classifier.classify_text(input);
     }
-    classifier.report(asked(name, "runs something later", name));
+    classifier.report(needs_confirmation(name, "runs something later", name));
 }
 
 /// Classifies `runuser -u NAME -- CMD`. Without `-u`, `runuser` behaves like `su`.
@@ -80,7 +84,7 @@ pub(super) fn runuser(classifier: &mut Classifier, arguments: &[Word], simple: &
     let named = texts(arguments).any(|text| text == "-u" || text.starts_with("--user"));
     if named {
         let values = ["-u", "--user", "-g", "--group", "-G", "--supp-group"];
-        classifier.words(after_flags(&values, arguments));
+        classifier.classify_words(after_flags(&values, arguments));
     } else {
         shell(classifier, "runuser", arguments, simple);
     }
@@ -90,9 +94,9 @@ pub(super) fn runuser(classifier: &mut Classifier, arguments: &[Word], simple: &
 pub(super) fn builtin(classifier: &mut Classifier, name: &str, arguments: &[Word]) -> bool {
     match name {
         "eval" => {
-            classifier.text(&joined(arguments));
+            classifier.classify_text(&joined(arguments));
             if arguments.iter().any(|word| word.dynamic) {
-                classifier.report(asked(
+                classifier.report(needs_confirmation(
                     "eval",
                     "what is run is only known at run time",
                     "eval",
@@ -100,20 +104,24 @@ pub(super) fn builtin(classifier: &mut Classifier, name: &str, arguments: &[Word
             }
         }
         "for" | "select" if arguments.iter().any(|word| word.text == "in") => {}
-        "function" if arguments.len() > 2 => classifier.words(&arguments[1..]),
+        "function" if arguments.len() > 2 => classifier.classify_words(&arguments[1..]),
         "for" | "select" | "case" | "function" => {
-            classifier.report(asked(name, "a shell loop, case or function", name));
+            classifier.report(needs_confirmation(
+                name,
+                "a shell loop, case or function",
+                name,
+            ));
         }
         "alias" if arguments.iter().any(|word| word.text.contains('=')) => {
             alias(classifier, arguments)
         }
         "export" | "declare" | "typeset" | "readonly" | "local" => {
-            env_prefix::assignments(classifier, arguments);
+            env_prefix::check_assignments(classifier, arguments);
             classifier.report(allowed(name, name));
         }
         "trap" => {
             if let Some(first) = arguments.first() {
-                classifier.text(&first.text);
+                classifier.classify_text(&first.text);
             }
         }
         _ => return false,
@@ -123,8 +131,8 @@ pub(super) fn builtin(classifier: &mut Classifier, name: &str, arguments: &[Word
 
 fn alias(classifier: &mut Classifier, arguments: &[Word]) {
     for (_, value) in texts(arguments).filter_map(|text| text.split_once('=')) {
-        let why = "defines an alias";
-        classifier.report(part("alias", Verdict::Ask, Tier::Nudge, why, "alias"));
-        classifier.text(value);
+        let reason = "defines an alias";
+        classifier.report(part("alias", Verdict::Ask, Tier::Nudge, reason, "alias"));
+        classifier.classify_text(value);
     }
 }

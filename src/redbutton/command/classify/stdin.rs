@@ -10,7 +10,7 @@ const SHELLS: [&str; 9] = [
 ];
 
 /// Classifies the input of a wrapped shell or client.
-pub(super) fn inside(classifier: &mut Classifier, words: &[Word], simple: &Simple) {
+pub(super) fn classify_wrapped_input(classifier: &mut Classifier, words: &[Word], simple: &Simple) {
     let Some(input) = &simple.input else { return };
     let is_ssh = base_name(&words[0].text) == "ssh";
     if is_ssh
@@ -19,7 +19,7 @@ pub(super) fn inside(classifier: &mut Classifier, words: &[Word], simple: &Simpl
             .skip(1)
             .any(|word| SHELLS.contains(&base_name(&word.text)))
     {
-        classifier.text(input);
+        classifier.classify_text(input);
     }
     for (at, word) in words.iter().enumerate().skip(1) {
         if let Some(found) = interpreted(base_name(&word.text), &words[at..], input) {
@@ -30,11 +30,11 @@ pub(super) fn inside(classifier: &mut Classifier, words: &[Word], simple: &Simpl
 
 /// Classifies the input of a database client or an interpreter.
 pub(super) fn interpreted(name: &str, given: &[Word], input: &str) -> Option<Part> {
-    let known = &catalog().interpreters;
-    if !known
+    let interpreters = &catalog().interpreters;
+    if !interpreters
         .names
         .iter()
-        .chain(&known.clients)
+        .chain(&interpreters.clients)
         .any(|item| item == name)
     {
         return None;
@@ -56,5 +56,5 @@ pub(super) fn interpreted(name: &str, given: &[Word], input: &str) -> Option<Par
     };
     let mut arguments: Vec<Word> = given.get(1..).unwrap_or_default().to_vec();
     arguments.extend([Word::plain(flag), Word::plain(input)]);
-    dispatch::judge(name, &arguments, &command)
+    dispatch::classify(name, &arguments, &command)
 }

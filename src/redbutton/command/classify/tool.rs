@@ -13,14 +13,14 @@ use crate::{
                 scope::destructive_tier,
                 tool,
             },
-            verdict::{Part, Verdict, allowed, asked, destructive, part},
+            verdict::{Part, Verdict, allowed, destructive, needs_confirmation, part},
             words::joined,
         },
     },
 };
 
 /// Classifies a command by its tool.
-pub(in crate::redbutton::command) fn judge(
+pub(in crate::redbutton::command) fn classify(
     name: &str,
     words: &[Word],
     registry: &Registry,
@@ -28,7 +28,7 @@ pub(in crate::redbutton::command) fn judge(
     let command = joined(words);
     let arguments = &words[1..];
     let found =
-        dispatch::judge(name, arguments, &command).unwrap_or_else(|| match tool::tool(name) {
+        dispatch::classify(name, arguments, &command).unwrap_or_else(|| match tool::tool(name) {
             Some(tool) => by_catalog(tool, name, arguments, &command),
             None => unknown_tool(name, arguments, &command),
         });
@@ -36,10 +36,10 @@ pub(in crate::redbutton::command) fn judge(
 }
 
 fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: &str) -> Part {
-    let call = Call::read(tool, name, arguments);
+    let call = Call::parse(tool, name, arguments);
     if call.shows_help() {
-        let why = "shows its help";
-        return part(command, Verdict::Allowed, Tier::Observe, why, "");
+        let reason = "shows its help";
+        return part(command, Verdict::Allowed, Tier::Observe, reason, "");
     }
     let (tier, matched) = call.tier();
     let found = if tier >= Tier::Destroy {
@@ -47,22 +47,22 @@ fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command
             tier: destructive_tier(&call).max(tier),
             ..destructive(command, &matched)
         }
-    } else if tier == Tier::Observe && !call.hidden {
-        match call.written() {
-            Some(flag) => asked(command, "writes to a file", flag),
+    } else if tier == Tier::Observe && !call.dynamic_verb {
+        match call.output_file_flag() {
+            Some(flag) => needs_confirmation(command, "writes to a file", flag),
             None => allowed(command, &matched),
         }
-    } else if call.is_unclear() {
+    } else if call.has_unknown_verb() {
         unknown_verb(&call, command, &matched)
     } else {
-        let why = match tool.nudges.as_str() {
+        let reason = match tool.nudges.as_str() {
             nudges if tier == Tier::Nudge && !nudges.is_empty() => format!("`{matched}` {nudges}"),
             _ => format!("`{matched}` changes something"),
         };
         Part {
             tier,
-            firm: tool.is_firm(&call.words),
-            ..asked(command, &why, &matched)
+            firm: tool.always_confirms(&call.words),
+            ..needs_confirmation(command, &reason, &matched)
         }
     };
     overrides::adjust(&call, found)
@@ -71,12 +71,12 @@ fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command
 /// Classifies an unknown verb of a known tool by its first keyword.
 fn unknown_verb(call: &Call, command: &str, matched: &str) -> Part {
     let first = &call.words[..call.words.len().min(4)];
-    match keywords::first(first) {
+    match keywords::classify_first(first) {
         Keyword::Destroys(word) => destructive(command, &word),
-        Keyword::Reads(word) if !call.hidden && !call.has_changing_flag() => {
+        Keyword::Reads(word) if !call.dynamic_verb && !call.has_changing_flag() => {
             allowed(command, &word)
         }
-        _ => asked(command, &format!("`{matched}` is not known"), "").firm(),
+        _ => needs_confirmation(command, &format!("`{matched}` is not known"), "").always_confirm(),
     }
 }
 
@@ -88,12 +88,12 @@ fn unknown_tool(name: &str, arguments: &[Word], command: &str) -> Part {
         .take(3)
         .cloned()
         .collect();
-    let keyword = keywords::word(&first)
+    let keyword = keywords::destructive_word(&first)
         .or_else(|| keywords::name(name))
-        .or_else(|| keywords::flag(arguments));
+        .or_else(|| keywords::destructive_flag(arguments));
     match keyword {
         Some(word) => destructive(command, &word),
-        None => asked(command, &format!("`{name}` is not known"), ""),
+        None => needs_confirmation(command, &format!("`{name}` is not known"), ""),
     }
 }
 
@@ -107,9 +107,9 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
     let Some((approval, entry)) = registry.look_up(name, &plain, values) else {
         return found;
     };
-    let asks = found.verdict == Verdict::Ask;
+    let needs_confirm = found.verdict == Verdict::Ask;
     // a word that is expanded at run time may not be the approved verb
-    let hidden = words.get(1).is_some_and(|word| word.dynamic);
+    let has_dynamic_verb = words.get(1).is_some_and(|word| word.dynamic);
     let whole_tool = entry.split(' ').nth(1) == Some("*");
     let approved = match approval {
         Approval::Pending if found.tier > Tier::Observe => {
@@ -122,9 +122,12 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
         }
         Approval::Pending => false,
         Approval::Approved => {
-            asks && found.tier < Tier::Destroy && !hidden && !(found.firm && whole_tool)
+            needs_confirm
+                && found.tier < Tier::Destroy
+                && !has_dynamic_verb
+                && !(found.firm && whole_tool)
         }
-        Approval::Exact => asks && found.tier <= Tier::Nudge,
+        Approval::Exact => needs_confirm && found.tier <= Tier::Nudge,
     };
     if approved {
         Part {

@@ -66,8 +66,8 @@ fn replace_variable(text: &str, variable: &str, value: &str) -> String {
     let mut pieces = text.split(variable);
     let mut out = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        let goes_on = piece.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_');
-        out.push_str(if goes_on { variable } else { value });
+        let is_longer_name = piece.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_');
+        out.push_str(if is_longer_name { variable } else { value });
         out.push_str(piece);
     }
     out
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_variable_is_known_by_its_whole_name() {
+    fn a_variable_matches_only_by_its_whole_name() {
         let mut values = Values::default();
         values.record(&[Word::plain("x=rm -rf")]);
         let used = |text: &str| Word {

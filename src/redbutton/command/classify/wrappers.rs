@@ -6,7 +6,7 @@ use crate::redbutton::{
     command::{
         Simple, Word,
         catalog::{Wrapper, catalog},
-        verdict::{Verdict, allowed, asked, part},
+        verdict::{Verdict, allowed, needs_confirmation, part},
         words::{after_flags, joined, strip_syntax, texts},
     },
 };
@@ -19,10 +19,10 @@ pub(in crate::redbutton::command) fn unwrap(
     simple: &Simple,
 ) -> bool {
     let arguments = &words[1..];
-    let known = &catalog().wrapper;
-    if let Some(wrapper) = known
+    let wrappers = &catalog().wrapper;
+    if let Some(wrapper) = wrappers
         .iter()
-        .find(|item| item.names.iter().any(|own| own == name))
+        .find(|item| item.names.iter().any(|alias| alias == name))
     {
         wrapped(classifier, wrapper, name, arguments, simple);
         return true;
@@ -34,13 +34,13 @@ pub(in crate::redbutton::command) fn unwrap(
         "runuser" => shells::runuser(classifier, arguments, simple),
         "at" | "batch" => shells::at(classifier, name, arguments, simple),
         "watch" => watch(classifier, arguments),
-        "sshpass" => classifier.words(after_flags(&["-p", "-f", "-d", "-P"], arguments)),
-        "ssh" | "mosh" | "autossh" => remote_exec::remote(classifier, arguments),
+        "sshpass" => classifier.classify_words(after_flags(&["-p", "-f", "-d", "-P"], arguments)),
+        "ssh" | "mosh" | "autossh" => remote_exec::classify_ssh(classifier, arguments),
         "find" | "gfind" => find::find(classifier, words),
         "ansible" => remote_exec::ansible(classifier, arguments),
         // these two also have verbs of their own, which the catalog classifies
         "git" => {
-            git::programs(classifier, words);
+            git::classify_subcommands(classifier, words);
             return false;
         }
         "tmux" => {
@@ -53,7 +53,7 @@ pub(in crate::redbutton::command) fn unwrap(
         "oc" | "kubectl" | "k" | "kubecolor" | "docker" | "podman" | "nerdctl" | "crictl"
         | "pct" | "qm" | "docker-compose" | "podman-compose" | "virtctl" | "kubectl.exe"
         | "toolbox" | "distrobox" | "lxc" | "incus" | "buildah" | "redbutton" => {
-            return remote_exec::inside(classifier, name, words);
+            return remote_exec::classify_exec(classifier, name, words);
         }
         _ => return shells::builtin(classifier, name, arguments),
     }
@@ -70,7 +70,7 @@ fn wrapped(
     if name == "env"
         && let Some(text) = split_string(arguments)
     {
-        classifier.text(text);
+        classifier.classify_text(text);
         return;
     }
     if runs_nothing(wrapper, name, arguments) {
@@ -82,7 +82,7 @@ fn wrapped(
     let mut rest = after_flags::<&str>(&[], rest);
     if matches!(name, "sudo" | "env") {
         let stripped = strip_syntax(rest);
-        env_prefix::assignments(classifier, &rest[..rest.len() - stripped.len()]);
+        env_prefix::check_assignments(classifier, &rest[..rest.len() - stripped.len()]);
         rest = stripped;
     }
     if rest.is_empty() {
@@ -95,18 +95,18 @@ fn wrapped(
         classifier.report(part(name, verdict, tier, "has no visible command", name));
         return;
     }
-    classifier.words(rest);
+    classifier.classify_words(rest);
     if name.ends_with("xargs") {
-        let own = &arguments[..arguments.len() - rest.len()];
-        xargs::completed(classifier, own, rest, simple.input.as_deref());
+        let own_args = &arguments[..arguments.len() - rest.len()];
+        xargs::classify_with_input(classifier, own_args, rest, simple.input.as_deref());
     }
     if wrapper.line {
-        classifier.text(&joined(rest));
+        classifier.classify_text(&joined(rest));
     }
-    let unknown = |why: &str| why.ends_with("is not known");
+    let unknown = |reason: &str| reason.ends_with("is not known");
     if wrapper.unsure && rest.len() > 1 && classifier.last().is_some_and(|last| unknown(&last.why))
     {
-        classifier.words(&rest[1..]);
+        classifier.classify_words(&rest[1..]);
     }
 }
 
@@ -149,8 +149,12 @@ fn split_string(arguments: &[Word]) -> Option<&str> {
 fn watch(classifier: &mut Classifier, arguments: &[Word]) {
     let rest = after_flags(&["-n", "--interval"], arguments);
     if rest.is_empty() {
-        classifier.report(asked("watch", "has no command to watch", "watch"));
+        classifier.report(needs_confirmation(
+            "watch",
+            "has no command to watch",
+            "watch",
+        ));
     } else {
-        classifier.text(&joined(rest));
+        classifier.classify_text(&joined(rest));
     }
 }

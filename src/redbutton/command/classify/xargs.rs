@@ -3,7 +3,7 @@
 use super::Classifier;
 use crate::redbutton::command::{
     Word,
-    verdict::{Verdict, asked},
+    verdict::{Verdict, needs_confirmation},
     words::{joined, texts},
 };
 
@@ -12,14 +12,14 @@ const PLACEHOLDER: &str = "delete";
 
 /// Classifies `command` with the arguments that xargs adds. `xargs_flags` are the flags of xargs
 /// itself.
-pub(super) fn completed(
+pub(super) fn classify_with_input(
     classifier: &mut Classifier,
-    own: &[Word],
+    xargs_flags: &[Word],
     command: &[Word],
     input: Option<&str>,
 ) {
     let with = |input: &str| -> Vec<Word> {
-        match replacement(own) {
+        match replacement(xargs_flags) {
             Some(replacement) => {
                 let filled = |word: &Word| Word {
                     text: word.text.replace(replacement, input.trim()),
@@ -36,16 +36,16 @@ pub(super) fn completed(
     if let Some(words) = input.map(with)
         && classifier.trial_verdict(&words) == Some(Verdict::Destructive)
     {
-        classifier.words(&words);
+        classifier.classify_words(&words);
     } else if classifier.trial_verdict(&with(PLACEHOLDER)) > classifier.trial_verdict(command) {
-        let why = "what it does comes from its input";
-        classifier.report(asked(&joined(command), why, "xargs").firm());
+        let reason = "what it does comes from its input";
+        classifier.report(needs_confirmation(&joined(command), reason, "xargs").always_confirm());
     }
 }
 
 /// The replacement string of `-I`, if the input is not appended.
-fn replacement(own: &[Word]) -> Option<&str> {
-    let mut flags = texts(own);
+fn replacement(xargs_flags: &[Word]) -> Option<&str> {
+    let mut flags = texts(xargs_flags);
     while let Some(flag) = flags.next() {
         let joined = ["--replace=", "-I", "-i"]
             .iter()

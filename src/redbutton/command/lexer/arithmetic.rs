@@ -10,7 +10,7 @@ impl Lexer {
         if self.peek(0) != Some('(') || self.peek(1) != Some('(') {
             return false;
         }
-        let rest = &self.chars[self.at + 2..];
+        let rest = &self.chars[self.pos + 2..];
         let mut depth = 0_usize;
         for (length, c) in rest.iter().enumerate() {
             match c {
@@ -22,7 +22,7 @@ impl Lexer {
                     let found = closes && is_arithmetic(&expression);
                     if found {
                         self.line.shell = true;
-                        self.at += length + 4;
+                        self.pos += length + 4;
                     }
                     return found;
                 }
@@ -35,15 +35,15 @@ impl Lexer {
 
 /// Whether a text consists of names, numbers and operators in an order that no command has.
 fn is_arithmetic(text: &str) -> bool {
-    let letters = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '$' | '{' | '}');
-    let operators = |c: char| "+-*/%<>=!&|^~?:,()".contains(c);
-    let known = |c: char| letters(c) || operators(c) || matches!(c, ' ' | '\t');
-    if !text.chars().all(known) || text.contains("$(") || !text.contains(operators) {
+    let is_operand_char = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '$' | '{' | '}');
+    let is_operator_char = |c: char| "+-*/%<>=!&|^~?:,()".contains(c);
+    let is_allowed = |c: char| is_operand_char(c) || is_operator_char(c) || matches!(c, ' ' | '\t');
+    if !text.chars().all(is_allowed) || text.contains("$(") || !text.contains(is_operator_char) {
         return false;
     }
     // a POSIX shell has no `((…))` and runs its content
     if text
-        .split(|c| !letters(c))
+        .split(|c| !is_operand_char(c))
         .any(|name| tool::tool(name).is_some())
     {
         return false;
@@ -51,8 +51,8 @@ fn is_arithmetic(text: &str) -> bool {
     // `rm -rf /x` is valid arithmetic too, so require spaces on both sides of an operator
     let words: Vec<&str> = text.split_whitespace().collect();
     words.windows(2).all(|pair| {
-        let whole = |word: &str| word.chars().all(operators);
-        whole(pair[0]) || whole(pair[1])
+        let is_operator = |word: &str| word.chars().all(is_operator_char);
+        is_operator(pair[0]) || is_operator(pair[1])
     })
 }
 

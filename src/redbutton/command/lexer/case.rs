@@ -22,12 +22,12 @@ impl Lexer {
                 if is(case, "case") && is(last, "in") && before.iter().all(is_syntax) =>
             {
                 self.open_cases += 1;
-                self.pattern = true;
+                self.in_pattern = true;
                 self.simple.words.clear();
             }
             [only] if self.open_cases > 0 && is(only, "esac") => {
                 self.open_cases -= 1;
-                self.pattern = false;
+                self.in_pattern = false;
                 self.simple.words.clear();
             }
             _ => {}
@@ -37,20 +37,20 @@ impl Lexer {
     /// `|` between two patterns.
     pub(super) fn next_pattern(&mut self) {
         self.end_word();
-        if self.pattern {
+        if self.in_pattern {
             self.simple.words.clear();
-            self.at += 1;
+            self.pos += 1;
         }
     }
 
     /// `)` after the patterns: what follows is a command.
     pub(super) fn end_pattern(&mut self) {
         self.end_word();
-        if self.pattern {
+        if self.in_pattern {
             self.simple.words.clear();
-            self.pattern = false;
+            self.in_pattern = false;
         }
         self.line.shell = true;
-        self.at += 1;
+        self.pos += 1;
     }
 }

@@ -7,11 +7,11 @@ pub(super) struct HereDocument {
     /// The index of the command that reads the here-document.
     pub(super) command: usize,
     /// The delimiter that ends the body.
-    end: String,
+    delimiter: String,
     /// Whether the delimiter is quoted, so that the body is not expanded.
     literal: bool,
     /// Whether leading tabs are stripped (`<<-`).
-    tabs: bool,
+    strip_tabs: bool,
 }
 
 /// Makes the output of `echo`, or of `cat` with a here-document, the input of the next command in
@@ -47,11 +47,11 @@ fn lex_quoted(body: &str) -> Line {
 impl Lexer {
     /// Parses `<<WORD`, where `WORD` is the delimiter. The body begins on the next line.
     pub(super) fn here_document(&mut self) {
-        self.at += 2;
+        self.pos += 2;
         let tabs = self.peek(0) == Some('-');
-        self.at += usize::from(tabs);
+        self.pos += usize::from(tabs);
         while matches!(self.peek(0), Some(' ' | '\t')) {
-            self.at += 1;
+            self.pos += 1;
         }
         let (mut end, mut literal) = (String::new(), false);
         while let Some(c) = self.peek(0) {
@@ -62,13 +62,13 @@ impl Lexer {
                 }
                 c => end.push(c),
             }
-            self.at += 1;
+            self.pos += 1;
         }
         self.here_documents.push(HereDocument {
             command: self.line.commands.len(),
-            end,
+            delimiter: end,
             literal,
-            tabs,
+            strip_tabs: tabs,
         });
     }
 
@@ -76,17 +76,17 @@ impl Lexer {
         for document in std::mem::take(&mut self.here_documents) {
             let mut body = String::new();
             let mut closed = false;
-            while self.at < self.chars.len() {
-                let rest = &self.chars[self.at..];
+            while self.pos < self.chars.len() {
+                let rest = &self.chars[self.pos..];
                 let width = rest.iter().position(|c| *c == '\n').unwrap_or(rest.len());
                 let line: String = rest[..width].iter().collect();
-                self.at = (self.at + width + 1).min(self.chars.len());
-                let bare = if document.tabs {
+                self.pos = (self.pos + width + 1).min(self.chars.len());
+                let bare = if document.strip_tabs {
                     line.trim_start_matches('\t')
                 } else {
                     line.as_str()
                 };
-                if bare == document.end {
+                if bare == document.delimiter {
                     closed = true;
                     break;
                 }

@@ -75,20 +75,20 @@ pub struct Line {
 pub fn lex(text: &str) -> Line {
     let mut lexer = Lexer {
         chars: text.chars().collect(),
-        at: 0,
+        pos: 0,
         line: Line {
             whole: true,
             ..Line::default()
         },
         simple: Simple::default(),
         word: Word::default(),
-        open: false,
+        in_word: false,
         redirect: None,
         here_string: false,
         here_documents: Vec::new(),
         brackets: 0,
         open_cases: 0,
-        pattern: false,
+        in_pattern: false,
     };
     lexer.run();
     heredoc::connect_pipes(&mut lexer.line.commands);
@@ -97,12 +97,12 @@ pub fn lex(text: &str) -> Line {
 
 struct Lexer {
     chars: Vec<char>,
-    at: usize,
+    pos: usize,
     line: Line,
     simple: Simple,
     word: Word,
     /// Whether a word has begun.
-    open: bool,
+    in_word: bool,
     /// Set if the next word is the target of a redirection; `true` if the redirection writes.
     redirect: Option<bool>,
     /// The next word is a here-string.
@@ -114,12 +114,12 @@ struct Lexer {
     /// `case` statements that are still open.
     open_cases: usize,
     /// The current words are a `case` pattern, not a command.
-    pattern: bool,
+    in_pattern: bool,
 }
 
 impl Lexer {
     fn peek(&self, ahead: usize) -> Option<char> {
-        self.chars.get(self.at + ahead).copied()
+        self.chars.get(self.pos + ahead).copied()
     }
 
     fn run(&mut self) {
@@ -127,7 +127,7 @@ impl Lexer {
             match c {
                 ' ' | '\t' | '\r' => {
                     self.end_word();
-                    self.at += 1;
+                    self.pos += 1;
                 }
                 '\n' => {
                     self.operator(1, false);
@@ -135,42 +135,42 @@ impl Lexer {
                 }
                 ';' => self.semicolon(),
                 '&' => self.ampersand(),
-                '|' if self.pattern => self.next_pattern(),
-                '|' => self.bar(),
+                '|' if self.in_pattern => self.next_pattern(),
+                '|' => self.pipe(),
                 '(' => self.open_bracket(),
                 ')' => self.close_bracket(),
-                '>' | '<' => self.angle(c),
-                '#' if !self.open => self.comment(),
-                '\'' => self.single(),
-                '"' => self.double(),
+                '>' | '<' => self.redirection(c),
+                '#' if !self.in_word => self.comment(),
+                '\'' => self.single_quoted(),
+                '"' => self.double_quoted(),
                 '\\' => self.escape(),
                 '$' => self.dollar(),
                 '`' => self.backquote(),
                 _ => {
-                    self.word.dynamic |= matches!(c, '*' | '?' | '[') || (c == '{' && self.open);
+                    self.word.dynamic |= matches!(c, '*' | '?' | '[') || (c == '{' && self.in_word);
                     self.push(c);
-                    self.at += 1;
+                    self.pos += 1;
                 }
             }
         }
         self.end_command(false);
-        let open = self.redirect.is_some()
+        let is_unfinished = self.redirect.is_some()
             || self.here_string
             || !self.here_documents.is_empty()
             || self.brackets + self.open_cases > 0;
-        self.line.whole &= !open;
+        self.line.whole &= !is_unfinished;
     }
 
     fn push(&mut self, c: char) {
-        self.open = true;
+        self.in_word = true;
         self.word.text.push(c);
     }
 
     fn end_word(&mut self) {
-        if !self.open {
+        if !self.in_word {
             return;
         }
-        self.open = false;
+        self.in_word = false;
         let word = std::mem::take(&mut self.word);
         if std::mem::take(&mut self.here_string) {
             self.simple.input = Some(word.text);
@@ -190,9 +190,9 @@ impl Lexer {
 
     fn end_command(&mut self, piped_next: bool) {
         self.end_word();
-        if self.pattern && !self.simple.words.is_empty() {
+        if self.in_pattern && !self.simple.words.is_empty() {
             // the pattern was never closed, so its words may be a command
-            self.pattern = false;
+            self.in_pattern = false;
             self.line.whole = false;
         }
         let simple = std::mem::take(&mut self.simple);
@@ -208,17 +208,17 @@ impl Lexer {
     fn operator(&mut self, width: usize, pipe: bool) {
         self.line.shell = true;
         self.end_command(pipe);
-        self.at += width;
+        self.pos += width;
     }
 
-    fn bar(&mut self) {
+    fn pipe(&mut self) {
         match self.peek(1) {
             Some('|') => self.operator(2, false),
             Some('&') => self.operator(2, true),
             _ => {
                 self.line.pipes += 1;
                 self.end_command(true);
-                self.at += 1;
+                self.pos += 1;
             }
         }
     }
@@ -229,24 +229,24 @@ impl Lexer {
         self.operator(1, false);
         if ends && self.open_cases > 0 {
             while matches!(self.peek(0), Some(';' | '&')) {
-                self.at += 1;
+                self.pos += 1;
             }
-            self.pattern = true;
+            self.in_pattern = true;
         }
     }
 
     fn open_bracket(&mut self) {
-        if self.simple.words.iter().all(is_syntax) && !self.open && self.skip_arithmetic() {
+        if self.simple.words.iter().all(is_syntax) && !self.in_word && self.skip_arithmetic() {
             return;
         }
-        if !self.pattern {
+        if !self.in_pattern {
             self.brackets += 1;
         }
         self.operator(1, false);
     }
 
     fn close_bracket(&mut self) {
-        if self.pattern {
+        if self.in_pattern {
             self.end_pattern();
             return;
         }
@@ -262,9 +262,9 @@ impl Lexer {
             self.end_word();
             self.line.shell = true;
             self.redirect = Some(true);
-            self.at += 2;
+            self.pos += 2;
             if self.peek(0) == Some('>') {
-                self.at += 1;
+                self.pos += 1;
             }
         } else {
             let width = usize::from(self.peek(1) == Some('&')) + 1;
@@ -273,40 +273,40 @@ impl Lexer {
     }
 
     /// `>`, `>>`, `>|`, `<`, `<<<`, `<<`, `<>`, `>&1`, `<(…)`, `>(…)`, with a number before it.
-    fn angle(&mut self, c: char) {
+    fn redirection(&mut self, c: char) {
         self.line.shell = true;
         if self.peek(1) == Some('(') {
-            self.at += 2;
+            self.pos += 2;
             let inner = self.until_close();
             self.line.nested.push(inner);
-            self.open = true;
+            self.in_word = true;
             self.word.dynamic = true;
             self.word.text.push_str("/dev/fd/63");
             return;
         }
-        if self.open
+        if self.in_word
             && !self.word.quoted
             && self.word.text.chars().all(|digit| digit.is_ascii_digit())
         {
             self.word = Word::default();
-            self.open = false;
+            self.in_word = false;
         }
         self.end_word();
         if c == '<' && self.peek(1) == Some('<') {
             if self.peek(2) == Some('<') {
-                self.at += 3;
+                self.pos += 3;
                 self.here_string = true;
             } else {
                 self.here_document();
             }
             return;
         }
-        self.at += 1;
+        self.pos += 1;
         let mut writes = c == '>';
         while let Some(next @ ('>' | '<' | '|' | '&')) = self.peek(0) {
             writes |= next == '>';
             if next == '&' {
-                self.at += 1;
+                self.pos += 1;
                 if self
                     .peek(0)
                     .is_some_and(|digit| digit.is_ascii_digit() || digit == '-')
@@ -315,13 +315,13 @@ impl Lexer {
                         .peek(0)
                         .is_some_and(|digit| digit.is_ascii_digit() || digit == '-')
                     {
-                        self.at += 1;
+                        self.pos += 1;
                     }
                     return;
                 }
                 break;
             }
-            self.at += 1;
+            self.pos += 1;
         }
         self.redirect = Some(writes);
     }
@@ -329,7 +329,7 @@ impl Lexer {
     fn comment(&mut self) {
         self.line.shell = true;
         while self.peek(0).is_some_and(|c| c != '\n') {
-            self.at += 1;
+            self.pos += 1;
         }
     }
 }

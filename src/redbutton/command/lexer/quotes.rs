@@ -3,9 +3,9 @@
 use super::Lexer;
 
 impl Lexer {
-    pub(super) fn single(&mut self) {
-        self.at += 1;
-        self.open = true;
+    pub(super) fn single_quoted(&mut self) {
+        self.pos += 1;
+        self.in_word = true;
         self.word.quoted = true;
         loop {
             match self.peek(0) {
@@ -16,14 +16,14 @@ impl Lexer {
                     return;
                 }
             }
-            self.at += 1;
+            self.pos += 1;
         }
-        self.at += 1;
+        self.pos += 1;
     }
 
-    pub(super) fn double(&mut self) {
-        self.at += 1;
-        self.open = true;
+    pub(super) fn double_quoted(&mut self) {
+        self.pos += 1;
+        self.in_word = true;
         self.word.quoted = true;
         loop {
             match self.peek(0) {
@@ -38,13 +38,13 @@ impl Lexer {
                         }
                         None => self.line.whole = false,
                     }
-                    self.at += 2;
+                    self.pos += 2;
                 }
                 Some('$') => self.dollar(),
                 Some('`') => self.backquote(),
                 Some(c) => {
                     self.push(c);
-                    self.at += 1;
+                    self.pos += 1;
                 }
                 None => {
                     self.line.whole = false;
@@ -52,7 +52,7 @@ impl Lexer {
                 }
             }
         }
-        self.at += 1;
+        self.pos += 1;
     }
 
     pub(super) fn escape(&mut self) {
@@ -64,29 +64,29 @@ impl Lexer {
             }
             None => self.line.whole = false,
         }
-        self.at += 2;
+        self.pos += 2;
     }
 
     pub(super) fn dollar(&mut self) {
         match self.peek(1) {
             Some('(') => {
                 self.line.shell = true;
-                self.at += 1;
-                self.open = true;
+                self.pos += 1;
+                self.in_word = true;
                 if self.skip_arithmetic() {
                     self.word.dynamic = true;
                     self.word.text.push_str("$(())");
                     return;
                 }
-                self.at += 1;
+                self.pos += 1;
                 let inner = self.until_close();
                 self.word.dynamic = true;
                 self.word.text.push_str("$()");
                 self.line.nested.push(inner);
             }
-            Some('\'') if !self.word.quoted || !self.open => {
+            Some('\'') if !self.word.quoted || !self.in_word => {
                 self.line.shell = true;
-                self.at += 2;
+                self.pos += 2;
                 self.ansi_c_quote();
             }
             Some(c)
@@ -96,30 +96,30 @@ impl Lexer {
                 self.line.shell = true;
                 self.word.dynamic = true;
                 self.push('$');
-                self.at += 1;
+                self.pos += 1;
             }
             _ => {
                 self.push('$');
-                self.at += 1;
+                self.pos += 1;
             }
         }
     }
 
     /// ANSI-C quoting, as in `$'\x72\155'`.
     fn ansi_c_quote(&mut self) {
-        self.open = true;
+        self.in_word = true;
         self.word.quoted = true;
         let mut body = Vec::new();
         loop {
             match self.peek(0) {
                 Some('\'') => break,
                 Some('\\') => {
-                    self.at += 1;
+                    self.pos += 1;
                     body.push(self.ansi_c_escape());
                 }
                 Some(c) => {
                     body.push(Some(c));
-                    self.at += 1;
+                    self.pos += 1;
                 }
                 None => {
                     self.line.whole = false;
@@ -127,7 +127,7 @@ impl Lexer {
                 }
             }
         }
-        self.at += 1;
+        self.pos += 1;
         for letter in body {
             match letter {
                 Some(c) => self.push(c),
@@ -138,8 +138,8 @@ impl Lexer {
 
     fn ansi_c_escape(&mut self) -> Option<char> {
         let c = self.peek(0)?;
-        self.at += 1;
-        let (radix, most) = match c {
+        self.pos += 1;
+        let (radix, max_digits) = match c {
             'n' => return Some('\n'),
             't' => return Some('\t'),
             'r' => return Some('\r'),
@@ -148,25 +148,25 @@ impl Lexer {
             'u' => (16, 4),
             'U' => (16, 8),
             '0'..='7' => {
-                self.at -= 1;
+                self.pos -= 1;
                 (8, 3)
             }
             _ => return None,
         };
         let mut value = 0;
-        for _ in 0..most {
+        for _ in 0..max_digits {
             let Some(digit) = self.peek(0).and_then(|c| c.to_digit(radix)) else {
                 break;
             };
             value = value * radix + digit;
-            self.at += 1;
+            self.pos += 1;
         }
         char::from_u32(value).filter(|c| *c != '\0')
     }
 
     pub(super) fn backquote(&mut self) {
         self.line.shell = true;
-        self.at += 1;
+        self.pos += 1;
         let mut inner = String::new();
         loop {
             match self.peek(0) {
@@ -175,11 +175,11 @@ impl Lexer {
                     if let Some(c) = self.peek(1) {
                         inner.push(c);
                     }
-                    self.at += 2;
+                    self.pos += 2;
                 }
                 Some(c) => {
                     inner.push(c);
-                    self.at += 1;
+                    self.pos += 1;
                 }
                 None => {
                     self.line.whole = false;
@@ -187,8 +187,8 @@ impl Lexer {
                 }
             }
         }
-        self.at += 1;
-        self.open = true;
+        self.pos += 1;
+        self.in_word = true;
         self.word.dynamic = true;
         self.word.text.push_str("$()");
         self.line.nested.push(inner);
@@ -196,29 +196,29 @@ impl Lexer {
 
     /// The text up to the matching closing parenthesis.
     pub(super) fn until_close(&mut self) -> String {
-        let start = self.at;
+        let start = self.pos;
         let mut depth = 1;
         let mut quote: Option<char> = None;
         while let Some(c) = self.peek(0) {
             match (quote, c) {
                 (Some('\''), '\'') | (Some('"'), '"') => quote = None,
                 (None, '\'' | '"') => quote = Some(c),
-                (Some('"') | None, '\\') => self.at += 1,
+                (Some('"') | None, '\\') => self.pos += 1,
                 (None, '(') => depth += 1,
                 (None, ')') => {
                     depth -= 1;
                     if depth == 0 {
-                        let inner = self.chars[start..self.at].iter().collect();
-                        self.at += 1;
+                        let inner = self.chars[start..self.pos].iter().collect();
+                        self.pos += 1;
                         return inner;
                     }
                 }
                 _ => {}
             }
-            self.at += 1;
+            self.pos += 1;
         }
         self.line.whole = false;
-        self.at = self.at.min(self.chars.len());
-        self.chars[start.min(self.at)..self.at].iter().collect()
+        self.pos = self.pos.min(self.chars.len());
+        self.chars[start.min(self.pos)..self.pos].iter().collect()
     }
 }

@@ -5,14 +5,14 @@ use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, Profile, Selector, Time},
     inventory::Inventory,
     redbutton::{
-        Fact, Plan, Refusal, SyncOptions, Target, Unsaved, Verb, Weight,
+        Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Refusal, SyncOptions, Target,
         model::app_preview::{Preview, TypedFlags},
-        planner::{argocd::named, plan_apps},
+        planner::{argocd::qualified_name, plan_apps},
     },
 };
 
 /// A placeholder ID for the deployment before the last one, the default target of a rollback.
-const BEFORE: i64 = -1;
+const PREVIOUS_DEPLOYMENT: i64 = -1;
 
 /// Flags that change neither the server nor what is deleted.
 const NEUTRAL: [&str; 14] = [
@@ -59,8 +59,8 @@ const OTHER_MANIFESTS: [&str; 6] = [
 
 /// A parsed `argocd app` command.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Meaning<'l> {
-    verb: Option<Verb>,
+struct AppCommand<'l> {
+    verb: Option<Action>,
     apps: Vec<&'l str>,
     selector: Option<Selector>,
     projects: Vec<&'l str>,
@@ -71,19 +71,19 @@ struct Meaning<'l> {
     flags: TypedFlags,
 }
 
-impl Meaning<'_> {
-    fn names(&self, name: &str, app: &App) -> bool {
-        let own = (app.namespace_there(), &*app.meta.key.name);
+impl AppCommand<'_> {
+    fn refers_to(&self, name: &str, app: &App) -> bool {
+        let actual = (app.namespace_there(), &*app.meta.key.name);
         match name.split_once('/').or(self.namespace.zip(Some(name))) {
-            Some(qualified) => qualified == own,
-            None => named(app) == name,
+            Some(qualified) => qualified == actual,
+            None => qualified_name(app) == name,
         }
     }
 
-    fn may_delete(&self, verb: Verb) -> bool {
+    fn may_delete(&self, action: Action) -> bool {
         self.flags.prune
-            || verb == Verb::Delete { alone: false }
-            || matches!(verb, Verb::Sync(options) if (options.prune || options.force) && !options.dry_run)
+            || action == Action::Delete { alone: false }
+            || matches!(action, Action::Sync(options) if (options.prune || options.force) && !options.dry_run)
     }
 
     fn has_filter(&self) -> bool {
@@ -106,15 +106,15 @@ pub(super) fn plan_of(
     profile: &Profile,
     now: Time,
 ) -> Option<Result<Plan, Refusal>> {
-    let meaning = read(line)?;
-    let mut verb = meaning.verb?;
+    let command = parse(line)?;
+    let mut action = command.verb?;
     let all = || inventory.apps.iter();
-    let mut apps: Vec<_> = all().filter(|app| meaning.selects(app)).collect();
+    let mut apps: Vec<_> = all().filter(|app| command.selects(app)).collect();
     let mut unknown = Vec::new();
-    for name in &meaning.apps {
-        let mut called = all().filter(|app| meaning.names(name, app));
-        match (called.next(), called.next()) {
-            (Some(app), None) if meaning.selects(app) => {}
+    for name in &command.apps {
+        let mut matching = all().filter(|app| command.refers_to(name, app));
+        match (matching.next(), matching.next()) {
+            (Some(app), None) if command.selects(app) => {}
             (Some(app), None) => apps.push(app),
             // it is not known which Argo CD instance the CLI is logged in to
             (Some(_), Some(_)) => return None,
@@ -124,72 +124,80 @@ pub(super) fn plan_of(
             }
         }
     }
-    if inventory.apps.iter().next().is_none() && meaning.may_delete(verb) {
-        return Some(Ok(unseen_plan(&meaning, verb, inventory)));
+    if inventory.apps.iter().next().is_none() && command.may_delete(action) {
+        return Some(Ok(plan_without_apps(&command, action, inventory)));
     }
     if apps.is_empty() {
-        let none = || Refusal::Unseen("such application".into());
-        return Some(Err(unknown.pop().unwrap_or_else(none)));
+        let no_match = || Refusal::Unseen("such application".into());
+        return Some(Err(unknown.pop().unwrap_or_else(no_match)));
     }
-    if let (Verb::Rollback(BEFORE), [app]) = (verb, apps.as_slice()) {
-        verb = Verb::Rollback(app.history.iter().rev().nth(1)?.id);
+    if let (Action::Rollback(PREVIOUS_DEPLOYMENT), [app]) = (action, apps.as_slice()) {
+        action = Action::Rollback(app.history.iter().rev().nth(1)?.id);
     }
     // a pattern or an exclusion counts as the whole application
     let resources = match apps.as_slice() {
-        [app] => chosen(app, &meaning.resources).unwrap_or_default(),
+        [app] => resolve_resources(app, &command.resources).unwrap_or_default(),
         _ => Vec::new(),
     };
     let objects = apps.into_iter().map(|app| {
         let mut preview = Preview {
-            typed: meaning.flags,
+            typed: command.flags,
             ..Preview::default()
         };
-        preview.typed.other_manifests |= deletes_from_unseen_commit(verb, app);
+        preview.typed.other_manifests |= deletes_from_unseen_commit(action, app);
         // The preflight refuses a busy application. Without a plan, the command would run unchecked.
         let app = App {
-            operation_filed: app.operation_filed && !verb.deploys(),
+            operation_filed: app.operation_filed && !action.deploys(),
             ..App::clone(app)
         };
         (Object::App(app.into()), preview)
     });
-    let planned = plan_apps(inventory, profile, verb, objects.collect(), &resources, now);
+    let planned = plan_apps(
+        inventory,
+        profile,
+        action,
+        objects.collect(),
+        &resources,
+        now,
+    );
     Some(planned.map(|mut plan| {
         let missing = unknown.iter().map(ToString::to_string);
-        plan.impact
-            .extend(missing.map(|text| Fact::new(Weight::Caution, text).of_whole()));
+        plan.impact.extend(
+            missing.map(|text| ImpactLine::new(ImpactLevel::Caution, text).for_whole_change()),
+        );
         plan
     }))
 }
 
 /// Plans a command that deletes something when no application could be read.
-fn unseen_plan(meaning: &Meaning<'_>, verb: Verb, inventory: &Inventory) -> Plan {
-    let name = meaning.apps.first().unwrap_or(&"applications");
+fn plan_without_apps(command: &AppCommand<'_>, action: Action, inventory: &Inventory) -> Plan {
+    let name = command.apps.first().unwrap_or(&"applications");
     let object = ObjectRef::new(Kind::App.as_str(), "", name);
     let scope = format!("resource={}", object.short());
-    let mut plan = Plan::new(verb, inventory.identity.context.to_string());
+    let mut plan = Plan::new(action, inventory.identity.context.to_string());
     plan.targets.push(Target::new(object, "", ""));
-    plan.require_override(Unsaved::Lost);
+    plan.require_override(DataAtRisk::Lost);
     let text =
         "data may be deleted, and its backups are not checked: no Argo CD application was read";
-    plan.fact(Weight::Loss, text);
-    plan.weighed(scope)
+    plan.add_impact(ImpactLevel::Loss, text);
+    plan.finish(scope)
 }
 
 /// With auto-sync on, the command syncs the newest commit, which only the API can show.
-fn deletes_from_unseen_commit(verb: Verb, app: &App) -> bool {
-    matches!(verb, Verb::Sync(options) if options.prune || options.force)
+fn deletes_from_unseen_commit(action: Action, app: &App) -> bool {
+    matches!(action, Action::Sync(options) if options.prune || options.force)
         && app.auto_sync.is_some()
         && app.via == AppVia::Kubernetes
 }
 
-fn read(line: &[String]) -> Option<Meaning<'_>> {
+fn parse(line: &[String]) -> Option<AppCommand<'_>> {
     let words: Vec<&str> = line.iter().map(String::as_str).collect();
     let ["argocd", "app", verb, rest @ ..] = words.as_slice() else {
         return None;
     };
     let mut options = SyncOptions::APPLY;
-    let (mut policy, mut alone) = (None, false);
-    let mut meaning = Meaning::default();
+    let (mut policy, mut orphans) = (None, false);
+    let mut command = AppCommand::default();
     let mut rest = rest.iter().copied();
     while let Some(word) = rest.next() {
         let (flag, value) = match word.split_once('=') {
@@ -199,60 +207,62 @@ fn read(line: &[String]) -> Option<Meaning<'_>> {
         let is_on = !matches!(value, Some("0" | "f" | "F" | "false" | "FALSE" | "False"));
         let mut value = || value.or_else(|| rest.next());
         match (*verb, flag) {
-            (_, name) if !name.starts_with('-') => meaning.apps.push(word),
+            (_, name) if !name.starts_with('-') => command.apps.push(word),
             ("sync", "--prune") => options.prune = is_on,
             ("sync", "--force") => options.force = is_on,
             ("sync", "--replace") => options.replace = is_on,
             ("sync", "--dry-run") => options.dry_run = is_on,
-            ("sync", "--resource") => meaning.resources.push(value()?),
+            ("sync", "--resource") => command.resources.push(value()?),
             // resources by label: the plan covers all of them
             ("sync", "--label") => drop(value()?),
-            ("sync", "--project") => meaning.projects.push(value()?),
-            ("sync", "--retry-refresh") => meaning.flags.other_manifests |= is_on,
+            ("sync", "--project") => command.projects.push(value()?),
+            ("sync", "--retry-refresh") => command.flags.other_manifests |= is_on,
             ("sync", _) if OTHER_MANIFESTS.contains(&flag) => {
                 value()?;
-                meaning.flags.other_manifests = true;
+                command.flags.other_manifests = true;
             }
             ("sync" | "delete", "-l" | "--selector") => {
-                meaning.selector = Some(selector(value()?)?)
+                command.selector = Some(selector(value()?)?)
             }
-            ("rollback", "--prune") | ("set", "--auto-prune") => meaning.flags.prune = is_on,
-            ("delete", "--cascade") => alone = !is_on,
+            ("rollback", "--prune") | ("set", "--auto-prune") => command.flags.prune = is_on,
+            ("delete", "--cascade") => orphans = !is_on,
             ("set", "--sync-policy") => policy = Some(value()?),
             // for `set`, `-p` changes a parameter of the source
             ("set", "-p") => return None,
-            (_, "-N" | "--app-namespace") => meaning.namespace = Some(value()?),
+            (_, "-N" | "--app-namespace") => command.namespace = Some(value()?),
             _ if NEUTRAL.contains(&flag) => {}
             _ if NEUTRAL_WITH_VALUE.contains(&flag) => drop(value()?),
             _ => return None,
         }
     }
-    meaning.flags.drops_settings = policy.is_some();
-    meaning.verb = Some(match (*verb, policy) {
-        ("sync", _) => Verb::Sync(options),
-        ("terminate-op", _) => Verb::Terminate,
-        ("confirm-deletion", _) => Verb::ApproveDeletion,
-        ("delete", _) => Verb::Delete { alone },
-        ("rollback", _) if meaning.apps.len() == 1 => Verb::Rollback(BEFORE),
-        ("rollback", _) => Verb::Rollback(meaning.apps.pop()?.parse().ok()?),
-        ("set", Some("none" | "manual")) => Verb::AutoSync(false),
-        ("set", Some("auto" | "automated" | "automatic")) => Verb::AutoSync(true),
+    command.flags.drops_settings = policy.is_some();
+    command.verb = Some(match (*verb, policy) {
+        ("sync", _) => Action::Sync(options),
+        ("terminate-op", _) => Action::Terminate,
+        ("confirm-deletion", _) => Action::ApproveDeletion,
+        ("delete", _) => Action::Delete { alone: orphans },
+        ("rollback", _) if command.apps.len() == 1 => Action::Rollback(PREVIOUS_DEPLOYMENT),
+        ("rollback", _) => Action::Rollback(command.apps.pop()?.parse().ok()?),
+        ("set", Some("none" | "manual")) => Action::AutoSync(false),
+        ("set", Some("auto" | "automated" | "automatic")) => Action::AutoSync(true),
         _ => return None,
     });
-    (!meaning.apps.is_empty() || meaning.has_filter()).then_some(meaning)
+    (!command.apps.is_empty() || command.has_filter()).then_some(command)
 }
 
 /// Resolves `--resource` arguments to the application's resources.
-fn chosen(app: &App, typed: &[&str]) -> Option<Vec<AppResource>> {
+fn resolve_resources(app: &App, typed: &[&str]) -> Option<Vec<AppResource>> {
     let find = |typed: &&str| {
         let mut parts = typed.splitn(3, ':');
-        let (group, kind, place) = (parts.next()?, parts.next()?, parts.next()?);
-        let (namespace, name) = place.split_once('/').unwrap_or(("", place));
-        let is_meant = |one: &&AppResource| {
-            (&*one.group, &*one.kind, &*one.name) == (group, kind, name)
-                && (namespace.is_empty() || &*one.namespace == namespace)
+        let (group, kind, qualified_name) = (parts.next()?, parts.next()?, parts.next()?);
+        let (namespace, name) = qualified_name
+            .split_once('/')
+            .unwrap_or(("", qualified_name));
+        let is_match = |resource: &&AppResource| {
+            (&*resource.group, &*resource.kind, &*resource.name) == (group, kind, name)
+                && (namespace.is_empty() || &*resource.namespace == namespace)
         };
-        app.resources.iter().find(is_meant).cloned()
+        app.resources.iter().find(is_match).cloned()
     };
     typed.iter().map(find).collect()
 }
@@ -262,44 +272,52 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_console_does_too_is_understood() {
+    fn commands_with_an_equivalent_action_are_parsed() {
         let prune = SyncOptions {
             prune: true,
             ..SyncOptions::APPLY
         };
-        for (line, verb, apps) in [
+        for (line, action, apps) in [
             (
                 "argocd app sync a b --prune",
-                Verb::Sync(prune),
+                Action::Sync(prune),
                 &["a", "b"][..],
             ),
-            ("argocd app rollback a 7", Verb::Rollback(7), &["a"]),
-            ("argocd app rollback a", Verb::Rollback(BEFORE), &["a"]),
-            ("argocd app terminate-op a", Verb::Terminate, &["a"]),
+            ("argocd app rollback a 7", Action::Rollback(7), &["a"]),
+            (
+                "argocd app rollback a",
+                Action::Rollback(PREVIOUS_DEPLOYMENT),
+                &["a"],
+            ),
+            ("argocd app terminate-op a", Action::Terminate, &["a"]),
             (
                 "argocd app delete a -y --cascade=false",
-                Verb::Delete { alone: true },
+                Action::Delete { alone: true },
                 &["a"],
             ),
             (
                 "argocd app confirm-deletion a",
-                Verb::ApproveDeletion,
+                Action::ApproveDeletion,
                 &["a"],
             ),
             (
                 "argocd app set a --sync-policy none",
-                Verb::AutoSync(false),
+                Action::AutoSync(false),
                 &["a"],
             ),
             (
                 "argocd app set a --sync-policy=automated",
-                Verb::AutoSync(true),
+                Action::AutoSync(true),
                 &["a"],
             ),
         ] {
             let words = shlex::split(line).unwrap();
-            let meaning = read(&words).unwrap();
-            assert_eq!((meaning.verb, &*meaning.apps), (Some(verb), apps), "{line}");
+            let command = parse(&words).unwrap();
+            assert_eq!(
+                (command.verb, &*command.apps),
+                (Some(action), apps),
+                "{line}"
+            );
         }
         for line in [
             "argocd app sync",
@@ -309,7 +327,7 @@ mod tests {
             "argocd cluster rm a",
         ] {
             let words = shlex::split(line).unwrap();
-            assert_eq!(read(&words), None, "{line}");
+            assert_eq!(parse(&words), None, "{line}");
         }
     }
 }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::kubectl_args::{DROPS_SCRATCH, FORCE, SPARES_SETS, Typed};
+use super::kubectl_args::{DELETE_EMPTYDIR_DATA, FORCE, IGNORE_DAEMONSETS, KubectlCommand};
 use crate::{
     domain::{ObjectRef, Profile, Time, counted},
     inventory::Inventory,
-    redbutton::{Plan, Refusal, Verb, Weight, planner::plan_typed},
+    redbutton::{Action, ImpactLevel, Plan, Refusal, planner::plan_typed},
 };
 
 /// The plan of a command. `None` if the command or one of its flags is not known.
@@ -16,31 +16,31 @@ pub(super) fn plan_of(
     profile: &Profile,
     now: Time,
 ) -> Option<Result<Plan, Refusal>> {
-    let typed = Typed::read(line)?;
-    let (mut verb, objects) = typed.meaning(inventory)?;
+    let typed = KubectlCommand::parse(line)?;
+    let (mut action, objects) = typed.resolve(inventory)?;
     let Some(first) = objects.first() else {
         return Some(Err(Refusal::Unseen("such object".into())));
     };
     let mut facts = Vec::new();
     if typed.has(FORCE) {
-        facts.push((Weight::Loss, of_force(verb).to_owned()));
+        facts.push((ImpactLevel::Loss, force_warning(action).to_owned()));
     }
-    if verb == Verb::Drain
-        && let Some(why) = refused(&typed, inventory, first)
+    if action == Action::Drain
+        && let Some(reason) = missing_drain_flags(&typed, inventory, first)
     {
-        let text = format!("the command only cordons the node and then fails: {why}");
-        facts = vec![(Weight::Caution, text)];
-        verb = Verb::Cordon;
+        let text = format!("the command only cordons the node and then fails: {reason}");
+        facts = vec![(ImpactLevel::Caution, text)];
+        action = Action::Cordon;
     }
     let kinds: BTreeSet<&str> = objects.iter().map(|object| &*object.kind).collect();
     for kind in kinds.into_iter().filter(|kind| !inventory.is_listed(kind)) {
         let text = format!("objects of kind {kind} were not read, or their list is out of date");
-        facts.push((Weight::Unknown, text));
+        facts.push((ImpactLevel::Unknown, text));
     }
-    let planned = plan_rest(inventory, profile, verb, objects, now);
+    let planned = plan_remaining(inventory, profile, action, objects, now);
     Some(planned.map(|mut plan| {
         for (weight, text) in facts {
-            plan.fact(weight, text);
+            plan.add_impact(weight, text);
         }
         plan
     }))
@@ -48,42 +48,42 @@ pub(super) fn plan_of(
 
 /// Plans for the objects that still exist. A deleted or terminating object must not hide the impact
 /// on the others.
-fn plan_rest(
+fn plan_remaining(
     inventory: &Inventory,
     profile: &Profile,
-    verb: Verb,
+    action: Action,
     mut objects: Vec<ObjectRef>,
     now: Time,
 ) -> Result<Plan, Refusal> {
-    let mut aside: Vec<Refusal> = Vec::new();
+    let mut skipped: Vec<Refusal> = Vec::new();
     loop {
-        let refusal = match plan_typed(inventory, profile, verb, &objects, now) {
+        let refusal = match plan_typed(inventory, profile, action, &objects, now) {
             Ok(mut plan) => {
-                for refusal in aside {
-                    plan.fact(Weight::Caution, refusal.to_string());
+                for refusal in skipped {
+                    plan.add_impact(ImpactLevel::Caution, refusal.to_string());
                 }
                 return Ok(plan);
             }
             Err(refusal) => refusal,
         };
-        let (Refusal::Gone(one) | Refusal::Going(one, ..)) = &refusal else {
+        let (Refusal::Gone(missing) | Refusal::Going(missing, ..)) = &refusal else {
             return Err(refusal);
         };
-        objects.retain(|object| object != one);
+        objects.retain(|object| object != missing);
         if objects.is_empty() {
             return Err(refusal);
         }
-        aside.push(refusal);
+        skipped.push(refusal);
     }
 }
 
 /// The additional risk of `--force`.
-const fn of_force(verb: Verb) -> &'static str {
-    match verb {
-        Verb::Drain => {
+const fn force_warning(action: Action) -> &'static str {
+    match action {
+        Action::Drain => {
             "--force: pods without a controller are deleted too, and will not be recreated"
         }
-        Verb::Stop | Verb::RestartMachine => {
+        Action::Stop | Action::RestartMachine => {
             "--force: the guest is powered off as in a power failure: data not yet written to disk is lost"
         }
         _ => "--force: termination is not awaited, so its processes may keep running",
@@ -91,28 +91,32 @@ const fn of_force(verb: Verb) -> &'static str {
 }
 
 /// Returns why a drain would fail as typed: the missing flags that the node's pods require.
-fn refused(typed: &Typed, inventory: &Inventory, node: &ObjectRef) -> Option<String> {
-    let drops_scratch = typed.has(DROPS_SCRATCH) || typed.has("--delete-local-data");
-    let (mut of_sets, mut with_scratch, mut alone) = (0, 0, 0);
+fn missing_drain_flags(
+    typed: &KubectlCommand,
+    inventory: &Inventory,
+    node: &ObjectRef,
+) -> Option<String> {
+    let deletes_empty_dirs = typed.has(DELETE_EMPTYDIR_DATA) || typed.has("--delete-local-data");
+    let (mut daemon_set_pods, mut empty_dir_pods, mut unmanaged_pods) = (0, 0, 0);
     let pods = inventory.pods_on(&node.key.name);
     for pod in pods.filter(|pod| !pod.is_finished()) {
         let owner = pod.meta.controller();
         if owner.is_some_and(|owner| &*owner.kind == "DaemonSet") {
-            of_sets += usize::from(!typed.has(SPARES_SETS));
+            daemon_set_pods += usize::from(!typed.has(IGNORE_DAEMONSETS));
         } else if !pod.stays_with_node() {
-            with_scratch += usize::from(!drops_scratch && pod.has_scratch());
-            alone += usize::from(!typed.has(FORCE) && owner.is_none());
+            empty_dir_pods += usize::from(!deletes_empty_dirs && pod.has_scratch());
+            unmanaged_pods += usize::from(!typed.has(FORCE) && owner.is_none());
         }
     }
-    let wants = [
-        (of_sets, "of DaemonSets", SPARES_SETS),
-        (with_scratch, "with an emptyDir", DROPS_SCRATCH),
-        (alone, "without a controller", FORCE),
+    let missing = [
+        (daemon_set_pods, "of DaemonSets", IGNORE_DAEMONSETS),
+        (empty_dir_pods, "with an emptyDir", DELETE_EMPTYDIR_DATA),
+        (unmanaged_pods, "without a controller", FORCE),
     ];
-    let wants = wants.into_iter().filter(|(count, ..)| *count > 0);
-    let wants = wants.map(|(count, which, flag)| {
+    let missing = missing.into_iter().filter(|(count, ..)| *count > 0);
+    let missing = missing.map(|(count, description, flag)| {
         let pods = counted(count, "pod");
-        format!("{flag} is missing for {pods} {which}")
+        format!("{flag} is missing for {pods} {description}")
     });
-    Some(wants.collect::<Vec<_>>().join(", ")).filter(|why| !why.is_empty())
+    Some(missing.collect::<Vec<_>>().join(", ")).filter(|message| !message.is_empty())
 }

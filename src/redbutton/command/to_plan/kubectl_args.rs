@@ -4,7 +4,7 @@ use super::{resources::Scope, selector::selector};
 use crate::{
     domain::{Kind, ObjectRef, Selector},
     inventory::Inventory,
-    redbutton::{Verb, planner::impact::ownership::deletes_resources},
+    redbutton::{Action, planner::impact::ownership::deletes_resources},
 };
 
 /// Boolean flags that are either neutral or handled here.
@@ -13,8 +13,8 @@ const SWITCHES: [&str; 10] = [
     "--now",
     FORCE,
     "--ignore-not-found",
-    SPARES_SETS,
-    DROPS_SCRATCH,
+    IGNORE_DAEMONSETS,
+    DELETE_EMPTYDIR_DATA,
     // the deprecated name
     "--delete-local-data",
     "--all",
@@ -22,8 +22,8 @@ const SWITCHES: [&str; 10] = [
     "-A",
 ];
 pub(super) const FORCE: &str = "--force";
-pub(super) const SPARES_SETS: &str = "--ignore-daemonsets";
-pub(super) const DROPS_SCRATCH: &str = "--delete-emptydir-data";
+pub(super) const IGNORE_DAEMONSETS: &str = "--ignore-daemonsets";
+pub(super) const DELETE_EMPTYDIR_DATA: &str = "--delete-emptydir-data";
 
 /// Flags with a value that do not change which objects a command affects.
 const NEUTRAL: [&str; 8] = [
@@ -39,21 +39,21 @@ const NEUTRAL: [&str; 8] = [
 
 /// A parsed command.
 #[derive(Default)]
-pub(in crate::redbutton::command) struct Typed {
+pub(in crate::redbutton::command) struct KubectlCommand {
     tool: String,
     words: Vec<String>,
     namespace: Option<String>,
     replicas: Option<i32>,
     selector: Option<Selector>,
     /// Whether dependents are orphaned.
-    is_alone: bool,
+    orphans: bool,
     /// Switches that are on.
     switches: Vec<String>,
 }
 
-impl Typed {
+impl KubectlCommand {
     /// Parses a command. Returns `None` if an unknown flag may change which objects it affects.
-    pub(in crate::redbutton::command) fn read(line: &[String]) -> Option<Self> {
+    pub(in crate::redbutton::command) fn parse(line: &[String]) -> Option<Self> {
         let (tool, rest) = line.split_first()?;
         let mut typed = Self {
             tool: tool.rsplit('/').next()?.to_owned(),
@@ -90,7 +90,7 @@ impl Typed {
                     typed.selector = Some(selector(&value.or_else(|| rest.next().cloned())?)?);
                 }
                 "--cascade" => {
-                    typed.is_alone = matches!(value.as_deref(), Some("orphan" | "false"));
+                    typed.orphans = matches!(value.as_deref(), Some("orphan" | "false"));
                 }
                 flag if NEUTRAL.contains(&flag) => drop(value.or_else(|| rest.next().cloned())?),
                 flag if SWITCHES.contains(&flag) => {
@@ -105,48 +105,48 @@ impl Typed {
     }
 
     pub(in crate::redbutton::command) fn has(&self, switch: &str) -> bool {
-        self.switches.iter().any(|one| one == switch)
+        self.switches.iter().any(|flag| flag == switch)
     }
 
     /// Whether the command selects its objects with `--all` or a selector.
-    pub(super) fn sweeps(&self) -> bool {
+    pub(super) fn selects_many(&self) -> bool {
         self.has("--all") || self.selector.is_some()
     }
 
-    pub(super) fn meaning(&self, inventory: &Inventory) -> Option<(Verb, Vec<ObjectRef>)> {
+    pub(super) fn resolve(&self, inventory: &Inventory) -> Option<(Action, Vec<ObjectRef>)> {
         let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
         match (self.tool.as_str(), words.as_slice()) {
             ("oc" | "kubectl", ["delete", rest @ ..]) => {
                 let objects = self.scope().objects(rest, inventory)?;
-                Some((self.removal(&objects, inventory), objects))
+                Some((self.delete_action(&objects, inventory), objects))
             }
             ("oc" | "kubectl", ["scale", rest @ ..]) => Some((
-                Verb::Scale(self.replicas?),
+                Action::Scale(self.replicas?),
                 self.scope().objects(rest, inventory)?,
             )),
             ("oc" | "kubectl", ["rollout", "restart", rest @ ..]) => {
-                Some((Verb::Restart, self.scope().objects(rest, inventory)?))
+                Some((Action::Restart, self.scope().objects(rest, inventory)?))
             }
             ("oc", ["adm", verb, node]) | ("kubectl", [verb, node]) => {
-                let verb = match *verb {
-                    "cordon" => Verb::Cordon,
-                    "uncordon" => Verb::Uncordon,
-                    "drain" => Verb::Drain,
+                let action = match *verb {
+                    "cordon" => Action::Cordon,
+                    "uncordon" => Action::Uncordon,
+                    "drain" => Action::Drain,
                     _ => return None,
                 };
                 let name = node.rsplit('/').next().unwrap_or(node);
-                Some((verb, vec![ObjectRef::new(Kind::Node.as_str(), "", name)]))
+                Some((action, vec![ObjectRef::new(Kind::Node.as_str(), "", name)]))
             }
             ("virtctl", [verb, name]) => {
-                let verb = match *verb {
-                    "start" => Verb::Start,
-                    "stop" => Verb::Stop,
-                    "restart" => Verb::RestartMachine,
-                    "migrate" => Verb::Migrate,
+                let action = match *verb {
+                    "start" => Action::Start,
+                    "stop" => Action::Stop,
+                    "restart" => Action::RestartMachine,
+                    "migrate" => Action::Migrate,
                     _ => return None,
                 };
                 Some((
-                    verb,
+                    action,
                     vec![self.scope().object(Kind::Vm.as_str(), name, inventory)],
                 ))
             }
@@ -155,7 +155,7 @@ impl Typed {
     }
 
     /// The action that deletes these objects.
-    fn removal(&self, objects: &[ObjectRef], inventory: &Inventory) -> Verb {
+    fn delete_action(&self, objects: &[ObjectRef], inventory: &Inventory) -> Action {
         let cascades = |object: &ObjectRef| {
             inventory
                 .object(object)
@@ -164,16 +164,16 @@ impl Typed {
         let kind = objects.first().map(|object| &object.kind);
         let only_kind = kind.filter(|kind| objects.iter().all(|object| object.kind == **kind));
         match only_kind.and_then(|kind| Kind::parse(kind)) {
-            Some(Kind::Claim) => Verb::DeleteClaim,
-            Some(Kind::Volume) => Verb::DeleteVolume,
-            Some(Kind::Namespace) => Verb::Delete { alone: false },
-            Some(Kind::App) => Verb::Delete {
+            Some(Kind::Claim) => Action::DeleteClaim,
+            Some(Kind::Volume) => Action::DeleteVolume,
+            Some(Kind::Namespace) => Action::Delete { alone: false },
+            Some(Kind::App) => Action::Delete {
                 alone: !objects.iter().any(cascades),
             },
-            Some(Kind::Pod) => Verb::DeletePod,
-            Some(Kind::Job) if !self.is_alone => Verb::DeleteJob,
-            _ => Verb::Delete {
-                alone: self.is_alone,
+            Some(Kind::Pod) => Action::DeletePod,
+            Some(Kind::Job) if !self.orphans => Action::DeleteJob,
+            _ => Action::Delete {
+                alone: self.orphans,
             },
         }
     }
@@ -183,7 +183,7 @@ impl Typed {
             namespace: self.namespace.as_deref(),
             all_namespaces: self.has("-A") || self.has("--all-namespaces"),
             selector: self.selector.as_ref(),
-            sweeps: self.sweeps(),
+            selects_many: self.selects_many(),
         }
     }
 }
@@ -192,61 +192,65 @@ impl Typed {
 mod tests {
     use super::*;
 
-    pub(super) fn meaning(line: &str) -> Option<(Verb, Vec<String>)> {
+    pub(super) fn resolve(line: &str) -> Option<(Action, Vec<String>)> {
         let mut inventory = Inventory::default();
         std::sync::Arc::make_mut(&mut inventory.identity).namespace = "media".into();
-        let typed = Typed::read(&shlex::split(line).unwrap())?;
-        let (verb, objects) = typed.meaning(&inventory)?;
-        Some((verb, objects.iter().map(ObjectRef::short).collect()))
+        let typed = KubectlCommand::parse(&shlex::split(line).unwrap())?;
+        let (action, objects) = typed.resolve(&inventory)?;
+        Some((action, objects.iter().map(ObjectRef::short).collect()))
     }
 
     #[test]
-    fn what_the_console_does_too_is_understood() {
-        for (line, verb, object) in [
-            ("oc delete pvc plex -n tv", Verb::DeleteClaim, "pvc/tv/plex"),
+    fn commands_with_an_equivalent_action_are_parsed() {
+        for (line, action, object) in [
+            (
+                "oc delete pvc plex -n tv",
+                Action::DeleteClaim,
+                "pvc/tv/plex",
+            ),
             (
                 "kubectl delete po/a --force --grace-period 0",
-                Verb::DeletePod,
+                Action::DeletePod,
                 "pod/media/a",
             ),
             (
                 "kubectl -n tv scale deploy plex --replicas=0",
-                Verb::Scale(0),
+                Action::Scale(0),
                 "deploy/tv/plex",
             ),
             (
                 "oc rollout restart deployment/plex",
-                Verb::Restart,
+                Action::Restart,
                 "deploy/media/plex",
             ),
             (
                 "oc adm drain n1 --ignore-daemonsets",
-                Verb::Drain,
+                Action::Drain,
                 "node/n1",
             ),
             (
                 "oc delete persistentvolume old",
-                Verb::DeleteVolume,
+                Action::DeleteVolume,
                 "pv/old",
             ),
             (
                 "virtctl stop router --namespace=vms",
-                Verb::Stop,
+                Action::Stop,
                 "vm/vms/router",
             ),
         ] {
             assert_eq!(
-                meaning(line),
-                Some((verb, vec![object.to_owned()])),
+                resolve(line),
+                Some((action, vec![object.to_owned()])),
                 "{line}"
             );
         }
-        let several = meaning("oc delete pod a b").unwrap();
+        let several = resolve("oc delete pod a b").unwrap();
         assert_eq!(several.1, ["pod/media/a", "pod/media/b"]);
     }
 
     #[test]
-    fn what_may_be_done_to_something_else_is_not() {
+    fn commands_with_uncertain_targets_are_not_parsed() {
         for line in [
             "oc delete pods --all --field-selector status.phase=Failed",
             "oc delete pod -l 'app of x'",
@@ -256,7 +260,7 @@ mod tests {
             "oc scale deploy/x",
             "helm uninstall plex",
         ] {
-            assert_eq!(meaning(line), None, "{line}");
+            assert_eq!(resolve(line), None, "{line}");
         }
     }
 }

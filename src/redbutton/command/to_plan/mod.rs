@@ -12,7 +12,7 @@ use super::Judgement;
 use crate::{
     domain::{Profile, Time},
     inventory::Inventory,
-    redbutton::{Plan, Refusal, Weight},
+    redbutton::{ImpactLevel, Plan, Refusal},
 };
 
 /// Plans a line that is a single known command on objects selected by name, by label or with
@@ -29,7 +29,7 @@ pub fn as_plan(
     if judgement.shell {
         return None;
     }
-    let planned = if let Some(words) = proxmox::words(judgement) {
+    let planned = if let Some(words) = proxmox::guest_command_args(judgement) {
         proxmox::plan_of(&words, inventory, profile, now)?
     } else if judgement.parts.len() == 1 {
         let line = shlex::split(&judgement.line)?;
@@ -44,10 +44,11 @@ pub fn as_plan(
     Some(planned.map(|mut plan| {
         plan.commands = vec![judgement.line.clone()];
         plan.runs_as_typed = true;
-        plan.at_least(judgement.tier);
+        plan.raise_tier(judgement.tier);
         if !plan.verb.deploys() {
-            let runs = "the command runs as typed: its objects are not checked again right before it runs";
-            plan.fact(Weight::Caution, runs);
+            let warning =
+                "the command runs as typed: its objects are not checked again right before it runs";
+            plan.add_impact(ImpactLevel::Caution, warning);
         }
         plan.sort();
         plan

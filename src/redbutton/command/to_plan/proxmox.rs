@@ -3,7 +3,7 @@
 use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Plan, Refusal, Verb, command::Judgement, planner::proxmox::plan},
+    redbutton::{Action, Plan, Refusal, command::Judgement, planner::proxmox::plan},
 };
 
 /// A command on a guest, with the subcommand as `pct` and `qm` name it.
@@ -11,13 +11,15 @@ use crate::{
 struct GuestCommand<'l> {
     kind: GuestKind,
     id: u32,
-    word: &'l str,
+    subcommand: &'l str,
     /// The snapshot that the command names; may be empty.
     snapshot: &'l str,
 }
 
 /// The arguments of a line that is a single Proxmox VE command, run locally or through `ssh`.
-pub(in crate::redbutton::command) fn words(judgement: &Judgement) -> Option<Vec<String>> {
+pub(in crate::redbutton::command) fn guest_command_args(
+    judgement: &Judgement,
+) -> Option<Vec<String>> {
     let mut parts = judgement.parts.iter().filter(|part| part.command != "ssh");
     let (Some(part), None) = (parts.next(), parts.next()) else {
         return None;
@@ -47,13 +49,13 @@ pub(super) fn plan_of(
         (Some(_), Some(_)) => return None,
         (None, _) => return Some(Err(Refusal::Unseen(format!("guest {}", command.id)))),
     };
-    let verb = match command.verb(guest)? {
-        Ok(verb) => verb,
+    let action = match command.verb(guest)? {
+        Ok(action) => action,
         Err(err) => return Some(Err(err)),
     };
     let object = ObjectRef::new(command.kind.as_str(), host, &command.id.to_string());
     let start = Some(asks_to_start(&line));
-    Some(plan(inventory, profile, verb, &[object], start, now))
+    Some(plan(inventory, profile, action, &[object], start, now))
 }
 
 /// Whether a line has `--start`, `--start 1` or `--start=1`. One dash is accepted too.
@@ -65,25 +67,25 @@ fn asks_to_start(line: &[&str]) -> bool {
 
 impl GuestCommand<'_> {
     /// The equivalent action, which identifies a snapshot by its time.
-    fn verb(&self, guest: &Guest) -> Option<Result<Verb, Refusal>> {
-        let action: fn(i64) -> Verb = match self.word {
-            "start" => return Some(Ok(Verb::Start)),
-            "resume" if guest.state() == GuestState::Hibernated => return Some(Ok(Verb::Start)),
-            "resume" if self.kind == GuestKind::Qemu => return Some(Ok(Verb::Unpause)),
-            "stop" => return Some(Ok(Verb::Stop)),
-            "shutdown" => return Some(Ok(Verb::Shutdown)),
-            "reboot" => return Some(Ok(Verb::RestartMachine)),
-            "snapshot" => return Some(Ok(Verb::Snapshot(0))),
-            "destroy" => return Some(Ok(Verb::DestroyGuest)),
-            "rollback" => Verb::RestoreSnapshot,
-            "delsnapshot" => Verb::DropSnapshot,
+    fn verb(&self, guest: &Guest) -> Option<Result<Action, Refusal>> {
+        let action: fn(i64) -> Action = match self.subcommand {
+            "start" => return Some(Ok(Action::Start)),
+            "resume" if guest.state() == GuestState::Hibernated => return Some(Ok(Action::Start)),
+            "resume" if self.kind == GuestKind::Qemu => return Some(Ok(Action::Unpause)),
+            "stop" => return Some(Ok(Action::Stop)),
+            "shutdown" => return Some(Ok(Action::Shutdown)),
+            "reboot" => return Some(Ok(Action::RestartMachine)),
+            "snapshot" => return Some(Ok(Action::Snapshot(0))),
+            "destroy" => return Some(Ok(Action::DestroyGuest)),
+            "rollback" => Action::RestoreSnapshot,
+            "delsnapshot" => Action::DropSnapshot,
             _ => return None,
         };
         let mut snapshots = guest.snapshots.iter().flatten();
         let snapshots = snapshots.find(|item| *item.name == *self.snapshot);
         let at = snapshots.and_then(|item| item.at).map(Time::as_second);
-        let unseen = || Refusal::Unseen(format!("snapshot {} of {}", self.snapshot, self.id));
-        Some(at.map(action).ok_or_else(unseen))
+        let not_found = || Refusal::Unseen(format!("snapshot {} of {}", self.snapshot, self.id));
+        Some(at.map(action).ok_or_else(not_found))
     }
 }
 
@@ -117,7 +119,7 @@ fn parse<'l>(line: &[&'l str]) -> Option<GuestCommand<'l>> {
             _ => return None,
         },
         id: id.parse().ok()?,
-        word,
+        subcommand: word,
         snapshot,
     })
 }
@@ -143,9 +145,9 @@ mod tests {
             ),
             ("qm destroy 215 --purge", "pvesh delete /nodes/pve/qemu/215"),
         ] {
-            let of = |line: &'static str| parse(&line.split(' ').collect::<Vec<_>>());
-            assert!(of(tool).is_some(), "{tool}");
-            assert_eq!(of(tool), of(api), "{tool}");
+            let parse_line = |line: &'static str| parse(&line.split(' ').collect::<Vec<_>>());
+            assert!(parse_line(tool).is_some(), "{tool}");
+            assert_eq!(parse_line(tool), parse_line(api), "{tool}");
         }
         assert_eq!(parse(&["pvesh", "delete", "/access/users/x"]), None);
     }

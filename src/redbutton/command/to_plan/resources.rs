@@ -31,7 +31,7 @@ pub(super) struct Scope<'a> {
     pub all_namespaces: bool,
     pub selector: Option<&'a Selector>,
     /// Whether `--all` or a selector is given instead of names.
-    pub sweeps: bool,
+    pub selects_many: bool,
 }
 
 impl Scope<'_> {
@@ -47,9 +47,9 @@ impl Scope<'_> {
             let kinds = first
                 .split(',')
                 .flat_map(|word| kinds(word, EVERY_NAME, inventory));
-            return self.sweeps.then(|| {
+            return self.selects_many.then(|| {
                 kinds
-                    .flat_map(|kind| self.swept(&kind, inventory))
+                    .flat_map(|kind| self.selected_objects(&kind, inventory))
                     .collect()
             });
         } else {
@@ -77,8 +77,8 @@ impl Scope<'_> {
     }
 
     /// The objects of a kind that the selector matches and that are not being deleted already.
-    fn swept(&self, kind: &str, inventory: &Inventory) -> Vec<ObjectRef> {
-        let every = self.object(kind, EVERY_NAME, inventory);
+    fn selected_objects(&self, kind: &str, inventory: &Inventory) -> Vec<ObjectRef> {
+        let wildcard = self.object(kind, EVERY_NAME, inventory);
         let keys: Vec<Key> = match (Kind::parse(kind), inventory.custom(kind)) {
             (Some(kind), _) => inventory.keys_of(kind),
             (None, table) => table
@@ -93,7 +93,7 @@ impl Scope<'_> {
             return vec![if self.all_namespaces {
                 ObjectRef::new(kind, "", EVERY_NAME)
             } else {
-                every
+                wildcard
             }];
         }
         let is_selected = |meta: &Meta| {
@@ -103,7 +103,7 @@ impl Scope<'_> {
                     .is_none_or(|selector| selector.matches(&meta.labels))
         };
         keys.iter()
-            .filter(|key| self.all_namespaces || key.namespace == every.key.namespace)
+            .filter(|key| self.all_namespaces || key.namespace == wildcard.key.namespace)
             .map(|key| ObjectRef::new(kind, &key.namespace, &key.name))
             .filter(|object| {
                 inventory
@@ -125,23 +125,23 @@ fn kinds(word: &str, name: &str, inventory: &Inventory) -> Vec<Text> {
         }
         "apps" => Some(Kind::App.as_str()),
         "project" | "projects" => Some(Kind::Namespace.as_str()),
-        _ if ApiKind::guessed(CRD, "apiextensions.k8s.io").is_called(word) || word == "crds" => {
+        _ if ApiKind::guessed(CRD, "apiextensions.k8s.io").matches_name(word) || word == "crds" => {
             Some(CRD)
         }
         _ => None,
     };
-    let known = alias.map_or_else(|| inventory.kinds_called(word), |kind| vec![kind.into()]);
-    if !known.is_empty() {
-        return known;
+    let resolved = alias.map_or_else(|| inventory.kinds_matching(word), |kind| vec![kind.into()]);
+    if !resolved.is_empty() {
+        return resolved;
     }
-    let kinds_of_owners = |is_meant: &dyn Fn(&Owner) -> bool| -> BTreeSet<Text> {
+    let kinds_of_owners = |is_match: &dyn Fn(&Owner) -> bool| -> BTreeSet<Text> {
         owners(inventory)
-            .filter(|owner| is_meant(owner))
+            .filter(|owner| is_match(owner))
             .map(|owner| owner.kind.clone())
             .collect()
     };
     let mut guessed = kinds_of_owners(&|owner| {
-        ApiKind::guessed(&owner.kind, group_of(&owner.api_version)).is_called(word)
+        ApiKind::guessed(&owner.kind, group_of(&owner.api_version)).matches_name(word)
     });
     if guessed.is_empty() {
         // the word may be a short name, which only discovery knows
@@ -182,9 +182,9 @@ fn is_cluster_scoped(kind: &str, inventory: &Inventory) -> bool {
     if let Some(object) = inventory.custom(kind).and_then(|table| table.iter().next()) {
         return object.meta.namespace().is_empty();
     }
-    let is_discovered_so = !inventory.is_dump()
+    let is_discovered_as_cluster_scoped = !inventory.is_dump()
         && inventory
             .discovered_kinds()
-            .any(|(known, _)| &*known.name == kind && !known.namespaced);
-    kind == CRD || is_discovered_so
+            .any(|(api_kind, _)| &*api_kind.name == kind && !api_kind.namespaced);
+    kind == CRD || is_discovered_as_cluster_scoped
 }

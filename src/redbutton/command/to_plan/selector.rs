@@ -47,7 +47,7 @@ fn requirement(text: &str) -> Option<Requirement> {
         operator: operator.into(),
         values: values
             .split(',')
-            .map(|one| Text::from(one.trim()))
+            .map(|value| Text::from(value.trim()))
             .collect(),
     })
 }
@@ -58,7 +58,7 @@ mod tests {
     use crate::domain::Labels;
 
     #[test]
-    fn a_typed_selector_selects_as_the_tools_do() {
+    fn a_typed_selector_matches_as_in_kubectl() {
         let labels = Labels::new(vec![
             ("app".into(), "web".into()),
             ("new".into(), "".into()),

@@ -1,11 +1,11 @@
 //! Typed commands that may delete PVCs, but whose objects cannot be worked out in advance.
 
-use super::{as_plan, kubectl_args::Typed};
+use super::{as_plan, kubectl_args::KubectlCommand};
 use crate::{
     domain::{Kind, Profile, Time},
     inventory::Inventory,
     redbutton::{
-        Verb,
+        Action,
         command::{Judgement, Verdict},
     },
 };
@@ -44,10 +44,10 @@ pub(crate) fn overridden(judgement: &Judgement) -> String {
 
 /// Whether a command scales a StatefulSet. That can delete PVCs, so it is planned even where it is approved.
 pub(crate) fn scales_stateful_set(judgement: &Judgement) -> bool {
-    let typed = shlex::split(&judgement.line).and_then(|words| Typed::read(&words));
-    let meaning = typed.and_then(|typed| typed.meaning(&Inventory::new()));
-    meaning.is_some_and(|(verb, objects)| {
-        matches!(verb, Verb::Scale(_))
+    let typed = shlex::split(&judgement.line).and_then(|words| KubectlCommand::parse(&words));
+    let resolved = typed.and_then(|typed| typed.resolve(&Inventory::new()));
+    resolved.is_some_and(|(action, objects)| {
+        matches!(action, Action::Scale(_))
             && objects
                 .iter()
                 .any(|object| &*object.kind == Kind::StatefulSet.as_str())

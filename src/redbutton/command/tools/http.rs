@@ -2,7 +2,7 @@
 
 use crate::redbutton::command::{
     Word,
-    verdict::{Part, allowed, asked, destructive},
+    verdict::{Part, allowed, destructive, needs_confirmation},
     words::texts,
 };
 
@@ -49,8 +49,8 @@ impl Request {
                     "--libcurl",
                     "--trace",
                 ];
-                self.sends |= sends.iter().any(|known| flag.starts_with(known));
-                self.writes |= writes.iter().any(|known| flag.starts_with(known));
+                self.sends |= sends.iter().any(|prefix| flag.starts_with(prefix));
+                self.writes |= writes.iter().any(|prefix| flag.starts_with(prefix));
             }
         }
     }
@@ -115,8 +115,10 @@ pub(in crate::redbutton::command) fn curl(name: &str, arguments: &[Word], comman
     match request.method.as_str() {
         _ if request.deletes => destructive(command, "-X DELETE"),
         "" | "GET" | "HEAD" | "OPTIONS" if !sends && !request.writes => allowed(command, "GET"),
-        "" | "GET" | "HEAD" | "OPTIONS" if !sends => asked(command, "writes to a file", "-o"),
-        method => asked(command, "sends data", method),
+        "" | "GET" | "HEAD" | "OPTIONS" if !sends => {
+            needs_confirmation(command, "writes to a file", "-o")
+        }
+        method => needs_confirmation(command, "sends data", method),
     }
 }
 
@@ -128,7 +130,7 @@ pub(in crate::redbutton::command) fn wget(arguments: &[Word], command: &str) -> 
     {
         return destructive(command, "--method=DELETE");
     }
-    let quiet = list.iter().any(|word| {
+    let writes_no_file = list.iter().any(|word| {
         matches!(
             *word,
             "--spider" | "-O-" | "-qO-" | "-O/dev/null" | "-qO/dev/null"
@@ -139,10 +141,10 @@ pub(in crate::redbutton::command) fn wget(arguments: &[Word], command: &str) -> 
     let sends = list.iter().any(|word| {
         word.starts_with("--post") || word.starts_with("--body") || word.starts_with("--method")
     });
-    if quiet && !sends {
+    if writes_no_file && !sends {
         allowed(command, "GET")
     } else {
-        asked(command, "writes to a file or sends data", "")
+        needs_confirmation(command, "writes to a file or sends data", "")
     }
 }
 
@@ -177,6 +179,6 @@ pub(in crate::redbutton::command) fn api(arguments: &[Word], command: &str) -> O
     Some(if query || !sends || upper.contains("-X GET") {
         allowed(command, "api")
     } else {
-        asked(command, "sends data", "api").firm()
+        needs_confirmation(command, "sends data", "api").always_confirm()
     })
 }

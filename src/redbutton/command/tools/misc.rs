@@ -2,12 +2,16 @@
 
 use crate::redbutton::command::{
     Word,
-    verdict::{Part, allowed, asked, destructive},
+    verdict::{Part, allowed, destructive, needs_confirmation},
     words::texts,
 };
 
 /// `unzip -l`, `gzip -t`: listing and testing write nothing.
-pub(in crate::redbutton::command) fn pack(name: &str, arguments: &[Word], command: &str) -> Part {
+pub(in crate::redbutton::command) fn archiver(
+    name: &str,
+    arguments: &[Word],
+    command: &str,
+) -> Part {
     let read_only = ["-l", "-lv", "-v", "-Z", "-t", "l", "--list", "--test"];
     if texts(arguments)
         .next()
@@ -15,7 +19,7 @@ pub(in crate::redbutton::command) fn pack(name: &str, arguments: &[Word], comman
     {
         allowed(command, "-l")
     } else {
-        asked(command, "writes files", name)
+        needs_confirmation(command, "writes files", name)
     }
 }
 
@@ -52,7 +56,7 @@ pub(in crate::redbutton::command) fn openssl(arguments: &[Word], command: &str) 
         Some(verb) if !writes && (READS.contains(verb) || (shows && SHOWS.contains(verb))) => {
             allowed(command, verb)
         }
-        _ => asked(command, "writes or signs something", "openssl"),
+        _ => needs_confirmation(command, "writes or signs something", "openssl"),
     }
 }
 
@@ -72,27 +76,27 @@ pub(in crate::redbutton::command) fn kill(arguments: &[Word], command: &str) -> 
                 .strip_prefix("--SIGNAL=")
                 .or_else(|| word.strip_prefix('-')),
         });
-    let hard = |name: &str| {
+    let is_sigkill = |name: &str| {
         matches!(
             name.trim_start_matches("SIG"),
             "9" | "KILL" | "S9" | "SKILL"
         )
     };
-    if signals.into_iter().any(hard) {
+    if signals.into_iter().any(is_sigkill) {
         destructive(command, "kill -9")
     } else {
-        asked(command, "sends a signal", "kill")
+        needs_confirmation(command, "sends a signal", "kill")
     }
 }
 
 /// `tee` without a file is read-only.
 pub(in crate::redbutton::command) fn tee(arguments: &[Word], command: &str) -> Option<Part> {
-    let shows = texts(arguments).all(|word| {
+    let only_prints = texts(arguments).all(|word| {
         word.starts_with('-')
             || matches!(
                 word,
                 "/dev/null" | "/dev/stdout" | "/dev/stderr" | "/dev/tty"
             )
     });
-    shows.then(|| allowed(command, "tee"))
+    only_prints.then(|| allowed(command, "tee"))
 }

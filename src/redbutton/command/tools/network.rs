@@ -2,7 +2,7 @@
 
 use crate::redbutton::command::{
     Word,
-    verdict::{Part, allowed, asked, destructive},
+    verdict::{Part, allowed, destructive, needs_confirmation},
     words::texts,
 };
 
@@ -22,7 +22,7 @@ pub(in crate::redbutton::command) fn connect(
     if probes && !runs {
         allowed(command, "-z")
     } else {
-        asked(command, "opens a connection", name)
+        needs_confirmation(command, "opens a connection", name)
     }
 }
 
@@ -65,43 +65,44 @@ fn after_own_flags(arguments: &[Word]) -> &[Word] {
 }
 
 /// `ip` and `nmcli` accept any prefix of an object or an action.
-pub(in crate::redbutton::command) fn objects(
+pub(in crate::redbutton::command) fn ip_or_nmcli(
     name: &str,
     arguments: &[Word],
     command: &str,
 ) -> Option<Part> {
     let batch = |word: &str| matches!(word, "-b" | "-batch" | "-B" | "-force");
     if name == "ip" && texts(arguments).any(batch) {
-        return Some(asked(command, "runs a batch file", "-batch"));
+        return Some(needs_confirmation(command, "runs a batch file", "-batch"));
     }
     let rest = after_own_flags(arguments);
     let object = rest.first()?.text.as_str();
     let Some(action) = rest.get(1).map(|word| word.text.as_str()) else {
         return Some(allowed(command, object));
     };
-    let short = |full: &str, least: usize| action.len() >= least && full.starts_with(action);
+    let abbreviates =
+        |full: &str, min_len: usize| action.len() >= min_len && full.starts_with(action);
     let shown = format!("{name} {object} {action}");
     // for a link, `s` means `set`
-    let least = if matches!(object, "l" | "li" | "lin" | "link") {
+    let min_len = if matches!(object, "l" | "li" | "lin" | "link") {
         2
     } else {
         1
     };
-    let read_only = short("show", least)
-        || READS.iter().any(|item| short(item, 2))
+    let read_only = abbreviates("show", min_len)
+        || READS.iter().any(|item| abbreviates(item, 2))
         || action == "l"
         || object.starts_with("mon")
         || (name == "ip" && action == "dev");
     // `nmcli general hostname NAME` sets the name; `ip link set eno1 down` disables the link
     let sets = action == "hostname" && rest.len() > 2;
-    let downs = short("set", 1) && rest.iter().skip(2).any(|word| word.text == "down");
+    let downs = abbreviates("set", 1) && rest.iter().skip(2).any(|word| word.text == "down");
     Some(
-        if action == "del" || DESTROYS.iter().any(|item| short(item, 1)) || downs {
+        if action == "del" || DESTROYS.iter().any(|item| abbreviates(item, 1)) || downs {
             destructive(command, action)
         } else if read_only && !sets {
             allowed(command, &shown)
         } else {
-            asked(command, &format!("`{shown}` changes something"), action)
+            needs_confirmation(command, &format!("`{shown}` changes something"), action)
         },
     )
 }

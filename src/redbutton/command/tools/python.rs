@@ -19,8 +19,8 @@ pub(in crate::redbutton::command) fn print_only(arguments: &[Word], command: &st
     let [flag, program, ..] = arguments else {
         return None;
     };
-    let known = flag.text == "-c" && !program.dynamic;
-    (known && only_prints(&program.text)).then(|| allowed(command, "print"))
+    let is_literal = flag.text == "-c" && !program.dynamic;
+    (is_literal && only_prints(&program.text)).then(|| allowed(command, "print"))
 }
 
 fn only_prints(program: &str) -> bool {
@@ -37,19 +37,19 @@ fn only_prints(program: &str) -> bool {
     imported.all(|name| is_known(name.text))
         && names(&code).iter().all(|name| {
             // an unknown name is a plain variable unless it is called or is an attribute
-            is_known(name.text) || !(name.reaches || is_reserved(name.text))
+            is_known(name.text) || !(name.is_call_or_attribute || is_reserved(name.text))
         })
 }
 
 fn is_known(name: &str) -> bool {
-    let known = &catalog().python;
-    let mut all = known.names.iter().chain(&known.modules);
+    let harmless = &catalog().python;
+    let mut all = harmless.names.iter().chain(&harmless.modules);
     KEYWORDS.contains(&name) || all.any(|item| item == name)
 }
 
 /// Names through which arbitrary code can be run.
 fn is_reserved(name: &str) -> bool {
-    const REACH: [&str; 17] = [
+    const DANGEROUS: [&str; 17] = [
         "exec",
         "eval",
         "compile",
@@ -68,14 +68,14 @@ fn is_reserved(name: &str) -> bool {
         "os",
         "subprocess",
     ];
-    REACH.contains(&name)
+    DANGEROUS.contains(&name)
 }
 
 /// A name in a program.
 struct Name<'c> {
     text: &'c str,
     /// Whether the name is called or is an attribute.
-    reaches: bool,
+    is_call_or_attribute: bool,
 }
 
 fn names(code: &str) -> Vec<Name<'_>> {
@@ -91,7 +91,7 @@ fn names(code: &str) -> Vec<Name<'_>> {
         if !text.starts_with(|c: char| c.is_ascii_digit()) {
             found.push(Name {
                 text,
-                reaches: called || member,
+                is_call_or_attribute: called || member,
             });
         }
         at = end;

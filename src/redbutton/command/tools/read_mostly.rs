@@ -2,23 +2,25 @@
 
 use crate::redbutton::command::{
     Word,
-    catalog::{Reading, catalog},
-    verdict::{Part, asked, destructive},
+    catalog::{ReadMostlyTool, catalog},
+    verdict::{Part, destructive, needs_confirmation},
     words::texts,
 };
 
 /// Classifies such a tool if it changes something; otherwise `None`.
-pub(in crate::redbutton::command) fn judge(
+pub(in crate::redbutton::command) fn classify(
     name: &str,
     arguments: &[Word],
     command: &str,
 ) -> Option<Part> {
-    let known = &catalog().reading;
-    let tool = known
+    let tools = &catalog().reading;
+    let tool = tools
         .iter()
-        .find(|item| item.names.iter().any(|own| own == name))?;
+        .find(|item| item.names.iter().any(|alias| alias == name))?;
     if let Some(text) = texts(arguments).find(|text| writes_or_runs(tool, name, text)) {
-        return Some(asked(command, "writes or runs something", text).firm());
+        return Some(
+            needs_confirmation(command, "writes or runs something", text).always_confirm(),
+        );
     }
     let destroys = |text: &str| matches!(text, "del" | "flush");
     if name == "route" && texts(arguments).any(destroys) {
@@ -27,16 +29,16 @@ pub(in crate::redbutton::command) fn judge(
     // the value of `date -d` or `xxd -l` is not a positional argument
     let takes = |flag: &str| tool.values.iter().any(|item| item == flag);
     let before = std::iter::once("").chain(texts(arguments));
-    let plain = texts(arguments)
+    let positional_count = texts(arguments)
         .zip(before)
         .filter(|(text, before)| !text.starts_with(['-', '+']) && !takes(before))
         .count();
-    let sets = tool.most.is_some_and(|most| plain > most);
-    sets.then(|| asked(command, "changes a setting", name))
+    let sets = tool.most.is_some_and(|max| positional_count > max);
+    sets.then(|| needs_confirmation(command, "changes a setting", name))
 }
 
 /// A flag that writes or runs, a command for the pager, or `sysctl KEY=VALUE`.
-fn writes_or_runs(tool: &Reading, name: &str, text: &str) -> bool {
+fn writes_or_runs(tool: &ReadMostlyTool, name: &str, text: &str) -> bool {
     if text.starts_with("--") {
         let flag = text.split('=').next().unwrap_or(text);
         return tool.long.iter().any(|item| item == flag);

@@ -5,7 +5,7 @@ use crate::redbutton::{
     command::{
         Word,
         catalog::catalog,
-        verdict::{Part, allowed, asked, destructive, part},
+        verdict::{Part, allowed, destructive, needs_confirmation, part},
         words::texts,
     },
 };
@@ -35,7 +35,7 @@ pub(in crate::redbutton::command) fn midclt(arguments: &[Word], command: &str) -
     if (call == "call" && reads) || call == "ping" {
         allowed(command, method)
     } else {
-        asked(command, "changes the storage server", method)
+        needs_confirmation(command, "changes the storage server", method)
     }
 }
 
@@ -84,14 +84,14 @@ pub(in crate::redbutton::command) fn wipefs(arguments: &[Word], command: &str) -
 /// `dd` without an output file is read-only.
 pub(in crate::redbutton::command) fn dd(arguments: &[Word], command: &str) -> Option<Part> {
     let mut targets = texts(arguments).filter_map(|word| word.strip_prefix("of="));
-    let known = arguments.iter().all(|word| !word.dynamic);
+    let is_literal = arguments.iter().all(|word| !word.dynamic);
     let reads = targets.all(|target| matches!(target, "/dev/null" | "/dev/stdout"));
-    (known && reads && !arguments.is_empty()).then(|| allowed(command, "dd"))
+    (is_literal && reads && !arguments.is_empty()).then(|| allowed(command, "dd"))
 }
 
 /// Whether a size is negative: `-L -5G`, `-L-5G`, `--size=-5G`.
 pub(super) fn is_negative_size(arguments: &[Word]) -> bool {
-    let takes_away = |text: &str| {
+    let is_negative = |text: &str| {
         let mut letters = text.chars();
         letters.next() == Some('-') && letters.next().is_some_and(|c| c.is_ascii_digit())
     };
@@ -99,7 +99,7 @@ pub(super) fn is_negative_size(arguments: &[Word]) -> bool {
         let mut values = ["-L", "-l", "--size=", "--extents="]
             .iter()
             .filter_map(|flag| text.strip_prefix(flag));
-        takes_away(text) || values.any(takes_away)
+        is_negative(text) || values.any(is_negative)
     })
 }
 
@@ -151,12 +151,12 @@ pub(in crate::redbutton::command) fn is_device(word: &str, name: &str) -> bool {
 
 /// The verdict on overwriting a device.
 pub(in crate::redbutton::command) fn overwrites_device(command: &str) -> Part {
-    let why = "overwrites a device";
+    let reason = "overwrites a device";
     part(
         command,
         crate::redbutton::command::Verdict::Destructive,
         Tier::Catastrophe,
-        why,
+        reason,
         "/dev/",
     )
 }

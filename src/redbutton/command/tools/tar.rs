@@ -2,13 +2,13 @@
 
 use crate::redbutton::command::{
     Word,
-    verdict::{Part, allowed, asked, destructive},
+    verdict::{Part, allowed, destructive, needs_confirmation},
     words::texts,
 };
 
 /// A parsed `tar` command.
 #[derive(Default)]
-struct Archive<'w> {
+struct TarCommand<'w> {
     /// `t`, `c`, `x`, `d`, `r`, `u`, `A`.
     modes: Vec<char>,
     file: Option<&'w str>,
@@ -19,8 +19,8 @@ struct Archive<'w> {
     unclear: bool,
 }
 
-impl<'w> Archive<'w> {
-    fn read(arguments: &'w [Word]) -> Self {
+impl<'w> TarCommand<'w> {
+    fn parse(arguments: &'w [Word]) -> Self {
         let mut archive = Self::default();
         let mut rest = texts(arguments);
         let mut first = true;
@@ -134,12 +134,12 @@ fn is_harmless(name: &str) -> bool {
 
 /// Listing, comparing and writing to standard output are read-only.
 pub(in crate::redbutton::command) fn tar(arguments: &[Word], command: &str) -> Part {
-    let archive = Archive::read(arguments);
+    let archive = TarCommand::parse(arguments);
     if let Some(flag) = archive.destroys {
         return destructive(command, flag);
     }
     if let Some(flag) = archive.runs {
-        return asked(command, "runs another program", flag);
+        return needs_confirmation(command, "runs another program", flag);
     }
     let read_only = match archive.modes.as_slice() {
         ['t' | 'd'] => true,
@@ -154,6 +154,6 @@ pub(in crate::redbutton::command) fn tar(arguments: &[Word], command: &str) -> P
     if read_only && named && !archive.unclear {
         allowed(command, "tar")
     } else {
-        asked(command, "writes files", "tar")
+        needs_confirmation(command, "writes files", "tar")
     }
 }

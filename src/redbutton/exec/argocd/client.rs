@@ -4,18 +4,20 @@ use serde_json::Value;
 
 use super::{
     operation::Looks,
-    request::{ArgoCall, Place, Sender, permission},
+    request::{AppLocator, ArgoCall, Sender, permission},
     revisions::Revisions,
     verify::AppClient,
 };
 use crate::{
     domain::AppVia,
-    redbutton::{DryRun, Fact, Plan, Shown, Stop, Verb, Weight, exec::response::Response},
+    redbutton::{
+        Action, DryRun, ImpactLevel, ImpactLine, Plan, Shown, Stop, exec::response::Response,
+    },
 };
 
 pub(super) struct ApiApp<'a> {
     pub sender: &'a Sender,
-    pub place: Place,
+    pub place: AppLocator,
     pub stop: &'a Stop,
 }
 
@@ -25,7 +27,11 @@ impl Looks for ApiApp<'_> {
     }
 
     async fn left(&self, _: &Value) -> Vec<String> {
-        let Response::Ok(tree) = self.sender.send(&self.place.part("/resource-tree")).await else {
+        let Response::Ok(tree) = self
+            .sender
+            .send(&self.place.subresource("/resource-tree"))
+            .await
+        else {
             return Vec::new();
         };
         let nodes = tree["nodes"].as_array().into_iter().flatten();
@@ -49,7 +55,7 @@ impl AppClient for ApiApp<'_> {
     }
 
     async fn manifests(&self, at: Option<&Revisions>) -> Option<Response> {
-        let mut call = self.place.part("/manifests");
+        let mut call = self.place.subresource("/manifests");
         match at {
             Some(revisions) => call.query.extend(revisions.query()),
             // the cached head of a branch is up to three minutes old
@@ -58,15 +64,15 @@ impl AppClient for ApiApp<'_> {
         Some(self.sender.send(&call).await)
     }
 
-    async fn permits(&self, plan: &Plan, nth: usize) -> Result<Vec<Fact>, DryRun> {
-        let shown = &plan.apps.shown[nth];
+    async fn check_access(&self, plan: &Plan, nth: usize) -> Result<Vec<ImpactLine>, DryRun> {
+        let snapshot = &plan.apps.shown[nth];
         // a typed command uses its own login
         let mut facts = if plan.runs_as_typed {
             Vec::new()
         } else {
-            self.permissions(plan.verb, shown).await?
+            self.permissions(plan.verb, snapshot).await?
         };
-        if matches!(plan.verb, Verb::Sync(_) | Verb::Rollback(_)) {
+        if matches!(plan.verb, Action::Sync(_) | Action::Rollback(_)) {
             facts.extend(self.sync_windows().await?);
         }
         Ok(facts)
@@ -83,7 +89,7 @@ impl ApiApp<'_> {
         Ok(self.get(path).await?["value"] == "no")
     }
 
-    async fn permissions(&self, verb: Verb, shown: &Shown) -> Result<Vec<Fact>, DryRun> {
+    async fn permissions(&self, verb: Action, snapshot: &Shown) -> Result<Vec<ImpactLine>, DryRun> {
         let user = self.get("/session/userinfo".into()).await?;
         if user["loggedIn"] != true {
             return Err(DryRun::Refused(
@@ -91,30 +97,34 @@ impl ApiApp<'_> {
             ));
         }
         let (name, action) = (field(&user, "username"), permission(verb));
-        let subject = format!("{}/{}", self.place.project, shown.named);
+        let subject = format!("{}/{}", self.place.project, snapshot.named);
         if self.is_denied(action, &subject).await? {
             return Err(DryRun::Refused(format!(
                 "permission denied: {name} may not {action} {subject}"
             )));
         }
         let text = format!("you are logged in to Argo CD as {name}, who may {action} {subject}");
-        let several = format!("allow you to {action}: you are logged in to Argo CD as {name}");
-        let mut facts = vec![Fact::new(Weight::Plain, text).of_several(several)];
-        if matches!(verb, Verb::Sync(_)) && self.is_denied("override", &subject).await? {
+        let plural = format!("allow you to {action}: you are logged in to Argo CD as {name}");
+        let mut facts = vec![ImpactLine::new(ImpactLevel::Plain, text).with_plural(plural)];
+        if matches!(verb, Action::Sync(_)) && self.is_denied("override", &subject).await? {
             let text = "whether this server needs the override permission, which you lack, to pin a revision: if so, Git is checked again and the sync is sent unpinned";
-            facts.push(Fact::new(Weight::Unknown, text));
+            facts.push(ImpactLine::new(ImpactLevel::Unknown, text));
         }
         Ok(facts)
     }
 
     /// Refuses if a sync window blocks manual syncs.
-    async fn sync_windows(&self) -> Result<Option<Fact>, DryRun> {
-        let windows = match self.sender.send(&self.place.part("/syncwindows")).await {
+    async fn sync_windows(&self) -> Result<Option<ImpactLine>, DryRun> {
+        let windows = match self
+            .sender
+            .send(&self.place.subresource("/syncwindows"))
+            .await
+        {
             Response::Ok(windows) => windows,
             Response::Unknown(err) => return Err(DryRun::Unknown(err)),
             Response::Rejected(_, err) => {
                 let text = format!("sync windows could not be read: {err}");
-                return Ok(Some(Fact::new(Weight::Unknown, text)));
+                return Ok(Some(ImpactLine::new(ImpactLevel::Unknown, text)));
             }
         };
         if windows["canSync"] == true {

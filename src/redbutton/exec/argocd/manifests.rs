@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::redbutton::model::app_preview::{
-    Effect, FORCE, Hazard, Manifests, REPLACE, SYNC_OPTIONS, lists,
+    Effect, FORCE, Hazard, Manifests, REPLACE, SYNC_OPTIONS, lists_option,
 };
 
 /// Each manifest as JSON text. Argo CD has masked the values of Secrets.
@@ -13,9 +13,14 @@ use crate::redbutton::model::app_preview::{
 pub(super) struct Rendered(BTreeSet<String>);
 
 impl Rendered {
-    pub fn of(response: &Value) -> Self {
-        let all = response["manifests"].as_array().into_iter().flatten();
-        Self(all.filter_map(Value::as_str).map(str::to_owned).collect())
+    pub fn from_response(response: &Value) -> Self {
+        let manifests = response["manifests"].as_array().into_iter().flatten();
+        Self(
+            manifests
+                .filter_map(Value::as_str)
+                .map(str::to_owned)
+                .collect(),
+        )
     }
 
     fn objects(&self) -> impl Iterator<Item = Value> {
@@ -63,9 +68,9 @@ fn text(value: &Value) -> &str {
 
 fn effects(object: &Value, forced: bool) -> impl Iterator<Item = Effect> + use<> {
     let options = text(&object["metadata"]["annotations"][SYNC_OPTIONS]);
-    let force = lists(options, FORCE);
+    let force = lists_option(options, FORCE);
     // without force, a replace is an update
-    let replace = lists(options, REPLACE) && (force || forced);
+    let replace = lists_option(options, REPLACE) && (force || forced);
     let spec = &object["spec"];
     let number = |value: &Value| i32::try_from(value.as_i64()?).ok();
     let scales = object["kind"] == "StatefulSet"

@@ -13,15 +13,15 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::{
-    audit::recorded,
+    audit::with_journal,
     batch::{Executor, execute_plan},
-    kube::app_deletion::approved,
+    kube::app_deletion::wait_after_approval,
 };
 use crate::{
     domain::AppVia,
     journal::Journal,
     redbutton::{
-        Confirmed, DryRun, Outcome, Plan, Stop, Target, Verb,
+        Action, Confirmed, DryRun, Outcome, Plan, Stop, Target,
         exec::response::Response,
         model::{
             outcome::{ProgressFn, WaitResult},
@@ -32,8 +32,8 @@ use crate::{
 };
 use client::ApiApp;
 use operation::{Looks, done, dropped, state, watch_operation};
-use request::{Place, Sender, call};
-use verify::Stage;
+use request::{AppLocator, Sender, call};
+use verify::CheckStage;
 
 /// The time after which a response counts as lost. A refresh blocks until the controller has
 /// finished it.
@@ -78,7 +78,7 @@ impl ArgoWriter {
         let (plan, checked) = verify::preflight(&self.clients(&plan), plan).await;
         let result = match checked {
             Err(objection) => objection,
-            Ok(()) if matches!(plan.verb, Verb::Sync(_) | Verb::Rollback(_)) => DryRun::Passed,
+            Ok(()) if matches!(plan.verb, Action::Sync(_) | Action::Rollback(_)) => DryRun::Passed,
             Ok(()) => DryRun::None,
         };
         (plan, result)
@@ -98,50 +98,50 @@ impl ArgoWriter {
         &self,
         confirmed: Confirmed,
         journal: &Journal,
-        who: &str,
+        user: &str,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         let change = execute_plan(self, confirmed.plan(), on_progress);
-        recorded(&confirmed, journal, who, change).await
+        with_journal(&confirmed, journal, user, change).await
     }
 
     /// Waits for the result of an accepted request.
-    async fn came_of(
+    async fn await_result(
         &self,
-        verb: Verb,
-        at: &ApiApp<'_>,
+        action: Action,
+        client: &ApiApp<'_>,
         target: &Target,
-        answer: &Value,
+        body: &Value,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        if let Some(why) = dropped(verb, answer) {
-            return WaitResult::Failed(why.into());
+        if let Some(reason) = dropped(action, body) {
+            return WaitResult::Failed(reason.into());
         }
-        if verb == Verb::ApproveDeletion {
-            return approved(at, AppVia::Api, target, on_progress).await;
+        if action == Action::ApproveDeletion {
+            return wait_after_approval(client, AppVia::Api, target, on_progress).await;
         }
-        if verb.spec().completion != Completion::AppOperation {
-            return WaitResult::Reached(done(verb, target, look(at, target).await));
+        if action.spec().completion != Completion::AppOperation {
+            return WaitResult::Reached(done(action, target, describe(client, target).await));
         }
         on_progress("requested".into());
-        watch_operation(at, AppVia::Api, verb, target, on_progress).await
+        watch_operation(client, AppVia::Api, action, target, on_progress).await
     }
 
     fn client(&self, plan: &Plan, nth: usize) -> ApiApp<'_> {
         ApiApp {
             sender: &self.sender,
-            place: Place::of(&plan.targets[nth], &plan.apps.shown[nth]),
+            place: AppLocator::new(&plan.targets[nth], &plan.apps.shown[nth]),
             stop: &self.stop,
         }
     }
 
     fn clients(&self, plan: &Plan) -> Vec<ApiApp<'_>> {
-        let all = 0..plan.apps.shown.len();
-        all.map(|nth| self.client(plan, nth)).collect()
+        let indexes = 0..plan.apps.shown.len();
+        indexes.map(|nth| self.client(plan, nth)).collect()
     }
 
     /// Checks an application once more, and sends the request for it.
-    async fn send(&self, plan: &Plan, nth: usize, stage: Stage) -> Result<Response, DryRun> {
+    async fn send(&self, plan: &Plan, nth: usize, stage: CheckStage) -> Result<Response, DryRun> {
         let client = self.client(plan, nth);
         let app = verify::before_sending(&client, plan, nth, stage).await?;
         let call = call(plan.verb, &client.place, &plan.apps.resources, &app)
@@ -157,27 +157,27 @@ impl Executor for ArgoWriter {
         nth: usize,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        let (target, at) = (&plan.targets[nth], self.client(plan, nth));
-        let mut sent = self.send(plan, nth, Stage::Sending).await;
+        let (target, client) = (&plan.targets[nth], self.client(plan, nth));
+        let mut sent = self.send(plan, nth, CheckStage::Sending).await;
         // A server can be configured to accept a revision only with the override permission. In
         // that case nothing has started, and the dialog has announced this second request.
         if matches!(&sent, Ok(Response::Rejected(403, err)) if err.contains("applications, override"))
         {
-            sent = self.send(plan, nth, Stage::SendingUnpinned).await;
+            sent = self.send(plan, nth, CheckStage::SendingUnpinned).await;
         }
         let response = match sent {
             Ok(response) => response,
-            Err(err) => return WaitResult::Failed(format!("{}; nothing was done", err.words())),
+            Err(err) => return WaitResult::Failed(format!("{}; nothing was done", err.describe())),
         };
         match response {
-            Response::Ok(answer) => {
-                self.came_of(plan.verb, &at, target, &answer, on_progress)
+            Response::Ok(body) => {
+                self.await_result(plan.verb, &client, target, &body, on_progress)
                     .await
             }
-            Response::Rejected(code, why) => WaitResult::Failed(format!("{why} ({code})")),
-            Response::Unknown(why) => {
-                let now = look(&at, target).await;
-                WaitResult::Open(format!("the response was lost ({why}); now {now}"))
+            Response::Rejected(code, err) => WaitResult::Failed(format!("{err} ({code})")),
+            Response::Unknown(err) => {
+                let state = describe(&client, target).await;
+                WaitResult::Unknown(format!("the response was lost ({err}); now {state}"))
             }
         }
     }
@@ -188,16 +188,16 @@ impl Executor for ArgoWriter {
 }
 
 /// Describes an application's current state.
-async fn look(at: &ApiApp<'_>, target: &Target) -> String {
+async fn describe(client: &ApiApp<'_>, target: &Target) -> String {
     let name = target.object.short();
-    match at.look_again().await {
+    match client.look_again().await {
         Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
             format!("{name} was deleted; a new object has the same name")
         }
         Response::Ok(found) => format!("{name} {}", state(&application(&found, AppVia::Api))),
         Response::Rejected(404, _) => format!("{name} no longer exists"),
-        Response::Rejected(_, why) | Response::Unknown(why) => {
-            format!("{name} could not be read: {why}")
+        Response::Rejected(_, err) | Response::Unknown(err) => {
+            format!("{name} could not be read: {err}")
         }
     }
 }

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use crate::{
     domain::{App, AppVia, Operation, Phase, SyncStatus, short_revision},
     redbutton::{
-        Stop, Target, Verb,
+        Action, Stop, Target,
         exec::response::Response,
         model::outcome::{ProgressFn, WaitResult},
     },
@@ -40,36 +40,39 @@ pub(in crate::redbutton::exec) trait Looks: Sync {
 pub(in crate::redbutton::exec) async fn watch_operation(
     reader: &impl Looks,
     via: AppVia,
-    verb: Verb,
+    action: Action,
     target: &Target,
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
     let name = target.object.short();
     let app = match follow(reader, via, on_progress).await {
         Ok(app) => app,
-        Err(why) if reader.stop().is_asked() => return WaitResult::Stopped(why),
-        Err(why) => {
-            return WaitResult::Open(format!(
-                "Argo CD accepted it, but the result is not known: {why}"
+        Err(reason) if reader.stop().is_requested() => return WaitResult::Stopped(reason),
+        Err(reason) => {
+            return WaitResult::Unknown(format!(
+                "Argo CD accepted it, but the result is not known: {reason}"
             ));
         }
     };
     let now = state(&app);
-    match (verdict(&app), verb) {
+    match (verdict(&app), action) {
         // an operation that was terminated counts as failed
-        (Err(words), Verb::Terminate) => {
+        (Err(words), Action::Terminate) => {
             let words = words.strip_prefix("Failed: ").unwrap_or(&words);
             WaitResult::Reached(format!("{words}; {name} {now}"))
         }
-        (Ok(words), Verb::Terminate) => {
+        (Ok(words), Action::Terminate) => {
             WaitResult::Reached(format!("it had already ended: {words}; {name} {now}"))
         }
-        (Ok(words), Verb::Sync(options)) if options.dry_run => {
+        (Ok(words), Action::Sync(options)) if options.dry_run => {
             WaitResult::Reached(format!("dry run: {words}"))
         }
         // what it is compared with is another revision than a rollback brought
-        (Ok(words), Verb::Rollback(_)) => {
-            let brought = app.operation.as_ref().map_or("", |one| &one.revision);
+        (Ok(words), Action::Rollback(_)) => {
+            let brought = app
+                .operation
+                .as_ref()
+                .map_or("", |operation| &operation.revision);
             let brought = short_revision(brought);
             let (sync, health) = (app.sync.as_str(), app.true_health().as_str());
             WaitResult::Reached(format!(
@@ -93,23 +96,23 @@ async fn follow(
 ) -> Result<App, String> {
     let begun = Instant::now();
     let mut heard = begun;
-    let mut told = String::new();
+    let mut message = String::new();
     let mut last_words = String::new();
     while begun.elapsed() < LONGEST {
         match reader.look_again().await {
             Response::Ok(found) if found["operation"].is_object() => {
                 heard = Instant::now();
                 let words = progress(&application(&found, via));
-                if words != told {
+                if words != message {
                     on_progress(words.clone());
-                    told = words;
+                    message = words;
                 }
             }
             Response::Ok(found) => return Ok(compared(reader, via, found).await),
             Response::Rejected(404, _) => return Err("it is gone".into()),
-            Response::Rejected(_, why) | Response::Unknown(why) => last_words = why,
+            Response::Rejected(_, reason) | Response::Unknown(reason) => last_words = reason,
         }
-        if reader.stop().is_asked() {
+        if reader.stop().is_requested() {
             return Err("Argo CD accepted it and continues; the result is not awaited".into());
         }
         if heard.elapsed() > SILENCE {
@@ -117,7 +120,11 @@ async fn follow(
         }
         tokio::time::sleep(LOOK).await;
     }
-    let still = if told.is_empty() { "filed" } else { &told };
+    let still = if message.is_empty() {
+        "filed"
+    } else {
+        &message
+    };
     Err(format!(
         "it has not finished after {} s: {still}",
         LONGEST.as_secs()
@@ -129,8 +136,14 @@ async fn compared(reader: &impl Looks, via: AppVia, mut found: Value) -> App {
     let end = Instant::now() + AFTER;
     loop {
         let app = application(&found, via);
-        let finished = app.operation.as_ref().and_then(|one| one.finished);
-        let dry = app.operation.as_ref().is_some_and(|one| one.dry_run);
+        let finished = app
+            .operation
+            .as_ref()
+            .and_then(|operation| operation.finished);
+        let dry = app
+            .operation
+            .as_ref()
+            .is_some_and(|operation| operation.dry_run);
         // times have whole seconds: an equal one may be of the comparison before
         let compared = app.reconciled > finished
             || (app.reconciled == finished && app.sync == SyncStatus::Synced);
@@ -168,17 +181,17 @@ fn verdict(app: &App) -> Result<String, String> {
     let failed: Vec<String> = operation
         .results
         .iter()
-        .filter(|one| {
-            &*one.status == "SyncFailed" || matches!(&*one.hook_phase, "Failed" | "Error")
+        .filter(|result| {
+            &*result.status == "SyncFailed" || matches!(&*result.hook_phase, "Failed" | "Error")
         })
         .take(4)
-        .map(|one| format!("{} {}: {}", one.kind, one.name, one.message))
+        .map(|result| format!("{} {}: {}", result.kind, result.name, result.message))
         .collect();
     let mut text = format!("{}: {words}", operation.phase.as_str());
     // the message often has the first of them already
-    for one in failed.iter().filter(|one| !words.contains(one.as_str())) {
+    for item in failed.iter().filter(|text| !words.contains(text.as_str())) {
         text.push_str("; ");
-        text.push_str(one);
+        text.push_str(item);
     }
     Err(text)
 }
@@ -189,7 +202,7 @@ fn counted(operation: &Operation) -> String {
         operation
             .results
             .iter()
-            .filter(|one| &*one.status == status)
+            .filter(|result| &*result.status == status)
             .count()
     };
     let parts: Vec<String> = [
@@ -210,8 +223,8 @@ fn counted(operation: &Operation) -> String {
 }
 
 /// Why nothing came of a switch that was taken: a server that does not know it drops it without a word.
-pub(in crate::redbutton::exec) fn dropped(verb: Verb, answer: &Value) -> Option<&'static str> {
-    let Verb::AutoSync(on) = verb else {
+pub(in crate::redbutton::exec) fn dropped(action: Action, answer: &Value) -> Option<&'static str> {
+    let Action::AutoSync(on) = action else {
         return None;
     };
     let is_on = application(answer, AppVia::Api).auto_sync.is_some();
@@ -221,10 +234,10 @@ pub(in crate::redbutton::exec) fn dropped(verb: Verb, answer: &Value) -> Option<
 }
 
 /// What was done to an application, where that is over at once; `now` is how it is, after its name.
-pub(in crate::redbutton) fn done(verb: Verb, target: &Target, now: String) -> String {
+pub(in crate::redbutton) fn done(action: Action, target: &Target, now: String) -> String {
     let name = target.object.short();
-    match verb {
-        Verb::AutoSync(on) => format!("auto-sync of {name} is {}", if on { "on" } else { "off" }),
+    match action {
+        Action::AutoSync(on) => format!("auto-sync of {name} is {}", if on { "on" } else { "off" }),
         _ => now,
     }
 }

@@ -13,14 +13,14 @@ use super::verify::Verified;
 use crate::{
     domain::{AppResource, AppVia, Time, namespace_there},
     redbutton::{
-        Shown, SyncOptions, Target, Verb,
+        Action, Shown, SyncOptions, Target,
         exec::{http, response::Response},
         model::app_preview::REPLACE,
         planner::argocd,
     },
     sources::{
         argocd::{ArgoSettings, application, token},
-        tls::Untrusted,
+        tls::CertificateRejection,
     },
 };
 
@@ -47,19 +47,19 @@ impl ArgoCall {
 
 /// Identifies an application in the API.
 #[derive(Clone, Debug)]
-pub(super) struct Place {
+pub(super) struct AppLocator {
     pub name: String,
     pub namespace: String,
     pub project: String,
 }
 
-impl Place {
-    pub fn of(target: &Target, shown: &Shown) -> Self {
+impl AppLocator {
+    pub fn new(target: &Target, snapshot: &Shown) -> Self {
         let key = &target.object.key;
         Self {
             name: key.name.to_string(),
             namespace: namespace_there(key).to_owned(),
-            project: shown.project.to_string(),
+            project: snapshot.project.to_string(),
         }
     }
 
@@ -77,7 +77,7 @@ impl Place {
     }
 
     pub(super) fn read(&self) -> ArgoCall {
-        self.part("")
+        self.subresource("")
     }
 
     /// Reads the application after Argo CD has refreshed it. `kind` is `normal` or `hard`.
@@ -88,10 +88,10 @@ impl Place {
     }
 
     /// Reads a subresource of the application, or the application itself if `part` is empty.
-    pub(super) fn part(&self, part: &str) -> ArgoCall {
+    pub(super) fn subresource(&self, subresource: &str) -> ArgoCall {
         ArgoCall {
             query: self.query(),
-            ..ArgoCall::get(format!("{}{part}", self.path()))
+            ..ArgoCall::get(format!("{}{subresource}", self.path()))
         }
     }
 
@@ -102,17 +102,17 @@ impl Place {
 
 /// Builds the sync request for an application that was just verified.
 fn sync(
-    place: &Place,
+    locator: &AppLocator,
     options: SyncOptions,
     resources: &[AppResource],
     app: &Verified,
 ) -> ArgoCall {
-    let mut body = place.body();
+    let mut body = locator.body();
     body["dryRun"] = json!(options.dry_run);
     body["prune"] = json!(prunes(options, resources, &app.object));
     body["strategy"] = strategy(options);
     if !resources.is_empty() {
-        body["resources"] = resources.iter().map(named).collect();
+        body["resources"] = resources.iter().map(resource_json).collect();
     }
     if let Some(revisions) = &app.pin {
         revisions.set_in_request(&mut body);
@@ -127,7 +127,7 @@ fn sync(
         body["retryStrategy"] = retry.clone();
         body["retryStrategy"]["refresh"] = json!(false);
     }
-    post(place, "sync", body)
+    post(locator, "sync", body)
 }
 
 /// Whether a sync is sent with prune. If the dialog listed nothing to prune, nothing can be pruned.
@@ -146,9 +146,9 @@ pub(in crate::redbutton::exec) fn prunes(
 
 /// Returns an application's own sync options, plus `Replace=true` if `replace` is set.
 pub(in crate::redbutton::exec) fn sync_options(app: &Value, replace: bool) -> Vec<Value> {
-    let own = app["spec"]["syncPolicy"]["syncOptions"].as_array();
-    let own = own.into_iter().flatten().cloned();
-    own.chain(replace.then(|| json!(REPLACE))).collect()
+    let options = app["spec"]["syncPolicy"]["syncOptions"].as_array();
+    let options = options.into_iter().flatten().cloned();
+    options.chain(replace.then(|| json!(REPLACE))).collect()
 }
 
 /// The sync strategy. Hooks run, as with the `argocd` CLI, and `force` allows objects to be
@@ -158,39 +158,40 @@ pub(in crate::redbutton) fn strategy(options: SyncOptions) -> Value {
 }
 
 /// A resource in the form that a sync request takes.
-pub(in crate::redbutton) fn named(one: &AppResource) -> Value {
-    let mut out = json!({"group": &*one.group, "kind": &*one.kind, "name": &*one.name});
-    if !one.namespace.is_empty() {
-        out["namespace"] = json!(&*one.namespace);
+pub(in crate::redbutton) fn resource_json(resource: &AppResource) -> Value {
+    let mut out =
+        json!({"group": &*resource.group, "kind": &*resource.kind, "name": &*resource.name});
+    if !resource.namespace.is_empty() {
+        out["namespace"] = json!(&*resource.namespace);
     }
     out
 }
 
-fn rollback(place: &Place, id: i64) -> ArgoCall {
-    let mut body = place.body();
+fn rollback(locator: &AppLocator, id: i64) -> ArgoCall {
+    let mut body = locator.body();
     body["id"] = json!(id);
     body["dryRun"] = json!(false);
     body["prune"] = json!(false);
-    post(place, "rollback", body)
+    post(locator, "rollback", body)
 }
 
-fn post(place: &Place, verb: &str, body: Value) -> ArgoCall {
+fn post(locator: &AppLocator, verb: &str, body: Value) -> ArgoCall {
     ArgoCall {
         method: Method::POST,
-        path: format!("{}/{verb}", place.path()),
+        path: format!("{}/{verb}", locator.path()),
         query: Vec::new(),
         body,
     }
 }
 
-fn patch(place: &Place, patch: &Value) -> ArgoCall {
-    let mut body = place.body();
+fn patch(locator: &AppLocator, patch: &Value) -> ArgoCall {
+    let mut body = locator.body();
     body["patchType"] = json!("merge");
     // this API takes the patch as a string
     body["patch"] = json!(patch.to_string());
     ArgoCall {
         method: Method::PATCH,
-        path: place.path(),
+        path: locator.path(),
         query: Vec::new(),
         body,
     }
@@ -198,23 +199,23 @@ fn patch(place: &Place, patch: &Value) -> ArgoCall {
 
 /// Builds the request for an action.
 pub(super) fn call(
-    verb: Verb,
-    place: &Place,
+    action: Action,
+    locator: &AppLocator,
     resources: &[AppResource],
     app: &Verified,
 ) -> Option<ArgoCall> {
-    Some(match verb {
-        Verb::Refresh => place.refresh("normal"),
-        Verb::HardRefresh => place.refresh("hard"),
-        Verb::Sync(options) => sync(place, options, resources, app),
-        Verb::Terminate => ArgoCall {
+    Some(match action {
+        Action::Refresh => locator.refresh("normal"),
+        Action::HardRefresh => locator.refresh("hard"),
+        Action::Sync(options) => sync(locator, options, resources, app),
+        Action::Terminate => ArgoCall {
             method: Method::DELETE,
-            ..place.part("/operation")
+            ..locator.subresource("/operation")
         },
-        Verb::Rollback(id) => rollback(place, id),
-        Verb::AutoSync(on) => patch(place, &argocd::switch(on)),
-        Verb::ApproveDeletion => patch(
-            place,
+        Action::Rollback(id) => rollback(locator, id),
+        Action::AutoSync(on) => patch(locator, &argocd::auto_sync_patch(on)),
+        Action::ApproveDeletion => patch(
+            locator,
             &json!({"metadata": {"annotations": {APPROVED: now()}}}),
         ),
         _ => return None,
@@ -230,10 +231,10 @@ pub(in crate::redbutton) fn now() -> String {
 }
 
 /// The permission that an action needs, as the API calls it.
-pub(super) const fn permission(verb: Verb) -> &'static str {
-    match verb {
-        Verb::Refresh | Verb::HardRefresh => "get",
-        Verb::AutoSync(_) | Verb::ApproveDeletion => "update",
+pub(super) const fn permission(action: Action) -> &'static str {
+    match action {
+        Action::Refresh | Action::HardRefresh => "get",
+        Action::AutoSync(_) | Action::ApproveDeletion => "update",
         _ => "sync",
     }
 }
@@ -243,7 +244,7 @@ pub(super) struct Sender {
     http: reqwest::Client,
     base: String,
     token: SecretString,
-    untrusted: Untrusted,
+    untrusted: CertificateRejection,
     pub timeout: Duration,
 }
 
@@ -280,23 +281,23 @@ impl Sender {
         }
         let response = match request.send().await {
             Ok(response) => response,
-            Err(why) => return self.broken(&why),
+            Err(err) => return self.transport_error(&err),
         };
         let status = response.status();
         let Ok(body) = response.bytes().await else {
             return Response::Unknown("the response was incomplete".into());
         };
-        judged(status, &body)
+        classify_response(status, &body)
     }
 
-    fn broken(&self, why: &reqwest::Error) -> Response {
-        if let Some(why) = self.untrusted.words() {
-            return Response::Rejected(0, why);
+    fn transport_error(&self, err: &reqwest::Error) -> Response {
+        if let Some(message) = self.untrusted.describe() {
+            return Response::Rejected(0, message);
         }
-        if why.is_connect() {
+        if err.is_connect() {
             return Response::Rejected(0, "cannot connect".into());
         }
-        if why.is_timeout() {
+        if err.is_timeout() {
             return Response::Unknown(format!("no response within {} s", self.timeout.as_secs()));
         }
         Response::Unknown("the connection was lost".into())
@@ -305,17 +306,17 @@ impl Sender {
 
 /// Classifies a response. A gateway error, or the server's report that one of its backends did not
 /// respond, does not show whether the request was applied.
-fn judged(status: StatusCode, body: &[u8]) -> Response {
-    let said: Result<Value, _> = serde_json::from_slice(body);
+fn classify_response(status: StatusCode, body: &[u8]) -> Response {
+    let parsed: Result<Value, _> = serde_json::from_slice(body);
     let code = status.as_u16();
     if status.is_success() {
-        return said.map_or_else(
+        return parsed.map_or_else(
             |_| Response::Unknown("the response was incomplete".into()),
             Response::Ok,
         );
     }
-    let said = said.unwrap_or(Value::Null);
-    let words = said["message"].as_str().map_or_else(
+    let parsed = parsed.unwrap_or(Value::Null);
+    let message = parsed["message"].as_str().map_or_else(
         || {
             let text = String::from_utf8_lossy(body);
             let line = text.lines().next().unwrap_or_default();
@@ -324,11 +325,11 @@ fn judged(status: StatusCode, body: &[u8]) -> Response {
         str::to_owned,
     );
     // the gRPC codes DEADLINE_EXCEEDED and UNAVAILABLE
-    let silent = matches!(said["code"].as_i64(), Some(4 | 14));
-    if (502..=504).contains(&code) || silent {
-        Response::Unknown(format!("{code} {words}"))
+    let is_backend_failure = matches!(parsed["code"].as_i64(), Some(4 | 14));
+    if (502..=504).contains(&code) || is_backend_failure {
+        Response::Unknown(format!("{code} {message}"))
     } else {
-        Response::Rejected(code, words)
+        Response::Rejected(code, message)
     }
 }
 
@@ -336,8 +337,8 @@ fn judged(status: StatusCode, body: &[u8]) -> Response {
 mod tests {
     use super::{super::revisions::Revisions, *};
 
-    fn place() -> Place {
-        Place {
+    fn locator() -> AppLocator {
+        AppLocator {
             name: "drift".into(),
             namespace: "openshift-gitops".into(),
             project: "lab".into(),
@@ -345,8 +346,8 @@ mod tests {
     }
 
     #[test]
-    fn bodies_have_the_form_that_was_recorded() {
-        let one = AppResource {
+    fn bodies_match_the_recorded_requests() {
+        let resource = AppResource {
             kind: "ConfigMap".into(),
             name: "drift-config".into(),
             namespace: "lab-drift".into(),
@@ -358,24 +359,24 @@ mod tests {
             ..SyncOptions::default()
         };
         let policy = json!({"syncOptions": ["CreateNamespace=true"]});
-        let call = sync(&place(), options, &[one], &verified(&policy, None));
+        let call = sync(&locator(), options, &[resource], &verified(&policy, None));
         assert_eq!(call.path, "/applications/drift/sync");
         assert_eq!(
             call.body,
             json!({"name": "drift", "appNamespace": "openshift-gitops", "project": "lab", "dryRun": false, "prune": false, "strategy": {"hook": {"force": true}}, "resources": [{"group": "", "kind": "ConfigMap", "name": "drift-config", "namespace": "lab-drift"}], "syncOptions": {"items": ["CreateNamespace=true", "Replace=true"]}})
         );
         // zero is a valid history ID
-        assert_eq!(rollback(&place(), 0).body["id"], 0);
-        let off = call_of(Verb::AutoSync(false));
+        assert_eq!(rollback(&locator(), 0).body["id"], 0);
+        let off = call_of(Action::AutoSync(false));
         assert_eq!(
             off.body["patch"],
             r#"{"spec":{"syncPolicy":{"automated":{"enabled":false}}}}"#
         );
-        assert_eq!(call_of(Verb::Terminate).method, Method::DELETE);
+        assert_eq!(call_of(Action::Terminate).method, Method::DELETE);
     }
 
-    fn call_of(verb: Verb) -> ArgoCall {
-        call(verb, &place(), &[], &verified(&json!({}), None)).unwrap()
+    fn call_of(action: Action) -> ArgoCall {
+        call(action, &locator(), &[], &verified(&json!({}), None)).unwrap()
     }
 
     fn verified(policy: &Value, pin: Option<Revisions>) -> Verified {
@@ -395,29 +396,29 @@ mod tests {
             prune: true,
             ..SyncOptions::default()
         };
-        let body = sync(&place(), options, &[], &app).body;
+        let body = sync(&locator(), options, &[], &app).body;
         assert_eq!(body["revision"], "abc");
         assert_eq!(body["retryStrategy"], json!({"limit": 3, "refresh": false}));
         assert_eq!(body["prune"], false);
     }
 
     #[test]
-    fn only_what_the_server_itself_refused_counts_as_refused() {
+    fn only_a_refusal_by_the_server_counts_as_rejected() {
         let busy = br#"{"error":"another operation is already in progress","code":9,"message":"another operation is already in progress"}"#;
         assert!(
-            matches!(judged(StatusCode::BAD_REQUEST, busy), Response::Rejected(400, why) if why.contains("already in progress"))
+            matches!(classify_response(StatusCode::BAD_REQUEST, busy), Response::Rejected(400, message) if message.contains("already in progress"))
         );
-        let cut = br#"{"error":"connection error","code":14,"message":"connection error"}"#;
+        let unavailable = br#"{"error":"connection error","code":14,"message":"connection error"}"#;
         assert!(matches!(
-            judged(StatusCode::INTERNAL_SERVER_ERROR, cut),
+            classify_response(StatusCode::INTERNAL_SERVER_ERROR, unavailable),
             Response::Unknown(_)
         ));
         assert!(matches!(
-            judged(StatusCode::BAD_GATEWAY, b"<html>"),
+            classify_response(StatusCode::BAD_GATEWAY, b"<html>"),
             Response::Unknown(_)
         ));
         assert!(matches!(
-            judged(StatusCode::OK, b"{\"a\""),
+            classify_response(StatusCode::OK, b"{\"a\""),
             Response::Unknown(_)
         ));
     }

@@ -13,24 +13,24 @@ pub(in crate::redbutton::exec) enum Revisions {
 }
 
 /// The sources of a spec or of a history entry.
-pub(super) fn sources(holder: &Value) -> &[Value] {
-    match holder["sources"].as_array() {
+pub(super) fn sources(object: &Value) -> &[Value] {
+    match object["sources"].as_array() {
         Some(sources) if !sources.is_empty() => sources,
-        _ => std::slice::from_ref(&holder["source"]),
+        _ => std::slice::from_ref(&object["source"]),
     }
 }
 
 impl Revisions {
     /// Reads the revisions of `status.sync` or of a history entry.
-    pub fn of(holder: &Value) -> Option<Self> {
+    pub fn of(object: &Value) -> Option<Self> {
         let text = |value: &Value| Some(value.as_str()?.to_owned());
-        match holder["revisions"].as_array() {
-            Some(all) if !all.is_empty() => all
+        match object["revisions"].as_array() {
+            Some(revisions) if !revisions.is_empty() => revisions
                 .iter()
                 .map(text)
                 .collect::<Option<_>>()
                 .map(Self::Several),
-            _ => text(&holder["revision"])
+            _ => text(&object["revision"])
                 .filter(|revision| !revision.is_empty())
                 .map(Self::Single),
         }

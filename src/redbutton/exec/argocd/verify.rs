@@ -15,9 +15,9 @@ use super::{
     revisions::{Revisions, sources},
 };
 use crate::{
-    domain::{App, AppVia, SyncStatus, told},
+    domain::{App, AppVia, SyncStatus, join_truncated},
     redbutton::{
-        DryRun, Fact, Plan, Verb, Weight,
+        Action, DryRun, ImpactLevel, ImpactLine, Plan,
         exec::response::Response,
         model::{
             app_preview::{FORCE, Manifests, Preview},
@@ -29,9 +29,9 @@ use crate::{
 };
 
 /// The maximum number of applications that are checked concurrently.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENT: usize = 8;
 /// The maximum number of removed manifests that a refusal lists.
-const NAMED: usize = 8;
+const MAX_LISTED: usize = 8;
 
 /// Access to one application, through the API or through Kubernetes.
 pub(in crate::redbutton::exec) trait AppClient: Looks {
@@ -46,16 +46,16 @@ pub(in crate::redbutton::exec) trait AppClient: Looks {
 
     /// Runs the checks that only this client can make before the dialog opens. Returns lines for
     /// the dialog.
-    fn permits(
+    fn check_access(
         &self,
         plan: &Plan,
         nth: usize,
-    ) -> impl Future<Output = Result<Vec<Fact>, DryRun>> + Send;
+    ) -> impl Future<Output = Result<Vec<ImpactLine>, DryRun>> + Send;
 }
 
 /// The point at which a check is made.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::redbutton::exec) enum Stage {
+pub(in crate::redbutton::exec) enum CheckStage {
     Opening,
     Sending,
     /// Before sending, after Argo CD has refused to take a revision.
@@ -93,8 +93,8 @@ pub(in crate::redbutton::exec) async fn preflight(
     clients: &[impl AppClient],
     mut plan: Plan,
 ) -> (Plan, Result<(), DryRun>) {
-    for (command, shown) in plan.commands.iter_mut().zip(&mut plan.apps.shown) {
-        let pin = std::mem::take(&mut shown.standing.preview.pin);
+    for (command, snapshot) in plan.commands.iter_mut().zip(&mut plan.apps.shown) {
+        let pin = std::mem::take(&mut snapshot.standing.preview.pin);
         if let Some(unpinned) = command.strip_suffix(&pin) {
             *command = unpinned.to_owned();
         }
@@ -102,7 +102,10 @@ pub(in crate::redbutton::exec) async fn preflight(
     let checks: Vec<_> = (clients.iter().enumerate())
         .map(|(nth, client)| check_before_dialog(client, &plan, nth))
         .collect();
-    let checked: Vec<_> = stream::iter(checks).buffered(AT_ONCE).collect().await;
+    let checked: Vec<_> = stream::iter(checks)
+        .buffered(MAX_CONCURRENT)
+        .collect()
+        .await;
     let (mut result, mut impacts) = (Ok(()), Vec::new());
     for (nth, check) in checked.into_iter().enumerate() {
         let mut facts = Vec::new();
@@ -123,7 +126,7 @@ pub(in crate::redbutton::exec) async fn preflight(
         let name = plan.targets[nth].object.key.to_string();
         impacts.push(ObjectImpact { name, facts });
     }
-    plan.impact.extend(batch::together(&impacts));
+    plan.impact.extend(batch::merge(&impacts));
     plan.sort();
     (plan, result)
 }
@@ -132,9 +135,12 @@ async fn check_before_dialog(
     client: &impl AppClient,
     plan: &Plan,
     nth: usize,
-) -> Result<(Verified, Vec<Fact>), Objection> {
-    let permitted = client.permits(plan, nth).await?;
-    Ok((check(client, plan, nth, Stage::Opening).await?, permitted))
+) -> Result<(Verified, Vec<ImpactLine>), Objection> {
+    let permitted = client.check_access(plan, nth).await?;
+    Ok((
+        check(client, plan, nth, CheckStage::Opening).await?,
+        permitted,
+    ))
 }
 
 /// Checks one application right before the request for it is sent.
@@ -142,7 +148,7 @@ pub(in crate::redbutton::exec) async fn before_sending(
     client: &impl AppClient,
     plan: &Plan,
     nth: usize,
-    stage: Stage,
+    stage: CheckStage,
 ) -> Result<Verified, DryRun> {
     let checked = check(client, plan, nth, stage).await;
     checked.map_err(|objection| objection.result)
@@ -154,7 +160,7 @@ pub(in crate::redbutton::exec) async fn before_running(
     plan: &Plan,
 ) -> Result<(), DryRun> {
     for (nth, client) in clients.iter().enumerate() {
-        before_sending(client, plan, nth, Stage::Sending).await?;
+        before_sending(client, plan, nth, CheckStage::Sending).await?;
     }
     Ok(())
 }
@@ -167,18 +173,18 @@ async fn check<C: AppClient>(
     client: &C,
     plan: &Plan,
     nth: usize,
-    stage: Stage,
+    stage: CheckStage,
 ) -> Result<Verified, Objection> {
     let (target, shown) = (&plan.targets[nth], &plan.apps.shown[nth]);
     let preview = preview(plan, nth);
     let mut object = client.look_again().await.into_result()?;
     target.check_identity(&object)?;
     let is_pinned = match plan.verb {
-        Verb::Sync(_) => can_pin(plan, preview, &object, C::VIA, stage),
-        verb => matches!(verb, Verb::Rollback(_)),
+        Action::Sync(_) => can_pin(plan, preview, &object, C::VIA, stage),
+        action => matches!(action, Action::Rollback(_)),
     };
     let mut was_refreshed = false;
-    if plan.verb.deploys() && may_refresh(&object) && (stage == Stage::Opening || !is_pinned) {
+    if plan.verb.deploys() && may_refresh(&object) && (stage == CheckStage::Opening || !is_pinned) {
         match client.refresh(&object).await {
             // a typed command uses its own login, and the pin makes it safe without a refresh
             Response::Rejected(403, _) if plan.runs_as_typed && is_pinned => {}
@@ -187,7 +193,7 @@ async fn check<C: AppClient>(
         target.check_identity(&object)?;
     }
     let unchanged = shown.check(target, &object, C::VIA, plan.verb);
-    if !plan.verb.deploys() || (unchanged.is_err() && stage != Stage::Opening) {
+    if !plan.verb.deploys() || (unchanged.is_err() && stage != CheckStage::Opening) {
         unchanged?;
         return Ok(Verified {
             object,
@@ -198,7 +204,7 @@ async fn check<C: AppClient>(
     }
     let app = application(&object, C::VIA);
     let compared = Revisions::compared(&object).filter(|_| app.sync != SyncStatus::Unknown);
-    let syncs_compared = matches!(plan.verb, Verb::Sync(_)) && !preview.typed.other_manifests;
+    let syncs_compared = matches!(plan.verb, Action::Sync(_)) && !preview.typed.other_manifests;
     let mut is_head = was_refreshed;
     if syncs_compared {
         let compared = compared.as_ref().ok_or_else(|| not_compared(&app))?;
@@ -208,10 +214,14 @@ async fn check<C: AppClient>(
     }
     let manifests = read_manifests(client, plan, preview, &object, &app).await;
     let unchanged = unchanged.and_then(|()| {
-        if stage != Stage::Opening && preview.spec.is_some_and(|spec| spec != spec_hash(&object)) {
+        if stage != CheckStage::Opening
+            && preview.spec.is_some_and(|spec| spec != spec_hash(&object))
+        {
             Err(changed_since_shown("its settings"))
-        } else if !manifests.is_like(&preview.manifests) {
-            Err(changed_since_shown("the resources that its manifests delete"))
+        } else if !manifests.has_same_effect(&preview.manifests) {
+            Err(changed_since_shown(
+                "the resources that its manifests delete",
+            ))
         } else {
             Ok(())
         }
@@ -243,15 +253,15 @@ fn may_refresh(object: &Value) -> bool {
 }
 
 /// Whether a sync can name its revisions.
-fn can_pin(plan: &Plan, preview: &Preview, object: &Value, via: AppVia, stage: Stage) -> bool {
-    if stage == Stage::SendingUnpinned || preview.typed.other_manifests {
+fn can_pin(plan: &Plan, preview: &Preview, object: &Value, via: AppVia, stage: CheckStage) -> bool {
+    if stage == CheckStage::SendingUnpinned || preview.typed.other_manifests {
         return false;
     }
     if plan.runs_as_typed {
         // the command takes revisions for one application only
         let has_flags = match stage {
-            Stage::Opening => plan.targets.len() == 1,
-            Stage::Sending | Stage::SendingUnpinned => !preview.pin.is_empty(),
+            CheckStage::Opening => plan.targets.len() == 1,
+            CheckStage::Sending | CheckStage::SendingUnpinned => !preview.pin.is_empty(),
         };
         if !has_flags {
             return false;
@@ -261,7 +271,7 @@ fn can_pin(plan: &Plan, preview: &Preview, object: &Value, via: AppVia, stage: S
     }
     // with auto-sync on, the API takes no other revision than the one in the spec
     !has_auto_sync(object)
-        || matches!(plan.verb, Verb::Sync(options) if options.dry_run)
+        || matches!(plan.verb, Action::Sync(options) if options.dry_run)
         || Revisions::compared(object).is_some_and(|compared| compared.are_targets_of(object))
 }
 
@@ -283,14 +293,14 @@ async fn check_head(client: &impl AppClient, compared: &Revisions) -> Result<boo
     ) else {
         return Ok(false);
     };
-    let head = Rendered::of(&head.into_result()?);
-    let shown = Rendered::of(&shown.into_result()?);
+    let head = Rendered::from_response(&head.into_result()?);
+    let shown = Rendered::from_response(&shown.into_result()?);
     if head == shown {
         return Ok(true);
     }
     let removed = match shown.removed_in(&head).as_slice() {
         [] => String::new(),
-        removed => format!(" and no longer has {}", told(removed, NAMED)),
+        removed => format!(" and no longer has {}", join_truncated(removed, MAX_LISTED)),
     };
     Err(DryRun::Refused(format!(
         "Git has changed since revision {}{removed}. Refresh the application, which lets auto-sync deploy that change, or turn auto-sync off first",
@@ -306,9 +316,9 @@ async fn read_manifests(
     object: &Value,
     app: &App,
 ) -> Manifests {
-    let (holder, forced) = match plan.verb {
-        Verb::Sync(options) if options.dry_run => return Manifests::Plain,
-        Verb::Rollback(id) => match history_entry(object, id) {
+    let (entry, forced) = match plan.verb {
+        Action::Sync(options) if options.dry_run => return Manifests::Plain,
+        Action::Rollback(id) => match history_entry(object, id) {
             Some(entry) => (entry, false),
             None => return Manifests::Plain,
         },
@@ -316,24 +326,24 @@ async fn read_manifests(
         _ if preview.typed.other_manifests || app.sync == SyncStatus::Unknown => {
             return Manifests::Plain;
         }
-        verb => (
+        action => (
             &object["status"]["sync"],
-            matches!(verb, Verb::Sync(options) if options.force),
+            matches!(action, Action::Sync(options) if options.force),
         ),
     };
-    let Some(revisions) = Revisions::of(holder) else {
+    let Some(revisions) = Revisions::of(entry) else {
         return Manifests::Unknown("Argo CD names no revision".into());
     };
-    let is_rollback = matches!(plan.verb, Verb::Rollback(_));
+    let is_rollback = matches!(plan.verb, Action::Rollback(_));
     match client.manifests(Some(&revisions)).await {
         None => Manifests::Plain,
         // the API renders a revision with the current source settings
-        Some(_) if is_rollback && !have_same_sources(holder, &object["spec"]) => {
+        Some(_) if is_rollback && !have_same_sources(entry, &object["spec"]) => {
             Manifests::Unknown("that revision was deployed with other source settings".into())
         }
         Some(Response::Ok(response)) => {
             let forced = forced || app.sync_options.iter().any(|option| **option == *FORCE);
-            Rendered::of(&response).hazards(forced)
+            Rendered::from_response(&response).hazards(forced)
         }
         Some(Response::Rejected(_, err) | Response::Unknown(err)) => {
             Manifests::Unknown(format!("the manifests could not be read ({err})"))
@@ -375,38 +385,39 @@ fn record(plan: &mut Plan, nth: usize, verified: &Verified) {
 }
 
 /// Lines that say what is guaranteed, and which race remains.
-fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<Fact> {
+fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<ImpactLine> {
     let object = &verified.object;
-    let revision = Revisions::compared(object).map_or_else(String::new, |all| all.short());
+    let revision =
+        Revisions::compared(object).map_or_else(String::new, |revisions| revisions.short());
     let mut facts = Vec::new();
     match (plan.verb, &verified.pin) {
-        (Verb::Sync(_), _) if preview(plan, nth).typed.other_manifests => {}
-        (Verb::Sync(_), Some(_)) => {
+        (Action::Sync(_), _) if preview(plan, nth).typed.other_manifests => {}
+        (Action::Sync(_), Some(_)) => {
             let text = format!("pinned to revision {revision}: this sync applies no later commit");
-            let several = "are pinned to the revision that was compared";
-            facts.push(Fact::new(Weight::Plain, text).of_several(several));
+            let plural = "are pinned to the revision that was compared";
+            facts.push(ImpactLine::new(ImpactLevel::Plain, text).with_plural(plural));
         }
-        (Verb::Sync(_), None) if !verified.is_head => {
+        (Action::Sync(_), None) if !verified.is_head => {
             let text = "the newest commit is synced: without Argo CD's API it can be neither pinned nor checked";
-            facts.push(Fact::new(Weight::Caution, text));
+            facts.push(ImpactLine::new(ImpactLevel::Caution, text));
         }
-        (Verb::Sync(_), None) => {
+        (Action::Sync(_), None) => {
             let text = format!(
                 "revision {revision} cannot be pinned: Git is checked again before sending, but a commit pushed in the moment after that check would be applied"
             );
-            let several = "cannot be pinned to a revision: a commit pushed right after the last check would be applied";
-            facts.push(Fact::new(Weight::Caution, text).of_several(several));
+            let plural = "cannot be pinned to a revision: a commit pushed right after the last check would be applied";
+            facts.push(ImpactLine::new(ImpactLevel::Caution, text).with_plural(plural));
         }
-        (Verb::AutoSync(true), _) => {
+        (Action::AutoSync(true), _) => {
             let text = format!(
                 "revision {revision} is checked again before sending; every later commit is deployed without confirmation"
             );
-            let several = "deploy every later commit without confirmation";
-            facts.push(Fact::new(Weight::Caution, text).of_several(several));
+            let plural = "deploy every later commit without confirmation";
+            facts.push(ImpactLine::new(ImpactLevel::Caution, text).with_plural(plural));
         }
         _ => {}
     }
-    if matches!(plan.verb, Verb::Sync(_)) && !verified.was_refreshed && has_auto_sync(object) {
+    if matches!(plan.verb, Action::Sync(_)) && !verified.was_refreshed && has_auto_sync(object) {
         let prunes = object["spec"]["syncPolicy"]["automated"]["prune"] == true;
         let acts = if prunes {
             "deploys and prunes"
@@ -416,13 +427,13 @@ fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<Fact> {
         let text = format!(
             "not refreshed, because auto-sync is on: it {acts} newer commits by itself, also right after this sync"
         );
-        facts.push(Fact::new(Weight::Caution, text));
+        facts.push(ImpactLine::new(ImpactLevel::Caution, text));
     }
-    if matches!(plan.verb, Verb::Sync(options) if !options.dry_run)
-        || matches!(plan.verb, Verb::Rollback(_))
+    if matches!(plan.verb, Action::Sync(options) if !options.dry_run)
+        || matches!(plan.verb, Action::Rollback(_))
     {
         let text = "whether the cluster accepts each manifest: no dry-run sync is sent";
-        facts.push(Fact::new(Weight::Unknown, text));
+        facts.push(ImpactLine::new(ImpactLevel::Unknown, text));
     }
     facts
 }

@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::{
-    app_deletion::left_of,
+    app_deletion::remaining_resources,
     app_patch::REFRESH,
-    request::{KubeCall, MERGE, path},
+    request::{KubeCall, MERGE_PATCH, path},
 };
 use crate::{
     domain::{AppVia, ObjectRef},
     redbutton::{
-        DryRun, Fact, KubeWriter, Plan, Stop,
+        DryRun, ImpactLine, KubeWriter, Plan, Stop,
         exec::{
             argocd::{operation::Looks, revisions::Revisions, verify::AppClient},
             response::Response,
@@ -34,7 +34,7 @@ impl Looks for KubeApp<'_> {
     }
 
     async fn left(&self, app: &Value) -> Vec<String> {
-        left_of(self.writer, app).await
+        remaining_resources(self.writer, app).await
     }
 
     fn stop(&self) -> &Stop {
@@ -54,7 +54,7 @@ impl AppClient for KubeApp<'_> {
             let uid = &app["metadata"]["uid"];
             let patch = json!({"metadata": {"uid": uid, "annotations": {REFRESH: "normal"}}});
             let path = path(self.object, "").unwrap_or_default();
-            let call = KubeCall::patch(path, MERGE, patch);
+            let call = KubeCall::patch(path, MERGE_PATCH, patch);
             self.writer.send(&call, false).await
         };
         let (started, timeout) = (Instant::now(), self.writer.timeout);
@@ -74,7 +74,7 @@ impl AppClient for KubeApp<'_> {
     }
 
     /// The server-side dry run of the patch checks the permission.
-    async fn permits(&self, _: &Plan, _: usize) -> Result<Vec<Fact>, DryRun> {
+    async fn check_access(&self, _: &Plan, _: usize) -> Result<Vec<ImpactLine>, DryRun> {
         Ok(Vec::new())
     }
 }

@@ -7,9 +7,9 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::{
-    domain::{AppResource, AppVia, told},
+    domain::{AppResource, AppVia, join_truncated},
     redbutton::{
-        KubeWriter, Target, Verb,
+        Action, KubeWriter, Target,
         exec::{
             argocd::operation::{Looks, watch_operation},
             response::Response,
@@ -20,14 +20,14 @@ use crate::{
 };
 
 /// The polling interval.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The time after which a deletion is reported as blocked.
-const LONGEST: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// The maximum number of remaining resources that a message lists.
-const NAMED: usize = 4;
+const MAX_LISTED: usize = 4;
 
 /// Follows the deletion or the sync that was waiting for the approval.
-pub(in crate::redbutton) async fn approved(
+pub(in crate::redbutton) async fn wait_after_approval(
     reader: &impl Looks,
     via: AppVia,
     target: &Target,
@@ -36,66 +36,77 @@ pub(in crate::redbutton) async fn approved(
     let name = &target.title;
     match reader.look_again().await {
         Response::Ok(found) if found["metadata"]["deletionTimestamp"].is_string() => {
-            gone(reader, target, on_progress).await
+            wait_for_deletion(reader, target, on_progress).await
         }
         Response::Ok(found) if found["operation"].is_object() => {
-            watch_operation(reader, via, Verb::ApproveDeletion, target, on_progress).await
+            watch_operation(reader, via, Action::ApproveDeletion, target, on_progress).await
         }
         Response::Rejected(404, _) => WaitResult::Reached(format!("{name} no longer exists")),
         Response::Ok(_) => WaitResult::Reached(format!(
             "the deletion of {name} is approved; nothing is waiting for the approval now"
         )),
-        Response::Rejected(_, why) | Response::Unknown(why) => WaitResult::Open(format!(
-            "the deletion of {name} is approved; the result could not be read: {why}"
+        Response::Rejected(_, err) | Response::Unknown(err) => WaitResult::Unknown(format!(
+            "the deletion of {name} is approved; the result could not be read: {err}"
         )),
     }
 }
 
 /// Waits until an application is deleted. Argo CD deletes it only after the resources that it
 /// manages.
-async fn gone(reader: &impl Looks, target: &Target, on_progress: ProgressFn<'_>) -> WaitResult {
+async fn wait_for_deletion(
+    reader: &impl Looks,
+    target: &Target,
+    on_progress: ProgressFn<'_>,
+) -> WaitResult {
     let name = &target.title;
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
-        let left = match reader.look_again().await {
+        let remaining = match reader.look_again().await {
             Response::Rejected(404, _) => {
-                return WaitResult::Reached(format!("{name} was deleted, with all the resources that it managed"));
+                return WaitResult::Reached(format!(
+                    "{name} was deleted, with all the resources that it managed"
+                ));
             }
             Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                return WaitResult::Reached(format!("{name} was deleted; a new object has the same name"));
+                return WaitResult::Reached(format!(
+                    "{name} was deleted; a new object has the same name"
+                ));
             }
-            Response::Ok(found) => still_there(&reader.left(&found).await),
-            Response::Rejected(_, why) | Response::Unknown(why) => {
-                format!("it cannot be read: {why}")
+            Response::Ok(found) => describe_remaining(&reader.left(&found).await),
+            Response::Rejected(_, err) | Response::Unknown(err) => {
+                format!("it cannot be read: {err}")
             }
         };
-        let words = format!("the deletion of {name} is approved; {left}");
-        if reader.stop().is_asked() {
-            return WaitResult::Stopped(words);
+        let message = format!("the deletion of {name} is approved; {remaining}");
+        if reader.stop().is_requested() {
+            return WaitResult::Stopped(message);
         }
-        if begun.elapsed() >= LONGEST {
-            return WaitResult::Held(words);
+        if started.elapsed() >= TIMEOUT {
+            return WaitResult::Blocked(message);
         }
-        on_progress(left);
-        tokio::time::sleep(LOOK).await;
+        on_progress(remaining);
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn still_there(left: &[String]) -> String {
-    match left {
+fn describe_remaining(remaining: &[String]) -> String {
+    match remaining {
         [] => "its resources are deleted, and the application is deleted next".into(),
-        left => format!("remaining: {}", told(left, NAMED)),
+        remaining => format!("remaining: {}", join_truncated(remaining, MAX_LISTED)),
     }
 }
 
 /// Returns the resources of an application that still exist in the cluster.
-pub(super) async fn left_of(writer: &KubeWriter, app: &Value) -> Vec<String> {
+pub(super) async fn remaining_resources(writer: &KubeWriter, app: &Value) -> Vec<String> {
     let app = application(app, AppVia::Kubernetes);
-    let looks = app.resources.iter().map(|one| is_left(writer, one));
-    join_all(looks).await.into_iter().flatten().collect()
+    let reads = app
+        .resources
+        .iter()
+        .map(|resource| name_if_exists(writer, resource));
+    join_all(reads).await.into_iter().flatten().collect()
 }
 
-async fn is_left(writer: &KubeWriter, one: &AppResource) -> Option<String> {
-    let answer = writer.read(&one.reference()).await;
-    matches!(answer, Response::Ok(_)).then(|| format!("{} {}", one.kind, one.name))
+async fn name_if_exists(writer: &KubeWriter, resource: &AppResource) -> Option<String> {
+    let response = writer.read(&resource.reference()).await;
+    matches!(response, Response::Ok(_)).then(|| format!("{} {}", resource.kind, resource.name))
 }

@@ -2,13 +2,13 @@
 
 use serde_json::{Value, json};
 
-use super::request::{KubeCall, STEPS, path};
+use super::request::{JSON_PATCH, KubeCall, path};
 use crate::{
     domain::AppVia,
     redbutton::{
-        DryRun, Plan, Target, Verb,
+        Action, DryRun, Plan, Target,
         exec::argocd::{
-            request::{APPROVED, named, now, prunes, strategy, sync_options},
+            request::{APPROVED, now, prunes, resource_json, strategy, sync_options},
             revisions::Revisions,
             verify::history_entry,
         },
@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The user name recorded as the initiator of an operation.
-const WHO: &str = "redbutton";
+const INITIATOR: &str = "redbutton";
 /// The annotation that requests a refresh.
 pub(super) const REFRESH: &str = "argocd.argoproj.io/refresh";
 
@@ -31,42 +31,44 @@ pub(super) fn call(
     found: &Value,
 ) -> Result<KubeCall, DryRun> {
     match plan.apps.shown.get(nth) {
-        Some(shown) => shown.check(target, found, AppVia::Kubernetes, plan.verb)?,
+        Some(snapshot) => snapshot.check(target, found, AppVia::Kubernetes, plan.verb)?,
         None => target.check_version(found)?,
     }
-    let own = path(&target.object, "").unwrap_or_default();
-    let merged = |mut patch: Value| {
+    let app_path = path(&target.object, "").unwrap_or_default();
+    let merge_patch = |mut patch: Value| {
         // the patch is rejected if the object was written since it was read
         patch["metadata"]["uid"] = found["metadata"]["uid"].clone();
         patch["metadata"]["resourceVersion"] = found["metadata"]["resourceVersion"].clone();
-        KubeCall::patch(own.clone(), "application/merge-patch+json", patch)
+        KubeCall::patch(app_path.clone(), "application/merge-patch+json", patch)
     };
-    let marked =
-        |name: &str, value: Value| merged(json!({"metadata": {"annotations": {name: value}}}));
+    let annotate =
+        |name: &str, value: Value| merge_patch(json!({"metadata": {"annotations": {name: value}}}));
     Ok(match plan.verb {
-        Verb::Refresh => marked(REFRESH, json!("normal")),
-        Verb::HardRefresh => marked(REFRESH, json!("hard")),
-        Verb::ApproveDeletion => marked(APPROVED, json!(now())),
-        Verb::AutoSync(on) => merged(argocd::switch(on)),
+        Action::Refresh => annotate(REFRESH, json!("normal")),
+        Action::HardRefresh => annotate(REFRESH, json!("hard")),
+        Action::ApproveDeletion => annotate(APPROVED, json!(now())),
+        Action::AutoSync(on) => merge_patch(argocd::auto_sync_patch(on)),
         // on an idle application the phase would stay `Terminating` forever
-        Verb::Terminate if !found["operation"].is_object() => {
+        Action::Terminate if !found["operation"].is_object() => {
             return Err(DryRun::Refused("no operation is in progress".into()));
         }
-        Verb::Terminate => merged(json!({"status": {"operationState": {"phase": "Terminating"}}})),
+        Action::Terminate => {
+            merge_patch(json!({"status": {"operationState": {"phase": "Terminating"}}}))
+        }
         _ if found["operation"].is_object() => {
             return Err(DryRun::Refused(
                 "another operation is already in progress".into(),
             ));
         }
-        _ => filed(&own, found, operation(plan, found)?),
+        _ => operation_patch(&app_path, found, operation(plan, found)?),
     })
 }
 
 /// Builds a patch that adds an operation only if there is none. A plain patch would overwrite a
 /// running operation.
-fn filed(own: &str, found: &Value, sync: Value) -> KubeCall {
+fn operation_patch(app_path: &str, found: &Value, sync: Value) -> KubeCall {
     let meta = &found["metadata"];
-    let operation = json!({"initiatedBy": {"username": WHO}, "sync": sync, "retry": {}});
+    let operation = json!({"initiatedBy": {"username": INITIATOR}, "sync": sync, "retry": {}});
     let mut steps = vec![
         json!({"op": "test", "path": "/metadata/uid", "value": meta["uid"]}),
         json!({"op": "test", "path": "/metadata/resourceVersion", "value": meta["resourceVersion"]}),
@@ -78,7 +80,7 @@ fn filed(own: &str, found: &Value, sync: Value) -> KubeCall {
     if found["status"]["operationState"].is_object() {
         steps.push(json!({"op": "remove", "path": "/status/operationState"}));
     }
-    KubeCall::patch(own.to_owned(), STEPS, steps.into())
+    KubeCall::patch(app_path.to_owned(), JSON_PATCH, steps.into())
 }
 
 /// The `sync` of the operation. It always names its revisions: without them the controller takes the
@@ -87,7 +89,7 @@ fn operation(plan: &Plan, found: &Value) -> Result<Value, DryRun> {
     let refused = |message: &str| DryRun::Refused(message.into());
     let mut sync = json!({});
     let (revisions, sources, replace) = match plan.verb {
-        Verb::Sync(options) => {
+        Action::Sync(options) => {
             let prune = prunes(options, &plan.apps.resources, found);
             for (field, on) in [("dryRun", options.dry_run), ("prune", prune)] {
                 if on {
@@ -96,13 +98,13 @@ fn operation(plan: &Plan, found: &Value) -> Result<Value, DryRun> {
             }
             sync["syncStrategy"] = strategy(options);
             if !plan.apps.resources.is_empty() {
-                sync["resources"] = plan.apps.resources.iter().map(named).collect();
+                sync["resources"] = plan.apps.resources.iter().map(resource_json).collect();
             }
             // the spec may be newer than the comparison that was shown
             let compared = &found["status"]["sync"];
             (compared, &compared["comparedTo"], options.replace)
         }
-        Verb::Rollback(id) => {
+        Action::Rollback(id) => {
             if application(found, AppVia::Kubernetes).auto_sync.is_some() {
                 return Err(refused(
                     "rollback cannot be initiated when auto-sync is enabled",

@@ -9,24 +9,24 @@ use crate::{
 };
 
 /// The finalizers that protect storage in use.
-const OF_CLAIMS: &str = "kubernetes.io/pvc-protection";
-const OF_VOLUMES: &str = "kubernetes.io/pv-protection";
+const PVC_PROTECTION: &str = "kubernetes.io/pvc-protection";
+const PV_PROTECTION: &str = "kubernetes.io/pv-protection";
 
 /// The blocker, worded to follow "held by". `None` if there is none, or it is not known.
-pub(super) async fn keeper(writer: &KubeWriter, target: &Target, found: &Value) -> Option<String> {
+pub(super) async fn blocker(writer: &KubeWriter, target: &Target, found: &Value) -> Option<String> {
     if !found["metadata"]["deletionTimestamp"].is_string() {
         return None;
     }
     let finalizers = finalizers(found);
     let key = &target.object.key;
-    if *target.object.kind == *Kind::Claim.as_str() && finalizers.contains(&OF_CLAIMS) {
-        let place = format!("/api/v1/namespaces/{}/pods", key.namespace);
-        let Response::Ok(pods) = writer.send(&get(place), false).await else {
+    if *target.object.kind == *Kind::Claim.as_str() && finalizers.contains(&PVC_PROTECTION) {
+        let pods_path = format!("/api/v1/namespaces/{}/pods", key.namespace);
+        let Response::Ok(pods) = writer.send(&get(pods_path), false).await else {
             return None;
         };
-        return users(&pods, &key.name).map(|users| format!("{users} (pvc-protection)"));
+        return blocking_pods(&pods, &key.name).map(|users| format!("{users} (pvc-protection)"));
     }
-    if *target.object.kind == *Kind::Volume.as_str() && finalizers.contains(&OF_VOLUMES) {
+    if *target.object.kind == *Kind::Volume.as_str() && finalizers.contains(&PV_PROTECTION) {
         let claim = &found["spec"]["claimRef"];
         let bound = found["status"]["phase"] == "Bound";
         let name = claim["name"].as_str().filter(|_| bound)?;
@@ -37,19 +37,19 @@ pub(super) async fn keeper(writer: &KubeWriter, target: &Target, found: &Value) 
 }
 
 /// The pods that block a PVC's deletion. Unscheduled and terminating pods do not.
-fn users(pods: &Value, claim: &str) -> Option<String> {
+fn blocking_pods(pods: &Value, claim: &str) -> Option<String> {
     let uses = |pod: &&Value| {
         let volumes = pod["spec"]["volumes"].as_array();
         let mut volumes = volumes.into_iter().flatten();
-        volumes.any(|one| one["persistentVolumeClaim"]["claimName"] == claim)
+        volumes.any(|volume| volume["persistentVolumeClaim"]["claimName"] == claim)
     };
-    let stays = |pod: &&Value| {
+    let is_active = |pod: &&Value| {
         pod["spec"]["nodeName"].is_string() && pod["metadata"]["deletionTimestamp"].is_null()
     };
     let pods = pods["items"].as_array().into_iter().flatten();
-    let keepers: Vec<&Value> = pods.filter(uses).filter(stays).collect();
-    let first = keepers.first()?["metadata"]["name"].as_str()?;
-    Some(match keepers.len() {
+    let blockers: Vec<&Value> = pods.filter(uses).filter(is_active).collect();
+    let first = blockers.first()?["metadata"]["name"].as_str()?;
+    Some(match blockers.len() {
         1 => format!("pod {first}"),
         count => format!("pod {first} and {} more", count - 1),
     })
@@ -60,24 +60,24 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn pod(name: &str, claim: &str, going: bool) -> Value {
+    fn pod(name: &str, claim: &str, terminating: bool) -> Value {
         let mut pod = json!({"metadata": {"name": name}, "spec": {"nodeName": "n1", "volumes": [{"emptyDir": {}}, {"persistentVolumeClaim": {"claimName": claim}}]}});
-        if going {
+        if terminating {
             pod["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
         }
         pod
     }
 
     #[test]
-    fn who_uses_a_claim_keeps_it_unless_he_goes_too() {
-        let of = |pods: &[Value]| users(&json!({"items": pods}), "data");
-        assert_eq!(of(&[pod("a", "other", false)]), None);
-        assert_eq!(of(&[pod("a", "data", true)]), None);
-        assert_eq!(of(&[pod("a", "data", false)]), Some("pod a".into()));
-        let mut unplaced = pod("a", "data", false);
-        unplaced["spec"]["nodeName"] = Value::Null;
-        assert_eq!(of(&[unplaced]), None);
+    fn only_scheduled_pods_that_are_not_terminating_block_a_pvc() {
+        let blockers = |pods: &[Value]| blocking_pods(&json!({"items": pods}), "data");
+        assert_eq!(blockers(&[pod("a", "other", false)]), None);
+        assert_eq!(blockers(&[pod("a", "data", true)]), None);
+        assert_eq!(blockers(&[pod("a", "data", false)]), Some("pod a".into()));
+        let mut unscheduled = pod("a", "data", false);
+        unscheduled["spec"]["nodeName"] = Value::Null;
+        assert_eq!(blockers(&[unscheduled]), None);
         let three = ["a", "b", "c"].map(|name| pod(name, "data", name == "a"));
-        assert_eq!(of(&three), Some("pod b and 1 more".into()));
+        assert_eq!(blockers(&three), Some("pod b and 1 more".into()));
     }
 }

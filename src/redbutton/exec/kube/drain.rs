@@ -12,7 +12,7 @@ use super::{
     status,
 };
 use crate::{
-    domain::told,
+    domain::join_truncated,
     insight::diagnosis::unplaced,
     redbutton::{
         DryRun, KubeWriter, Target,
@@ -23,41 +23,44 @@ use crate::{
 };
 
 /// The polling interval.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The delay before a blocked eviction is retried, as in kubectl.
-const AGAIN: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The time after which a drain is no longer awaited.
-const LONGEST: Duration = Duration::from_secs(15 * 60);
+const TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 /// The label that names the VM of a launcher pod.
-const MACHINE: &str = "vm.kubevirt.io/name";
+const VM_NAME_LABEL: &str = "vm.kubevirt.io/name";
 /// The maximum number of pods that a progress message lists.
-const NAMED: usize = 2;
+const MAX_LISTED: usize = 2;
 
 /// The state of one eviction.
-enum Stage {
+enum EvictionState {
     /// Not yet sent, or blocked for this reason.
-    Held(String),
+    Blocked(String),
     /// Accepted, or KubeVirt is migrating the VM. The text says what the pod is waiting for, if
     /// anything.
-    Going(String),
-    Gone,
+    InProgress(String),
+    Done,
     /// Refused permanently, with the reason.
-    Stays(String),
+    Refused(String),
 }
 
 /// Dry-runs the evictions of a drain. A blocked eviction does not refuse the drain, since a PDB may allow it
 /// later.
-pub(super) async fn try_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRun {
+pub(super) async fn dry_run_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRun {
     let calls: Vec<_> = pods.iter().map(evict).collect();
-    let answers = join_all(calls.iter().map(|call| writer.send(call, true))).await;
+    let responses = join_all(calls.iter().map(|call| writer.send(call, true))).await;
     let mut refused = Vec::new();
-    for (pod, answer) in pods.iter().zip(answers) {
-        match answer {
+    for (pod, response) in pods.iter().zip(responses) {
+        match response {
             Response::Ok(_) | Response::Rejected(404, _) => {}
-            Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {}
-            Response::Rejected(_, why) => refused.push((pod, Stage::Held(bare(&why).to_owned()))),
-            Response::Unknown(why) => return DryRun::Unknown(why),
+            Response::Rejected(code, message) if kubevirt::migrates_instead(code, &message) => {}
+            Response::Rejected(_, message) => refused.push((
+                pod,
+                EvictionState::Blocked(strip_webhook_name(&message).to_owned()),
+            )),
+            Response::Unknown(err) => return DryRun::Unknown(err),
         }
     }
     if refused.is_empty() {
@@ -67,95 +70,102 @@ pub(super) async fn try_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRu
         "cordon accepted; {} of {} evictions refused now: {}",
         refused.len(),
         pods.len(),
-        named(&refused, Stage::held)
+        list_pods(&refused, EvictionState::blocked_reason)
     ))
 }
 
 /// Whether the node was uncordoned during the drain.
-async fn is_opened(writer: &KubeWriter, node: &Target) -> bool {
-    let answer = writer.read(&node.object).await;
-    matches!(answer, Response::Ok(found) if found["spec"]["unschedulable"] != true)
+async fn is_uncordoned(writer: &KubeWriter, node: &Target) -> bool {
+    let response = writer.read(&node.object).await;
+    matches!(response, Response::Ok(found) if found["spec"]["unschedulable"] != true)
 }
 
 /// Evicts pods and waits until they are deleted. A drain stops if its node is uncordoned.
-pub(super) async fn empty(
+pub(super) async fn evict_pods(
     writer: &KubeWriter,
     node: Option<&Target>,
     pods: &[Target],
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
-    let mut pods: Vec<(&Target, Stage)> = pods
+    let mut pods: Vec<(&Target, EvictionState)> = pods
         .iter()
-        .map(|pod| (pod, Stage::Held(String::new())))
+        .map(|pod| (pod, EvictionState::Blocked(String::new())))
         .collect();
-    let longest = writer.bound(LONGEST);
-    let begun = Instant::now();
-    let mut asked: Option<Instant> = None;
+    let timeout = writer.cap_timeout(TIMEOUT);
+    let started = Instant::now();
+    let mut last_attempt: Option<Instant> = None;
     loop {
-        if writer.stop.is_asked() {
+        if writer.stop.is_requested() {
             return stopped("no more pods are evicted", &pods);
         }
-        if asked.is_none_or(|at| at.elapsed() >= AGAIN) {
+        if last_attempt.is_none_or(|at| at.elapsed() >= RETRY_DELAY) {
             if let Some(node) = node
-                && is_opened(writer, node).await
+                && is_uncordoned(writer, node).await
             {
                 return stopped("the node was uncordoned", &pods);
             }
             for (pod, stage) in &mut pods {
-                if matches!(stage, Stage::Held(_)) {
-                    *stage = ask(writer, pod).await;
+                if matches!(stage, EvictionState::Blocked(_)) {
+                    *stage = send_eviction(writer, pod).await;
                 }
             }
-            asked = Some(Instant::now());
+            last_attempt = Some(Instant::now());
         }
         for (pod, stage) in &mut pods {
-            if matches!(stage, Stage::Gone) {
+            if matches!(stage, EvictionState::Done) {
                 continue;
             }
-            match (left(writer, pod).await, &mut *stage) {
-                (None, _) => *stage = Stage::Gone,
-                (Some(found), Stage::Going(why)) => *why = waits_for(writer, pod, &found).await,
+            match (remaining_pod(writer, pod).await, &mut *stage) {
+                (None, _) => *stage = EvictionState::Done,
+                (Some(found), EvictionState::InProgress(reason)) => {
+                    *reason = waiting_reason(writer, pod, &found).await
+                }
                 _ => {}
             }
         }
-        let waits = pods
-            .iter()
-            .any(|(_, stage)| matches!(stage, Stage::Held(_) | Stage::Going(_)));
-        if !waits || begun.elapsed() >= longest {
-            return ended(node.is_some(), &pods, begun.elapsed());
+        let is_waiting = pods.iter().any(|(_, stage)| {
+            matches!(
+                stage,
+                EvictionState::Blocked(_) | EvictionState::InProgress(_)
+            )
+        });
+        if !is_waiting || started.elapsed() >= timeout {
+            return final_result(node.is_some(), &pods, started.elapsed());
         }
         on_progress(progress(&pods));
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-impl Stage {
+impl EvictionState {
     /// Why the eviction is blocked.
-    const fn held(&self) -> Option<&String> {
+    const fn blocked_reason(&self) -> Option<&String> {
         match self {
-            Self::Held(why) => Some(why),
+            Self::Blocked(reason) => Some(reason),
             _ => None,
         }
     }
 }
 
 /// Sends one eviction. After a lost response it is not resent: polling shows whether the pod ends.
-async fn ask(writer: &KubeWriter, pod: &Target) -> Stage {
+async fn send_eviction(writer: &KubeWriter, pod: &Target) -> EvictionState {
     match writer.send(&evict(pod), false).await {
-        Response::Ok(_) | Response::Unknown(_) => Stage::Going(String::new()),
-        Response::Rejected(404, _) => Stage::Gone,
-        Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {
-            Stage::Going(String::new())
+        Response::Ok(_) | Response::Unknown(_) => EvictionState::InProgress(String::new()),
+        Response::Rejected(404, _) => EvictionState::Done,
+        Response::Rejected(code, message) if kubevirt::migrates_instead(code, &message) => {
+            EvictionState::InProgress(String::new())
         }
         // a PDB blocks it for now
-        Response::Rejected(429, why) => Stage::Held(bare(&why).to_owned()),
-        Response::Rejected(code, why) => Stage::Stays(format!("{why} ({code})")),
+        Response::Rejected(429, message) => {
+            EvictionState::Blocked(strip_webhook_name(&message).to_owned())
+        }
+        Response::Rejected(code, message) => EvictionState::Refused(format!("{message} ({code})")),
     }
 }
 
 /// Returns the pod, unless it was deleted, recreated or has finished. A migrated VM leaves a
 /// finished pod behind.
-async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
+async fn remaining_pod(writer: &KubeWriter, pod: &Target) -> Option<Value> {
     match writer.read(&pod.object).await {
         Response::Ok(found) if found["metadata"]["uid"] != pod.uid || has_ended(&found) => None,
         Response::Ok(found) => Some(found),
@@ -165,114 +175,122 @@ async fn left(writer: &KubeWriter, pod: &Target) -> Option<Value> {
 }
 
 /// Describes what an evicted pod is waiting for. A launcher pod stays until its VM runs elsewhere.
-async fn waits_for(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
+async fn waiting_reason(writer: &KubeWriter, pod: &Target, found: &Value) -> String {
     if found["metadata"]["deletionTimestamp"].is_string() {
         return match status::finalizers(found).as_slice() {
             [] => String::new(),
-            held => format!("held by {}", held.join(", ")),
+            finalizers => format!("held by {}", finalizers.join(", ")),
         };
     }
-    let Some(machine) = found["metadata"]["labels"][MACHINE].as_str() else {
+    let Some(vm) = found["metadata"]["labels"][VM_NAME_LABEL].as_str() else {
         return String::new();
     };
-    let place = format!(
-        "/api/v1/namespaces/{}/pods?labelSelector={MACHINE}%3D{machine}",
+    let pods_path = format!(
+        "/api/v1/namespaces/{}/pods?labelSelector={VM_NAME_LABEL}%3D{vm}",
         pod.object.key.namespace
     );
-    let Response::Ok(pods) = writer.send(&get(place), false).await else {
+    let Response::Ok(pods) = writer.send(&get(pods_path), false).await else {
         return "its VM is migrating".into();
     };
     let mut pods = pods["items"].as_array().into_iter().flatten();
-    match pods.find_map(refusal) {
-        Some(why) => format!("its VM cannot be scheduled on another node: {why}"),
+    match pods.find_map(unschedulable_reason) {
+        Some(reason) => format!("its VM cannot be scheduled on another node: {reason}"),
         None => "its VM is migrating".into(),
     }
 }
 
 /// Returns the reason why a pod is unschedulable, if it is.
-fn refusal(pod: &Value) -> Option<String> {
+fn unschedulable_reason(pod: &Value) -> Option<String> {
     let conditions = pod["status"]["conditions"].as_array()?;
-    let refused = |one: &&Value| one["type"] == "PodScheduled" && one["status"] == "False";
-    let message = conditions.iter().find(refused)?["message"].as_str()?;
+    let is_unschedulable =
+        |condition: &&Value| condition["type"] == "PodScheduled" && condition["status"] == "False";
+    let message = conditions.iter().find(is_unschedulable)?["message"].as_str()?;
     Some(unplaced(message))
 }
 
 /// An admission webhook's message without the webhook's name.
-fn bare(why: &str) -> &str {
-    why.split_once(" denied the request: ")
-        .map_or(why, |(_, why)| why)
+fn strip_webhook_name(message: &str) -> &str {
+    message
+        .split_once(" denied the request: ")
+        .map_or(message, |(_, rest)| rest)
 }
 
-fn count(pods: &[(&Target, Stage)], which: impl Fn(&Stage) -> bool) -> usize {
-    pods.iter().filter(|(_, stage)| which(stage)).count()
+fn count(pods: &[(&Target, EvictionState)], predicate: impl Fn(&EvictionState) -> bool) -> usize {
+    pods.iter().filter(|(_, stage)| predicate(stage)).count()
 }
 
-fn stopped(why: &str, pods: &[(&Target, Stage)]) -> WaitResult {
-    WaitResult::Stopped(format!("{why}; {}", progress(pods)))
+fn stopped(reason: &str, pods: &[(&Target, EvictionState)]) -> WaitResult {
+    WaitResult::Stopped(format!("{reason}; {}", progress(pods)))
 }
 
-fn progress(pods: &[(&Target, Stage)]) -> String {
-    let gone = count(pods, |stage| matches!(stage, Stage::Gone));
-    let mut words = format!("{gone} of {} pods evicted", pods.len());
-    let held = named(pods, Stage::held);
-    let late = named(pods, |stage| match stage {
-        Stage::Going(why) if !why.is_empty() => Some(why),
+fn progress(pods: &[(&Target, EvictionState)]) -> String {
+    let evicted = count(pods, |stage| matches!(stage, EvictionState::Done));
+    let mut message = format!("{evicted} of {} pods evicted", pods.len());
+    let blocked = list_pods(pods, EvictionState::blocked_reason);
+    let remaining = list_pods(pods, |stage| match stage {
+        EvictionState::InProgress(reason) if !reason.is_empty() => Some(reason),
         _ => None,
     });
-    for (what, names) in [("blocked", held), ("remaining", late)] {
+    for (label, names) in [("blocked", blocked), ("remaining", remaining)] {
         if !names.is_empty() {
-            words.push_str(&format!(", {what}: {names}"));
+            message.push_str(&format!(", {label}: {names}"));
         }
     }
-    words
+    message
 }
 
 /// The first pods in a state, each with its reason, and the number of the others.
-fn named<'p>(
-    pods: &'p [(&Target, Stage)],
-    why: impl Fn(&'p Stage) -> Option<&'p String>,
+fn list_pods<'p>(
+    pods: &'p [(&Target, EvictionState)],
+    reason_of: impl Fn(&'p EvictionState) -> Option<&'p String>,
 ) -> String {
-    let all: Vec<String> = pods
+    let entries: Vec<String> = pods
         .iter()
         .filter_map(|(pod, stage)| {
-            let why = why(stage)?;
-            Some(format!("{} ({why})", pod.object.key.name))
+            let reason = reason_of(stage)?;
+            Some(format!("{} ({reason})", pod.object.key.name))
         })
         .collect();
-    told(&all, NAMED)
+    join_truncated(&entries, MAX_LISTED)
 }
 
-fn ended(is_drain: bool, pods: &[(&Target, Stage)], took: Duration) -> WaitResult {
-    let stay: Vec<String> = pods
+fn final_result(
+    is_drain: bool,
+    pods: &[(&Target, EvictionState)],
+    elapsed: Duration,
+) -> WaitResult {
+    let remaining: Vec<String> = pods
         .iter()
         .filter_map(|(pod, stage)| {
-            let why = match stage {
-                Stage::Gone => return None,
-                Stage::Going(why) if why.is_empty() => "still terminating",
-                Stage::Going(why) | Stage::Held(why) | Stage::Stays(why) => why,
+            let reason = match stage {
+                EvictionState::Done => return None,
+                EvictionState::InProgress(reason) if reason.is_empty() => "still terminating",
+                EvictionState::InProgress(reason)
+                | EvictionState::Blocked(reason)
+                | EvictionState::Refused(reason) => reason,
             };
-            Some(format!("{}: {why}", pod.object.key))
+            Some(format!("{}: {reason}", pod.object.key))
         })
         .collect();
-    if stay.is_empty() {
+    if remaining.is_empty() {
         return WaitResult::Reached(match pods.len() {
             0 => "no pod had to be evicted".into(),
             1 => "1 pod was evicted".into(),
-            all => format!("all {all} pods were evicted"),
+            total => format!("all {total} pods were evicted"),
         });
     }
-    let words = format!(
+    let message = format!(
         "{}after {} s, {} of {} pods remain: {}",
         if is_drain { "cordoned, but " } else { "" },
-        took.as_secs(),
-        stay.len(),
+        elapsed.as_secs(),
+        remaining.len(),
         pods.len(),
-        stay.join("; ")
+        remaining.join("; ")
     );
-    if count(pods, |stage| matches!(stage, Stage::Going(_))) == 0 {
-        WaitResult::Failed(words)
+    if count(pods, |stage| matches!(stage, EvictionState::InProgress(_))) == 0 {
+        WaitResult::Failed(message)
     } else {
-        WaitResult::Open(words)
+        WaitResult::Unknown(message)
     }
 }
 
@@ -283,22 +301,28 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn who_is_left_is_named_with_the_reason_that_the_cluster_gives() {
-        let of = |name: &str| Target::new(ObjectRef::new("Pod", "vms", name), name, "1");
-        let (a, b, c) = (of("a"), of("b"), of("c"));
+    fn progress_lists_remaining_pods_with_their_reasons() {
+        let pod_target = |name: &str| Target::new(ObjectRef::new("Pod", "vms", name), name, "1");
+        let (a, b, c) = (pod_target("a"), pod_target("b"), pod_target("c"));
         let message = "0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. no new claims to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.";
         let pod = json!({"status": {"conditions": [{"type": "PodScheduled", "status": "False", "message": message}]}});
-        let why = refusal(&pod).unwrap();
+        let reason = unschedulable_reason(&pod).unwrap();
         let stages = [
-            (&a, Stage::Gone),
-            (&b, Stage::Going(why)),
-            (&c, Stage::Going(String::new())),
+            (&a, EvictionState::Done),
+            (&b, EvictionState::InProgress(reason)),
+            (&c, EvictionState::InProgress(String::new())),
         ];
         assert_eq!(
             progress(&stages),
             "1 of 3 pods evicted, remaining: b (1 node(s) were unschedulable, 2 Insufficient cpu)"
         );
-        let stages = [(&a, Stage::Held("budget".into())), (&b, Stage::Gone)];
-        assert_eq!(progress(&stages), "1 of 2 pods evicted, blocked: a (budget)");
+        let stages = [
+            (&a, EvictionState::Blocked("budget".into())),
+            (&b, EvictionState::Done),
+        ];
+        assert_eq!(
+            progress(&stages),
+            "1 of 2 pods evicted, blocked: a (budget)"
+        );
     }
 }

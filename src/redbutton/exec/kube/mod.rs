@@ -22,16 +22,16 @@ use tokio::sync::Semaphore;
 use super::{
     argocd::{
         operation::{done, dropped, watch_operation},
-        verify::{self, Stage},
+        verify::{self, CheckStage},
     },
-    audit::recorded,
+    audit::with_journal,
     batch::{Executor, execute_plan},
 };
 use crate::{
     domain::{AppVia, Kind, Time},
     journal::Journal,
     redbutton::{
-        Confirmed, DryRun, Outcome, Plan, Stop, Target, Verb,
+        Action, Confirmed, DryRun, Outcome, Plan, Stop, Target,
         exec::response::Response,
         model::{
             outcome::{ProgressFn, WaitResult},
@@ -42,17 +42,17 @@ use crate::{
     sources::kube::{ConnectError, KubeSettings, connect},
 };
 use app_client::KubeApp;
-use app_deletion::approved;
-use drain::{empty, try_evictions};
-use replacement::maker;
+use app_deletion::wait_after_approval;
+use drain::{dry_run_evictions, evict_pods};
+use replacement::controller_of;
 use request::{KubeCall, spec_patch};
-use revert::Change;
-use wait::Watched;
+use revert::AppliedChange;
+use wait::WaitSpec;
 
 /// The time after which a response counts as lost.
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of concurrent requests.
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENT: usize = 16;
 const NOT_KUBERNETES: &str = "this action exists only for Proxmox guests";
 
 /// The client that writes to a Kubernetes cluster.
@@ -60,8 +60,8 @@ pub struct KubeWriter {
     client: kube::Client,
     timeout: Duration,
     stop: Stop,
-    turns: Semaphore,
-    most: Option<Duration>,
+    permits: Semaphore,
+    max_wait: Option<Duration>,
 }
 
 impl KubeWriter {
@@ -74,8 +74,8 @@ impl KubeWriter {
             client: connect(settings).await?,
             timeout: TIMEOUT,
             stop: Stop::default(),
-            turns: Semaphore::new(AT_ONCE),
-            most: None,
+            permits: Semaphore::new(MAX_CONCURRENT),
+            max_wait: None,
         })
     }
 
@@ -95,13 +95,14 @@ impl KubeWriter {
 
     /// Limits how long an accepted change is awaited.
     #[must_use]
-    pub const fn waiting_at_most(mut self, most: Duration) -> Self {
-        self.most = Some(most);
+    pub const fn waiting_at_most(mut self, max_wait: Duration) -> Self {
+        self.max_wait = Some(max_wait);
         self
     }
 
-    fn bound(&self, longest: Duration) -> Duration {
-        self.most.map_or(longest, |most| most.min(longest))
+    fn cap_timeout(&self, timeout: Duration) -> Duration {
+        self.max_wait
+            .map_or(timeout, |max_wait| max_wait.min(timeout))
     }
 
     /// Checks a plan before its dialog opens. Argo CD applications are refreshed first where that starts
@@ -135,33 +136,34 @@ impl KubeWriter {
         targets
             .iter()
             .take(count)
-            .map(|target| self.at(target))
+            .map(|target| self.app_client(target))
             .collect()
     }
 
     /// Sends a plan as a server-side dry run.
     pub async fn dry_run(&self, plan: &Plan) -> DryRun {
         // an Application read through Argo CD's API may live in another cluster
-        if matches!(plan.verb, Verb::Delete { .. }) && !plan.apps.instance.is_empty() {
+        if matches!(plan.verb, Action::Delete { .. }) && !plan.apps.instance.is_empty() {
             return DryRun::None;
         }
         if plan.runs_as_typed && !plan.targets.iter().all(request::is_addressable) {
             return DryRun::None;
         }
         for (nth, target) in plan.targets.iter().enumerate() {
-            let call = match self.prepared(plan, nth, target).await {
+            let call = match self.build_request(plan, nth, target).await {
                 Ok(call) => call,
-                Err(why) => return why,
+                Err(result) => return result,
             };
             match self.send(&call, true).await {
                 Response::Ok(_) => {}
-                Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {}
-                Response::Rejected(_, why) => return DryRun::Refused(why),
-                Response::Unknown(why) => return DryRun::Unknown(why),
+                Response::Rejected(code, message) if kubevirt::migrates_instead(code, &message) => {
+                }
+                Response::Rejected(_, message) => return DryRun::Refused(message),
+                Response::Unknown(err) => return DryRun::Unknown(err),
             }
         }
-        if plan.verb == Verb::Drain {
-            return try_evictions(self, &plan.evicted.concat()).await;
+        if plan.verb == Action::Drain {
+            return dry_run_evictions(self, &plan.evicted.concat()).await;
         }
         DryRun::Passed
     }
@@ -175,29 +177,31 @@ impl KubeWriter {
         &self,
         confirmed: Confirmed,
         journal: &Journal,
-        who: &str,
+        user: &str,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         let change = self.execute_plan(confirmed.plan(), on_progress);
-        recorded(&confirmed, journal, who, change).await
+        with_journal(&confirmed, journal, user, change).await
     }
 
     async fn execute_plan(&self, plan: &Plan, on_progress: ProgressFn<'_>) -> Outcome {
         let is_batch = plan.targets.len() > 1;
-        if is_batch && plan.verb == Verb::Evict {
-            return empty(self, None, &plan.targets, on_progress).await.into();
+        if is_batch && plan.verb == Action::Evict {
+            return evict_pods(self, None, &plan.targets, on_progress)
+                .await
+                .into();
         }
-        if is_batch && plan.verb == Verb::Drain {
+        if is_batch && plan.verb == Action::Drain {
             // pods evicted from the first node must not land on the next
-            let closing = Plan {
-                verb: Verb::Cordon,
+            let cordon = Plan {
+                verb: Action::Cordon,
                 ..plan.clone()
             };
-            let undrained = |words: String| format!("no pod was evicted: {words}");
-            match execute_plan(self, &closing, on_progress).await {
+            let undrained = |message: String| format!("no pod was evicted: {message}");
+            match execute_plan(self, &cordon, on_progress).await {
                 Outcome::Done(_) => {}
-                Outcome::Failed(why) => return Outcome::Failed(undrained(why)),
-                Outcome::Unknown(why) => return Outcome::Unknown(undrained(why)),
+                Outcome::Failed(err) => return Outcome::Failed(undrained(err)),
+                Outcome::Unknown(err) => return Outcome::Unknown(undrained(err)),
                 other => return other,
             }
         }
@@ -206,26 +210,37 @@ impl KubeWriter {
 
     /// Describes the result for one target: the object that was created, if any, and the target's
     /// state.
-    async fn summed_up(
+    async fn summarize(
         &self,
         plan: &Plan,
         target: &Target,
-        made: Option<Target>,
-        words: String,
+        created: Option<Target>,
+        message: String,
     ) -> String {
-        match made {
-            Some(made) if plan.verb == Verb::Migrate => {
-                format!("created {}: {}", made.object.short(), self.look(target).await)
+        match created {
+            Some(created) if plan.verb == Action::Migrate => {
+                format!(
+                    "created {}: {}",
+                    created.object.short(),
+                    self.describe(target).await
+                )
             }
-            Some(_) => words,
-            None if plan.verb == Verb::Drain => format!("{}, {words}", self.look(target).await),
-            None if plan.verb.is_of_apps() => done(plan.verb, target, words),
-            None => words,
+            Some(_) => message,
+            None if plan.verb == Action::Drain => {
+                format!("{}, {message}", self.describe(target).await)
+            }
+            None if plan.verb.is_of_apps() => done(plan.verb, target, message),
+            None => message,
         }
     }
 
     /// The request for one target of a plan.
-    async fn prepared(&self, plan: &Plan, nth: usize, target: &Target) -> Result<KubeCall, DryRun> {
+    async fn build_request(
+        &self,
+        plan: &Plan,
+        nth: usize,
+        target: &Target,
+    ) -> Result<KubeCall, DryRun> {
         Ok(match plan.verb.spec().request {
             Request::Delete => request::delete(target),
             Request::DeleteByUid => request::delete_by_uid(target),
@@ -269,7 +284,7 @@ impl KubeWriter {
         Ok(found)
     }
 
-    const fn at<'a>(&'a self, target: &'a Target) -> KubeApp<'a> {
+    const fn app_client<'a>(&'a self, target: &'a Target) -> KubeApp<'a> {
         KubeApp {
             writer: self,
             object: &target.object,
@@ -277,17 +292,17 @@ impl KubeWriter {
     }
 
     /// Follows the operation of an application to its end.
-    async fn followed(
+    async fn follow_operation(
         &self,
-        verb: Verb,
+        action: Action,
         target: &Target,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
         on_progress("requested".into());
         watch_operation(
-            &self.at(target),
+            &self.app_client(target),
             AppVia::Kubernetes,
-            verb,
+            action,
             target,
             on_progress,
         )
@@ -302,70 +317,78 @@ impl Executor for KubeWriter {
         nth: usize,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        let (verb, target) = (plan.verb, &plan.targets[nth]);
+        let (action, target) = (plan.verb, &plan.targets[nth]);
         let prepared = async {
             if let Some(app) = self.deploying_apps(plan, &plan.targets).get(nth) {
-                verify::before_sending(app, plan, nth, Stage::Sending).await?;
+                verify::before_sending(app, plan, nth, CheckStage::Sending).await?;
             }
-            self.prepared(plan, nth, target).await
+            self.build_request(plan, nth, target).await
         };
         let call = match prepared.await {
             Ok(call) => call,
-            Err(why) => return WaitResult::Failed(format!("{}; nothing was done", why.words())),
+            Err(err) => return WaitResult::Failed(format!("{}; nothing was done", err.describe())),
         };
-        let instance = self.instance_before(verb, target).await;
-        let maker = match verb {
-            Verb::DeletePod | Verb::Evict => maker(self, target).await,
+        let instance = self.vmi_uid_before(action, target).await;
+        let controller = match action {
+            Action::DeletePod | Action::Evict => controller_of(self, target).await,
             _ => None,
         };
-        let mut moves = false;
-        let answer = match self.send(&call, false).await {
-            Response::Ok(answer) => match dropped(verb, &answer) {
-                Some(why) => return WaitResult::Failed(why.into()),
-                None => answer,
+        let mut is_migrating = false;
+        let body = match self.send(&call, false).await {
+            Response::Ok(body) => match dropped(action, &body) {
+                Some(reason) => return WaitResult::Failed(reason.into()),
+                None => body,
             },
-            Response::Rejected(code, why) if kubevirt::migrates_instead(code, &why) => {
-                moves = true;
+            Response::Rejected(code, message) if kubevirt::migrates_instead(code, &message) => {
+                is_migrating = true;
                 Value::Null
             }
-            Response::Rejected(code, why) => return WaitResult::Failed(format!("{why} ({code})")),
-            Response::Unknown(why) => {
-                let now = self.look(target).await;
-                return WaitResult::Open(format!("the response was lost ({why}); now {now}"));
+            Response::Rejected(code, message) => {
+                return WaitResult::Failed(format!("{message} ({code})"));
+            }
+            Response::Unknown(err) => {
+                let state = self.describe(target).await;
+                return WaitResult::Unknown(format!("the response was lost ({err}); now {state}"));
             }
         };
-        let made = call.made(&answer);
-        let change = Change::of(plan, target);
-        let end = match verb.spec().completion {
-            Completion::Object(_) if moves => {
-                self.watch(
-                    &Watched::new(Condition::Evacuated, target, None),
+        let created = call.created_object(&body);
+        let change = AppliedChange::new(plan, target);
+        let result = match action.spec().completion {
+            Completion::Object(_) if is_migrating => {
+                self.wait_for(
+                    &WaitSpec::new(Condition::Evacuated, target, None),
                     on_progress,
                 )
                 .await
             }
             Completion::Object(condition) => {
-                let watched = Watched::new(condition, target, made.as_ref())
+                let watched = WaitSpec::new(condition, target, created.as_ref())
                     .after(change.clone())
-                    .with_instance(instance)
-                    .with_maker(maker);
-                self.watch(&watched, on_progress).await
+                    .with_previous_vmi(instance)
+                    .with_controller(controller);
+                self.wait_for(&watched, on_progress).await
             }
             Completion::NodeDrained => {
-                empty(self, Some(target), plan.evicted_from(nth), on_progress).await
+                evict_pods(self, Some(target), plan.evicted_from(nth), on_progress).await
             }
-            Completion::AppOperation => self.followed(verb, target, on_progress).await,
+            Completion::AppOperation => self.follow_operation(action, target, on_progress).await,
             Completion::AppDeletion => {
-                approved(&self.at(target), AppVia::Kubernetes, target, on_progress).await
+                wait_after_approval(
+                    &self.app_client(target),
+                    AppVia::Kubernetes,
+                    target,
+                    on_progress,
+                )
+                .await
             }
             Completion::ProxmoxTask => WaitResult::Failed(NOT_KUBERNETES.into()),
         };
-        match end {
-            WaitResult::Reached(words) => {
-                let done = self.summed_up(plan, target, made, words).await;
+        match result {
+            WaitResult::Reached(message) => {
+                let done = self.summarize(plan, target, created, message).await;
                 self.after_self_heal(&change, done, on_progress).await
             }
-            end => end,
+            result => result,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::status::{holds, number};
+use super::status::{is_condition_true, number};
 
 /// Whether a pod has finished.
 pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
@@ -25,14 +25,16 @@ pub(super) fn has_replicas(object: &Value, wanted: i64) -> bool {
 
 /// Whether all pods use the newest template and are ready, as `rollout status` determines it.
 pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
-    let late = object["status"]["conditions"]
+    let deadline_exceeded = object["status"]["conditions"]
         .as_array()
         .into_iter()
         .flatten()
-        .find(|one| one["reason"] == "ProgressDeadlineExceeded");
-    if let Some(late) = late.filter(|_| is_observed(object)) {
-        let words = late["message"].as_str().unwrap_or_default();
-        return Err(format!("the rollout exceeded its progress deadline: {words}"));
+        .find(|condition| condition["reason"] == "ProgressDeadlineExceeded");
+    if let Some(condition) = deadline_exceeded.filter(|_| is_observed(object)) {
+        let message = condition["message"].as_str().unwrap_or_default();
+        return Err(format!(
+            "the rollout exceeded its progress deadline: {message}"
+        ));
     }
     // its pods are replaced only when they are deleted
     if object["spec"]["updateStrategy"]["type"] == "OnDelete" {
@@ -45,17 +47,17 @@ pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
             && number(object, "/status/numberAvailable") == wanted);
     }
     let wanted = number(object, "/spec/replicas");
-    let kept = number(object, "/spec/updateStrategy/rollingUpdate/partition");
+    let partition = number(object, "/spec/updateStrategy/rollingUpdate/partition");
     Ok(has_replicas(object, wanted)
-        && number(object, "/status/updatedReplicas") >= (wanted - kept).max(0))
+        && number(object, "/status/updatedReplicas") >= (wanted - partition).max(0))
 }
 
 /// The status of a VM or VMI.
-pub(in crate::redbutton) fn machine(object: &Value) -> &str {
-    if let Some(word) = object["status"]["printableStatus"].as_str() {
-        return word;
+pub(in crate::redbutton) fn vm_status(object: &Value) -> &str {
+    if let Some(status) = object["status"]["printableStatus"].as_str() {
+        return status;
     }
-    if holds(object, "Paused") {
+    if is_condition_true(object, "Paused") {
         "Paused"
     } else {
         object["status"]["phase"].as_str().unwrap_or_default()
@@ -66,17 +68,21 @@ pub(in crate::redbutton) fn machine(object: &Value) -> &str {
 ///
 /// # Errors
 /// The message of a failed Job.
-pub(in crate::redbutton) fn job(object: &Value) -> Result<bool, String> {
+pub(in crate::redbutton) fn job_completed(object: &Value) -> Result<bool, String> {
     let conditions = object["status"]["conditions"].as_array();
-    let mut true_ones = conditions
+    let mut active = conditions
         .into_iter()
         .flatten()
-        .filter(|one| one["status"] == "True");
-    let end = true_ones.find(|one| one["type"] == "Complete" || one["type"] == "Failed");
+        .filter(|condition| condition["status"] == "True");
+    let end =
+        active.find(|condition| condition["type"] == "Complete" || condition["type"] == "Failed");
     match end {
         None => Ok(false),
         Some(end) if end["type"] == "Complete" => Ok(true),
-        Some(end) => Err(end["message"].as_str().unwrap_or("the Job failed").to_owned()),
+        Some(end) => Err(end["message"]
+            .as_str()
+            .unwrap_or("the Job failed")
+            .to_owned()),
     }
 }
 
@@ -86,28 +92,28 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_rollout_is_over_when_all_pods_are_new_and_ready() {
-        let of = |observed: i64, updated: i64, ready: i64| {
+    fn a_rollout_is_complete_when_all_pods_are_updated_and_ready() {
+        let check = |observed: i64, updated: i64, ready: i64| {
             rolled_out(
                 &json!({"metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": {"observedGeneration": observed, "replicas": 2, "updatedReplicas": updated, "readyReplicas": ready}}),
             )
         };
         // right after the patch the status is still that of the previous generation
-        assert_eq!(of(1, 2, 2), Ok(false));
-        assert_eq!(of(2, 1, 2), Ok(false));
-        assert_eq!(of(2, 2, 1), Ok(false));
-        assert_eq!(of(2, 2, 2), Ok(true));
-        let late = json!({"metadata": {"generation": 2}, "status": {"observedGeneration": 2, "conditions": [{"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded", "message": "has timed out"}]}});
-        assert!(rolled_out(&late).is_err());
+        assert_eq!(check(1, 2, 2), Ok(false));
+        assert_eq!(check(2, 1, 2), Ok(false));
+        assert_eq!(check(2, 2, 1), Ok(false));
+        assert_eq!(check(2, 2, 2), Ok(true));
+        let timed_out = json!({"metadata": {"generation": 2}, "status": {"observedGeneration": 2, "conditions": [{"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded", "message": "has timed out"}]}});
+        assert!(rolled_out(&timed_out).is_err());
     }
 
     #[test]
     fn a_daemon_set_counts_its_nodes() {
-        let of = |updated: i64| {
+        let check = |updated: i64| {
             rolled_out(
                 &json!({"metadata": {"generation": 1}, "status": {"observedGeneration": 1, "desiredNumberScheduled": 3, "updatedNumberScheduled": updated, "numberAvailable": 3}}),
             )
         };
-        assert_eq!((of(2), of(3)), (Ok(false), Ok(true)));
+        assert_eq!((check(2), check(3)), (Ok(false), Ok(true)));
     }
 }

@@ -8,21 +8,24 @@ use crate::{
 };
 
 /// The polling interval.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The time after which a replacement is reported as not ready.
-const LONGEST: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The controller that recreates a pod, if it has one.
-pub(in crate::redbutton) async fn maker(writer: &KubeWriter, pod: &Target) -> Option<ObjectRef> {
+pub(in crate::redbutton) async fn controller_of(
+    writer: &KubeWriter,
+    pod: &Target,
+) -> Option<ObjectRef> {
     let Response::Ok(found) = writer.read(&pod.object).await else {
         return None;
     };
     let mut owners = found["metadata"]["ownerReferences"].as_array()?.iter();
     let owner = owners.find(|owner| owner["controller"] == true)?;
     let kind = Kind::parse(owner["kind"].as_str()?)?;
-    let makes = matches!(kind, Kind::ReplicaSet | Kind::StatefulSet | Kind::DaemonSet);
+    let recreates = matches!(kind, Kind::ReplicaSet | Kind::StatefulSet | Kind::DaemonSet);
     let namespace = &pod.object.key.namespace;
-    makes.then_some(ObjectRef::new(
+    recreates.then_some(ObjectRef::new(
         kind.as_str(),
         namespace,
         owner["name"].as_str()?,
@@ -30,11 +33,11 @@ pub(in crate::redbutton) async fn maker(writer: &KubeWriter, pod: &Target) -> Op
 }
 
 /// Waits until a workload has all its pods ready. The result is worded to follow the report on the old pod.
-pub(super) async fn replacement(writer: &KubeWriter, maker: &ObjectRef) -> String {
-    let longest = writer.bound(LONGEST);
-    let begun = Instant::now();
+pub(super) async fn wait_for_replacement(writer: &KubeWriter, controller: &ObjectRef) -> String {
+    let timeout = writer.cap_timeout(TIMEOUT);
+    let started = Instant::now();
     loop {
-        let Response::Ok(found) = writer.read(maker).await else {
+        let Response::Ok(found) = writer.read(controller).await else {
             return String::new();
         };
         let count = |path: &str| found.pointer(path).and_then(serde_json::Value::as_i64);
@@ -47,9 +50,11 @@ pub(super) async fn replacement(writer: &KubeWriter, maker: &ObjectRef) -> Strin
         if ready >= wanted {
             return ", and a new pod is running".into();
         }
-        if begun.elapsed() >= longest || writer.stop.is_asked() {
-            return format!(", but its replacement is not ready: {ready} of {wanted} pods are ready");
+        if started.elapsed() >= timeout || writer.stop.is_requested() {
+            return format!(
+                ", but its replacement is not ready: {ready} of {wanted} pods are ready"
+            );
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

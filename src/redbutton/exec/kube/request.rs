@@ -8,40 +8,40 @@ use crate::{
 };
 
 /// The base path of KubeVirt's subresources.
-pub(super) const MACHINES: &str = "/apis/subresources.kubevirt.io/v1";
+pub(super) const KUBEVIRT_SUBRESOURCES: &str = "/apis/subresources.kubevirt.io/v1";
 
 const JSON: &str = "application/json";
-pub(super) const MERGE: &str = "application/merge-patch+json";
+pub(super) const MERGE_PATCH: &str = "application/merge-patch+json";
 /// The content type of a JSON patch (RFC 6902).
-pub(super) const STEPS: &str = "application/json-patch+json";
+pub(super) const JSON_PATCH: &str = "application/json-patch+json";
 
 /// One request: method, path, content type, body.
 pub(super) struct KubeCall {
     pub method: &'static str,
     pub path: String,
-    pub content: &'static str,
+    pub content_type: &'static str,
     pub body: Value,
 }
 
 impl KubeCall {
     pub(in crate::redbutton::exec) const fn patch(
         path: String,
-        content: &'static str,
+        content_type: &'static str,
         body: Value,
     ) -> Self {
         Self {
             method: "PATCH",
             path,
-            content,
+            content_type,
             body,
         }
     }
 
     /// The object that the request created, if it creates one.
-    pub(super) fn made(&self, answer: &Value) -> Option<Target> {
+    pub(super) fn created_object(&self, response: &Value) -> Option<Target> {
         self.body["metadata"]["generateName"].as_str()?;
         let meta = |field: &str| {
-            answer["metadata"][field]
+            response["metadata"][field]
                 .as_str()
                 .unwrap_or_default()
                 .to_owned()
@@ -60,7 +60,7 @@ pub(in crate::redbutton) fn get(path: String) -> KubeCall {
     KubeCall {
         method: "GET",
         path,
-        content: JSON,
+        content_type: JSON,
         body: Value::Null,
     }
 }
@@ -74,14 +74,14 @@ pub(super) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
             "/apis/{}/{}/namespaces/{}/{}",
             resource.group, resource.version, target.object.key.namespace, resource.plural
         ),
-        content: JSON,
+        content_type: JSON,
         body,
     }
 }
 
 /// The VMI of a VM.
-pub(super) fn instance_of(machine: &ObjectRef) -> ObjectRef {
-    Kind::Vmi.at(&machine.key)
+pub(super) fn vmi_of(vm: &ObjectRef) -> ObjectRef {
+    Kind::Vmi.at(&vm.key)
 }
 
 /// Whether a request can address exactly this object. A typed command may name an object that was
@@ -102,7 +102,7 @@ pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String
         format!("/apis/{}/{}", resource.group, resource.version)
     };
     let name = &object.key.name;
-    let place = if resource.namespaced {
+    let object_path = if resource.namespaced {
         format!(
             "{base}/namespaces/{}/{}/{name}",
             namespace_there(&object.key),
@@ -112,9 +112,9 @@ pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String
         format!("{base}/{}/{name}", resource.plural)
     };
     Some(if sub.is_empty() {
-        place
+        object_path
     } else {
-        format!("{place}/{sub}")
+        format!("{object_path}/{sub}")
     })
 }
 
@@ -125,7 +125,7 @@ pub(super) fn evict(pod: &Target) -> KubeCall {
     KubeCall {
         method: "POST",
         path: path(&pod.object, "eviction").unwrap_or_default(),
-        content: JSON,
+        content_type: JSON,
         body: json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": &*key.name, "namespace": &*key.namespace}, "deleteOptions": {"preconditions": {"uid": pod.uid}}}),
     }
 }
@@ -134,7 +134,11 @@ pub(super) fn evict(pod: &Target) -> KubeCall {
 fn guarded(target: &Target, mut patch: Value) -> KubeCall {
     patch["metadata"]["uid"] = json!(target.uid);
     patch["metadata"]["resourceVersion"] = json!(target.version);
-    KubeCall::patch(path(&target.object, "").unwrap_or_default(), MERGE, patch)
+    KubeCall::patch(
+        path(&target.object, "").unwrap_or_default(),
+        MERGE_PATCH,
+        patch,
+    )
 }
 
 /// A guarded merge patch of the target's spec.
@@ -156,7 +160,11 @@ pub(super) fn restart(target: &Target, now: Time) -> KubeCall {
 pub(super) fn cordon_patch(node: &Target, cordoned: bool) -> KubeCall {
     let patch =
         json!({"metadata": {"uid": node.uid}, "spec": {"unschedulable": cordoned.then_some(true)}});
-    KubeCall::patch(path(&node.object, "").unwrap_or_default(), MERGE, patch)
+    KubeCall::patch(
+        path(&node.object, "").unwrap_or_default(),
+        MERGE_PATCH,
+        patch,
+    )
 }
 
 /// Removes the finalizer at an index, or all of them. An index is only valid for the version that was
@@ -170,14 +178,18 @@ pub(super) fn remove_finalizers(target: &Target, index: Option<usize>) -> KubeCa
         {"op": "replace", "path": "/metadata/resourceVersion", "value": target.version},
         {"op": "remove", "path": format!("/metadata/finalizers/{nth}")},
     ]);
-    KubeCall::patch(path(&target.object, "").unwrap_or_default(), STEPS, patch)
+    KubeCall::patch(
+        path(&target.object, "").unwrap_or_default(),
+        JSON_PATCH,
+        patch,
+    )
 }
 
 pub(super) fn delete(target: &Target) -> KubeCall {
     KubeCall {
         method: "DELETE",
         path: path(&target.object, "").unwrap_or_default(),
-        content: JSON,
+        content_type: JSON,
         body: json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background", "preconditions": {"uid": target.uid, "resourceVersion": target.version}}),
     }
 }
@@ -195,10 +207,10 @@ pub(super) fn kubevirt_subresource(target: &Target, plural: &str, subresource: &
     KubeCall {
         method: "PUT",
         path: format!(
-            "{MACHINES}/namespaces/{}/{plural}/{}/{subresource}",
+            "{KUBEVIRT_SUBRESOURCES}/namespaces/{}/{plural}/{}/{subresource}",
             key.namespace, key.name
         ),
-        content: JSON,
+        content_type: JSON,
         body: json!({}),
     }
 }

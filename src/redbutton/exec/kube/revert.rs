@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::{
     domain::{AppVia, ObjectRef, SyncStatus},
     redbutton::{
-        KubeWriter, Plan, Target, Verb,
+        Action, KubeWriter, Plan, Target,
         exec::response::Response,
         model::{
             outcome::{ProgressFn, WaitResult},
@@ -23,7 +23,7 @@ const SELF_HEAL: Duration = Duration::from_secs(5);
 const POLL: Duration = Duration::from_millis(500);
 
 /// The field that contradicts an accepted action, with its present value.
-fn contradiction(verb: Verb, object: &Value) -> Option<String> {
+fn contradiction(action: Action, object: &Value) -> Option<String> {
     let spec = &object["spec"];
     let flag = |field: &str, wanted: bool| {
         let value = spec[field] == true;
@@ -35,7 +35,7 @@ fn contradiction(verb: Verb, object: &Value) -> Option<String> {
         }
         (spec["running"] == running).then(|| format!("spec.running is {running}"))
     };
-    match verb.spec().request {
+    match action.spec().request {
         Request::SetReplicas(wanted) => {
             let replicas = spec["replicas"].as_i64()?;
             (replicas != i64::from(wanted)).then(|| format!("spec.replicas is {replicas}"))
@@ -45,7 +45,7 @@ fn contradiction(verb: Verb, object: &Value) -> Option<String> {
         Request::KubeVirt(_, "start") => run_strategy("Halted", false),
         Request::KubeVirt(_, "stop") => run_strategy("Always", true),
         Request::ArgoCd => {
-            let Verb::AutoSync(wanted) = verb else {
+            let Action::AutoSync(wanted) = action else {
                 return None;
             };
             let is_on = application(object, AppVia::Kubernetes).auto_sync.is_some();
@@ -66,42 +66,42 @@ fn contradiction(verb: Verb, object: &Value) -> Option<String> {
 }
 
 /// Whether [`contradiction`] knows the field that an action sets.
-const fn can_be_reverted(verb: Verb) -> bool {
+const fn can_be_reverted(action: Action) -> bool {
     matches!(
-        verb,
-        Verb::Scale(_)
-            | Verb::Suspend
-            | Verb::Resume
-            | Verb::Cordon
-            | Verb::Uncordon
-            | Verb::Start
-            | Verb::Stop
-            | Verb::AutoSync(_)
+        action,
+        Action::Scale(_)
+            | Action::Suspend
+            | Action::Resume
+            | Action::Cordon
+            | Action::Uncordon
+            | Action::Start
+            | Action::Stop
+            | Action::AutoSync(_)
     )
 }
 
 /// An accepted change of one object, which another writer may undo.
 #[derive(Clone)]
-pub(super) struct Change {
-    verb: Verb,
+pub(super) struct AppliedChange {
+    verb: Action,
     object: ObjectRef,
     /// The Application that manages the object with self-heal.
-    healer: Option<ObjectRef>,
+    self_heal_app: Option<ObjectRef>,
 }
 
-impl Change {
-    pub(super) fn of(plan: &Plan, target: &Target) -> Self {
+impl AppliedChange {
+    pub(super) fn new(plan: &Plan, target: &Target) -> Self {
         Self {
             verb: plan.verb,
             object: target.object.clone(),
-            healer: plan.healer_of(&target.object).cloned(),
+            self_heal_app: plan.self_heal_app_of(&target.object).cloned(),
         }
     }
 
     /// Returns a message if the change was reverted, or `None` while it is still in effect.
     pub(super) fn reverted(&self, object: &Value) -> Option<String> {
         let field = contradiction(self.verb, object)?;
-        Some(match &self.healer {
+        Some(match &self.self_heal_app {
             Some(app) => format!(
                 "reverted: {field} again, and Argo CD application {} manages it with self-heal: change it in Git",
                 app.key.name
@@ -115,12 +115,12 @@ impl KubeWriter {
     /// The result of a change that has taken effect, once self-heal has had time to undo it.
     pub(super) async fn after_self_heal(
         &self,
-        change: &Change,
+        change: &AppliedChange,
         done: String,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
         let Some(app) = change
-            .healer
+            .self_heal_app
             .as_ref()
             .filter(|_| can_be_reverted(change.verb))
         else {
@@ -129,7 +129,7 @@ impl KubeWriter {
         let name = &app.key.name;
         on_progress(format!("checking whether self-heal of {name} reverts it"));
         let started = Instant::now();
-        while started.elapsed() < self.bound(SELF_HEAL) && !self.stop.is_asked() {
+        while started.elapsed() < self.cap_timeout(SELF_HEAL) && !self.stop.is_requested() {
             tokio::time::sleep(POLL).await;
             if let Response::Ok(object) = self.read(&change.object).await
                 && let Some(message) = change.reverted(&object)
@@ -162,36 +162,36 @@ mod tests {
 
     #[test]
     fn only_a_field_that_the_action_set_can_contradict_it() {
-        for (verb, spec, expected) in [
-            (Verb::Scale(3), json!({"replicas": 3}), None),
+        for (action, spec, expected) in [
+            (Action::Scale(3), json!({"replicas": 3}), None),
             (
-                Verb::Scale(3),
+                Action::Scale(3),
                 json!({"replicas": 1}),
                 Some("spec.replicas is 1"),
             ),
-            (Verb::Suspend, json!({}), Some("spec.suspend is false")),
-            (Verb::Uncordon, json!({}), None),
+            (Action::Suspend, json!({}), Some("spec.suspend is false")),
+            (Action::Uncordon, json!({}), None),
             (
-                Verb::Stop,
+                Action::Stop,
                 json!({"running": true}),
                 Some("spec.running is true"),
             ),
-            (Verb::Stop, json!({"runStrategy": "Manual"}), None),
+            (Action::Stop, json!({"runStrategy": "Manual"}), None),
             (
-                Verb::Start,
+                Action::Start,
                 json!({"runStrategy": "Halted"}),
                 Some("spec.runStrategy is Halted"),
             ),
             (
-                Verb::AutoSync(false),
+                Action::AutoSync(false),
                 json!({"syncPolicy": {"automated": {}}}),
                 Some("auto-sync is on"),
             ),
-            (Verb::Restart, json!({"replicas": 1}), None),
+            (Action::Restart, json!({"replicas": 1}), None),
         ] {
-            let found = contradiction(verb, &json!({"spec": spec}));
-            assert_eq!(found.as_deref(), expected, "{verb:?}");
-            assert!(found.is_none() || can_be_reverted(verb));
+            let found = contradiction(action, &json!({"spec": spec}));
+            assert_eq!(found.as_deref(), expected, "{action:?}");
+            assert!(found.is_none() || can_be_reverted(action));
         }
     }
 }

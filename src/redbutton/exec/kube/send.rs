@@ -5,7 +5,7 @@ use http_body_util::BodyExt;
 use kube::client::Body;
 use serde_json::{Value, json};
 
-use super::request::{KubeCall, MACHINES, get, path};
+use super::request::{KUBEVIRT_SUBRESOURCES, KubeCall, get, path};
 use crate::{
     domain::ObjectRef,
     redbutton::{KubeWriter, exec::response::Response},
@@ -16,7 +16,9 @@ impl KubeWriter {
     pub(super) async fn read(&self, object: &ObjectRef) -> Response {
         match path(object, "") {
             Some(path) => self.send(&get(path), false).await,
-            None => Response::Rejected(0, format!("{} is not a known Kubernetes kind", object.kind)),
+            None => {
+                Response::Rejected(0, format!("{} is not a known Kubernetes kind", object.kind))
+            }
         }
     }
 
@@ -24,45 +26,45 @@ impl KubeWriter {
     pub(super) async fn send(&self, call: &KubeCall, dry: bool) -> Response {
         let request = match request(call, dry) {
             Ok(request) => request,
-            Err(why) => return Response::Rejected(0, why.to_string()),
+            Err(err) => return Response::Rejected(0, err.to_string()),
         };
         // the timeout starts only when the request is sent
-        let _turn = self.turns.acquire().await;
-        let answered = tokio::time::timeout(self.timeout, async {
+        let _turn = self.permits.acquire().await;
+        let exchange = tokio::time::timeout(self.timeout, async {
             let response = self
                 .client
                 .send(request)
                 .await
-                .map_err(|why| why.to_string())?;
+                .map_err(|err| err.to_string())?;
             let code = response.status().as_u16();
             let bytes = response
                 .into_body()
                 .collect()
                 .await
-                .map_err(|why| why.to_string())?
+                .map_err(|err| err.to_string())?
                 .to_bytes();
             Ok::<_, String>((code, bytes))
         });
-        match answered.await {
+        match exchange.await {
             Err(_) => Response::Unknown(format!("no response within {} s", self.timeout.as_secs())),
-            Ok(Err(why)) => Response::Unknown(why),
-            Ok(Ok((code, bytes))) => judged(code, &bytes),
+            Ok(Err(err)) => Response::Unknown(err),
+            Ok(Ok((code, bytes))) => classify_response(code, &bytes),
         }
     }
 }
 
 fn request(call: &KubeCall, dry: bool) -> Result<Request<Body>, http::Error> {
-    let mark = if call.path.contains('?') { '&' } else { '?' };
+    let separator = if call.path.contains('?') { '&' } else { '?' };
     // for a DELETE with a body the server ignores `dryRun` in the query and would really delete; KubeVirt's
     // subresources also read only the body
-    let by_body = call.method == "DELETE" || call.path.starts_with(MACHINES);
+    let by_body = call.method == "DELETE" || call.path.starts_with(KUBEVIRT_SUBRESOURCES);
     let mut sent = call.body.clone();
     let path = match dry {
         true if by_body => {
             sent["dryRun"] = json!(["All"]);
             call.path.clone()
         }
-        true => format!("{}{mark}dryRun=All", call.path),
+        true => format!("{}{separator}dryRun=All", call.path),
         false => call.path.clone(),
     };
     let body = if sent.is_null() {
@@ -73,28 +75,28 @@ fn request(call: &KubeCall, dry: bool) -> Result<Request<Body>, http::Error> {
     Request::builder()
         .method(call.method)
         .uri(path)
-        .header(CONTENT_TYPE, call.content)
+        .header(CONTENT_TYPE, call.content_type)
         .body(Body::from(body))
 }
 
-fn judged(code: u16, bytes: &[u8]) -> Response {
+fn classify_response(code: u16, bytes: &[u8]) -> Response {
     let parsed: Value = serde_json::from_slice(bytes).unwrap_or(Value::Null);
     if (200..300).contains(&code) {
         return Response::Ok(parsed);
     }
-    let words = parsed["message"].as_str().map_or_else(
+    let message = parsed["message"].as_str().map_or_else(
         || String::from_utf8_lossy(bytes).chars().take(300).collect(),
         str::to_owned,
     );
     // after a gateway error or a timeout the request may have been applied
-    let of_server = parsed["kind"] == "Status";
-    let in_doubt = code == 504
-        || (matches!(code, 502 | 503) && !of_server)
-        || (code == 500 && words.contains("etcdserver"));
-    if in_doubt {
-        return Response::Unknown(format!("{code} {words}"));
+    let is_from_api_server = parsed["kind"] == "Status";
+    let may_have_applied = code == 504
+        || (matches!(code, 502 | 503) && !is_from_api_server)
+        || (code == 500 && message.contains("etcdserver"));
+    if may_have_applied {
+        return Response::Unknown(format!("{code} {message}"));
     }
-    Response::Rejected(code, words)
+    Response::Rejected(code, message)
 }
 
 #[cfg(test)]
@@ -102,15 +104,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_the_server_itself_refused_counts_as_refused() {
+    fn only_a_refusal_by_the_server_counts_as_rejected() {
         let busy = br#"{"kind":"Status","message":"apiserver is shutting down"}"#;
-        assert!(matches!(judged(503, busy), Response::Rejected(503, _)));
         assert!(matches!(
-            judged(503, b"<html>no backend"),
+            classify_response(503, busy),
+            Response::Rejected(503, _)
+        ));
+        assert!(matches!(
+            classify_response(503, b"<html>no backend"),
             Response::Unknown(_)
         ));
-        let late = br#"{"kind":"Status","reason":"Timeout","message":"request did not complete within the requested timeout"}"#;
-        assert!(matches!(judged(504, late), Response::Unknown(_)));
-        assert!(matches!(judged(409, b"{}"), Response::Rejected(409, _)));
+        let timed_out = br#"{"kind":"Status","reason":"Timeout","message":"request did not complete within the requested timeout"}"#;
+        assert!(matches!(
+            classify_response(504, timed_out),
+            Response::Unknown(_)
+        ));
+        assert!(matches!(
+            classify_response(409, b"{}"),
+            Response::Rejected(409, _)
+        ));
     }
 }

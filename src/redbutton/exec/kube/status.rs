@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::readiness::job;
-use crate::{domain::counted, redbutton::model::verb::size};
+use super::readiness::job_completed;
+use crate::{domain::counted, redbutton::model::action::size};
 
 fn text<'v>(object: &'v Value, path: &str) -> &'v str {
     object
@@ -17,18 +17,18 @@ pub(in crate::redbutton) fn number(object: &Value, path: &str) -> i64 {
 }
 
 /// Whether a condition of an object is true.
-pub(in crate::redbutton) fn holds(object: &Value, condition: &str) -> bool {
+pub(in crate::redbutton) fn is_condition_true(object: &Value, condition: &str) -> bool {
     object["status"]["conditions"]
         .as_array()
         .into_iter()
         .flatten()
-        .any(|one| one["type"] == condition && one["status"] == "True")
+        .any(|entry| entry["type"] == condition && entry["status"] == "True")
 }
 
 /// An object's state, worded to follow its name.
 pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
     if object["metadata"]["deletionTimestamp"].is_string() {
-        return going(object);
+        return terminating_state(object);
     }
     match kind {
         "Deployment" | "StatefulSet" => {
@@ -51,7 +51,7 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
             } else {
                 "schedulable"
             },
-            if holds(object, "Ready") {
+            if is_condition_true(object, "Ready") {
                 "Ready"
             } else {
                 "not Ready"
@@ -60,10 +60,10 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
         "PersistentVolumeClaim" => format!(
             "is {}: {} requested, {} provided",
             text(object, "/status/phase"),
-            amount(text(object, "/spec/resources/requests/storage")),
-            amount(text(object, "/status/capacity/storage"))
+            format_size(text(object, "/spec/resources/requests/storage")),
+            format_size(text(object, "/status/capacity/storage"))
         ),
-        "Job" => match job(object) {
+        "Job" => match job_completed(object) {
             Ok(true) => "has finished".into(),
             Ok(false) if number(object, "/status/active") > 0 => "is running".into(),
             Ok(false) => "is waiting for its pod".into(),
@@ -82,36 +82,36 @@ pub(in crate::redbutton) fn state(kind: &str, object: &Value) -> String {
             text(object, "/status/sync/status"),
             text(object, "/status/health/status")
         ),
-        "VirtualMachineInstance" => instance(object),
+        "VirtualMachineInstance" => vmi_state(object),
         _ => phase(object),
     }
 }
 
 /// Formats a size.
-fn amount(text: &str) -> String {
+fn format_size(text: &str) -> String {
     text.parse().map_or_else(|_| text.to_owned(), size)
 }
 
 /// The state of an object that is being deleted.
-fn going(object: &Value) -> String {
-    let held = finalizers(object);
-    if held.is_empty() {
+fn terminating_state(object: &Value) -> String {
+    let names = finalizers(object);
+    if names.is_empty() {
         "is terminating".into()
     } else {
-        format!("is terminating; held by {}", held.join(", "))
+        format!("is terminating; held by {}", names.join(", "))
     }
 }
 
 /// An object's finalizers.
 pub(in crate::redbutton) fn finalizers(object: &Value) -> Vec<&str> {
-    let all = object["metadata"]["finalizers"].as_array();
-    let all = all.into_iter().flatten();
-    all.filter_map(Value::as_str).collect()
+    let names = object["metadata"]["finalizers"].as_array();
+    let names = names.into_iter().flatten();
+    names.filter_map(Value::as_str).collect()
 }
 
 /// The state of a VMI.
-pub(in crate::redbutton) fn instance(object: &Value) -> String {
-    let phase = if holds(object, "Paused") {
+pub(in crate::redbutton) fn vmi_state(object: &Value) -> String {
+    let phase = if is_condition_true(object, "Paused") {
         "Paused"
     } else {
         text(object, "/status/phase")
@@ -136,21 +136,24 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn each_kind_has_its_words() {
+    fn each_kind_has_its_own_description() {
         let set = json!({"spec": {"replicas": 3}, "status": {"readyReplicas": 2}});
         assert_eq!(state("Deployment", &set), "wants 3 replicas, 2 of 3 ready");
-        let one = json!({"spec": {"replicas": 1}, "status": {"readyReplicas": 1}});
-        assert_eq!(state("Deployment", &one), "wants 1 replica, 1 of 1 ready");
+        let single = json!({"spec": {"replicas": 1}, "status": {"readyReplicas": 1}});
+        assert_eq!(
+            state("Deployment", &single),
+            "wants 1 replica, 1 of 1 ready"
+        );
         let node = json!({"spec": {"unschedulable": true}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
         assert_eq!(state("Node", &node), "is cordoned, Ready");
         let vmi = json!({"status": {"phase": "Running", "nodeName": "n2"}});
         assert_eq!(state("VirtualMachineInstance", &vmi), "is Running on n2");
         let claim = json!({"spec": {"resources": {"requests": {"storage": "14080Gi"}}}, "status": {"phase": "Bound", "capacity": {"storage": "125Gi"}}});
-        let grows = "is Bound: 13.75 Ti requested, 125 Gi provided";
-        assert_eq!(state("PersistentVolumeClaim", &claim), grows);
+        let expected = "is Bound: 13.75 Ti requested, 125 Gi provided";
+        assert_eq!(state("PersistentVolumeClaim", &claim), expected);
         let done = json!({"status": {"conditions": [{"type": "Complete", "status": "True"}]}});
         assert_eq!(state("Job", &done), "has finished");
-        let held = json!({"metadata": {"deletionTimestamp": "t", "finalizers": ["a/b"]}});
-        assert_eq!(state("Pod", &held), "is terminating; held by a/b");
+        let terminating = json!({"metadata": {"deletionTimestamp": "t", "finalizers": ["a/b"]}});
+        assert_eq!(state("Pod", &terminating), "is terminating; held by a/b");
     }
 }

@@ -6,16 +6,16 @@ use serde_json::Value;
 
 use super::{
     blockers,
-    readiness::{has_ended, has_replicas, job, machine, rolled_out},
-    replacement::replacement,
-    request::instance_of,
-    revert::Change,
+    readiness::{has_ended, has_replicas, job_completed, rolled_out, vm_status},
+    replacement::wait_for_replacement,
+    request::vmi_of,
+    revert::AppliedChange,
     status,
 };
 use crate::{
     domain::{Kind, ObjectRef, Quantity},
     redbutton::{
-        KubeWriter, Target, Verb,
+        Action, KubeWriter, Target,
         exec::response::Response,
         model::{
             outcome::{ProgressFn, WaitResult},
@@ -25,29 +25,29 @@ use crate::{
 };
 
 /// The polling interval.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Extra time after a pod's grace period.
-const GRACE: Duration = Duration::from_secs(30);
+const GRACE_MARGIN: Duration = Duration::from_secs(30);
 /// JSON pointers to the grace period of an object that is being deleted, and to that of a VM.
-const GRACES: [&str; 2] = [
+const GRACE_PERIOD_PATHS: [&str; 2] = [
     "/metadata/deletionGracePeriodSeconds",
     "/spec/template/spec/terminationGracePeriodSeconds",
 ];
 
 /// The progress of a change.
 enum Progress {
-    There,
-    OnTheWay,
-    Lost(String),
+    Reached,
+    InProgress,
+    Failed(String),
     /// Blocked, perhaps only temporarily.
-    Held(String),
+    Blocked(String),
     /// Blocked until someone intervenes.
-    Kept(String),
+    Stuck(String),
 }
 
 impl Condition {
     /// The maximum time to wait for the condition.
-    const fn longest(self) -> Duration {
+    const fn timeout(self) -> Duration {
         Duration::from_secs(match self {
             Self::Accepted => 0,
             Self::Gone | Self::Capacity(_) => 60,
@@ -59,218 +59,234 @@ impl Condition {
 }
 
 /// The object that is polled, and its state before the request.
-pub(super) struct Watched {
+pub(super) struct WaitSpec {
     wanted: Condition,
     target: Target,
     /// The change that must stay in effect during the wait.
-    change: Option<Change>,
+    change: Option<AppliedChange>,
     /// The UID of the VM's previous VMI. Empty if it had none.
-    instance: String,
+    previous_vmi: String,
     /// The controller that recreates a deleted pod.
-    maker: Option<ObjectRef>,
+    controller: Option<ObjectRef>,
 }
 
-impl Watched {
+impl WaitSpec {
     /// Waits on the target, or on the object that the request created.
-    pub(super) fn new(wanted: Condition, target: &Target, made: Option<&Target>) -> Self {
-        let target = match made {
-            Some(made) if matches!(wanted, Condition::Migrated | Condition::JobFinished) => made,
+    pub(super) fn new(wanted: Condition, target: &Target, created: Option<&Target>) -> Self {
+        let target = match created {
+            Some(created) if matches!(wanted, Condition::Migrated | Condition::JobFinished) => {
+                created
+            }
             _ => target,
         };
         Self {
             wanted,
             target: target.clone(),
             change: None,
-            instance: String::new(),
-            maker: None,
+            previous_vmi: String::new(),
+            controller: None,
         }
     }
 
-    pub(super) fn after(mut self, change: Change) -> Self {
+    pub(super) fn after(mut self, change: AppliedChange) -> Self {
         self.change = Some(change);
         self
     }
 
-    pub(super) fn with_maker(mut self, maker: Option<ObjectRef>) -> Self {
-        self.maker = maker;
+    pub(super) fn with_controller(mut self, controller: Option<ObjectRef>) -> Self {
+        self.controller = controller;
         self
     }
 
-    pub(super) fn with_instance(mut self, uid: Option<String>) -> Self {
-        self.instance = uid.unwrap_or_default();
+    pub(super) fn with_previous_vmi(mut self, uid: Option<String>) -> Self {
+        self.previous_vmi = uid.unwrap_or_default();
         self
     }
 }
 
 impl KubeWriter {
     /// The UID of a VM's current VMI, if the action replaces it.
-    pub(super) async fn instance_before(&self, verb: Verb, target: &Target) -> Option<String> {
-        if verb.spec().completion != Completion::Object(Condition::NewVmi) {
+    pub(super) async fn vmi_uid_before(&self, action: Action, target: &Target) -> Option<String> {
+        if action.spec().completion != Completion::Object(Condition::NewVmi) {
             return None;
         }
-        match self.read(&instance_of(&target.object)).await {
+        match self.read(&vmi_of(&target.object)).await {
             Response::Ok(found) => found["metadata"]["uid"].as_str().map(str::to_owned),
             Response::Rejected(..) | Response::Unknown(_) => None,
         }
     }
 
     /// Polls until the condition holds, and reports each change of state.
-    pub(super) async fn watch(&self, watched: &Watched, on_progress: ProgressFn<'_>) -> WaitResult {
-        let begun = Instant::now();
-        let mut longest = watched.wanted.longest();
-        let mut told = String::new();
+    pub(super) async fn wait_for(
+        &self,
+        spec: &WaitSpec,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        let started = Instant::now();
+        let mut timeout = spec.wanted.timeout();
+        let mut last_reported = String::new();
         loop {
-            let (words, stand, grace) = self.standing(watched).await;
-            longest = longest.max(grace);
-            let is_over = begun.elapsed() >= self.bound(longest);
-            let is_on_the_way = matches!(stand, Progress::OnTheWay | Progress::Held(_));
-            if is_on_the_way && self.stop.is_asked() {
-                let words = format!("the request was accepted, and waiting for its completion was stopped; now {words}");
-                return WaitResult::Stopped(words);
+            let (state, progress, grace) = self.poll(spec).await;
+            timeout = timeout.max(grace);
+            let timed_out = started.elapsed() >= self.cap_timeout(timeout);
+            let is_pending = matches!(progress, Progress::InProgress | Progress::Blocked(_));
+            if is_pending && self.stop.is_requested() {
+                let message = format!(
+                    "the request was accepted, and waiting for its completion was stopped; now {state}"
+                );
+                return WaitResult::Stopped(message);
             }
-            match stand {
-                Progress::There => {
-                    return WaitResult::Reached(match &watched.maker {
-                        Some(maker) => words + &replacement(self, maker).await,
-                        None => words,
+            match progress {
+                Progress::Reached => {
+                    return WaitResult::Reached(match &spec.controller {
+                        Some(controller) => state + &wait_for_replacement(self, controller).await,
+                        None => state,
                     });
                 }
-                Progress::Lost(why) => return WaitResult::Failed(format!("{why}; {words}")),
-                Progress::Kept(why) => return WaitResult::Held(why),
-                Progress::Held(why) if is_over => return WaitResult::Held(why),
-                // a triggered Job only has to start
-                Progress::OnTheWay if is_over && watched.wanted == Condition::JobFinished => {
-                    return WaitResult::Reached(words);
+                Progress::Failed(reason) => {
+                    return WaitResult::Failed(format!("{reason}; {state}"));
                 }
-                Progress::OnTheWay if is_over => {
-                    return WaitResult::Open(format!(
-                        "the request was accepted but has not completed after {} s: {words}",
-                        begun.elapsed().as_secs()
+                Progress::Stuck(reason) => return WaitResult::Blocked(reason),
+                Progress::Blocked(reason) if timed_out => return WaitResult::Blocked(reason),
+                // a triggered Job only has to start
+                Progress::InProgress if timed_out && spec.wanted == Condition::JobFinished => {
+                    return WaitResult::Reached(state);
+                }
+                Progress::InProgress if timed_out => {
+                    return WaitResult::Unknown(format!(
+                        "the request was accepted but has not completed after {} s: {state}",
+                        started.elapsed().as_secs()
                     ));
                 }
-                Progress::OnTheWay | Progress::Held(_) => {}
+                Progress::InProgress | Progress::Blocked(_) => {}
             }
-            if words != told {
-                on_progress(words.clone());
-                told = words;
+            if state != last_reported {
+                on_progress(state.clone());
+                last_reported = state;
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Reads the object once, and returns its state as text, its progress and its grace period.
-    async fn standing(&self, watched: &Watched) -> (String, Progress, Duration) {
-        let target = &watched.target;
+    async fn poll(&self, spec: &WaitSpec) -> (String, Progress, Duration) {
+        let target = &spec.target;
         let name = target.object.short();
-        let gone = |words: String| {
-            let stand = if matches!(watched.wanted, Condition::Gone | Condition::Evacuated) {
-                Progress::There
+        let deleted = |state: String| {
+            let progress = if matches!(spec.wanted, Condition::Gone | Condition::Evacuated) {
+                Progress::Reached
             } else {
-                Progress::Lost("the object was deleted".into())
+                Progress::Failed("the object was deleted".into())
             };
-            (words, stand, Duration::ZERO)
+            (state, progress, Duration::ZERO)
         };
         match self.read(&target.object).await {
-            Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                gone(format!("{name} was deleted; a new object has the same name"))
-            }
+            Response::Ok(found) if found["metadata"]["uid"] != target.uid => deleted(format!(
+                "{name} was deleted; a new object has the same name"
+            )),
             Response::Ok(found) => {
-                let words = if watched.wanted == Condition::Evacuated && has_ended(&found) {
+                let state = if spec.wanted == Condition::Evacuated && has_ended(&found) {
                     format!("{name} has ended: its VM has migrated")
                 } else {
                     format!("{name} {}", self.state(target, &found).await)
                 };
-                let stand = self.stand(watched, &found).await;
-                let grace = GRACES.iter().find_map(|path| found.pointer(path)?.as_u64());
+                let progress = self.progress(spec, &found).await;
+                let grace = GRACE_PERIOD_PATHS
+                    .iter()
+                    .find_map(|path| found.pointer(path)?.as_u64());
                 let grace = grace.map_or(Duration::ZERO, |seconds| {
-                    Duration::from_secs(seconds) + GRACE
+                    Duration::from_secs(seconds) + GRACE_MARGIN
                 });
-                (words, stand, grace)
+                (state, progress, grace)
             }
-            Response::Rejected(404, _) => gone(format!("{name} no longer exists")),
-            Response::Rejected(_, why) | Response::Unknown(why) => {
-                let stand = match watched.wanted {
-                    Condition::Accepted => Progress::There,
-                    _ => Progress::OnTheWay,
+            Response::Rejected(404, _) => deleted(format!("{name} no longer exists")),
+            Response::Rejected(_, err) | Response::Unknown(err) => {
+                let progress = match spec.wanted {
+                    Condition::Accepted => Progress::Reached,
+                    _ => Progress::InProgress,
                 };
-                let words = format!("{name} could not be read: {why}");
-                (words, stand, Duration::ZERO)
+                let state = format!("{name} could not be read: {err}");
+                (state, progress, Duration::ZERO)
             }
         }
     }
 
-    async fn stand(&self, watched: &Watched, found: &Value) -> Progress {
-        if let Some(change) = &watched.change
+    async fn progress(&self, spec: &WaitSpec, found: &Value) -> Progress {
+        if let Some(change) = &spec.change
             && let Some(message) = change.reverted(found)
         {
-            return Progress::Lost(message);
+            return Progress::Failed(message);
         }
-        let reached = match watched.wanted {
+        let reached = match spec.wanted {
             Condition::Accepted => true,
             // the object still exists
             Condition::Gone => {
                 let finalizers = status::finalizers(found);
-                return match blockers::keeper(self, &watched.target, found).await {
-                    Some(by) => Progress::Kept(asked_for(&watched.target, &by)),
-                    None if finalizers.is_empty() => Progress::OnTheWay,
-                    None => Progress::Held(asked_for(&watched.target, &finalizers.join(", "))),
+                return match blockers::blocker(self, &spec.target, found).await {
+                    Some(blocker) => Progress::Stuck(blocked_deletion(&spec.target, &blocker)),
+                    None if finalizers.is_empty() => Progress::InProgress,
+                    None => {
+                        Progress::Blocked(blocked_deletion(&spec.target, &finalizers.join(", ")))
+                    }
                 };
             }
             Condition::Evacuated if found["status"]["phase"] == "Failed" => {
-                return Progress::Lost("the pod ended with an error".into());
+                return Progress::Failed("the pod ended with an error".into());
             }
             Condition::Evacuated => has_ended(found),
             Condition::RolledOut => match rolled_out(found) {
                 Ok(reached) => reached,
-                Err(why) => return Progress::Lost(why),
+                Err(err) => return Progress::Failed(err),
             },
             Condition::Replicas(wanted) => has_replicas(found, wanted.into()),
-            Condition::VmStatus(wanted) => machine(found) == wanted,
-            Condition::NewVmi => machine(found) == "Running" && self.instance_is_new(watched).await,
-            Condition::JobFinished => match job(found) {
+            Condition::VmStatus(wanted) => vm_status(found) == wanted,
+            Condition::NewVmi => vm_status(found) == "Running" && self.has_new_vmi(spec).await,
+            Condition::JobFinished => match job_completed(found) {
                 Ok(has_ended) => has_ended,
-                Err(why) => return Progress::Lost(why),
+                Err(err) => return Progress::Failed(err),
             },
             Condition::Migrated => match found["status"]["phase"].as_str() {
-                Some("Failed") => return Progress::Lost("the migration failed".into()),
+                Some("Failed") => return Progress::Failed("the migration failed".into()),
                 phase => phase == Some("Succeeded"),
             },
-            Condition::Capacity(_) if status::holds(found, "FileSystemResizePending") => {
-                let name = watched.target.object.short();
+            Condition::Capacity(_)
+                if status::is_condition_true(found, "FileSystemResizePending") =>
+            {
+                let name = spec.target.object.short();
                 let later = "its file system is resized when a pod uses it";
-                return Progress::Held(format!("the volume of {name} was expanded; {later}"));
+                return Progress::Blocked(format!("the volume of {name} was expanded; {later}"));
             }
             Condition::Capacity(size) => found["status"]["capacity"]["storage"]
                 .as_str()
                 .and_then(|text| text.parse::<Quantity>().ok())
-                .is_some_and(|has| has.value() >= i64::from(size) << 30),
+                .is_some_and(|capacity| capacity.value() >= i64::from(size) << 30),
         };
         if reached {
-            Progress::There
+            Progress::Reached
         } else {
-            Progress::OnTheWay
+            Progress::InProgress
         }
     }
 
-    async fn instance_is_new(&self, watched: &Watched) -> bool {
-        match self.read(&instance_of(&watched.target.object)).await {
+    async fn has_new_vmi(&self, spec: &WaitSpec) -> bool {
+        match self.read(&vmi_of(&spec.target.object)).await {
             Response::Ok(found) => {
-                found["metadata"]["uid"] != watched.instance && machine(&found) == "Running"
+                found["metadata"]["uid"] != spec.previous_vmi && vm_status(&found) == "Running"
             }
             Response::Rejected(..) | Response::Unknown(_) => false,
         }
     }
 
     /// Describes an object's current state.
-    pub(super) async fn look(&self, target: &Target) -> String {
-        let at_once = Watched {
+    pub(super) async fn describe(&self, target: &Target) -> String {
+        let spec = WaitSpec {
             wanted: Condition::Accepted,
             target: target.clone(),
             change: None,
-            instance: String::new(),
-            maker: None,
+            previous_vmi: String::new(),
+            controller: None,
         };
-        self.standing(&at_once).await.0
+        self.poll(&spec).await.0
     }
 
     async fn state(&self, target: &Target, found: &Value) -> String {
@@ -278,15 +294,15 @@ impl KubeWriter {
         // only the VMI knows the node
         if &*target.object.kind == Kind::Vm.as_str()
             && state == "is Running"
-            && let Response::Ok(found) = self.read(&instance_of(&target.object)).await
+            && let Response::Ok(found) = self.read(&vmi_of(&target.object)).await
         {
-            return status::instance(&found);
+            return status::vmi_state(&found);
         }
         state
     }
 }
 
-fn asked_for(target: &Target, holder: &str) -> String {
+fn blocked_deletion(target: &Target, blocker: &str) -> String {
     let name = target.object.short();
-    format!("deletion of {name} was requested; held by {holder}")
+    format!("deletion of {name} was requested; held by {blocker}")
 }

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     domain::GuestState,
     redbutton::{Plan, Target, model::guest_action::GuestAction},
-    sources::proxmox::{truthy, words},
+    sources::proxmox::{describe_state, truthy},
 };
 
 impl PveWriter {
@@ -19,8 +19,8 @@ impl PveWriter {
         plan: &Plan,
         target: &Target,
     ) -> Result<(GuestAction, LiveSnapshot, PveCall), String> {
-        let action =
-            GuestAction::of(plan.verb).ok_or("Proxmox VE guests do not support this action")?;
+        let action = GuestAction::from_verb(plan.verb)
+            .ok_or("Proxmox VE guests do not support this action")?;
         let snapshot = self.snapshot(action, target).await?;
         // a typed rollback starts the guest, or not, by its own options and privileges
         let status = target.version.split(',').next().unwrap_or_default();
@@ -58,14 +58,18 @@ impl PveWriter {
 
     /// Returns a message about a privilege that the account lacks. If the privileges cannot be
     /// read, the request itself decides.
-    pub(super) async fn forbidden(&self, call: &PveCall, target: &Target) -> Option<String> {
+    pub(super) async fn missing_privilege(
+        &self,
+        call: &PveCall,
+        target: &Target,
+    ) -> Option<String> {
         let acl_path = format!("/vms/{}", target.object.key.name);
         let path = format!("/access/permissions?path={acl_path}");
         let permissions = self.client.get(&path).await.ok()?;
-        let held = &permissions[acl_path.as_str()];
-        let is_held = |privilege: &&str| !held[*privilege].is_null();
+        let granted = &permissions[acl_path.as_str()];
+        let is_granted = |privilege: &&str| !granted[*privilege].is_null();
         let mut needed = call.privileges.iter();
-        let missing = needed.find(|any| !any.iter().any(is_held))?.first()?;
+        let missing = needed.find(|any| !any.iter().any(is_granted))?.first()?;
         let account = self.client.account_kind();
         Some(format!("the {account} lacks {missing} on {acl_path}"))
     }
@@ -84,7 +88,7 @@ impl PveWriter {
     }
 
     /// Returns an error message if the configuration is not the one that was shown.
-    pub(super) async fn reconfigured(&self, target: &Target, shown: &str) -> Option<String> {
+    pub(super) async fn config_mismatch(&self, target: &Target, shown: &str) -> Option<String> {
         match self.digest(target).await {
             Ok(now) => {
                 (now != shown).then(|| "its configuration changed since it was shown".into())
@@ -94,12 +98,16 @@ impl PveWriter {
     }
 
     /// Returns an error message if the state or the lock is not the one that was shown.
-    pub(super) async fn changed(&self, target: &Target) -> Option<String> {
+    pub(super) async fn state_mismatch(&self, target: &Target) -> Option<String> {
         match self.current_status(target).await {
             Ok(state) => {
-                let now = words(&state);
-                (now != target.version)
-                    .then(|| format!("its state changed: it was {}, now it is {now}", target.version))
+                let now = describe_state(&state);
+                (now != target.version).then(|| {
+                    format!(
+                        "its state changed: it was {}, now it is {now}",
+                        target.version
+                    )
+                })
             }
             Err(err) => Some(format!("it could not be read: {err}")),
         }

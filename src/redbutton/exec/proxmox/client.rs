@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::{
     redbutton::exec::http,
-    sources::proxmox::{Login, ProxmoxSettings, Said, data},
+    sources::proxmox::{Login, ProxmoxSettings, PveResponseError, data},
 };
 
 /// The time allowed for one request.
@@ -55,7 +55,7 @@ impl Client {
 
     /// The kind of account that is logged in.
     pub(super) fn account_kind(&self) -> &'static str {
-        if self.login.is_by_ticket() {
+        if self.login.has_ticket() {
             "user"
         } else {
             "token"
@@ -64,7 +64,7 @@ impl Client {
 
     /// Reads a path. If the ticket is refused, logs in again and retries once.
     pub(super) async fn get(&self, path: &str) -> Result<Value, String> {
-        let has_ticket = self.login.is_by_ticket();
+        let has_ticket = self.login.has_ticket();
         match self.send(Method::GET, path, &[]).await {
             PveResponse::Unauthorized(_) if has_ticket => {
                 self.send(Method::GET, path, &[]).await.into_result()
@@ -75,7 +75,8 @@ impl Client {
 
     /// Gets or renews the ticket, if the account uses one.
     async fn log_in(&self) -> Result<(), String> {
-        let Some((username, password)) = self.login.due(tokio::time::Instant::now()) else {
+        let Some((username, password)) = self.login.login_needed(tokio::time::Instant::now())
+        else {
             return Ok(());
         };
         let form = [
@@ -83,11 +84,11 @@ impl Client {
             ("password", password.expose_secret()),
         ];
         let request = self.http.post(format!("{}/access/ticket", self.base));
-        let taken = match exchange(request.form(&form)).await.into_result() {
-            Ok(ticket) => self.login.take(&ticket).map_err(ToOwned::to_owned),
+        let stored = match exchange(request.form(&form)).await.into_result() {
+            Ok(ticket) => self.login.store_ticket(&ticket).map_err(ToOwned::to_owned),
             Err(err) => Err(err),
         };
-        taken.map_err(|err| {
+        stored.map_err(|err| {
             // an old ticket may be refused, so the next attempt uses the password
             self.login.forget();
             format!("the login failed: {err}")
@@ -131,16 +132,22 @@ async fn exchange(request: reqwest::RequestBuilder) -> PveResponse {
     };
     match data(response).await {
         Ok(data) => PveResponse::Ok(data),
-        Err(Said::Broken(_) | Said::Garbled(_)) => {
+        Err(PveResponseError::Broken(_) | PveResponseError::InvalidJson(_)) => {
             PveResponse::Unknown("the response was incomplete".into())
         }
         // the daemon behind the proxy did not respond, but may have started the task
-        Err(Said::Status(code @ 595..=599, words)) => {
-            PveResponse::Unknown(format!("{code} {words}"))
+        Err(PveResponseError::Status(code @ 595..=599, message)) => {
+            PveResponse::Unknown(format!("{code} {message}"))
         }
         // the task has started, but could not be added to the task list
-        Err(Said::Status(500, words)) if words.contains(TASK_LIST) => PveResponse::Unknown(words),
-        Err(Said::Status(401, words)) => PveResponse::Unauthorized(format!("{words} (401)")),
-        Err(Said::Status(code, words)) => PveResponse::Rejected(format!("{words} ({code})")),
+        Err(PveResponseError::Status(500, message)) if message.contains(TASK_LIST) => {
+            PveResponse::Unknown(message)
+        }
+        Err(PveResponseError::Status(401, message)) => {
+            PveResponse::Unauthorized(format!("{message} (401)"))
+        }
+        Err(PveResponseError::Status(code, message)) => {
+            PveResponse::Rejected(format!("{message} ({code})"))
+        }
     }
 }

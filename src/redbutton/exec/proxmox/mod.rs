@@ -7,7 +7,7 @@ mod request;
 use std::time::Duration;
 
 use super::{
-    audit::recorded,
+    audit::with_journal,
     batch::{Executor, execute_plan},
 };
 use crate::{
@@ -19,7 +19,7 @@ use crate::{
             outcome::{ProgressFn, WaitResult},
         },
     },
-    sources::proxmox::{ProxmoxSettings, run_state, words},
+    sources::proxmox::{ProxmoxSettings, describe_state, run_state},
 };
 use client::{Client, PveResponse};
 
@@ -75,14 +75,14 @@ impl PveWriter {
     /// the account has the privileges.
     pub async fn dry_run(&self, plan: &Plan) -> DryRun {
         for target in &plan.targets {
-            if let Some(err) = self.changed(target).await {
+            if let Some(err) = self.state_mismatch(target).await {
                 return DryRun::Refused(err);
             }
             let call = match self.prepare(plan, target).await {
                 Ok((_, _, call)) => call,
                 Err(err) => return DryRun::Refused(err),
             };
-            if let Some(err) = self.forbidden(&call, target).await {
+            if let Some(err) = self.missing_privilege(&call, target).await {
                 return DryRun::Refused(err);
             }
         }
@@ -98,11 +98,11 @@ impl PveWriter {
         &self,
         confirmed: Confirmed,
         journal: &Journal,
-        who: &str,
+        user: &str,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         let change = execute_plan(self, confirmed.plan(), on_progress);
-        recorded(&confirmed, journal, who, change).await
+        with_journal(&confirmed, journal, user, change).await
     }
 
     /// Checks the result of a task that succeeded. Returns the guest's state, as an error if it is not
@@ -128,13 +128,13 @@ impl PveWriter {
             | GuestAction::Stop => return Ok(state),
         };
         let rows = self.snapshots(target).await?;
-        let is_there = rows.iter().any(|row| row["name"] == *name);
-        let words = if is_there { "present" } else { "absent" };
-        let words = format!("snapshot {name} of {guest} is {words}");
-        if is_there == wanted {
-            Ok(words)
+        let exists = rows.iter().any(|row| row["name"] == *name);
+        let presence = if exists { "present" } else { "absent" };
+        let message = format!("snapshot {name} of {guest} is {presence}");
+        if exists == wanted {
+            Ok(message)
         } else {
-            Err(format!("its task has ended, but {words}"))
+            Err(format!("its task has ended, but {message}"))
         }
     }
 
@@ -158,7 +158,7 @@ impl PveWriter {
             };
             last_read = tokio::time::Instant::now();
             if state["status"] != "stopped" {
-                if self.stop.is_asked() {
+                if self.stop.is_requested() {
                     return PveResponse::Unknown(
                         "stopped waiting; its task is still running".into(),
                     );
@@ -172,7 +172,9 @@ impl PveWriter {
             return match exit.as_str() {
                 // the worker process died, so its progress is unknown
                 "" | "unexpected status" => PveResponse::Unknown("its task was interrupted".into()),
-                word if word == "OK" || word.starts_with("WARNINGS") => PveResponse::Ok(state),
+                status if status == "OK" || status.starts_with("WARNINGS") => {
+                    PveResponse::Ok(state)
+                }
                 _ => PveResponse::Rejected(exit),
             };
         }
@@ -198,7 +200,7 @@ impl PveWriter {
             if reached {
                 return Ok(now);
             }
-            if started.elapsed() >= STATE_TIMEOUT || self.stop.is_asked() {
+            if started.elapsed() >= STATE_TIMEOUT || self.stop.is_requested() {
                 return Err(format!("its task has ended, but {now}"));
             }
             on_progress(now);
@@ -209,7 +211,7 @@ impl PveWriter {
     /// Describes a guest's current state.
     async fn describe(&self, target: &Target) -> String {
         match self.current_status(target).await {
-            Ok(state) => format!("{} is {}", target.title, words(&state)),
+            Ok(state) => format!("{} is {}", target.title, describe_state(&state)),
             Err(err) => format!("{} could not be read: {err}", target.title),
         }
     }
@@ -224,11 +226,11 @@ impl Executor for PveWriter {
     ) -> WaitResult {
         let target = &plan.targets[nth];
         // the API takes no preconditions, so check right before the request
-        if let Some(err) = self.changed(target).await {
+        if let Some(err) = self.state_mismatch(target).await {
             return WaitResult::Failed(format!("{err}; nothing was done"));
         }
         if let Some(shown) = plan.digests.get(nth)
-            && let Some(err) = self.reconfigured(target, shown).await
+            && let Some(err) = self.config_mismatch(target, shown).await
         {
             return WaitResult::Failed(format!("{err}; nothing was done"));
         }
@@ -244,7 +246,7 @@ impl Executor for PveWriter {
             }
             PveResponse::Unknown(err) => {
                 let now = self.describe(target).await;
-                return WaitResult::Open(format!("the response was lost ({err}); now {now}"));
+                return WaitResult::Unknown(format!("the response was lost ({err}); now {now}"));
             }
         };
         match self.wait_for_task(&upid, on_progress).await {
@@ -256,17 +258,17 @@ impl Executor for PveWriter {
                     self.verify(action, &snapshot.name, target, state).await
                 };
                 match verified.await {
-                    Ok(words) => WaitResult::Reached(words),
-                    Err(words) if self.stop.is_asked() => WaitResult::Stopped(words),
-                    Err(words) => WaitResult::Open(words),
+                    Ok(message) => WaitResult::Reached(message),
+                    Err(message) if self.stop.is_requested() => WaitResult::Stopped(message),
+                    Err(message) => WaitResult::Unknown(message),
                 }
             }
             PveResponse::Rejected(err) | PveResponse::Unauthorized(err) => WaitResult::Failed(err),
             PveResponse::Unknown(err) => {
-                let words = format!("{err} (task {upid}); now {}", self.describe(target).await);
-                match self.stop.is_asked() {
-                    true => WaitResult::Stopped(words),
-                    false => WaitResult::Open(words),
+                let message = format!("{err} (task {upid}); now {}", self.describe(target).await);
+                match self.stop.is_requested() {
+                    true => WaitResult::Stopped(message),
+                    false => WaitResult::Unknown(message),
                 }
             }
         }

@@ -40,9 +40,9 @@ pub(super) fn call(action: GuestAction, snapshot: &LiveSnapshot, is_powered_on: 
         privileges: vec![privilege],
         end_status: None,
     };
-    let power = |word: &str, status: &'static str| PveCall {
+    let power = |action: &str, status: &'static str| PveCall {
         end_status: Some(status),
-        ..post(format!("status/{word}"), POWER)
+        ..post(format!("status/{action}"), POWER)
     };
     let name = &snapshot.name;
     match action {

@@ -5,105 +5,114 @@ use serde_json::Value;
 use super::ImpactContext;
 use crate::{
     domain::{Custom, Kind, Workload},
-    redbutton::{Plan, Verb, Weight},
+    redbutton::{Action, ImpactLevel, Plan},
 };
 
 /// Adds the autoscalers that set the workload's replicas or requests.
-pub(super) fn of_scalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
-    if !matches!(plan.verb, Verb::Scale(_) | Verb::Restart) {
+pub(super) fn of_autoscalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
+    if !matches!(plan.verb, Action::Scale(_) | Action::Restart) {
         return;
     }
-    let keda = of_kind(plan, cx, Kind::ScaledObject, "KEDA's ScaledObjects");
-    let by_keda = governing(keda, "spec.scaleTargetRef", workload);
-    let known = of_kind(plan, cx, Kind::Autoscaler, "autoscalers");
+    let keda = objects_of_kind(plan, cx, Kind::ScaledObject, "KEDA's ScaledObjects");
+    let by_keda = targeting(keda, "spec.scaleTargetRef", workload);
+    let hpas = objects_of_kind(plan, cx, Kind::Autoscaler, "autoscalers");
     // KEDA creates an HPA of its own
-    let plain = known.filter(|one| {
-        let mut owners = one.meta.owners.iter();
+    let standalone = hpas.filter(|hpa| {
+        let mut owners = hpa.meta.owners.iter();
         !owners.any(|owner| &*owner.kind == Kind::ScaledObject.as_str())
     });
-    if let Some(one) = by_keda {
-        let count = |path| number(one, path);
+    if let Some(scaled_object) = by_keda {
+        let count = |path| number(scaled_object, path);
         let bounds = (
             count("spec.minReplicaCount").unwrap_or(0),
             count("spec.maxReplicaCount").unwrap_or(100),
         );
-        let who = format!("KEDA ScaledObject {}", one.meta.key.name);
-        of_number(plan, &who, bounds, "starts it again when a trigger fires");
-    } else if let Some(one) = governing(plain, "spec.scaleTargetRef", workload) {
-        let bounds = (
-            number(one, "spec.minReplicas").unwrap_or(1),
-            number(one, "spec.maxReplicas").unwrap_or(1),
-        );
-        let who = format!("autoscaler hpa/{}", one.meta.key.name);
-        of_number(
+        let autoscaler = format!("KEDA ScaledObject {}", scaled_object.meta.key.name);
+        of_replica_bounds(
             plan,
-            &who,
+            &autoscaler,
+            bounds,
+            "starts it again when a trigger fires",
+        );
+    } else if let Some(hpa) = targeting(standalone, "spec.scaleTargetRef", workload) {
+        let bounds = (
+            number(hpa, "spec.minReplicas").unwrap_or(1),
+            number(hpa, "spec.maxReplicas").unwrap_or(1),
+        );
+        let autoscaler = format!("autoscaler hpa/{}", hpa.meta.key.name);
+        of_replica_bounds(
+            plan,
+            &autoscaler,
             bounds,
             "is inactive until it is scaled up again",
         );
     }
-    let vertical = of_kind(plan, cx, Kind::VerticalAutoscaler, "vertical autoscalers");
-    if let Some(one) = governing(vertical, "spec.targetRef", workload) {
-        of_size(plan, one);
+    let vertical = objects_of_kind(plan, cx, Kind::VerticalAutoscaler, "vertical autoscalers");
+    if let Some(vpa) = targeting(vertical, "spec.targetRef", workload) {
+        of_vpa(plan, vpa);
     }
 }
 
 /// All objects of a kind. Adds a line if they could not be read.
-fn of_kind<'a>(
+fn objects_of_kind<'a>(
     plan: &mut Plan,
     cx: &ImpactContext<'a>,
     kind: Kind,
-    what: &str,
+    label: &str,
 ) -> impl Iterator<Item = &'a Custom> + use<'a> {
-    cx.needs(plan, kind, what);
+    cx.require_kind(plan, kind, label);
     let table = cx.inventory.custom(kind.as_str());
     table
         .into_iter()
         .flat_map(|table| table.iter())
-        .map(|one| &**one)
+        .map(|object| &**object)
 }
 
 /// The autoscaler whose target is the workload.
-fn governing<'a>(
-    mut all: impl Iterator<Item = &'a Custom>,
+fn targeting<'a>(
+    mut autoscalers: impl Iterator<Item = &'a Custom>,
     path: &str,
     workload: &Workload,
 ) -> Option<&'a Custom> {
-    all.find(|one| {
-        let of = |field: &str| one.text(&format!("{path}.{field}"));
-        one.meta.namespace() == workload.meta.namespace()
-            && of("name") == Some(&*workload.meta.key.name)
+    autoscalers.find(|autoscaler| {
+        let target_field = |field: &str| autoscaler.text(&format!("{path}.{field}"));
+        autoscaler.meta.namespace() == workload.meta.namespace()
+            && target_field("name") == Some(&*workload.meta.key.name)
             // KEDA's default kind is Deployment
-            && of("kind").unwrap_or("Deployment") == workload.kind.kind().as_str()
+            && target_field("kind").unwrap_or("Deployment") == workload.kind.kind().as_str()
     })
 }
 
-fn number(one: &Custom, path: &str) -> Option<i64> {
-    one.at(path).and_then(Value::as_i64)
+fn number(object: &Custom, path: &str) -> Option<i64> {
+    object.at(path).and_then(Value::as_i64)
 }
 
 /// Adds the effect of an autoscaler on a new number of replicas.
-fn of_number(plan: &mut Plan, who: &str, (least, most): (i64, i64), at_none: &str) {
-    let range = format!("{who} keeps it at {least} to {most} pods");
+fn of_replica_bounds(plan: &mut Plan, autoscaler: &str, (min, max): (i64, i64), at_zero: &str) {
+    let range = format!("{autoscaler} keeps it at {min} to {max} pods");
     match plan.verb {
-        Verb::Scale(0) => plan.fact(Weight::Caution, format!("{range}, and {at_none}")),
-        Verb::Scale(_) => plan.fact(
-            Weight::Caution,
-            format!("{range} and resets the replica count within a minute: change its bounds instead"),
+        Action::Scale(0) => {
+            plan.add_impact(ImpactLevel::Caution, format!("{range}, and {at_zero}"))
+        }
+        Action::Scale(_) => plan.add_impact(
+            ImpactLevel::Caution,
+            format!(
+                "{range} and resets the replica count within a minute: change its bounds instead"
+            ),
         ),
-        _ => plan.fact(Weight::Plain, range),
+        _ => plan.add_impact(ImpactLevel::Plain, range),
     }
 }
 
 /// A VPA may give the new pods different requests.
-fn of_size(plan: &mut Plan, one: &Custom) {
-    let mode = one.text("spec.updatePolicy.updateMode").unwrap_or("Auto");
+fn of_vpa(plan: &mut Plan, vpa: &Custom) {
+    let mode = vpa.text("spec.updatePolicy.updateMode").unwrap_or("Auto");
     if mode != "Off" {
-        plan.fact(
-            Weight::Caution,
+        plan.add_impact(
+            ImpactLevel::Caution,
             format!(
                 "vertical autoscaler vpa/{} sets the requests of new pods: they may be higher than now",
-                one.meta.key.name
+                vpa.meta.key.name
             ),
         );
     }

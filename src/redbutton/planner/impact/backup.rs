@@ -4,23 +4,25 @@ use super::ImpactContext;
 use crate::{
     domain::Claim,
     insight::backup::{BackupStatus, Coverage, phase},
-    redbutton::{Fact, Plan, Unsaved, Verb, Weight, model::impact_line::DeletedPvc},
+    redbutton::{
+        Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, model::impact_line::DeletedPvc,
+    },
 };
 
 /// Adds the backup of a PVC whose data a change removes. `unsaved` is what happens to data without one.
-pub(super) fn of_backup(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, unsaved: Unsaved) {
+pub(super) fn of_backup(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, unsaved: DataAtRisk) {
     let backup = cx
         .backups
         .check_after(pvc, &|key| cx.deletion.includes_snapshot(key));
-    let (weight, head, several) = match backup.status {
-        BackupStatus::Proven => (Weight::Plain, "backup proven", "have a proven backup"),
+    let (weight, head, plural) = match backup.status {
+        BackupStatus::Proven => (ImpactLevel::Plain, "backup proven", "have a proven backup"),
         BackupStatus::Likely => (
-            Weight::Loss,
+            ImpactLevel::Loss,
             "backup likely, not proven",
             "have a likely, but no proven backup",
         ),
-        BackupStatus::Unknown => (Weight::Loss, "backup unknown", "have no known backup"),
-        BackupStatus::None => (Weight::Loss, "no backup", "have no backup"),
+        BackupStatus::Unknown => (ImpactLevel::Loss, "backup unknown", "have no known backup"),
+        BackupStatus::None => (ImpactLevel::Loss, "no backup", "have no backup"),
     };
     if backup.status != BackupStatus::Proven {
         plan.require_override(unsaved);
@@ -34,20 +36,23 @@ pub(super) fn of_backup(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, un
     });
     if let Some(newest) = newer {
         let (name, phase) = (newest.meta.name(), phase(newest));
-        plan.fact(
-            Weight::Caution,
+        plan.add_impact(
+            ImpactLevel::Caution,
             format!("{prefix}the newest Velero backup, {name}, is {phase}"),
         );
     }
-    let fact = Fact::new(weight, format!("{prefix}{head}: {}", backup.reason));
+    let fact = ImpactLine::new(weight, format!("{prefix}{head}: {}", backup.reason));
     let pvc = pvc.meta.key.clone();
-    push(plan, fact.with_volume(DeletedPvc { pvc, backup }), several);
+    push(plan, fact.with_volume(DeletedPvc { pvc, backup }), plural);
 }
 
 /// Adds a PVC that is deleted before it was ever bound.
 pub(super) fn of_unbound(plan: &mut Plan, pvc: &Claim) {
     let reason = "it is not bound to a PV, so no data is lost";
-    let fact = Fact::new(Weight::Plain, format!("{}{reason}", prefix(plan.verb, pvc)));
+    let fact = ImpactLine::new(
+        ImpactLevel::Plain,
+        format!("{}{reason}", prefix(plan.verb, pvc)),
+    );
     let backup = Coverage::new(BackupStatus::None, reason);
     let pvc = pvc.meta.key.clone();
     push(
@@ -58,17 +63,17 @@ pub(super) fn of_unbound(plan: &mut Plan, pvc: &Claim) {
 }
 
 /// Adds a line about a PVC. Lines about several PVCs merge only where the PVCs themselves are the targets.
-pub(super) fn push(plan: &mut Plan, fact: Fact, several: &str) {
-    plan.impact.push(if plan.verb == Verb::DeleteClaim {
-        fact.of_several(several)
+pub(super) fn push(plan: &mut Plan, fact: ImpactLine, plural: &str) {
+    plan.impact.push(if plan.verb == Action::DeleteClaim {
+        fact.with_plural(plural)
     } else {
         fact
     });
 }
 
 /// The start of a line about a PVC that is not itself the target.
-pub(super) fn prefix(verb: Verb, pvc: &Claim) -> String {
-    if verb == Verb::DeleteClaim {
+pub(super) fn prefix(action: Action, pvc: &Claim) -> String {
+    if action == Action::DeleteClaim {
         String::new()
     } else {
         format!("PVC {}: ", pvc.meta.key)

@@ -1,14 +1,14 @@
 //! The impact of deleting an object: its contents, its pods, and every PVC that depends on it.
 
 use super::{
-    ImpactContext, by_number, names, of_data,
+    ImpactContext, names, of_data,
     ownership::{CRD, Cause, Deletion},
-    pvc, vm,
-    workload::silence,
+    pvc, singular_or_plural, vm,
+    workload::lost_endpoints,
 };
 use crate::{
     domain::{App, Claim, Freshness, Kind, Object, ObjectRef, Vm, Workload, WorkloadKind, counted},
-    redbutton::{Fact, Plan, Tier, Unsaved, Verb, Weight},
+    redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Tier},
 };
 
 /// Adds what stops running when an object is deleted. `orphans` leaves its dependents in place.
@@ -16,8 +16,8 @@ pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object
     match object {
         Object::Namespace(namespace) => of_namespace(plan, cx, namespace.meta.name()),
         Object::App(_) => {}
-        _ if orphans => plan.fact(
-            Weight::Caution,
+        _ if orphans => plan.add_impact(
+            ImpactLevel::Caution,
             "its dependents are orphaned: they stay, and nothing manages them",
         ),
         Object::Workload(workload) => of_workload(plan, cx, workload),
@@ -28,8 +28,8 @@ pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object
                 object.reference().short()
             );
             plan.impact.push(
-                Fact::new(Weight::Loss, text)
-                    .of_several("are deleted, with the objects that they own"),
+                ImpactLine::new(ImpactLevel::Loss, text)
+                    .with_plural("are deleted, with the objects that they own"),
             );
         }
     }
@@ -80,8 +80,8 @@ fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let is_operators = inventory.is_operator_kind(&root.kind);
     let holds_data = match (&found, Kind::parse(&root.kind)) {
         (Some(Object::Volume(pv)), _)
-            if plan.verb != Verb::DeleteVolume
-                && !matches!(plan.verb, Verb::RemoveFinalizers(_)) =>
+            if plan.verb != Action::DeleteVolume
+                && !matches!(plan.verb, Action::RemoveFinalizers(_)) =>
         {
             return pvc::of_volume(plan, cx, pv);
         }
@@ -106,7 +106,7 @@ fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
             "whether the operator of {} also deletes objects that it does not own",
             root.kind
         );
-        plan.fact(Weight::Unknown, text);
+        plan.add_impact(ImpactLevel::Unknown, text);
     }
     let namespace = if &*root.kind == Kind::Namespace.as_str() {
         &root.key.name
@@ -120,14 +120,17 @@ fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     match (are_pvcs_read, holds_data) {
         (true, _) => {}
         (false, true) => of_unread(plan, "PVCs were not read, or their list is out of date"),
-        (false, false) => plan.fact(Weight::Unknown, "whether it owns PVCs: they were not read"),
+        (false, false) => plan.add_impact(
+            ImpactLevel::Unknown,
+            "whether it owns PVCs: they were not read",
+        ),
     }
 }
 
 fn of_unread(plan: &mut Plan, reason: &str) {
-    plan.require_override(Unsaved::Lost);
-    plan.fact(
-        Weight::Loss,
+    plan.require_override(DataAtRisk::Lost);
+    plan.add_impact(
+        ImpactLevel::Loss,
         format!("data may be deleted, and its backups are not checked: {reason}"),
     );
 }
@@ -147,10 +150,10 @@ fn of_pvc(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
             "PVC {key} may be deleted: it depends on {}, whose owners were not read",
             owner.short()
         );
-        plan.fact(Weight::Unknown, text);
+        plan.add_impact(ImpactLevel::Unknown, text);
     } else if cause.root != Kind::Claim.at(key) && &*cause.root.kind != Kind::Namespace.as_str() {
-        plan.fact(
-            Weight::Loss,
+        plan.add_impact(
+            ImpactLevel::Loss,
             format!("PVC {key} is deleted with {}", cause.root.short()),
         );
     }
@@ -159,8 +162,8 @@ fn of_pvc(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
 
 fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &str) {
     let inventory = cx.inventory;
-    plan.at_least(Tier::Catastrophe);
-    plan.fact(Weight::Loss, "everything in the namespace is deleted");
+    plan.raise_tier(Tier::Catastrophe);
+    plan.add_impact(ImpactLevel::Loss, "everything in the namespace is deleted");
     let kinds = [
         WorkloadKind::Deployment,
         WorkloadKind::StatefulSet,
@@ -174,11 +177,11 @@ fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &str) {
         .collect();
     let vms = inventory.vms.in_namespace(namespace);
     let vms: Vec<String> = vms.map(|vm| vm.meta.name().to_string()).collect();
-    for (all, noun) in [(workloads, "workload"), (vms, "VM")] {
-        if !all.is_empty() {
-            plan.fact(
-                Weight::Loss,
-                format!("{}: {}", counted(all.len(), noun), names(&all)),
+    for (members, noun) in [(workloads, "workload"), (vms, "VM")] {
+        if !members.is_empty() {
+            plan.add_impact(
+                ImpactLevel::Loss,
+                format!("{}: {}", counted(members.len(), noun), names(&members)),
             );
         }
     }
@@ -190,9 +193,12 @@ fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &str) {
     let apps = inventory.apps.iter().map(|app| &**app).filter(deploys_here);
     let apps: Vec<String> = apps.map(|app| app.meta.name().to_string()).collect();
     if !apps.is_empty() {
-        let one = "Argo CD app {} deploys here: the PVCs that it recreates are EMPTY";
-        let several = "Argo CD apps {} deploy here: the PVCs that they recreate are EMPTY";
-        plan.fact(Weight::Caution, by_number(&apps, one, several));
+        let singular = "Argo CD app {} deploys here: the PVCs that it recreates are EMPTY";
+        let plural = "Argo CD apps {} deploy here: the PVCs that they recreate are EMPTY";
+        plan.add_impact(
+            ImpactLevel::Caution,
+            singular_or_plural(&apps, singular, plural),
+        );
     }
 }
 
@@ -202,21 +208,22 @@ fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
         counted(workload.current, "pod")
     );
     plan.impact.push(
-        Fact::new(Weight::Loss, text).of_several("lose their pods, which will not be recreated"),
+        ImpactLine::new(ImpactLevel::Loss, text)
+            .with_plural("lose their pods, which will not be recreated"),
     );
-    plan.impact.push(silence(cx, workload));
+    plan.impact.push(lost_endpoints(cx, workload));
     if !workload.claim_templates.is_empty() && !workload.deletes_pvcs() {
-        plan.fact(
-            Weight::Plain,
+        plan.add_impact(
+            ImpactLevel::Plain,
             "its retention policy keeps its PVCs (whenDeleted: Retain)",
         );
     }
 }
 
 fn of_vm(plan: &mut Plan, cx: &ImpactContext<'_>, vm: &Vm) {
-    let fact = Fact::new(Weight::Loss, "the VM is shut down and deleted");
+    let fact = ImpactLine::new(ImpactLevel::Loss, "the VM is shut down and deleted");
     plan.impact
-        .push(fact.of_several("are shut down and deleted"));
+        .push(fact.with_plural("are shut down and deleted"));
     if let Some(vmi) = cx.inventory.vmis.get(&vm.meta.key) {
         vm::of_outage(plan, cx, vmi);
     }

@@ -3,35 +3,37 @@
 use super::ImpactContext;
 use crate::{
     domain::{App, Meta, ObjectRef, SyncStatus},
-    redbutton::{Fact, Plan, Verb, Weight},
+    redbutton::{Action, ImpactLevel, ImpactLine, Plan},
 };
 
 /// Argo CD's default reconciliation interval in minutes.
-const COMPARES: u32 = 3;
+const RECONCILE_MINUTES: u32 = 3;
 
 /// The drift that a manual change causes.
 enum Drift {
     /// A managed object is missing.
-    Gone,
+    Missing,
     /// A field that Git may set differs.
     Field(&'static str),
     /// A field with two values differs, or matches again if it differed before.
-    Switch(&'static str),
+    Toggle(&'static str),
     /// A PVC size, which cannot be reverted.
     Size,
     /// Nothing that Git sets.
     None,
 }
 
-const fn drift(verb: Verb) -> Drift {
-    match verb {
-        verb if verb.takes_away() => Drift::Gone,
-        Verb::Scale(_) => Drift::Field("the number of replicas"),
-        Verb::AutoSync(_) => Drift::Field("the sync policy"),
-        Verb::Expand(_) => Drift::Size,
-        Verb::Suspend | Verb::Resume => Drift::Switch("the suspend field"),
-        Verb::Start | Verb::Stop => Drift::Switch("the run strategy"),
-        Verb::Cordon | Verb::Uncordon | Verb::Drain => Drift::Switch("the unschedulable field"),
+const fn drift(action: Action) -> Drift {
+    match action {
+        action if action.takes_away() => Drift::Missing,
+        Action::Scale(_) => Drift::Field("the number of replicas"),
+        Action::AutoSync(_) => Drift::Field("the sync policy"),
+        Action::Expand(_) => Drift::Size,
+        Action::Suspend | Action::Resume => Drift::Toggle("the suspend field"),
+        Action::Start | Action::Stop => Drift::Toggle("the run strategy"),
+        Action::Cordon | Action::Uncordon | Action::Drain => {
+            Drift::Toggle("the unschedulable field")
+        }
         _ => Drift::None,
     }
 }
@@ -41,107 +43,115 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
     let Some(app) = cx.inventory.app_above(kind, meta) else {
         return;
     };
-    let own = !cx.inventory.apps_managing(kind, meta).is_empty();
-    if own {
-        let differs = app.resources.iter().any(|one| {
-            one.sync == SyncStatus::OutOfSync
-                && (&*one.kind, &one.namespace, &one.name)
+    let manages_directly = !cx.inventory.apps_managing(kind, meta).is_empty();
+    if manages_directly {
+        let differs = app.resources.iter().any(|resource| {
+            resource.sync == SyncStatus::OutOfSync
+                && (&*resource.kind, &resource.namespace, &resource.name)
                     == (kind, &meta.key.namespace, &meta.key.name)
         });
-        let (weight, does) = held(plan.verb, app, differs);
-        let text = format!("Argo CD app {} manages this{does}", app.meta.key.name);
-        let common = format!("are managed by Argo CD{does}");
-        let mut fact = Fact::new(weight, text).of_several(common);
+        let (weight, reaction_text) = reaction(plan.verb, app, differs);
+        let text = format!(
+            "Argo CD app {} manages this{reaction_text}",
+            app.meta.key.name
+        );
+        let plural = format!("are managed by Argo CD{reaction_text}");
+        let mut fact = ImpactLine::new(weight, text).with_plural(plural);
         if app.auto_sync.is_some_and(|auto| auto.self_heal) {
             let object = ObjectRef::new(kind, &meta.key.namespace, &meta.key.name);
             fact = fact.healed_by(object, app.reference());
         }
         plan.impact.push(fact);
     }
-    let place = place(cx, app);
-    if let Some(way) = way(plan.verb).filter(|_| own && !place.is_empty()) {
-        let fact = Fact::new(Weight::Git, way.replace("{}", &place));
-        plan.impact.push(fact.in_git(way, &place));
+    let path = manifest_location(cx, app);
+    if let Some(instructions) =
+        git_instructions(plan.verb).filter(|_| manages_directly && !path.is_empty())
+    {
+        let fact = ImpactLine::new(ImpactLevel::Git, instructions.replace("{}", &path));
+        plan.impact.push(fact.with_git_path(instructions, &path));
     }
 }
 
 /// Describes how the Application reacts to the change. `differs` means that the object is already
 /// out of sync.
-fn held(verb: Verb, app: &App, differs: bool) -> (Weight, String) {
-    let within = format!("within seconds of detecting it, in about {COMPARES} minutes at the latest");
+fn reaction(action: Action, app: &App, differs: bool) -> (ImpactLevel, String) {
+    let within = format!(
+        "within seconds of detecting it, in about {RECONCILE_MINUTES} minutes at the latest"
+    );
     let heals = app.auto_sync.map(|auto| auto.self_heal);
-    let does = match (drift(verb), heals) {
+    let effect = match (drift(action), heals) {
         (Drift::None, _) => {
-            return (Weight::Plain, "; this change causes no drift".into());
+            return (ImpactLevel::Plain, "; this change causes no drift".into());
         }
-        (Drift::Switch(field), _) if differs => {
-            let text =
-                format!(", and it differs from Git now: if the difference is {field}, this restores the value in Git");
-            return (Weight::Plain, text);
+        (Drift::Toggle(field), _) if differs => {
+            let text = format!(
+                ", and it differs from Git now: if the difference is {field}, this restores the value in Git"
+            );
+            return (ImpactLevel::Plain, text);
         }
         (Drift::Size, _) => {
             "a PVC cannot shrink, so the app stays OutOfSync until Git has the new size".into()
         }
-        (Drift::Gone, Some(true)) => {
-            let what = if verb == Verb::DeleteClaim {
+        (Drift::Missing, Some(true)) => {
+            let object = if action == Action::DeleteClaim {
                 "an EMPTY PVC"
             } else {
                 "the deleted object"
             };
-            format!("self-heal recreates {what} {within}")
+            format!("self-heal recreates {object} {within}")
         }
-        (Drift::Field(field) | Drift::Switch(field), Some(true)) => {
+        (Drift::Field(field) | Drift::Toggle(field), Some(true)) => {
             format!("self-heal reverts {field} {within}, if Git sets it")
         }
-        (Drift::Gone, Some(false)) => "without self-heal: the next sync recreates it".into(),
-        (Drift::Field(field) | Drift::Switch(field), Some(false)) => {
+        (Drift::Missing, Some(false)) => "without self-heal: the next sync recreates it".into(),
+        (Drift::Field(field) | Drift::Toggle(field), Some(false)) => {
             format!("without self-heal: the next sync reverts {field}, if Git sets it")
         }
-        (Drift::Gone, None) => {
+        (Drift::Missing, None) => {
             "the app is OutOfSync until the next sync, which recreates it".into()
         }
-        (Drift::Field(field) | Drift::Switch(field), None) => {
+        (Drift::Field(field) | Drift::Toggle(field), None) => {
             format!(
                 "the app may be OutOfSync afterwards; the next sync reverts {field}, if Git sets it"
             )
         }
     };
-    (Weight::Caution, format!(": {does}"))
+    (ImpactLevel::Caution, format!(": {effect}"))
 }
 
 /// The path or chart of the Application's manifests.
-fn place(cx: &ImpactContext<'_>, app: &App) -> String {
+fn manifest_location(cx: &ImpactContext<'_>, app: &App) -> String {
     let checkout = cx.profile.git.checkout.trim_end_matches('/');
-    let ours = |repo: &str| {
-        let bare = |text: &str| {
+    let is_checked_out = |repo: &str| {
+        let normalize = |text: &str| {
             text.trim_end_matches('/')
                 .trim_end_matches(".git")
                 .to_owned()
         };
-        !checkout.is_empty() && bare(repo) == bare(&cx.profile.git.repository)
+        !checkout.is_empty() && normalize(repo) == normalize(&cx.profile.git.repository)
     };
-    let places: Vec<String> = app
+    let locations: Vec<String> = app
         .sources
         .iter()
         .filter_map(|source| match (&*source.path, &*source.chart) {
             ("", "") => None,
             ("", chart) => Some(format!("the values of chart {chart}")),
-            (path, _) if ours(&source.repo) => Some(format!("{checkout}/{path}")),
+            (path, _) if is_checked_out(&source.repo) => Some(format!("{checkout}/{path}")),
             (path, _) => Some(path.to_owned()),
         })
         .collect();
-    places.join(" or ")
+    locations.join(" or ")
 }
 
 /// The same change in Git, with `{}` for the path. `None` if Git cannot express it.
-fn way(verb: Verb) -> Option<String> {
-    Some(match drift(verb) {
-        Drift::Gone => "remove it from {}, push, sync with prune".into(),
-        Drift::Field(field) | Drift::Switch(field) => {
+fn git_instructions(action: Action) -> Option<String> {
+    Some(match drift(action) {
+        Drift::Missing => "remove it from {}, push, sync with prune".into(),
+        Drift::Field(field) | Drift::Toggle(field) => {
             format!("change {field} in {{}}, push, let Argo CD sync")
         }
         Drift::Size => "change the size in {}, push, let Argo CD sync".into(),
-        Drift::None if verb == Verb::Restart => {
+        Drift::None if action == Action::Restart => {
             "a new annotation on the pod template in {} also restarts the rollout".into()
         }
         Drift::None => return None,

@@ -19,11 +19,11 @@ use super::no_op;
 use crate::{
     domain::{
         Claim, Freshness, Key, Kind, Labels, Meta, Object, Pod, Profile, Quantity, Service,
-        counted, told,
+        counted, join_truncated,
     },
     insight::backup::Backups,
     inventory::Inventory,
-    redbutton::{Plan, Verb, Weight},
+    redbutton::{Action, ImpactLevel, Plan},
 };
 use ownership::{Cause, Deletion};
 use pvc::of_data;
@@ -36,7 +36,7 @@ pub(super) struct ImpactContext<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
     /// All targets of the plan.
-    pub taken: &'a BTreeSet<&'a Key>,
+    pub targets: &'a BTreeSet<&'a Key>,
     pub backups: &'a Backups<'a>,
     /// The objects that are deleted, with all their dependents.
     pub deletion: &'a Deletion<'a>,
@@ -46,17 +46,17 @@ pub(super) struct ImpactContext<'a> {
 
 impl ImpactContext<'_> {
     /// Adds a line if a kind was not read completely, and returns whether any of its objects are known.
-    fn needs(&self, plan: &mut Plan, kind: Kind, what: &str) -> bool {
-        let known = self.inventory.freshness(kind);
-        if !known.is_complete() {
-            let why = match known {
+    fn require_kind(&self, plan: &mut Plan, kind: Kind, label: &str) -> bool {
+        let freshness = self.inventory.freshness(kind);
+        if !freshness.is_complete() {
+            let problem = match freshness {
                 Freshness::Stale { .. } => "were last read before the connection was lost",
                 Freshness::NotInstalled => return false,
                 _ => "could not be read",
             };
-            plan.fact(Weight::Unknown, format!("{what} {why}"));
+            plan.add_impact(ImpactLevel::Unknown, format!("{label} {problem}"));
         }
-        known.has_rows()
+        freshness.has_rows()
     }
 }
 
@@ -64,84 +64,95 @@ impl ImpactContext<'_> {
 pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
     match object {
         Object::Pod(pod) => pod::of_pod(plan, cx, pod),
-        Object::Claim(one) if matches!(plan.verb, Verb::Expand(_)) => {
-            pvc::of_expansion(plan, cx, one);
+        Object::Claim(pvc) if matches!(plan.verb, Action::Expand(_)) => {
+            pvc::of_expansion(plan, cx, pvc);
         }
-        Object::Claim(one) if plan.verb == Verb::DeleteClaim => pvc::of_claim(plan, cx, one),
-        Object::Volume(volume) if plan.verb == Verb::DeleteVolume => {
+        Object::Claim(pvc) if plan.verb == Action::DeleteClaim => pvc::of_claim(plan, cx, pvc),
+        Object::Volume(volume) if plan.verb == Action::DeleteVolume => {
             pvc::of_volume(plan, cx, volume);
         }
         Object::Node(node) => node::of_node(plan, cx, node),
-        Object::Workload(one) => workload::of_workload(plan, cx, one),
+        Object::Workload(workload) => workload::of_workload(plan, cx, workload),
         Object::CronJob(job) => workload::of_cron_job(plan, job),
-        Object::Job(job) if plan.verb == Verb::DeleteJob => {
+        Object::Job(job) if plan.verb == Action::DeleteJob => {
             workload::of_job(plan, cx, job);
         }
-        Object::Vm(vm) => vm::of_machine(plan, cx, &vm.meta, &vm.spec),
-        Object::Vmi(vmi) => vm::of_machine(plan, cx, &vmi.meta, &vmi.spec),
+        Object::Vm(vm) => vm::of_vm(plan, cx, &vm.meta, &vm.spec),
+        Object::Vmi(vmi) => vm::of_vm(plan, cx, &vmi.meta, &vmi.spec),
         Object::App(app) => argocd::of(plan, cx, app),
         _ => {}
     }
-    if let Verb::Delete { alone } = plan.verb {
+    if let Action::Delete { alone } = plan.verb {
         cascade::of_object(plan, cx, object, alone);
     }
     if deletes_dependents(plan.verb, object) {
         cascade::of_target(plan, cx, &object.reference());
     }
-    if !plan.verb.is_of_apps() || matches!(plan.verb, Verb::AutoSync(_)) {
+    if !plan.verb.is_of_apps() || matches!(plan.verb, Action::AutoSync(_)) {
         gitops::of_git(plan, cx, object.kind(), object.meta());
     }
-    if let Verb::RemoveFinalizers(which) = plan.verb {
-        of_finalizers(plan, cx, object, which);
+    if let Action::RemoveFinalizers(index) = plan.verb {
+        of_finalizers(plan, cx, object, index);
     }
 }
 
 /// Whether an action deletes an object together with its dependents. Applications have their own impact.
-pub(super) fn deletes_dependents(verb: Verb, object: &Object) -> bool {
+pub(super) fn deletes_dependents(action: Action, object: &Object) -> bool {
     match Kind::parse(object.kind()) {
         Some(Kind::App) => false,
         // orphaning does not keep their contents
-        Some(Kind::Namespace | Kind::Claim | Kind::Volume) => verb.takes_away(),
+        Some(Kind::Namespace | Kind::Claim | Kind::Volume) => action.takes_away(),
         _ => {
-            verb.takes_away()
-                && (verb != Verb::Delete { alone: true } || object.kind() == ownership::CRD)
+            action.takes_away()
+                && (action != Action::Delete { alone: true } || object.kind() == ownership::CRD)
         }
     }
 }
 
 /// Finalizers that only protect storage in use and clean nothing up.
-const GUARDS: [&str; 2] = [
+const PROTECTION_FINALIZERS: [&str; 2] = [
     "kubernetes.io/pvc-protection",
     "kubernetes.io/pv-protection",
 ];
 
-fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, which: Option<usize>) {
-    let mut kept: Vec<&str> = object.meta().finalizers.iter().map(|one| &**one).collect();
-    let taken = match which.filter(|nth| *nth < kept.len()) {
+fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, index: Option<usize>) {
+    let mut kept: Vec<&str> = object
+        .meta()
+        .finalizers
+        .iter()
+        .map(|finalizer| &**finalizer)
+        .collect();
+    let removed = match index.filter(|nth| *nth < kept.len()) {
         Some(nth) => vec![kept.remove(nth)],
         None => std::mem::take(&mut kept),
     };
-    let goes = match kept.as_slice() {
+    let consequence = match kept.as_slice() {
         [] => "it is deleted immediately".into(),
         kept => format!("it waits only for {}", kept.join(", ")),
     };
-    let (guards, cleaners): (Vec<&str>, Vec<&str>) =
-        taken.into_iter().partition(|one| GUARDS.contains(one));
+    let (guards, cleaners): (Vec<&str>, Vec<&str>) = removed
+        .into_iter()
+        .partition(|finalizer| PROTECTION_FINALIZERS.contains(finalizer));
     if !cleaners.is_empty() {
         let text = format!(
-            "what {} should have cleaned up is left behind; {goes}",
+            "what {} should have cleaned up is left behind; {consequence}",
             cleaners.join(", ")
         );
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
     }
     if !guards.is_empty() {
         match no_op::user(object, cx.inventory) {
-            Some(user) => plan.fact(Weight::Loss, format!("{goes}, though {user}")),
-            None => plan.fact(Weight::Plain, format!("{goes}: nothing is known to use it")),
+            Some(user) => {
+                plan.add_impact(ImpactLevel::Loss, format!("{consequence}, though {user}"))
+            }
+            None => plan.add_impact(
+                ImpactLevel::Plain,
+                format!("{consequence}: nothing is known to use it"),
+            ),
         }
     }
-    if let Object::Claim(one) = object {
-        pvc::of_claim(plan, cx, one);
+    if let Object::Claim(pvc) = object {
+        pvc::of_claim(plan, cx, pvc);
     }
     if let Object::Volume(volume) = object {
         pvc::of_volume(plan, cx, volume);
@@ -161,43 +172,47 @@ fn budgets<'a>(
 }
 
 /// The Services that select pods with these labels.
-fn senders<'a>(
+fn selecting_services<'a>(
     cx: &ImpactContext<'a>,
     namespace: &'a str,
     labels: &'a Labels,
 ) -> impl Iterator<Item = &'a Arc<Service>> {
     let services = cx.inventory.services.in_namespace(namespace);
-    services.filter(|one| one.selector.iter().next().is_some() && labels.contains(&one.selector))
+    services.filter(|service| {
+        service.selector.iter().next().is_some() && labels.contains(&service.selector)
+    })
 }
 
 /// The names of those Services.
 fn services(cx: &ImpactContext<'_>, namespace: &str, labels: &Labels) -> Vec<String> {
-    let all = senders(cx, namespace, labels);
-    all.map(|one| one.meta.key.name.to_string()).collect()
+    let matching = selecting_services(cx, namespace, labels);
+    matching
+        .map(|service| service.meta.key.name.to_string())
+        .collect()
 }
 
 /// The controller that recreates a pod.
-fn maker(pod: &Pod) -> Option<String> {
+fn controller_name(pod: &Pod) -> Option<String> {
     pod.meta
         .controller()
         .map(|owner| format!("{} {}", owner.kind, owner.name))
 }
 
 /// An object's short kind and name.
-fn said(kind: Kind, meta: &Meta) -> String {
+fn kind_and_name(kind: Kind, meta: &Meta) -> String {
     format!("{} {}", kind.short(), meta.key.name)
 }
 
 /// A list of names, shortened if it is long.
-fn names(all: &[String]) -> String {
-    const MOST: usize = 8;
-    told(all, MOST)
+fn names(items: &[String]) -> String {
+    const MAX_LISTED: usize = 8;
+    join_truncated(items, MAX_LISTED)
 }
 
 /// The singular or plural sentence, with the names in place of its `{}`.
-fn by_number(all: &[String], one: &str, several: &str) -> String {
-    let sentence = if all.len() == 1 { one } else { several };
-    sentence.replace("{}", &names(all))
+fn singular_or_plural(items: &[String], singular: &str, plural: &str) -> String {
+    let sentence = if items.len() == 1 { singular } else { plural };
+    sentence.replace("{}", &names(items))
 }
 
 /// An amount of CPU, to a tenth.

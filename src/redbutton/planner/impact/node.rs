@@ -3,15 +3,15 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    ImpactContext, budgets, cores, maker, placement,
-    pod::{loses_scratch, own_claims},
+    ImpactContext, budgets, controller_name, cores, placement,
+    pod::{ephemeral_pvcs, loses_empty_dir},
     terminating_pvc, vm,
 };
 use crate::{
     domain::{Conditions, Kind, Node, Object, Pod, Quantity, Text},
-    insight::capacity::{self, Blade, Forecast, Placement},
+    insight::capacity::{self, Forecast, NodeCapacity, PodPlacement},
     redbutton::{
-        Fact, Plan, Target, Verb, Weight,
+        Action, ImpactLevel, ImpactLine, Plan, Target,
         model::{
             batch::{self, ObjectImpact},
             target::target,
@@ -23,62 +23,67 @@ use crate::{
 pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Node) {
     let name = node.meta.key.name.clone();
     match plan.verb {
-        Verb::Cordon => plan.fact(
-            Weight::Plain,
+        Action::Cordon => plan.add_impact(
+            ImpactLevel::Plain,
             "no new pod is scheduled here; running pods stay",
         ),
-        Verb::Uncordon => plan.fact(Weight::Plain, "new pods can be scheduled here again"),
-        Verb::Drain => of_drain(plan, cx, &name),
+        Action::Uncordon => {
+            plan.add_impact(ImpactLevel::Plain, "new pods can be scheduled here again")
+        }
+        Action::Drain => of_drain(plan, cx, &name),
         _ => return,
     }
-    of_room(plan, cx);
+    of_free_capacity(plan, cx);
 }
 
 /// Adds the CPU and memory that are free for new pods before and after the change, counting all
 /// nodes of the plan.
-fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>) {
-    if !cx.needs(plan, Kind::Pod, "pods") {
+fn of_free_capacity(plan: &mut Plan, cx: &ImpactContext<'_>) {
+    if !cx.require_kind(plan, Kind::Pod, "pods") {
         return;
     }
-    let (opens, drains) = (plan.verb == Verb::Uncordon, plan.verb == Verb::Drain);
-    let blades = capacity::blades(cx.inventory, cx.profile);
-    let free = |is_open: &dyn Fn(&Blade) -> bool| {
-        let open = blades.iter().filter(|blade| blade.ready && is_open(blade));
-        open.fold((Quantity::ZERO, Quantity::ZERO), |(cpu, memory), blade| {
-            (cpu + blade.cpu.free(), memory + blade.memory.free())
+    let (uncordons, drains) = (plan.verb == Action::Uncordon, plan.verb == Action::Drain);
+    let nodes = capacity::nodes(cx.inventory, cx.profile);
+    let free = |is_schedulable: &dyn Fn(&NodeCapacity) -> bool| {
+        let schedulable = nodes
+            .iter()
+            .filter(|node| node.ready && is_schedulable(node));
+        schedulable.fold((Quantity::ZERO, Quantity::ZERO), |(cpu, memory), node| {
+            (cpu + node.cpu.free(), memory + node.memory.free())
         })
     };
-    let is_taken = |blade: &Blade| cx.taken.iter().any(|key| key.name == blade.node);
-    let before = free(&|blade| !blade.cordoned);
-    let after = free(&|blade| match is_taken(blade) {
-        true => opens,
-        false => !blade.cordoned,
+    let is_target = |node: &NodeCapacity| cx.targets.iter().any(|key| key.name == node.node);
+    let before = free(&|node| !node.cordoned);
+    let after = free(&|node| match is_target(node) {
+        true => uncordons,
+        false => !node.cordoned,
     });
-    let drained = cx.taken.iter().filter(|_| drains);
+    let drained = cx.targets.iter().filter(|_| drains);
     let moved: (Quantity, Quantity) = drained
         .flat_map(|key| running_on(cx, &key.name))
         .filter(|pod| !pod.stays_with_node() && pod.meta.controller().is_some())
         .fold((Quantity::ZERO, Quantity::ZERO), |(cpu, memory), pod| {
             (cpu + pod.request("cpu"), memory + pod.request("memory"))
         });
-    let said =
+    let describe =
         |(cpu, memory): (Quantity, Quantity)| format!("{} CPU and {}", cores(cpu), memory.bytes());
     let left = (after.0 - moved.0, after.1 - moved.1);
-    let short = left.0 < Quantity::ZERO || left.1 < Quantity::ZERO;
-    let weight = if short {
-        Weight::Caution
+    let is_insufficient = left.0 < Quantity::ZERO || left.1 < Quantity::ZERO;
+    let weight = if is_insufficient {
+        ImpactLevel::Caution
     } else {
-        Weight::Plain
+        ImpactLevel::Plain
     };
     let mut text = format!(
         "free for new pods: {} now, {} after",
-        said(before),
-        said(after)
+        describe(before),
+        describe(after)
     );
     if drains {
-        text.push_str(&format!("; the evicted pods request {}", said(moved)));
+        text.push_str(&format!("; the evicted pods request {}", describe(moved)));
     }
-    plan.impact.push(Fact::new(weight, text).of_whole());
+    plan.impact
+        .push(ImpactLine::new(weight, text).for_whole_change());
 }
 
 /// The pods on a node that have not finished.
@@ -89,138 +94,139 @@ fn running_on<'a>(cx: &ImpactContext<'a>, node: &'a str) -> impl Iterator<Item =
 
 /// Adds every evicted pod and what happens to it.
 fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
-    let (stay, go): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
+    let (staying, evicted): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
         .cloned()
         .partition(|pod| pod.stays_with_node());
-    if cx.taken.len() > 1 {
-        let words = "all nodes are cordoned before the first is drained";
-        plan.impact.push(Fact::new(Weight::Plain, words).of_whole());
+    if cx.targets.len() > 1 {
+        let text = "all nodes are cordoned before the first is drained";
+        plan.impact
+            .push(ImpactLine::new(ImpactLevel::Plain, text).for_whole_change());
     }
-    plan.fact(
-        Weight::Caution,
+    plan.add_impact(
+        ImpactLevel::Caution,
         format!(
             "{} evicted; {} DaemonSet or static {}",
-            match go.len() {
+            match evicted.len() {
                 1 => "1 pod is".into(),
                 pods => format!("{pods} pods are"),
             },
-            stay.len(),
-            if stay.len() == 1 {
+            staying.len(),
+            if staying.len() == 1 {
                 "pod stays"
             } else {
                 "pods stay"
             }
         ),
     );
-    let closed = "no new pod is scheduled here until it is uncordoned";
-    let fact = Fact::new(Weight::Caution, closed);
+    let text = "no new pod is scheduled here until it is uncordoned";
+    let fact = ImpactLine::new(ImpactLevel::Caution, text);
     plan.impact
-        .push(fact.of_several("take no new pod until they are uncordoned"));
+        .push(fact.with_plural("take no new pod until they are uncordoned"));
     terminating_pvc::of_node(plan, cx, name);
-    let forecast = Forecast::of_drain(cx.inventory, cx.taken.iter().map(|key| &*key.name));
-    let (mut alone, mut scratch) = (false, false);
-    let mut all = Vec::with_capacity(go.len());
-    for pod in &go {
-        alone |= pod.meta.controller().is_none();
-        scratch |= pod.has_scratch();
-        all.push(ObjectImpact {
+    let forecast = Forecast::of_drain(cx.inventory, cx.targets.iter().map(|key| &*key.name));
+    let (mut has_unmanaged_pod, mut has_empty_dir) = (false, false);
+    let mut impacts = Vec::with_capacity(evicted.len());
+    for pod in &evicted {
+        has_unmanaged_pod |= pod.meta.controller().is_none();
+        has_empty_dir |= pod.has_scratch();
+        impacts.push(ObjectImpact {
             name: pod.meta.key.to_string(),
-            facts: fate(pod, &forecast),
+            facts: pod_impact(pod, &forecast),
         });
     }
-    let targets = go.iter().map(|pod| target(&Object::Pod(pod.clone())));
+    let targets = evicted.iter().map(|pod| target(&Object::Pod(pod.clone())));
     plan.evicted
         .push(targets.filter(Target::is_identified).collect());
-    plan.impact.extend(batch::together(&all));
-    plan.fates.extend(all.iter().map(|own| {
-        let words: Vec<&str> = own.facts.iter().map(|fact| &*fact.text).collect();
-        own.fate(words.join("; "))
+    plan.impact.extend(batch::merge(&impacts));
+    plan.fates.extend(impacts.iter().map(|impact| {
+        let texts: Vec<&str> = impact.facts.iter().map(|fact| &*fact.text).collect();
+        impact.affected_object(texts.join("; "))
     }));
     // the pods that need attention come first
     plan.fates
         .sort_by_key(|fate| std::cmp::Reverse(fate.weight));
-    of_budgets(plan, cx, &go);
+    of_budgets(plan, cx, &evicted);
     vm::on_node(plan, cx, name, &forecast);
     placement::of_forecast(plan, &forecast);
     if !forecast.loss.moves.is_empty() {
         placement::of_limits(plan);
     }
-    if alone && let Some(line) = plan.commands.last_mut() {
+    if has_unmanaged_pod && let Some(line) = plan.commands.last_mut() {
         line.push_str(" --force");
     }
-    if !scratch && let Some(line) = plan.commands.last_mut() {
+    if !has_empty_dir && let Some(line) = plan.commands.last_mut() {
         *line = line.replace(" --delete-emptydir-data", "");
     }
 }
 
 /// Returns the impact lines of one evicted pod.
-fn fate(pod: &Pod, forecast: &Forecast) -> Vec<Fact> {
-    let (weight, text, common) = match (maker(pod), forecast.placement(&pod.meta.key)) {
+fn pod_impact(pod: &Pod, forecast: &Forecast) -> Vec<ImpactLine> {
+    let (weight, text, plural) = match (controller_name(pod), forecast.placement(&pod.meta.key)) {
         (None, _) => (
-            Weight::Loss,
+            ImpactLevel::Loss,
             "has no controller and will not be recreated".into(),
             "have no controller and will not be recreated",
         ),
         _ if capacity::is_hotplug_pod(pod) => (
-            Weight::Plain,
+            ImpactLevel::Plain,
             "follows its VM, whose hot-plugged disks it attaches".into(),
             "follow their VMs, whose hot-plugged disks they attach",
         ),
-        (_, Some(Placement::Nowhere(reason))) => (
-            Weight::Loss,
+        (_, Some(PodPlacement::Nowhere(reason))) => (
+            ImpactLevel::Loss,
             format!("cannot be scheduled: {reason}"),
             "cannot be scheduled",
         ),
-        (_, Some(Placement::Tight(reason))) => (
-            Weight::Caution,
+        (_, Some(PodPlacement::Tight(reason))) => (
+            ImpactLevel::Caution,
             format!("tight: {reason}"),
             "are tight: they may stay Pending",
         ),
-        (_, Some(Placement::On(node))) => (
-            Weight::Plain,
+        (_, Some(PodPlacement::On(node))) => (
+            ImpactLevel::Plain,
             format!("fits on {node}"),
             "fit on another node",
         ),
         (_, None) => (
-            Weight::Plain,
+            ImpactLevel::Plain,
             "is already terminating".into(),
             "are already terminating",
         ),
     };
-    let mut facts = vec![Fact::new(weight, text).of_several(common)];
-    if loses_scratch(pod) {
-        let fact = Fact::new(Weight::Caution, "loses its emptyDir");
-        facts.push(fact.of_several("lose their emptyDir"));
+    let mut facts = vec![ImpactLine::new(weight, text).with_plural(plural)];
+    if loses_empty_dir(pod) {
+        let fact = ImpactLine::new(ImpactLevel::Caution, "loses its emptyDir");
+        facts.push(fact.with_plural("lose their emptyDir"));
     }
-    facts.extend(own_claims(pod));
+    facts.extend(ephemeral_pvcs(pod));
     facts
 }
 
 /// PDBs that delay or block the evictions.
 fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
-    cx.needs(plan, Kind::DisruptionBudget, "PDBs");
-    let mut held: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
+    cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
+    let mut pods_by_pdb: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
     for pod in pods {
         for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
-            let entry = held
+            let entry = pods_by_pdb
                 .entry(budget.meta.key.to_string())
                 .or_insert((budget.allowed, Vec::new()));
             entry.1.push(&pod.meta.key.name);
         }
     }
-    for (budget, (allowed, names)) in held {
+    for (budget, (allowed, names)) in pods_by_pdb {
         let here = names.len();
         if allowed < 1 {
-            plan.fact(
-                Weight::Caution,
+            plan.add_impact(
+                ImpactLevel::Caution,
                 format!(
                     "PDB {budget} allows no disruption now and blocks the eviction of {}",
                     names.join(", ")
                 ),
             );
         } else if usize::try_from(allowed).is_ok_and(|allowed| allowed < here) {
-            plan.fact(
-                Weight::Plain,
+            plan.add_impact(
+                ImpactLevel::Plain,
                 format!(
                     "PDB {budget} allows {allowed} of its {here} pods here to be evicted at a time"
                 ),
@@ -232,8 +238,8 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
         .filter(|pod| !pod.conditions.as_slice().holds("Ready"))
         .count();
     if unready > 0 {
-        plan.fact(
-            Weight::Plain,
+        plan.add_impact(
+            ImpactLevel::Plain,
             match unready {
                 1 => "1 evicted pod is already not ready".into(),
                 pods => format!("{pods} evicted pods are already not ready"),

@@ -87,8 +87,8 @@ impl<'a> Deletion<'a> {
     }
 
     fn cause(&self, object: &ObjectRef) -> Option<Cause> {
-        if let Some(known) = self.causes.borrow().get(object) {
-            return known.clone();
+        if let Some(cached) = self.causes.borrow().get(object) {
+            return cached.clone();
         }
         // ends a cycle, such as an Application that manages itself
         self.causes.borrow_mut().insert(object.clone(), None);
@@ -134,7 +134,7 @@ impl<'a> Deletion<'a> {
         for owner in meta.owners.iter() {
             match self.owner_state(owner, meta.namespace()) {
                 OwnerState::Stays => return None,
-                OwnerState::Deleted(own) => cause = cause.or(Some(own)),
+                OwnerState::Deleted(owner_cause) => cause = cause.or(Some(owner_cause)),
                 OwnerState::Unread(owner) => unread = Some(owner),
                 OwnerState::Dangling => {}
             }
@@ -152,8 +152,11 @@ impl<'a> Deletion<'a> {
 
     fn owner_state(&self, owner: &Owner, namespace: &str) -> OwnerState {
         // a reference does not say whether the owner is namespaced
-        let places = [namespace, ""].map(|place| ObjectRef::new(&owner.kind, place, &owner.name));
-        let found = places.iter().find_map(|place| self.inventory.object(place));
+        let candidates =
+            [namespace, ""].map(|scope| ObjectRef::new(&owner.kind, scope, &owner.name));
+        let found = candidates
+            .iter()
+            .find_map(|candidate| self.inventory.object(candidate));
         let by_crd = || self.by_crd(&owner.kind, group_of(&owner.api_version));
         match found {
             Some(found) if is_other_uid(&found.meta().uid, &owner.uid) => OwnerState::Dangling,
@@ -161,14 +164,14 @@ impl<'a> Deletion<'a> {
                 .cause(&found.reference())
                 .or_else(by_crd)
                 .map_or(OwnerState::Stays, OwnerState::Deleted),
-            None => match places
+            None => match candidates
                 .iter()
-                .find_map(|place| self.cause(place))
+                .find_map(|candidate| self.cause(candidate))
                 .or_else(by_crd)
             {
                 Some(cause) => OwnerState::Deleted(cause),
                 None if self.inventory.is_listed(&owner.kind) => OwnerState::Dangling,
-                None => OwnerState::Unread(places[0].clone()),
+                None => OwnerState::Unread(candidates[0].clone()),
             },
         }
     }

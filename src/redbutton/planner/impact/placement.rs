@@ -4,19 +4,20 @@ use super::{ImpactContext, counted};
 use crate::{
     domain::{Kind, Pod, Workload},
     insight::capacity::{Forecast, NOT_MODELLED, Verdict},
-    redbutton::{Fact, Plan, Weight},
+    redbutton::{ImpactLevel, ImpactLine, Plan},
 };
 
-fn add(plan: &mut Plan, weight: Weight, text: String) {
-    plan.impact.push(Fact::new(weight, text).of_whole());
+fn add(plan: &mut Plan, weight: ImpactLevel, text: String) {
+    plan.impact
+        .push(ImpactLine::new(weight, text).for_whole_change());
 }
 
 /// Adds the victims of preemption, and what the forecast could not check.
 pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
     const NAMED: usize = 8;
     let weight = |victim| match forecast.target(victim) {
-        Some(_) => Weight::Caution,
-        None => Weight::Loss,
+        Some(_) => ImpactLevel::Caution,
+        None => ImpactLevel::Loss,
     };
     let (named, others) = forecast
         .preemptions
@@ -40,7 +41,7 @@ pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
         );
     }
     for gap in &forecast.unchecked {
-        add(plan, Weight::Unknown, format!("not checked: {gap}"));
+        add(plan, ImpactLevel::Unknown, format!("not checked: {gap}"));
     }
 }
 
@@ -48,7 +49,7 @@ pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
 pub(super) fn of_limits(plan: &mut Plan) {
     add(
         plan,
-        Weight::Unknown,
+        ImpactLevel::Unknown,
         format!("not modelled: {}", NOT_MODELLED.join(", ")),
     );
 }
@@ -61,10 +62,13 @@ fn knows_nodes(cx: &ImpactContext<'_>) -> bool {
 /// Warns if the replacements of evicted or deleted pods may not be scheduled. Runs once, for the
 /// first pod of a batch, and covers the whole batch.
 pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
-    if cx.taken.first() != Some(&&pod.meta.key) || !knows_nodes(cx) {
+    if cx.targets.first() != Some(&&pod.meta.key) || !knows_nodes(cx) {
         return;
     }
-    let pods = cx.taken.iter().filter_map(|key| cx.inventory.pods.get(key));
+    let pods = cx
+        .targets
+        .iter()
+        .filter_map(|key| cx.inventory.pods.get(key));
     let pods = pods.map(|pod| &**pod).filter(|pod| {
         pod.node.is_some()
             && !pod.is_finished()
@@ -72,27 +76,27 @@ pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod
             && !pod.meta.carries_machine()
     });
     let forecast = Forecast::of_replacements(cx.inventory, pods);
-    let subject = |count: usize, first: &str| match (cx.taken.len(), count) {
+    let subject = |count: usize, first: &str| match (cx.targets.len(), count) {
         (1, _) => "its replacement".to_owned(),
         (_, 1) => format!("the replacement of {first}"),
         _ => format!("the replacements of {first} and {} more", count - 1),
     };
     let stranded = forecast.loss.stranded.iter();
     let stranded: Vec<_> = stranded
-        .filter(|stranded| cx.taken.contains(&stranded.pod))
+        .filter(|stranded| cx.targets.contains(&stranded.pod))
         .collect();
     if let Some(first) = stranded.first() {
         let subject = subject(stranded.len(), &first.pod.name);
         add(
             plan,
-            Weight::Loss,
+            ImpactLevel::Loss,
             format!("{subject} cannot be scheduled: {}", first.why),
         );
     } else if let Some((first, reason)) = forecast.tight.first() {
         let subject = subject(forecast.tight.len(), &first.name);
         add(
             plan,
-            Weight::Caution,
+            ImpactLevel::Caution,
             format!("tight: {subject} may stay Pending: {reason}"),
         );
     }
@@ -109,8 +113,8 @@ pub(super) fn of_scale_up(
     more: usize,
 ) {
     if !knows_nodes(cx) {
-        return plan.fact(
-            Weight::Unknown,
+        return plan.add_impact(
+            ImpactLevel::Unknown,
             "whether the new pods fit: nodes or pods could not be read",
         );
     }
@@ -135,21 +139,22 @@ pub(super) fn of_scale_up(
                 counted(more, "new pod"),
                 stranded.why
             );
-            Fact::new(Weight::Loss, text).of_several("get new pods that cannot be scheduled")
+            ImpactLine::new(ImpactLevel::Loss, text)
+                .with_plural("get new pods that cannot be scheduled")
         }
-        (None, Some((_, reason))) => Fact::new(
-            Weight::Caution,
+        (None, Some((_, reason))) => ImpactLine::new(
+            ImpactLevel::Caution,
             format!("tight: a new pod may stay Pending: {reason}"),
         )
-        .of_several("are tight: a new pod may stay Pending"),
+        .with_plural("are tight: a new pod may stay Pending"),
         (None, None) => {
             let text = if placed == 1 {
                 "the new pod fits".into()
             } else {
                 format!("{placed} new pods fit")
             };
-            Fact::new(Weight::Plain, text)
-                .of_several("have room for their new pods, if each is scaled alone")
+            ImpactLine::new(ImpactLevel::Plain, text)
+                .with_plural("have room for their new pods, if each is scaled alone")
         }
     };
     plan.impact.push(fact);

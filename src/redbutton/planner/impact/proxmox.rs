@@ -3,7 +3,7 @@
 use crate::{
     domain::{Guest, GuestBackup, GuestState, Snapshot, Time},
     inventory::Inventory,
-    redbutton::{Fact, Plan, Unsaved, Weight, model::guest_action::GuestAction},
+    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, Plan, model::guest_action::GuestAction},
 };
 
 /// An action on one guest.
@@ -57,25 +57,25 @@ pub(in crate::redbutton::planner) fn add_impact(
     if let GuestAction::Rollback(_) = action {
         plan.impact.extend(power_after_rollback(change));
         if !matches!(guest.backup_status(), GuestBackup::Usable(_)) {
-            plan.require_override(Unsaved::Lost);
+            plan.require_override(DataAtRisk::Lost);
         }
     }
     if action == GuestAction::Stop && guest.state() == GuestState::IoError {
         let text =
             "it is frozen by a disk error: fixing its storage and unpausing it loses nothing";
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
     if change.powers_off() && guest.state() == GuestState::Running {
         lost_services(plan, inventory, guest);
     }
     if !guest.ha.is_empty() {
         let text = format!("it is managed by HA ({}), which may undo this", guest.ha);
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
     if action == GuestAction::Shutdown && guest.onboot == Some(true) {
-        let fact = Fact::new(Weight::Plain, "it starts again when its host boots");
+        let fact = ImpactLine::new(ImpactLevel::Plain, "it starts again when its host boots");
         plan.impact
-            .push(fact.of_several("start again when their host boots"));
+            .push(fact.with_plural("start again when their host boots"));
     }
     if change.powers_off() || change.snapshot.is_some() {
         plan.impact.push(backup(guest, now));
@@ -83,68 +83,68 @@ pub(in crate::redbutton::planner) fn add_impact(
 }
 
 /// Returns the effect of the action on the guest itself.
-fn direct_effect(change: &GuestChange<'_>, now: Time) -> Fact {
+fn direct_effect(change: &GuestChange<'_>, now: Time) -> ImpactLine {
     let (guest, state) = (change.guest.title(), change.guest.state());
     let snapshot = change.snapshot_name();
     let taken = change.snapshot.and_then(|snapshot| snapshot.at);
     let age = age(taken.unwrap_or(now), now);
     let (weight, text, plural) = match change.action {
         GuestAction::Rollback(_) => (
-            Weight::Loss,
+            ImpactLevel::Loss,
             format!("all data that {guest} wrote since snapshot {snapshot} ({age} ago) is lost"),
             "lose all data written since the snapshot",
         ),
         GuestAction::DeleteSnapshot(_) => (
-            Weight::Loss,
+            ImpactLevel::Loss,
             format!("{guest} can no longer be rolled back to {snapshot} ({age} ago)"),
             "can no longer be rolled back to the snapshot",
         ),
         GuestAction::Stop => (
-            Weight::Loss,
+            ImpactLevel::Loss,
             format!(
                 "{guest} is powered off without a shutdown: data not yet written to disk is lost"
             ),
             "are powered off without a shutdown: data not yet written to disk is lost",
         ),
         GuestAction::Shutdown => (
-            Weight::Caution,
+            ImpactLevel::Caution,
             format!("{guest} stays down until it is started again"),
             "stay down until they are started again",
         ),
         GuestAction::Reboot => (
-            Weight::Caution,
+            ImpactLevel::Caution,
             format!("{guest} shuts down and boots again"),
             "shut down and boot again",
         ),
         GuestAction::Start if state == GuestState::Hibernated => (
-            Weight::Plain,
+            ImpactLevel::Plain,
             format!("{guest} continues from the memory saved when it was hibernated"),
             "continue from their saved memory",
         ),
-        GuestAction::Start => (Weight::Plain, format!("{guest} boots"), "boot"),
+        GuestAction::Start => (ImpactLevel::Plain, format!("{guest} boots"), "boot"),
         GuestAction::Resume if state == GuestState::IoError => (
-            Weight::Caution,
+            ImpactLevel::Caution,
             format!(
                 "{guest} retries the failed disk request, and freezes again if its storage is still full or unreachable"
             ),
             "retry the failed disk request, and freeze again if it fails",
         ),
         GuestAction::Resume => (
-            Weight::Plain,
+            ImpactLevel::Plain,
             format!("{guest} continues where it was paused"),
             "continue where they were paused",
         ),
         GuestAction::TakeSnapshot(_) => (
-            Weight::Plain,
+            ImpactLevel::Plain,
             format!("the snapshot grows with every change in {guest} until it is deleted"),
             "keep a snapshot that grows with every change until it is deleted",
         ),
     };
-    Fact::new(weight, text).of_several(plural)
+    ImpactLine::new(weight, text).with_plural(plural)
 }
 
 /// Returns the effect of a rollback on the guest's power state, or `None` if it stays stopped.
-fn power_after_rollback(change: &GuestChange<'_>) -> Option<Fact> {
+fn power_after_rollback(change: &GuestChange<'_>) -> Option<ImpactLine> {
     let has_memory = change.snapshot.is_some_and(|snapshot| snapshot.with_memory);
     let steps = match (change.powers_off(), change.start) {
         (true, _) if has_memory => {
@@ -157,7 +157,7 @@ fn power_after_rollback(change: &GuestChange<'_>) -> Option<Fact> {
         (false, false) => return None,
     };
     let text = format!("{} is {steps}", change.guest.title());
-    Some(Fact::new(Weight::Caution, text).of_several(format!("are {steps}")))
+    Some(ImpactLine::new(ImpactLevel::Caution, text).with_plural(format!("are {steps}")))
 }
 
 /// Adds the addresses that stop responding while the guest is down.
@@ -169,31 +169,33 @@ fn lost_services(plan: &mut Plan, inventory: &Inventory, guest: &Guest) {
             Some(probe) => {
                 let name = &probe.name;
                 let text = format!("{address} stops responding, so the probe {name} will fail");
-                Fact::new(Weight::Caution, text)
-                    .of_several("stop responding, so their probes will fail")
+                ImpactLine::new(ImpactLevel::Caution, text)
+                    .with_plural("stop responding, so their probes will fail")
             }
-            None => Fact::new(Weight::Plain, format!("{address} stops responding"))
-                .of_several("stop responding"),
+            None => ImpactLine::new(ImpactLevel::Plain, format!("{address} stops responding"))
+                .with_plural("stop responding"),
         };
         plan.impact.push(fact);
     }
-    plan.fact(
-        Weight::Unknown,
+    plan.add_impact(
+        ImpactLevel::Unknown,
         "the clients of its services were not checked",
     );
 }
 
 /// Returns the impact line that says whether the guest can be restored.
-fn backup(guest: &Guest, now: Time) -> Fact {
+fn backup(guest: &Guest, now: Time) -> ImpactLine {
     match guest.backup_status() {
         GuestBackup::Usable(at) => {
             let text = format!("its last backup is {} old", age(at, now));
-            Fact::new(Weight::Plain, text).of_several("have a backup")
+            ImpactLine::new(ImpactLevel::Plain, text).with_plural("have a backup")
         }
         GuestBackup::Missing(defect) => {
             let text = format!("it has {}", GuestBackup::describe_missing(defect));
-            Fact::new(Weight::Caution, text).of_several("have no usable backup")
+            ImpactLine::new(ImpactLevel::Caution, text).with_plural("have no usable backup")
         }
-        GuestBackup::Unknown => Fact::new(Weight::Unknown, "the backups could not be read"),
+        GuestBackup::Unknown => {
+            ImpactLine::new(ImpactLevel::Unknown, "the backups could not be read")
+        }
     }
 }

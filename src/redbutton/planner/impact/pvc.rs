@@ -8,7 +8,7 @@ use super::{
 use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind},
     insight::capacity,
-    redbutton::{Fact, Plan, Tier, Unsaved, Verb, Weight, model::verb::size},
+    redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Tier, model::action::size},
 };
 
 /// Adds the impact of deleting a PVC.
@@ -37,37 +37,37 @@ pub(super) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let data = format!("{prefix}{size}{used} on {}", claim.volume);
     let (weight, text, several, unsaved) = match reclaim {
         "Retain" => (
-            Weight::Plain,
+            ImpactLevel::Plain,
             format!(
                 "{data} stay (reclaim policy Retain), but a new PVC does not bind to them by itself"
             ),
             "leave their data in the storage (reclaim policy Retain)",
-            Unsaved::Stays,
+            DataAtRisk::Stays,
         ),
         "" => (
-            Weight::Unknown,
+            ImpactLevel::Unknown,
             format!("{data} may be deleted: the reclaim policy could not be read"),
             "may lose their data: the reclaim policies could not be read",
-            Unsaved::Lost,
+            DataAtRisk::Lost,
         ),
         _ => {
-            plan.at_least(Tier::Catastrophe);
+            plan.raise_tier(Tier::Catastrophe);
             (
-                Weight::Loss,
+                ImpactLevel::Loss,
                 format!("{data} are deleted (reclaim policy {reclaim})"),
                 "lose their data (reclaim policy Delete)",
-                Unsaved::Lost,
+                DataAtRisk::Lost,
             )
         }
     };
-    push(plan, Fact::new(weight, text), several);
+    push(plan, ImpactLine::new(weight, text), several);
     of_backup(plan, cx, claim, unsaved);
 }
 
 /// Adds the pods that use the PVC. Finished pods block its deletion too.
 fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
-    let are_pods_read = cx.needs(plan, Kind::Pod, "pods");
-    let (ended, live): (Vec<_>, Vec<_>) = cx
+    let are_pods_read = cx.require_kind(plan, Kind::Pod, "pods");
+    let (finished, live): (Vec<_>, Vec<_>) = cx
         .inventory
         .pods_of_claim(&claim.meta.key)
         .partition(|pod| pod.is_finished());
@@ -82,36 +82,37 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
         names(&all)
     };
     // Kubernetes protects a PVC only for pods that are scheduled
-    let is_held = live.iter().chain(&ended).any(|pod| pod.node.is_some());
-    if !live.is_empty() && !is_held {
+    let is_protected = live.iter().chain(&finished).any(|pod| pod.node.is_some());
+    if !live.is_empty() && !is_protected {
         let text = format!(
             "{} cannot start without it: {}",
             counted(live.len(), "pod"),
             named(&live)
         );
-        let fact = Fact::new(Weight::Caution, text).of_several("are needed by pending pods");
+        let fact =
+            ImpactLine::new(ImpactLevel::Caution, text).with_plural("are needed by pending pods");
         plan.impact.push(fact);
     } else if !live.is_empty() {
         let text = format!("in use by {}: {}", counted(live.len(), "pod"), named(&live));
-        let fact = Fact::new(Weight::Caution, text).of_several("are in use by pods");
+        let fact = ImpactLine::new(ImpactLevel::Caution, text).with_plural("are in use by pods");
         plan.impact.push(fact);
     }
-    if !ended.is_empty() {
-        plan.fact(
-            Weight::Caution,
-            format!("finished pods block its deletion: {}", named(&ended)),
+    if !finished.is_empty() {
+        plan.add_impact(
+            ImpactLevel::Caution,
+            format!("finished pods block its deletion: {}", named(&finished)),
         );
     }
-    if live.is_empty() && ended.is_empty() {
+    if live.is_empty() && finished.is_empty() {
         if are_pods_read {
-            plan.fact(Weight::Plain, "no pod uses it");
+            plan.add_impact(ImpactLevel::Plain, "no pod uses it");
         }
         stopped_users(plan, cx, claim);
-    } else if is_held && plan.verb == Verb::DeleteClaim {
+    } else if is_protected && plan.verb == Action::DeleteClaim {
         let text = "the PVC stays Terminating until no pod uses it, and new pods cannot mount it";
-        let fact = Fact::new(Weight::Plain, text);
+        let fact = ImpactLine::new(ImpactLevel::Plain, text);
         plan.impact
-            .push(fact.of_several("stay Terminating until no pod uses them"));
+            .push(fact.with_plural("stay Terminating until no pod uses them"));
     }
 }
 
@@ -149,15 +150,15 @@ fn stopped_users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
             "{} {} needs it when it runs again",
             item.kind, item.key.name
         );
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
 }
 
 /// Adds the controllers that recreate the PVC empty.
 fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     if let Some(owner) = claim.meta.owners.first() {
-        plan.fact(
-            Weight::Caution,
+        plan.add_impact(
+            ImpactLevel::Caution,
             format!(
                 "{} {} owns it and may recreate it empty",
                 owner.kind, owner.name
@@ -169,8 +170,8 @@ fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let mut sets = sets.in_namespace(claim.meta.namespace());
     let set = sets.find(|set| set.number_of_claim(name).is_some());
     if let Some(set) = set {
-        plan.fact(
-            Weight::Caution,
+        plan.add_impact(
+            ImpactLevel::Caution,
             format!(
                 "StatefulSet {} recreates it empty when its pod starts again",
                 set.meta.key.name
@@ -190,7 +191,7 @@ fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
             let prefix = prefix(plan.verb, claim);
             let text = format!("{prefix}used space: no running pod reports it");
             let several = "do not report their used space";
-            push(plan, Fact::new(Weight::Unknown, text), several);
+            push(plan, ImpactLine::new(ImpactLevel::Unknown, text), several);
             String::new()
         }
     }
@@ -199,11 +200,11 @@ fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
 /// Adds the impact of expanding a PVC.
 pub(super) fn of_expansion(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
     let wanted = match plan.verb {
-        Verb::Expand(gib) => Quantity::whole(i64::from(gib) << 30),
+        Action::Expand(gib) => Quantity::whole(i64::from(gib) << 30),
         _ => return,
     };
-    plan.fact(
-        Weight::Caution,
+    plan.add_impact(
+        ImpactLevel::Caution,
         format!(
             "{} become {}; a PVC cannot shrink again",
             size(claim.capacity),
@@ -215,18 +216,18 @@ pub(super) fn of_expansion(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Clai
         .and_then(|name| cx.inventory.classes.find("", name));
     match class.map(|class| class.expandable) {
         Some(true) => of_free_space(plan, cx, claim, wanted),
-        Some(false) => plan.fact(
-            Weight::Loss,
+        Some(false) => plan.add_impact(
+            ImpactLevel::Loss,
             "its StorageClass does not allow volume expansion",
         ),
-        None => plan.fact(
-            Weight::Unknown,
+        None => plan.add_impact(
+            ImpactLevel::Unknown,
             "whether its StorageClass allows volume expansion",
         ),
     }
     if cx.inventory.pods_of_claim(&claim.meta.key).next().is_none() {
-        plan.fact(
-            Weight::Plain,
+        plan.add_impact(
+            ImpactLevel::Plain,
             "no pod uses it: its file system grows when one does",
         );
     }
@@ -238,18 +239,18 @@ fn of_free_space(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted:
     let class = classes
         .iter()
         .find(|item| claim.class_name() == Some(&item.class));
-    let Some((class, (taken, all))) = class.and_then(|item| Some((item, item.fill?))) else {
+    let Some((class, (used, total))) = class.and_then(|item| Some((item, item.fill?))) else {
         let text = "whether the storage has enough free space";
-        return plan.fact(Weight::Unknown, text);
+        return plan.add_impact(ImpactLevel::Unknown, text);
     };
     let amount = |bytes: u64| Quantity::whole(i64::try_from(bytes).unwrap_or(i64::MAX));
-    let free = amount(all.saturating_sub(taken));
-    let (name, all) = (&class.class, amount(all).bytes());
-    let text = format!("{name} has {} of {all} free", free.bytes());
+    let free = amount(total.saturating_sub(used));
+    let (name, total_text) = (&class.class, amount(total).bytes());
+    let text = format!("{name} has {} of {total_text} free", free.bytes());
     if wanted - claim.capacity > free {
-        plan.fact(Weight::Caution, format!("{text}, which is too little"));
+        plan.add_impact(ImpactLevel::Caution, format!("{text}, which is too little"));
     } else {
-        plan.fact(Weight::Plain, text);
+        plan.add_impact(ImpactLevel::Plain, text);
     }
 }
 
@@ -260,24 +261,24 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
         !media.server.is_empty() && server == media.server && path.starts_with(media.path.as_str())
     });
     if library {
-        plan.fact(
-            Weight::Loss,
+        plan.add_impact(
+            ImpactLevel::Loss,
             "this is the media library: its PV is needed to mount it",
         );
     }
     let size = volume.capacity.bytes();
-    let is_deleted = !matches!(plan.verb, Verb::RemoveFinalizers(_));
+    let is_deleted = !matches!(plan.verb, Action::RemoveFinalizers(_));
     if !is_deleted {
         let text = format!("{size} may stay in the storage, with nothing referring to them");
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
     } else if &*volume.reclaim == "Retain" {
-        plan.fact(
-            Weight::Plain,
+        plan.add_impact(
+            ImpactLevel::Plain,
             format!("{size} in the storage stay (reclaim policy Retain); only the PV is deleted"),
         );
     } else {
-        plan.fact(
-            Weight::Loss,
+        plan.add_impact(
+            ImpactLevel::Loss,
             format!(
                 "{size} in the storage are deleted with it (reclaim policy {})",
                 volume.reclaim
@@ -285,7 +286,7 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
         );
     }
     let Some((key, uid)) = &volume.claim else {
-        return plan.fact(Weight::Plain, "no PVC is bound to it");
+        return plan.add_impact(ImpactLevel::Plain, "no PVC is bound to it");
     };
     // a Released PV still names its old PVC, and a new PVC of that name has other data
     let bound = cx.inventory.claims.get(key).filter(|claim| {
@@ -295,24 +296,30 @@ pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume
     match bound {
         Some(claim) => {
             let text = if is_deleted {
-                format!("the PV stays Terminating until PVC {key}, which is bound to it, is deleted")
+                format!(
+                    "the PV stays Terminating until PVC {key}, which is bound to it, is deleted"
+                )
             } else {
                 format!("PVC {key} is bound to it, and loses it")
             };
-            plan.fact(Weight::Caution, text);
+            plan.add_impact(ImpactLevel::Caution, text);
             users(plan, cx, claim);
             if &*volume.reclaim != "Retain" {
-                of_backup(plan, cx, claim, Unsaved::Lost);
+                of_backup(plan, cx, claim, DataAtRisk::Lost);
             }
         }
         None if &*volume.reclaim == "Retain" => {
-            plan.fact(Weight::Plain, format!("its PVC {key} no longer exists"));
+            plan.add_impact(
+                ImpactLevel::Plain,
+                format!("its PVC {key} no longer exists"),
+            );
         }
         None => {
-            plan.require_override(Unsaved::Lost);
-            let text =
-                format!("no backup: its PVC {key} no longer exists, and backups are looked up by PVC");
-            plan.fact(Weight::Loss, text);
+            plan.require_override(DataAtRisk::Lost);
+            let text = format!(
+                "no backup: its PVC {key} no longer exists, and backups are looked up by PVC"
+            );
+            plan.add_impact(ImpactLevel::Loss, text);
         }
     }
 }

@@ -3,24 +3,24 @@
 use super::{ImpactContext, cascade, of_data};
 use crate::{
     domain::{Kind, Pod, Text, Workload},
-    redbutton::{Plan, Verb, Weight},
+    redbutton::{Action, ImpactLevel, Plan},
 };
 
 /// Adds the PVCs that are deleted with a pod.
 pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
-    let is_own = |one: &Pod| one.meta.key == pod.meta.key;
-    let goes = |one: &Pod| cx.taken.contains(&one.meta.key);
-    of_last(plan, cx, &is_own, &goes);
+    let is_own = |other: &Pod| other.meta.key == pod.meta.key;
+    let is_removed = |other: &Pod| cx.targets.contains(&other.meta.key);
+    of_last_users(plan, cx, &is_own, &is_removed);
 }
 
 /// Adds the PVCs that are deleted with the pods of a node.
 pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Text) {
     let is_own = |pod: &Pod| pod.node.as_ref() == Some(node) && !pod.stays_with_node();
-    let goes = |pod: &Pod| {
-        let mut drained = cx.taken.iter();
+    let is_removed = |pod: &Pod| {
+        let mut drained = cx.targets.iter();
         drained.any(|key| pod.node.as_ref() == Some(&key.name)) && !pod.stays_with_node()
     };
-    of_last(plan, cx, &is_own, &goes);
+    of_last_users(plan, cx, &is_own, &is_removed);
 }
 
 /// Adds the PVCs that are deleted with the pods of a workload, or that its new pods cannot mount.
@@ -29,40 +29,43 @@ pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wo
     let is_own = |pod: &Pod| cx.inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
     let is_set = workload.kind.kind() == Kind::StatefulSet;
     match plan.verb {
-        Verb::Scale(0) | Verb::Delete { alone: false } => of_last(plan, cx, &is_own, &is_own),
-        Verb::Scale(left) if is_set => {
-            let goes = |pod: &Pod| {
+        Action::Scale(0) | Action::Delete { alone: false } => {
+            of_last_users(plan, cx, &is_own, &is_own)
+        }
+        Action::Scale(left) if is_set => {
+            let is_removed = |pod: &Pod| {
                 is_own(pod)
-                    && number(pod).is_some_and(|nth| !workload.ordinals(left).contains(&nth))
+                    && ordinal(pod)
+                        .is_some_and(|ordinal| !workload.ordinals(left).contains(&ordinal))
             };
-            of_last(plan, cx, &goes, &goes);
+            of_last_users(plan, cx, &is_removed, &is_removed);
         }
-        Verb::Restart if is_set || &*workload.strategy == "Recreate" => {
-            of_last(plan, cx, &is_own, &is_own);
+        Action::Restart if is_set || &*workload.strategy == "Recreate" => {
+            of_last_users(plan, cx, &is_own, &is_own);
         }
-        Verb::Restart => {
+        Action::Restart => {
             of_owned(plan, cx, &is_own);
             of_stuck(plan, cx, &is_own);
         }
         // the controller chooses which pods to remove
-        Verb::Scale(left) if left < workload.desired => of_owned(plan, cx, &is_own),
+        Action::Scale(left) if left < workload.desired => of_owned(plan, cx, &is_own),
         _ => {}
     }
 }
 
 /// Returns the ordinal of a StatefulSet's pod.
-fn number(pod: &Pod) -> Option<i32> {
+fn ordinal(pod: &Pod) -> Option<i32> {
     let (_, number) = pod.meta.key.name.rsplit_once('-')?;
     number.parse().ok()
 }
 
 /// Adds the PVCs that are deleted when these pods are removed. `is_own` selects the pods of one
 /// target, `is_removed` those of all targets.
-fn of_last(
+fn of_last_users(
     plan: &mut Plan,
     cx: &ImpactContext<'_>,
     is_own: &dyn Fn(&Pod) -> bool,
-    goes: &dyn Fn(&Pod) -> bool,
+    is_removed: &dyn Fn(&Pod) -> bool,
 ) {
     of_owned(plan, cx, is_own);
     for pvc in cx
@@ -75,12 +78,12 @@ fn of_last(
             let pods = cx.inventory.pods_of_claim(&pvc.meta.key);
             pods.filter(|pod| pod.node.is_some() && pod.meta.deleting.is_none())
         };
-        if users().any(|pod| is_own(pod)) && users().all(|pod| goes(pod)) {
+        if users().any(|pod| is_own(pod)) && users().all(|pod| is_removed(pod)) {
             let text = format!(
                 "PVC {} is Terminating, and is deleted with its last pod",
                 pvc.meta.key
             );
-            plan.fact(Weight::Loss, text);
+            plan.add_impact(ImpactLevel::Loss, text);
             of_data(plan, cx, pvc);
         }
     }
@@ -119,7 +122,7 @@ fn of_stuck(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bo
             let text = format!(
                 "PVC {name} is Terminating: new pods cannot mount it, and the rollout hangs"
             );
-            plan.fact(Weight::Caution, text);
+            plan.add_impact(ImpactLevel::Caution, text);
         }
     }
 }

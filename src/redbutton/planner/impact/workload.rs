@@ -1,29 +1,29 @@
 //! The impact of a change on a workload's pods and their clients.
 
 use super::{
-    ImpactContext, autoscaler, budgets, by_number, cores, counted, names, of_data, said, services,
-    terminating_pvc,
+    ImpactContext, autoscaler, budgets, cores, counted, kind_and_name, names, of_data, services,
+    singular_or_plural, terminating_pvc,
 };
 use crate::{
     domain::{CronJob, Freshness, Job, Kind, Workload},
     insight::capacity,
-    redbutton::{Fact, Plan, Unsaved, Verb, Weight},
+    redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan},
 };
 
 /// Adds the impact on a workload.
 pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
     match plan.verb {
-        Verb::Scale(replicas) => of_scale(plan, cx, workload, replicas),
-        Verb::Restart => of_restart(plan, workload),
+        Action::Scale(replicas) => of_scale(plan, cx, workload, replicas),
+        Action::Restart => of_restart(plan, workload),
         _ => {}
     }
     terminating_pvc::of_workload(plan, cx, workload);
-    autoscaler::of_scalers(plan, cx, workload);
-    cx.needs(plan, Kind::DisruptionBudget, "PDBs");
+    autoscaler::of_autoscalers(plan, cx, workload);
+    cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
     for budget in budgets(cx, workload.meta.namespace(), &workload.template_labels) {
         if budget.allowed < 1 {
-            plan.fact(
-                Weight::Caution,
+            plan.add_impact(
+                ImpactLevel::Caution,
                 format!(
                     "PDB {} allows no disruption now ({} of {} are healthy), but this action bypasses it",
                     budget.meta.key.name, budget.healthy, budget.expected
@@ -40,7 +40,7 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
             let stay = "until they are deleted (strategy OnDelete)";
             let text = format!("its pods stay as they are {stay}");
             (
-                Weight::Caution,
+                ImpactLevel::Caution,
                 text,
                 format!("keep their pods as they are {stay}"),
             )
@@ -48,26 +48,31 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
         "Recreate" => {
             let gap = "before new ones start (strategy Recreate): no pod serves requests meanwhile";
             let text = format!("its pods terminate {gap}");
-            (Weight::Caution, text, format!("terminate all their pods {gap}"))
+            (
+                ImpactLevel::Caution,
+                text,
+                format!("terminate all their pods {gap}"),
+            )
         }
         _ => {
-            let how = match strategy {
+            let suffix = match strategy {
                 "" => String::new(),
                 strategy => format!(" ({strategy})"),
             };
             let text = match workload.current {
-                1 => format!("its pod is replaced{how}"),
-                pods => format!("its {pods} pods are replaced one after the other{how}"),
+                1 => format!("its pod is replaced{suffix}"),
+                pods => format!("its {pods} pods are replaced one after the other{suffix}"),
             };
-            let common = format!("replace their pods one after the other{how}");
-            (Weight::Plain, text, common)
+            let common = format!("replace their pods one after the other{suffix}");
+            (ImpactLevel::Plain, text, common)
         }
     };
-    plan.impact.push(Fact::new(weight, text).of_several(common));
-    let one = workload.kind.kind() != Kind::DaemonSet && workload.desired < 2;
-    if one && workload.kind.kind() == Kind::StatefulSet {
-        plan.fact(
-            Weight::Caution,
+    plan.impact
+        .push(ImpactLine::new(weight, text).with_plural(common));
+    let is_single = workload.kind.kind() != Kind::DaemonSet && workload.desired < 2;
+    if is_single && workload.kind.kind() == Kind::StatefulSet {
+        plan.add_impact(
+            ImpactLevel::Caution,
             "it is a single pod: no pod serves requests meanwhile",
         );
     }
@@ -76,9 +81,9 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
 fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replicas: i32) {
     let more = replicas - workload.desired;
     let weight = if replicas == 0 {
-        Weight::Loss
+        ImpactLevel::Loss
     } else {
-        Weight::Plain
+        ImpactLevel::Plain
     };
     let verb = if workload.desired == 1 {
         "becomes"
@@ -87,12 +92,13 @@ fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replic
     };
     let text = format!("{} {verb} {replicas}", counted(workload.desired, "replica"));
     let common = format!("go to {}", counted(replicas, "replica"));
-    plan.impact.push(Fact::new(weight, text).of_several(common));
+    plan.impact
+        .push(ImpactLine::new(weight, text).with_plural(common));
     if replicas == 0 {
-        plan.impact.push(silence(cx, workload));
+        plan.impact.push(lost_endpoints(cx, workload));
     }
     if more > 0 {
-        of_room(plan, cx, workload, more);
+        of_added_pods(plan, cx, workload, more);
     }
     if more < 0 && workload.kind.kind() == Kind::StatefulSet {
         of_claims(plan, cx, workload, replicas);
@@ -100,32 +106,32 @@ fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replic
 }
 
 /// Returns the impact line about the Services that lose their endpoints without a workload's pods.
-pub(super) fn silence(cx: &ImpactContext<'_>, workload: &Workload) -> Fact {
-    let behind = services(cx, workload.meta.namespace(), &workload.template_labels);
-    let whose = if behind.is_empty() {
+pub(super) fn lost_endpoints(cx: &ImpactContext<'_>, workload: &Workload) -> ImpactLine {
+    let service_names = services(cx, workload.meta.namespace(), &workload.template_labels);
+    let text = if service_names.is_empty() {
         "none of its pods is left".to_owned()
     } else {
-        by_number(
-            &behind,
+        singular_or_plural(
+            &service_names,
             "Service {} has no endpoints left",
             "Services {} have no endpoints left",
         )
     };
-    Fact::new(Weight::Loss, whose).of_several("have no pods left")
+    ImpactLine::new(ImpactLevel::Loss, text).with_plural("have no pods left")
 }
 
 /// Adds the PVCs of the pods that scaling down a StatefulSet removes.
 fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
     if !set.drops_claims {
-        return plan.fact(
-            Weight::Plain,
+        return plan.add_impact(
+            ImpactLevel::Plain,
             "the pods with the highest ordinals are removed; their PVCs stay",
         );
     }
     let text = "the pods with the highest ordinals are removed, and their PVCs are deleted (whenScaled: Delete)";
-    plan.fact(Weight::Loss, text);
-    if !cx.needs(plan, Kind::Claim, "PVCs") {
-        plan.require_override(Unsaved::Lost);
+    plan.add_impact(ImpactLevel::Loss, text);
+    if !cx.require_kind(plan, Kind::Claim, "PVCs") {
+        plan.require_override(DataAtRisk::Lost);
     }
     let (before, after) = (
         set.ordinals(set.desired.max(set.current)),
@@ -139,15 +145,15 @@ fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: 
 }
 
 /// Adds the requests of the additional pods, and whether they fit.
-fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
+fn of_added_pods(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
     let (cpu, memory) = (
         workload.template.request("cpu").times(i64::from(more)),
         workload.template.request("memory").times(i64::from(more)),
     );
-    let nodes = capacity::blades(cx.inventory, cx.profile);
+    let nodes = capacity::nodes(cx.inventory, cx.profile);
     let cluster = capacity::cluster(cx.inventory, cx.profile, &nodes);
-    plan.fact(
-        Weight::Plain,
+    plan.add_impact(
+        ImpactLevel::Plain,
         format!(
             "{} more {} {} CPU and {}; free before: {} CPU and {}",
             more,
@@ -164,8 +170,8 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i
     );
     super::placement::of_scale_up(plan, cx, workload, usize::try_from(more).unwrap_or(0));
     if !matches!(cx.inventory.freshness(Kind::Pod), Freshness::Live(_)) {
-        plan.fact(
-            Weight::Unknown,
+        plan.add_impact(
+            ImpactLevel::Unknown,
             "current free capacity: the pod list is not up to date",
         );
     }
@@ -175,18 +181,18 @@ fn of_room(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i
 pub(super) fn of_cron_job(plan: &mut Plan, job: &CronJob) {
     let schedule = &job.schedule;
     let (weight, text, common) = match plan.verb {
-        Verb::Trigger => (
-            Weight::Caution,
+        Action::Trigger => (
+            ImpactLevel::Caution,
             "a Job is created from its template now, regardless of its schedule".to_owned(),
             "create a Job from their template now, regardless of their schedule",
         ),
-        Verb::Suspend => (
-            Weight::Caution,
+        Action::Suspend => (
+            ImpactLevel::Caution,
             format!("it does not run on its schedule ({schedule}) until it is resumed"),
             "do not run on their schedules until they are resumed",
         ),
-        Verb::Resume => (
-            Weight::Plain,
+        Action::Resume => (
+            ImpactLevel::Plain,
             format!(
                 "it runs on its schedule ({schedule}) again; a recently missed run may start at once"
             ),
@@ -194,13 +200,14 @@ pub(super) fn of_cron_job(plan: &mut Plan, job: &CronJob) {
         ),
         _ => return,
     };
-    plan.impact.push(Fact::new(weight, text).of_several(common));
-    let goes_on = match job.active {
+    plan.impact
+        .push(ImpactLine::new(weight, text).with_plural(common));
+    let text = match job.active {
         0 => return,
         1 => "1 active Job keeps running".to_owned(),
         runs => format!("{runs} active Jobs keep running"),
     };
-    plan.fact(Weight::Plain, goes_on);
+    plan.add_impact(ImpactLevel::Plain, text);
 }
 
 /// Adds the impact of deleting a Job.
@@ -211,27 +218,27 @@ pub(super) fn of_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &Job) {
         .map(|pod| format!("{} ({})", pod.meta.key.name, pod.status_word()))
         .collect();
     if job.active > 0 {
-        plan.fact(
-            Weight::Loss,
-            format!("{} is interrupted", said(Kind::Job, &job.meta)),
+        plan.add_impact(
+            ImpactLevel::Loss,
+            format!("{} is interrupted", kind_and_name(Kind::Job, &job.meta)),
         );
     }
     if pods.is_empty() {
-        plan.fact(Weight::Plain, "it has no pods");
+        plan.add_impact(ImpactLevel::Plain, "it has no pods");
     } else {
         let text = format!("its pods and their logs are deleted: {}", names(&pods));
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
     match job.meta.controller() {
-        Some(owner) => plan.fact(
-            Weight::Plain,
+        Some(owner) => plan.add_impact(
+            ImpactLevel::Plain,
             format!(
                 "{} {} creates the next Job on schedule",
                 owner.kind, owner.name
             ),
         ),
-        None => plan.fact(
-            Weight::Plain,
+        None => plan.add_impact(
+            ImpactLevel::Plain,
             "it will not be recreated: it has no controller",
         ),
     }

@@ -38,7 +38,7 @@ pub(super) fn key(line: &str) -> Option<Key<'_>> {
     let (name, is_bare, after) = match line.bytes().next()? {
         quote @ (b'"' | b'\'') => {
             let mut name = String::new();
-            let End::Closed(after) = unquote(&line[1..], quote, &mut name)? else {
+            let QuotedLineEnd::Closed(after) = unquote(&line[1..], quote, &mut name)? else {
                 return None;
             };
             (name.into(), false, after)
@@ -79,7 +79,7 @@ fn plain_end(line: &str) -> (usize, bool) {
 }
 
 /// If the whole line is a plain scalar, returns whether it needs no escaping in JSON.
-fn whole(line: &str) -> Option<bool> {
+fn plain_line(line: &str) -> Option<bool> {
     let (end, is_bare) = plain_end(line);
     (end == line.len() && line.as_bytes().last() != Some(&b' ')).then_some(is_bare)
 }
@@ -93,7 +93,7 @@ fn is_plain(text: &str) -> bool {
 }
 
 /// The way a line of a quoted scalar ends.
-enum End<'a> {
+enum QuotedLineEnd<'a> {
     /// With the closing quote, followed by this text.
     Closed(&'a str),
     /// With a line break that folds into a space.
@@ -103,7 +103,7 @@ enum End<'a> {
 }
 
 /// Appends the unquoted contents of one line of a quoted scalar to `text`.
-fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<End<'a>> {
+fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<QuotedLineEnd<'a>> {
     let escape = if quote == b'"' { b'\\' } else { quote };
     let mut rest = line;
     loop {
@@ -111,7 +111,7 @@ fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<End<'a>> {
         let run = mark.map_or_else(|| rest.trim_end_matches(' '), |at| &rest[..at]);
         text.push_str(is_printable(run).then_some(run)?);
         let Some(at) = mark else {
-            return Some(End::Folded);
+            return Some(QuotedLineEnd::Folded);
         };
         let after = &rest[at + 1..];
         rest = match rest.as_bytes()[at..] {
@@ -119,9 +119,9 @@ fn unquote<'a>(line: &'a str, quote: u8, text: &mut String) -> Option<End<'a>> {
                 text.push('\'');
                 &after[1..]
             }
-            [b'\\'] => return Some(End::Joined),
+            [b'\\'] => return Some(QuotedLineEnd::Joined),
             [b'\\', ..] => unescape(after, text)?,
-            _ => return Some(End::Closed(after)),
+            _ => return Some(QuotedLineEnd::Closed(after)),
         };
     }
 }
@@ -135,7 +135,7 @@ fn unescape<'a>(escape: &'a str, text: &mut String) -> Option<&'a str> {
             digits,
         ))
     };
-    let (letter, digits) = match escape.chars().next()? {
+    let (character, digits) = match escape.chars().next()? {
         same @ ('"' | '\\' | '/' | ' ') => (same, 0),
         'n' => ('\n', 0),
         't' => ('\t', 0),
@@ -146,21 +146,21 @@ fn unescape<'a>(escape: &'a str, text: &mut String) -> Option<&'a str> {
         'U' => by_number(8)?,
         _ => return None,
     };
-    text.push(letter);
+    text.push(character);
     Some(&escape[1 + digits..])
 }
 
 /// Whether a text has no characters that YAML treats as special whitespace or line breaks, or
 /// forbids.
 fn is_printable(text: &str) -> bool {
-    let is_odd = |letter: char| {
-        letter.is_control()
+    let is_special = |c: char| {
+        c.is_control()
             || matches!(
-                letter,
+                c,
                 '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}'
             )
     };
-    text.bytes().all(|byte| matches!(byte, b' '..=b'~')) || !text.contains(is_odd)
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~')) || !text.contains(is_special)
 }
 
 /// Writes a JSON string for a text that has been validated or was produced by escapes.
@@ -188,7 +188,7 @@ fn typed(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
     match unsigned.as_bytes() {
         _ if matches!(text, "null" | "true" | "false" | "0") => json.push_str(text),
         [b'1'..=b'9', ..] if is_small(text) => json.push_str(text),
-        _ if may_be_no_text(text, unsigned) => {
+        _ if may_be_non_string(text, unsigned) => {
             let value: serde_json::Value = serde_yaml::from_str(text).ok()?;
             write!(json, "{value}").ok()?;
         }
@@ -199,7 +199,7 @@ fn typed(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
 
 /// Whether a scalar may be a less common spelling of null, a boolean or a number. The full parser
 /// decides those.
-fn may_be_no_text(text: &str, unsigned: &str) -> bool {
+fn may_be_non_string(text: &str, unsigned: &str) -> bool {
     match unsigned.as_bytes() {
         [b'0', b'x' | b'o' | b'b', ..] | [b'.', b'i' | b'I' | b'n' | b'N', _, _] => true,
         [b'0'..=b'9' | b'.', ..] => unsigned.parse::<f64>().is_ok(),
@@ -235,7 +235,7 @@ impl Cursor<'_> {
 
     fn plain(&mut self, outer: usize) -> Option<()> {
         let first = self.line;
-        let is_bare = whole(first).filter(|_| is_plain(first))?;
+        let is_bare = plain_line(first).filter(|_| is_plain(first))?;
         self.advance();
         if self.indent <= outer {
             return typed(first, is_bare, &mut self.json);
@@ -244,7 +244,7 @@ impl Cursor<'_> {
         while self.indent > outer {
             self.fold(&mut text);
             text.push_str(
-                Some(self.line).filter(|line| whole(line).is_some() && is_printable(line))?,
+                Some(self.line).filter(|line| plain_line(line).is_some() && is_printable(line))?,
             );
             self.advance();
         }
@@ -258,9 +258,9 @@ impl Cursor<'_> {
             let end = unquote(line, quote, &mut text)?;
             self.advance();
             match end {
-                End::Closed("") => return escaped(&text, &mut self.json),
-                End::Folded if self.indent > outer => self.fold(&mut text),
-                End::Joined if self.indent > outer && self.blanks == 0 => {}
+                QuotedLineEnd::Closed("") => return escaped(&text, &mut self.json),
+                QuotedLineEnd::Folded if self.indent > outer => self.fold(&mut text),
+                QuotedLineEnd::Joined if self.indent > outer && self.blanks == 0 => {}
                 _ => return None,
             }
             line = self.line;

@@ -4,22 +4,23 @@ use serde_json::{Value, json};
 use super::*;
 
 fn value(json: &str) -> Value {
-    serde_json::from_str(json).unwrap_or_else(|why| panic!("{why}: {json}"))
+    serde_json::from_str(json).unwrap_or_else(|err| panic!("{err}: {json}"))
 }
 
 /// Whether the fast path accepts the text. If it does, asserts that the result equals the full
 /// parser's.
 fn agrees(text: &str) -> bool {
-    let Some(quick) = rewritten(text) else {
+    let Some(quick) = convert_subset(text) else {
         return false;
     };
-    let full = parsed(text).unwrap_or_else(|why| panic!("{why}: {text:?} as {quick}"));
+    let full =
+        convert_with_full_parser(text).unwrap_or_else(|err| panic!("{err}: {text:?} as {quick}"));
     assert_eq!(value(&quick), value(&full[0]), "{text:?}");
     true
 }
 
 #[test]
-fn what_go_prints_is_understood() {
+fn fast_path_accepts_go_yaml_output() {
     for text in [
         "a: 1\nb:\n- c: x\n  d: {}\n- - 2\n  - []\ne:\n  f: null\ng:\n",
         "message: 0/3 nodes are available,\n  3 had taints\n\n  - and more\nnext: -x\n",
@@ -39,7 +40,7 @@ fn the_rest_of_the_language_is_left_to_the_full_parser() {
     let read: Vec<Value> = documents(text)
         .unwrap()
         .iter()
-        .map(|one| value(one))
+        .map(|document| value(document))
         .collect();
     assert_eq!(
         read,
@@ -53,7 +54,7 @@ fn the_rest_of_the_language_is_left_to_the_full_parser() {
 }
 
 #[test]
-fn documents_are_told_apart_and_managed_fields_left_out() {
+fn documents_are_split_and_managed_fields_dropped() {
     let text = "---\nmetadata:\n  managedFields:\n  - ? long\n    : {}\n  name: a\n---\ndata:\n  managedFields: kept\n";
     assert_eq!(
         documents(text).unwrap(),
@@ -96,12 +97,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: ProptestConfig::default().cases * 20, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_was_printed_is_read_as_the_full_parser_reads_it(spec in anything()) {
+    fn serialized_values_match_the_full_parser(spec in anything()) {
         agrees(&serde_yaml::to_string(&json!({"spec": spec})).unwrap());
     }
 
     #[test]
-    fn no_lines_are_read_in_another_way(lines in prop::collection::vec(line(), 1..5), cut in 0..2_usize) {
+    fn arbitrary_lines_match_the_full_parser(lines in prop::collection::vec(line(), 1..5), cut in 0..2_usize) {
         let text = format!("k: {}", lines.concat());
         agrees(&text[..text.len() - cut]);
         agrees(&format!("k:\n{}", lines.concat()));

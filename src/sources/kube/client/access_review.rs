@@ -10,13 +10,13 @@ use crate::{
 
 /// Returns the user name and groups as the server sees them; `None` if the server is too old to
 /// report them.
-pub(in crate::sources::kube) async fn who(getter: &Getter) -> Option<(Text, Vec<Text>)> {
+pub(in crate::sources::kube) async fn current_user(getter: &Getter) -> Option<(Text, Vec<Text>)> {
     let review = json!({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"});
-    let answer = getter
+    let response = getter
         .review("/apis/authentication.k8s.io/v1/selfsubjectreviews", &review)
         .await
         .ok()?;
-    let user = Json(&answer).at("status.userInfo");
+    let user = Json(&response).at("status.userInfo");
     Some((
         user.text("username").into(),
         user.texts("groups").map(Text::from).collect(),
@@ -24,7 +24,7 @@ pub(in crate::sources::kube) async fn who(getter: &Getter) -> Option<(Text, Vec<
 }
 
 /// Whether the current user may perform `verb` on a resource.
-pub(in crate::sources::kube) async fn may(
+pub(in crate::sources::kube) async fn can_i(
     getter: &Getter,
     verb: &str,
     group: &str,
@@ -36,17 +36,17 @@ pub(in crate::sources::kube) async fn may(
         "kind": "SelfSubjectAccessReview",
         "spec": {"resourceAttributes": {"verb": verb, "group": group, "resource": resource, "namespace": namespace}},
     });
-    let answer = getter
+    let response = getter
         .review(
             "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
             &review,
         )
         .await?;
-    Ok(Json(&answer).flag("status.allowed"))
+    Ok(Json(&response).flag("status.allowed"))
 }
 
 /// Maximum number of projects to use. Each namespace costs about thirty watches.
-const MOST_PROJECTS: usize = 20;
+const MAX_PROJECTS: usize = 20;
 
 /// Returns the OpenShift projects visible to the user; empty on other clusters.
 pub(in crate::sources::kube) async fn projects(getter: &Getter) -> Vec<Text> {
@@ -56,8 +56,8 @@ pub(in crate::sources::kube) async fn projects(getter: &Getter) -> Vec<Text> {
     };
     Json(&list)
         .list("items")
-        .map(|one| Text::from(one.text("metadata.name")))
-        .take(MOST_PROJECTS)
+        .map(|project| Text::from(project.text("metadata.name")))
+        .take(MAX_PROJECTS)
         .collect()
 }
 
@@ -70,7 +70,7 @@ pub(in crate::sources::kube) async fn allowed(
     let resource = kind.resource();
     let mut found = Vec::new();
     for namespace in namespaces {
-        if may(getter, "list", resource.group, resource.plural, namespace)
+        if can_i(getter, "list", resource.group, resource.plural, namespace)
             .await
             .unwrap_or_default()
         {

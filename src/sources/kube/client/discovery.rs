@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Number of concurrent group requests if the server has no aggregated discovery.
-const AT_ONCE: usize = 8;
+const CONCURRENT_REQUESTS: usize = 8;
 
 const AGGREGATED: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json";
 
@@ -51,7 +51,7 @@ pub(in crate::sources::kube) async fn discover_all(getter: &Getter) -> Result<Se
     let mut served = served?;
     resource_list(&mut served, "", "v1", Json(&core?));
     let name = |kind: &ApiKind| {
-        let all = served.kinds.iter().map(|one| (&*one.kind, &*one.group));
+        let all = served.kinds.iter().map(|kind| (&*kind.kind, &*kind.group));
         kind_name_among(&kind.kind, &kind.group, all)
     };
     let named = served.kinds.iter().map(|kind| ApiKind {
@@ -78,7 +78,7 @@ async fn discover_groups(
     }
     let (_, body) = getter.get("/apis", AGGREGATED).await?;
     let groups: Value = serde_json::from_slice(&body)
-        .map_err(|why| ReadError::Unreadable(why.to_string().into()))?;
+        .map_err(|err| ReadError::Unreadable(err.to_string().into()))?;
     let groups = Json(&groups);
     if groups.text("kind") == "APIGroupDiscoveryList" {
         aggregated(groups, &mut served);
@@ -99,8 +99,9 @@ fn aggregated(groups: Json<'_>, served: &mut Served) {
                 let kind = ApiKind {
                     kind: resource.text("responseKind.kind").into(),
                     namespaced: resource.text("scope") == "Namespaced",
-                    has_status: subresources.any(|one| one.text("subresource") == "status"),
-                    ..described(
+                    has_status: subresources
+                        .any(|subresource| subresource.text("subresource") == "status"),
+                    ..common_fields(
                         name,
                         version.text("version"),
                         resource.text("resource"),
@@ -114,7 +115,7 @@ fn aggregated(groups: Json<'_>, served: &mut Served) {
 }
 
 /// Reads the fields that both discovery formats have in common.
-fn described(group: &str, version: &str, plural: &str, resource: Json<'_>) -> ApiKind {
+fn common_fields(group: &str, version: &str, plural: &str, resource: Json<'_>) -> ApiKind {
     ApiKind {
         group: group.into(),
         version: version.into(),
@@ -126,7 +127,7 @@ fn described(group: &str, version: &str, plural: &str, resource: Json<'_>) -> Ap
 }
 
 fn add(served: &mut Served, kind: ApiKind, resource: Json<'_>) {
-    note(served, &kind.group, &kind.version, &kind.plural);
+    record_prefix(served, &kind.group, &kind.version, &kind.plural);
     let is_same = |old: &ApiKind| old.kind == kind.kind && old.group == kind.group;
     // `events.k8s.io` serves the same events as the core group, in another form.
     let is_repeated = kind.group == "events.k8s.io" || served.kinds.iter().any(is_same);
@@ -136,7 +137,7 @@ fn add(served: &mut Served, kind: ApiKind, resource: Json<'_>) {
     }
 }
 
-fn note(served: &mut Served, group: &str, version: &str, plural: &str) {
+fn record_prefix(served: &mut Served, group: &str, version: &str, plural: &str) {
     let found = Kind::ALL
         .iter()
         .find(|kind| kind.resource().group == group && kind.resource().plural == plural);
@@ -164,18 +165,19 @@ async fn legacy(
         served.metrics |= name == "metrics.k8s.io";
         if is_wanted(name) {
             let all = group.list("versions");
-            versions.extend(all.map(|one| (name.to_owned(), one.text("version").to_owned())));
+            versions
+                .extend(all.map(|version| (name.to_owned(), version.text("version").to_owned())));
         }
     }
-    let mut answers = stream::iter(versions)
+    let mut responses = stream::iter(versions)
         .map(|(group, version)| async move {
-            let answer = getter.json(&format!("/apis/{group}/{version}")).await;
-            (group, version, answer)
+            let response = getter.json(&format!("/apis/{group}/{version}")).await;
+            (group, version, response)
         })
-        .buffered(AT_ONCE);
-    while let Some((group, version, answer)) = answers.next().await {
+        .buffered(CONCURRENT_REQUESTS);
+    while let Some((group, version, response)) = responses.next().await {
         // One broken aggregated API must not hide the others.
-        if let Ok(list) = answer {
+        if let Ok(list) = response {
             resource_list(served, &group, &version, Json(&list));
         }
     }
@@ -192,8 +194,10 @@ fn resource_list(served: &mut Served, group: &str, version: &str, list: Json<'_>
         let kind = ApiKind {
             kind: resource.text("kind").into(),
             namespaced: resource.flag("namespaced"),
-            has_status: list.list("resources").any(|one| one.text("name") == status),
-            ..described(group, version, plural, resource)
+            has_status: list
+                .list("resources")
+                .any(|entry| entry.text("name") == status),
+            ..common_fields(group, version, plural, resource)
         };
         add(served, kind, resource);
     }

@@ -10,9 +10,9 @@ use serde_json::json;
 use tokio::process::Command;
 
 /// Plugin timeout. A plugin may open a browser and wait for the user to log in.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// Maximum number of characters of a plugin's stderr to show.
-const COMPLAINT: usize = 300;
+const MAX_STDERR_CHARS: usize = 300;
 
 #[derive(Deserialize)]
 struct Credential {
@@ -30,7 +30,7 @@ struct Status {
 
 /// Runs the user's plugin and replaces it with the credentials that it returns. Returns their
 /// expiry time.
-pub(super) async fn settle(
+pub(super) async fn resolve(
     user: &mut AuthInfo,
     cluster: &Cluster,
 ) -> Result<Option<Timestamp>, String> {
@@ -43,7 +43,7 @@ pub(super) async fn settle(
     let name = exec.command.clone().unwrap_or_default();
     let status = run(&exec, cluster)
         .await
-        .map_err(|why| format!("credential plugin {name}: {why}"))?;
+        .map_err(|err| format!("credential plugin {name}: {err}"))?;
     user.token = status.token.map(Into::into);
     if let (Some(certificate), Some(key)) = (status.client_certificate_data, status.client_key_data)
     {
@@ -56,37 +56,37 @@ pub(super) async fn settle(
 async fn run(exec: &ExecConfig, cluster: &Cluster) -> Result<Status, String> {
     let mut command = command(exec, cluster)?;
     let hint = exec.install_hint.as_deref().unwrap_or_default();
-    let asked = tokio::time::timeout(PATIENCE, command.output()).await;
-    let output = asked
-        .map_err(|_| format!("timed out after {} s", PATIENCE.as_secs()))?
-        .map_err(|why| format!("cannot be started: {why}. {hint}"))?;
+    let result = tokio::time::timeout(TIMEOUT, command.output()).await;
+    let output = result
+        .map_err(|_| format!("timed out after {} s", TIMEOUT.as_secs()))?
+        .map_err(|err| format!("cannot be started: {err}. {hint}"))?;
     // Stdout may contain a token, so only stderr is included in errors.
-    let said = String::from_utf8_lossy(&output.stderr);
-    let said: String = said.split_whitespace().collect::<Vec<_>>().join(" ");
-    let said: String = said.chars().take(COMPLAINT).collect();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let stderr: String = stderr.split_whitespace().collect::<Vec<_>>().join(" ");
+    let stderr: String = stderr.chars().take(MAX_STDERR_CHARS).collect();
     if !output.status.success() {
-        return Err(format!("{}: {said}", output.status));
+        return Err(format!("{}: {stderr}", output.status));
     }
     let credential: Credential = serde_yaml::from_slice(&output.stdout)
-        .map_err(|_| format!("its output is not an ExecCredential. {said}"))?;
+        .map_err(|_| format!("its output is not an ExecCredential. {stderr}"))?;
     credential
         .status
         .filter(|status| status.token.is_some() || status.client_certificate_data.is_some())
-        .ok_or_else(|| format!("it returned neither a token nor a certificate. {said}"))
+        .ok_or_else(|| format!("it returned neither a token nor a certificate. {stderr}"))
 }
 
 fn command(exec: &ExecConfig, cluster: &Cluster) -> Result<Command, String> {
     let program = exec.command.as_deref().ok_or("no command is configured")?;
     let mut spec = json!({"interactive": false});
     if exec.provide_cluster_info {
-        let told = ExecAuthCluster::try_from(cluster).map_err(|why| why.to_string())?;
-        spec["cluster"] = json!(told);
+        let cluster_info = ExecAuthCluster::try_from(cluster).map_err(|err| err.to_string())?;
+        spec["cluster"] = json!(cluster_info);
     }
-    let told = json!({"apiVersion": exec.api_version, "kind": "ExecCredential", "spec": spec});
+    let exec_info = json!({"apiVersion": exec.api_version, "kind": "ExecCredential", "spec": spec});
     let mut command = Command::new(program);
     command
         .args(exec.args.iter().flatten())
-        .env("KUBERNETES_EXEC_INFO", told.to_string())
+        .env("KUBERNETES_EXEC_INFO", exec_info.to_string())
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

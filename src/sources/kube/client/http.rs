@@ -12,20 +12,20 @@ use kube::client::Body;
 use prost::Message;
 use tokio::sync::watch;
 
-use super::kubeconfig::chain;
+use super::kubeconfig::error_chain;
 use crate::{
     domain::{Denial, Text},
-    sources::kube::{decode::Form, wire},
+    sources::kube::{decode::BodyEncoding, wire},
 };
 
 /// Maximum time to wait for the response headers.
-pub(in crate::sources::kube) const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
+pub(in crate::sources::kube) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Protobuf where the server has it, JSON otherwise.
 pub(in crate::sources::kube) const PROTOBUF: &str =
     "application/vnd.kubernetes.protobuf,application/json";
 /// Maximum number of bytes to preallocate from `Content-Length`.
-const LARGEST_HINT: usize = 64 << 20;
+const MAX_PREALLOCATION: usize = 64 << 20;
 
 /// JSON only.
 pub(in crate::sources::kube) const JSON: &str = "application/json";
@@ -40,7 +40,9 @@ pub(crate) enum ReadError {
     #[error("{0}")]
     NotLoggedIn(Text),
     /// The credentials were rejected.
-    #[error("credentials rejected (401): {0}; log in again, the new login is picked up automatically")]
+    #[error(
+        "credentials rejected (401): {0}; log in again, the new login is picked up automatically"
+    )]
     Unauthorized(Text),
     /// A permission is missing.
     #[error("forbidden: cannot {verb} {resource}: {message}", verb = .0.verb, resource = .0.resource, message = .1)]
@@ -66,8 +68,8 @@ pub(crate) enum ReadError {
 }
 
 impl From<wire::WireError> for ReadError {
-    fn from(why: wire::WireError) -> Self {
-        Self::Unreadable(why.to_string().into())
+    fn from(err: wire::WireError) -> Self {
+        Self::Unreadable(err.to_string().into())
     }
 }
 
@@ -76,7 +78,7 @@ impl From<wire::WireError> for ReadError {
 pub(crate) struct Getter {
     client: Arc<watch::Sender<Option<Result<kube::Client, ReadError>>>>,
     /// The time at which response data was last received.
-    heard: Arc<watch::Sender<Option<Instant>>>,
+    last_received: Arc<watch::Sender<Option<Instant>>>,
 }
 
 impl Getter {
@@ -84,24 +86,24 @@ impl Getter {
     pub(crate) fn waiting() -> Self {
         Self {
             client: Arc::new(watch::Sender::new(None)),
-            heard: Arc::new(watch::Sender::new(None)),
+            last_received: Arc::new(watch::Sender::new(None)),
         }
     }
 
     /// Records that response data was received.
-    pub(in crate::sources::kube) fn hear(&self) {
-        self.heard.send_replace(Some(Instant::now()));
+    pub(in crate::sources::kube) fn mark_received(&self) {
+        self.last_received.send_replace(Some(Instant::now()));
     }
 
     /// Whether any response data was received within `time`.
-    pub(super) fn heard_within(&self, time: Duration) -> bool {
-        (*self.heard.borrow()).is_some_and(|at| at.elapsed() < time)
+    pub(super) fn received_within(&self, time: Duration) -> bool {
+        (*self.last_received.borrow()).is_some_and(|at| at.elapsed() < time)
     }
 
     async fn client(&self) -> Result<kube::Client, ReadError> {
-        let mut now = self.client.subscribe();
-        let held = now.wait_for(Option::is_some).await;
-        match held.as_deref() {
+        let mut receiver = self.client.subscribe();
+        let current = receiver.wait_for(Option::is_some).await;
+        match current.as_deref() {
             Ok(Some(client)) => client.clone(),
             Ok(None) | Err(_) => Err(ReadError::Transport("not logged in".into())),
         }
@@ -113,8 +115,8 @@ impl Getter {
     }
 
     /// Makes requests fail with the reason why there are no credentials.
-    pub(super) fn close(&self, why: ReadError) {
-        self.client.send_replace(Some(Err(why)));
+    pub(super) fn close(&self, err: ReadError) {
+        self.client.send_replace(Some(Err(err)));
     }
 
     /// Waits until credentials are available or have failed to load.
@@ -128,13 +130,13 @@ impl Getter {
         &self,
         path: &str,
         accept: &str,
-    ) -> Result<(Form, Response<Body>), ReadError> {
+    ) -> Result<(BodyEncoding, Response<Body>), ReadError> {
         let request = Request::builder()
             .method(Method::GET)
             .uri(path)
             .header(header::ACCEPT, accept)
             .body(Body::empty())
-            .map_err(|why| ReadError::Transport(why.to_string().into()))?;
+            .map_err(|err| ReadError::Transport(err.to_string().into()))?;
         self.exchange(request, path).await
     }
 
@@ -142,24 +144,26 @@ impl Getter {
         &self,
         request: Request<Body>,
         path: &str,
-    ) -> Result<(Form, Response<Body>), ReadError> {
+    ) -> Result<(BodyEncoding, Response<Body>), ReadError> {
         let client = self.client().await?;
-        let answer = tokio::time::timeout(ANSWER_TIMEOUT, client.send(request)).await;
-        let response = answer
-            .inspect(|_| self.hear())
+        let result = tokio::time::timeout(RESPONSE_TIMEOUT, client.send(request)).await;
+        let response = result
+            .inspect(|_| self.mark_received())
             .map_err(|_| {
                 ReadError::Transport(
-                    format!("no response within {} s", ANSWER_TIMEOUT.as_secs()).into(),
+                    format!("no response within {} s", RESPONSE_TIMEOUT.as_secs()).into(),
                 )
             })?
-            .map_err(|why| ReadError::Transport(chain(&why).into()))?;
+            .map_err(|err| ReadError::Transport(error_chain(&err).into()))?;
         let form = match response
             .headers()
             .get(header::CONTENT_TYPE)
             .and_then(|value| value.to_str().ok())
         {
-            Some(kind) if kind.starts_with("application/vnd.kubernetes.protobuf") => Form::Protobuf,
-            _ => Form::Json,
+            Some(kind) if kind.starts_with("application/vnd.kubernetes.protobuf") => {
+                BodyEncoding::Protobuf
+            }
+            _ => BodyEncoding::Json,
         };
         if response.status().is_success() {
             return Ok((form, response));
@@ -167,13 +171,13 @@ impl Getter {
         Err(self.failure(form, response, path).await)
     }
 
-    async fn failure(&self, form: Form, response: Response<Body>, path: &str) -> ReadError {
+    async fn failure(&self, form: BodyEncoding, response: Response<Body>, path: &str) -> ReadError {
         let code = response.status();
         let wait = response
             .headers()
             .get(header::RETRY_AFTER)
             .and_then(|value| value.to_str().ok()?.parse().ok());
-        let body = whole(response).await.unwrap_or_default();
+        let body = read_body(response).await.unwrap_or_default();
         let message: Text = message_of(form, &body).into();
         match code {
             StatusCode::UNAUTHORIZED => ReadError::Unauthorized(message),
@@ -187,26 +191,30 @@ impl Getter {
     }
 
     /// Sends a GET request and returns the whole body.
-    pub(crate) async fn get(&self, path: &str, accept: &str) -> Result<(Form, Bytes), ReadError> {
-        let (form, response) = self.open(path, accept).await?;
-        Ok((form, whole(response).await?))
-    }
-
-    /// Sends a GET request and passes each chunk of the body to `on_chunk` as it arrives.
-    pub(in crate::sources::kube) async fn parts(
+    pub(crate) async fn get(
         &self,
         path: &str,
         accept: &str,
-        take: impl FnMut(&[u8]) -> Result<(), ReadError>,
+    ) -> Result<(BodyEncoding, Bytes), ReadError> {
+        let (form, response) = self.open(path, accept).await?;
+        Ok((form, read_body(response).await?))
+    }
+
+    /// Sends a GET request and passes each chunk of the body to `on_chunk` as it arrives.
+    pub(in crate::sources::kube) async fn get_chunks(
+        &self,
+        path: &str,
+        accept: &str,
+        on_chunk: impl FnMut(&[u8]) -> Result<(), ReadError>,
     ) -> Result<(), ReadError> {
         let (_, response) = self.open(path, accept).await?;
-        each_part(response, take).await
+        for_each_chunk(response, on_chunk).await
     }
 
     /// Sends a GET request and parses the body as JSON.
     pub(crate) async fn json(&self, path: &str) -> Result<serde_json::Value, ReadError> {
         let (_, body) = self.get(path, JSON).await?;
-        serde_json::from_slice(&body).map_err(|why| ReadError::Unreadable(why.to_string().into()))
+        serde_json::from_slice(&body).map_err(|err| ReadError::Unreadable(err.to_string().into()))
     }
 
     /// Creates a `SelfSubject…Review` to query the user's own identity or permissions. It changes
@@ -223,43 +231,45 @@ impl Getter {
             .header(header::ACCEPT, JSON)
             .header(header::CONTENT_TYPE, JSON)
             .body(Body::from(review.to_string().into_bytes()))
-            .map_err(|why| ReadError::Transport(why.to_string().into()))?;
+            .map_err(|err| ReadError::Transport(err.to_string().into()))?;
         let (_, response) = self.exchange(request, path).await?;
-        let body = whole(response).await?;
-        serde_json::from_slice(&body).map_err(|why| ReadError::Unreadable(why.to_string().into()))
+        let body = read_body(response).await?;
+        serde_json::from_slice(&body).map_err(|err| ReadError::Unreadable(err.to_string().into()))
     }
 }
 
 /// Reads the whole body of a response.
-pub(in crate::sources::kube) async fn whole(response: Response<Body>) -> Result<Bytes, ReadError> {
+pub(in crate::sources::kube) async fn read_body(
+    response: Response<Body>,
+) -> Result<Bytes, ReadError> {
     let length = response
         .headers()
         .get(header::CONTENT_LENGTH)
         .and_then(|length| length.to_str().ok()?.parse().ok())
-        .map_or(0, |length: usize| length.min(LARGEST_HINT));
+        .map_or(0, |length: usize| length.min(MAX_PREALLOCATION));
     // Read directly into one buffer. Collecting the chunks first would need twice the memory.
-    let mut whole = BytesMut::with_capacity(length);
-    let take = |part: &[u8]| {
-        whole.extend_from_slice(part);
+    let mut buffer = BytesMut::with_capacity(length);
+    let append = |chunk: &[u8]| {
+        buffer.extend_from_slice(chunk);
         Ok(())
     };
-    each_part(response, take).await?;
-    Ok(whole.freeze())
+    for_each_chunk(response, append).await?;
+    Ok(buffer.freeze())
 }
 
 /// Passes each chunk of a response body to `on_chunk` as it arrives.
-async fn each_part(
+async fn for_each_chunk(
     response: Response<Body>,
-    mut take: impl FnMut(&[u8]) -> Result<(), ReadError>,
+    mut on_chunk: impl FnMut(&[u8]) -> Result<(), ReadError>,
 ) -> Result<(), ReadError> {
     let mut body = response.into_body();
-    let cut_off = |why: kube::Error| {
-        ReadError::Transport(format!("the response was truncated: {}", chain(&why)).into())
+    let cut_off = |err: kube::Error| {
+        ReadError::Transport(format!("the response was truncated: {}", error_chain(&err)).into())
     };
     let read = async {
         while let Some(frame) = body.frame().await {
             if let Ok(part) = frame.map_err(cut_off)?.into_data() {
-                take(&part)?;
+                on_chunk(&part)?;
             }
         }
         Ok(())
@@ -270,18 +280,18 @@ async fn each_part(
 }
 
 /// Encodes a value, such as a continue token, for use in a URL query.
-pub(in crate::sources::kube) fn url_text(text: &str) -> String {
+pub(in crate::sources::kube) fn url_encode(text: &str) -> String {
     url::form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
 /// Returns the server's message from an error body in protobuf or JSON.
-pub(super) fn message_of(form: Form, body: &Bytes) -> String {
+pub(super) fn message_of(form: BodyEncoding, body: &Bytes) -> String {
     match form {
-        Form::Protobuf => wire::unwrap(body.clone())
+        BodyEncoding::Protobuf => wire::unwrap(body.clone())
             .ok()
             .and_then(|unknown| wire::Status::decode(unknown.raw).ok())
             .map_or_else(String::new, |status| status.message),
-        Form::Json => match serde_json::from_slice::<wire::Status>(body) {
+        BodyEncoding::Json => match serde_json::from_slice::<wire::Status>(body) {
             Ok(status) => status.message,
             Err(_) => String::from_utf8_lossy(body)
                 .lines()
@@ -327,7 +337,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_denial_is_read_from_the_servers_sentence() {
+    fn denial_is_parsed_from_the_server_message() {
         let message = "pods is forbidden: User \"norights\" cannot list resource \"pods\" in API group \"\" in the namespace \"media\"";
         let found = denial("/api/v1/pods", message);
         assert_eq!(
@@ -344,7 +354,7 @@ mod tests {
 
     #[test]
     fn errors_of_a_real_server_are_read_in_protobuf() {
-        for (file, words) in [
+        for (file, expected) in [
             ("status-403.pb", "forbidden"),
             ("status-404.pb", "not found"),
             ("status-401.pb", "Unauthorized"),
@@ -352,8 +362,8 @@ mod tests {
             let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
                 .join("tests/recordings/protobuf")
                 .join(file);
-            let message = message_of(Form::Protobuf, &std::fs::read(path).unwrap().into());
-            assert!(message.contains(words), "{file}: {message}");
+            let message = message_of(BodyEncoding::Protobuf, &std::fs::read(path).unwrap().into());
+            assert!(message.contains(expected), "{file}: {message}");
         }
     }
 }

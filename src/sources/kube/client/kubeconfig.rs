@@ -47,7 +47,7 @@ pub enum ConnectError {
         why: String,
     },
     /// The context does not exist.
-    #[error("{file}: {}; available contexts: {known}", missing(.wanted))]
+    #[error("{file}: {}; available contexts: {known}", describe_missing_context(.wanted))]
     NoContext {
         /// Path of the file, or the list of paths.
         file: String,
@@ -66,7 +66,7 @@ pub enum ConnectError {
     },
 }
 
-fn missing(context: &str) -> String {
+fn describe_missing_context(context: &str) -> String {
     if context.is_empty() {
         "no current-context is set: specify one with --context".to_owned()
     } else {
@@ -76,7 +76,7 @@ fn missing(context: &str) -> String {
 
 /// A minimal kubeconfig that makes other programs use the same context.
 #[derive(Clone, Debug)]
-pub struct Pointer {
+pub struct KubeconfigRef {
     /// Context name.
     pub context: String,
     /// A kubeconfig that contains only this context.
@@ -94,11 +94,11 @@ pub(crate) struct Context {
     pub namespace: String,
     /// URL of the API server.
     pub server: String,
-    from: From,
+    from: ContextOrigin,
 }
 
 #[derive(Clone)]
-enum From {
+enum ContextOrigin {
     /// The pod's service account. The client reloads the token itself.
     Pod,
     /// The cluster and user entries of a kubeconfig context.
@@ -138,7 +138,7 @@ pub fn contexts(settings: &KubeSettings) -> Result<Vec<String>, ConnectError> {
 ///
 /// # Errors
 /// Fails if the kubeconfig cannot be read or has no such context.
-pub fn pointer(settings: &KubeSettings) -> Result<Option<Pointer>, ConnectError> {
+pub fn pointer(settings: &KubeSettings) -> Result<Option<KubeconfigRef>, ConnectError> {
     let (kubeconfig, file) = match read_kubeconfig(settings) {
         Err(ConnectError::NoKubeconfig) => return Ok(None),
         read => read?,
@@ -146,7 +146,7 @@ pub fn pointer(settings: &KubeSettings) -> Result<Option<Pointer>, ConnectError>
     if settings.context.is_none() && kubeconfig.current_context.is_none() {
         return Ok(None);
     }
-    let (name, mut entry) = entry(settings, &kubeconfig, &file)?;
+    let (name, mut entry) = context_entry(settings, &kubeconfig, &file)?;
     entry.namespace = settings.namespace.clone().or(entry.namespace);
     let kubeconfig = Kubeconfig {
         contexts: vec![NamedContext {
@@ -159,7 +159,7 @@ pub fn pointer(settings: &KubeSettings) -> Result<Option<Pointer>, ConnectError>
         api_version: Some("v1".into()),
         ..Kubeconfig::default()
     };
-    Ok(Some(Pointer {
+    Ok(Some(KubeconfigRef {
         context: name,
         kubeconfig,
     }))
@@ -176,9 +176,9 @@ pub fn context_name(settings: &KubeSettings) -> Result<String, ConnectError> {
 /// Resolves the requested context without running a plugin or contacting a server.
 pub(crate) fn context(settings: &KubeSettings) -> Result<Context, ConnectError> {
     match read_kubeconfig(settings) {
-        Ok((kubeconfig, file)) => of_kubeconfig(settings, kubeconfig, file),
+        Ok((kubeconfig, file)) => context_from_kubeconfig(settings, kubeconfig, file),
         Err(ConnectError::NoKubeconfig) => in_cluster(settings),
-        Err(why) => Err(why),
+        Err(err) => Err(err),
     }
 }
 
@@ -188,40 +188,40 @@ pub(crate) async fn connect(settings: &KubeSettings) -> Result<kube::Client, Con
     let login = context.log_in().await;
     login
         .map(|login| login.client)
-        .map_err(|why| ConnectError::Client {
+        .map_err(|err| ConnectError::Client {
             context: context.name,
-            why,
+            why: err,
         })
 }
 
 impl Context {
     /// Whether the context comes from a kubeconfig.
-    pub(super) const fn of_file(&self) -> bool {
-        matches!(self.from, From::File { .. })
+    pub(super) const fn is_from_file(&self) -> bool {
+        matches!(self.from, ContextOrigin::File { .. })
     }
 
     /// Returns the command of the exec plugin that provides the credentials.
     pub(in crate::sources::kube) fn plugin(&self) -> Option<&str> {
         match &self.from {
-            From::Pod => None,
-            From::File { user, .. } => user.exec.as_ref()?.command.as_deref(),
+            ContextOrigin::Pod => None,
+            ContextOrigin::File { user, .. } => user.exec.as_ref()?.command.as_deref(),
         }
     }
 
     /// Whether both contexts have the same settings, in which case rebuilding the client would not
     /// help.
-    pub(super) fn same(&self, other: &Self) -> bool {
+    pub(super) fn has_same_settings(&self, other: &Self) -> bool {
         match (&self.from, &other.from) {
-            (From::Pod, From::Pod) => true,
+            (ContextOrigin::Pod, ContextOrigin::Pod) => true,
             (
-                From::File { cluster, user },
-                From::File {
+                ContextOrigin::File { cluster, user },
+                ContextOrigin::File {
                     cluster: other_cluster,
                     user: other_user,
                 },
             ) => {
-                let words = |cluster, user| serde_json::to_string(&(cluster, user)).ok();
-                words(cluster, user) == words(other_cluster, other_user)
+                let to_json = |cluster, user| serde_json::to_string(&(cluster, user)).ok();
+                to_json(cluster, user) == to_json(other_cluster, other_user)
             }
             _ => false,
         }
@@ -230,10 +230,13 @@ impl Context {
     /// Obtains the credentials and builds a client with them.
     pub(super) async fn log_in(&self) -> Result<Login, String> {
         let (config, expires) = match &self.from {
-            From::Pod => (kube::Config::incluster().map_err(|why| chain(&why))?, None),
-            From::File { cluster, user } => {
+            ContextOrigin::Pod => (
+                kube::Config::incluster().map_err(|err| error_chain(&err))?,
+                None,
+            ),
+            ContextOrigin::File { cluster, user } => {
                 let mut user = user.clone();
-                let expires = exec_plugin::settle(&mut user, cluster).await?;
+                let expires = exec_plugin::resolve(&mut user, cluster).await?;
                 (self.config(cluster, &user).await?, expires)
             }
         };
@@ -244,7 +247,7 @@ impl Context {
     }
 
     async fn config(&self, cluster: &Cluster, user: &AuthInfo) -> Result<kube::Config, String> {
-        let one = |name: &str| Some(name.to_owned());
+        let some = |name: &str| Some(name.to_owned());
         let file = Kubeconfig {
             clusters: vec![NamedCluster {
                 name: "it".into(),
@@ -260,22 +263,22 @@ impl Context {
                 name: "here".into(),
                 context: Some(kube::config::Context {
                     cluster: "it".into(),
-                    user: one("me"),
-                    namespace: one(&self.namespace),
+                    user: some("me"),
+                    namespace: some(&self.namespace),
                     ..kube::config::Context::default()
                 }),
                 ..NamedContext::default()
             }],
-            current_context: one("here"),
+            current_context: some("here"),
             ..Kubeconfig::default()
         };
         kube::Config::from_custom_kubeconfig(file, &KubeConfigOptions::default())
             .await
-            .map_err(|why| chain(&why))
+            .map_err(|err| error_chain(&err))
     }
 }
 
-fn files(settings: &KubeSettings) -> String {
+fn kubeconfig_paths(settings: &KubeSettings) -> String {
     if let Some(file) = &settings.kubeconfig {
         return file.display().to_string();
     }
@@ -287,57 +290,57 @@ fn files(settings: &KubeSettings) -> String {
 
 /// Merges the files listed in KUBECONFIG. As in kubectl, missing files are skipped. Returns `None`
 /// if none of them exists.
-fn of_environment() -> Option<Result<Kubeconfig, KubeconfigError>> {
-    let named = std::env::var_os("KUBECONFIG")?;
-    std::env::split_paths(&named)
+fn read_from_env() -> Option<Result<Kubeconfig, KubeconfigError>> {
+    let paths = std::env::var_os("KUBECONFIG")?;
+    std::env::split_paths(&paths)
         .filter(|path| path.exists())
         .map(Kubeconfig::read_from)
-        .reduce(|before, next| before?.merge(next?))
+        .reduce(|merged, next| merged?.merge(next?))
 }
 
 fn read_kubeconfig(settings: &KubeSettings) -> Result<(Kubeconfig, String), ConnectError> {
-    let file = files(settings);
+    let file = kubeconfig_paths(settings);
     let explicit = settings.kubeconfig.is_some()
         || std::env::var("KUBECONFIG").is_ok_and(|files| !files.is_empty());
     let read = match &settings.kubeconfig {
         Some(path) => Kubeconfig::read_from(path),
-        None => of_environment().unwrap_or_else(Kubeconfig::read),
+        None => read_from_env().unwrap_or_else(Kubeconfig::read),
     };
     match read {
         Ok(kubeconfig) if kubeconfig.contexts.is_empty() && !explicit => {
             Err(ConnectError::NoKubeconfig)
         }
         Ok(kubeconfig) => Ok((kubeconfig, file)),
-        Err(why) => {
+        Err(err) => {
             // Keep only the first line: the others quote the file, which may contain a token.
-            let why = chain(&why);
-            let why = why.lines().next().unwrap_or_default().to_owned();
-            if !explicit && why.contains("No such file") {
+            let message = error_chain(&err);
+            let message = message.lines().next().unwrap_or_default().to_owned();
+            if !explicit && message.contains("No such file") {
                 Err(ConnectError::NoKubeconfig)
             } else {
-                Err(ConnectError::Kubeconfig { file, why })
+                Err(ConnectError::Kubeconfig { file, why: message })
             }
         }
     }
 }
 
-fn of_kubeconfig(
+fn context_from_kubeconfig(
     settings: &KubeSettings,
     kubeconfig: Kubeconfig,
     file: String,
 ) -> Result<Context, ConnectError> {
-    let wrong = |why: String| ConnectError::Kubeconfig {
+    let invalid = |reason: String| ConnectError::Kubeconfig {
         file: file.clone(),
-        why,
+        why: reason,
     };
-    let (name, entry) = entry(settings, &kubeconfig, &file)?;
+    let (name, entry) = context_entry(settings, &kubeconfig, &file)?;
     let cluster = kubeconfig
         .clusters
         .iter()
-        .find(|one| one.name == entry.cluster)
-        .and_then(|one| one.cluster.clone())
+        .find(|named| named.name == entry.cluster)
+        .and_then(|named| named.cluster.clone())
         .ok_or_else(|| {
-            wrong(format!(
+            invalid(format!(
                 "contexts[{name}].cluster: no cluster `{}`",
                 entry.cluster
             ))
@@ -346,15 +349,15 @@ fn of_kubeconfig(
         Some(wanted) if !wanted.is_empty() => kubeconfig
             .auth_infos
             .iter()
-            .find(|one| one.name == *wanted)
-            .and_then(|one| one.auth_info.clone())
-            .ok_or_else(|| wrong(format!("contexts[{name}].user: no user `{wanted}`")))?,
+            .find(|named| named.name == *wanted)
+            .and_then(|named| named.auth_info.clone())
+            .ok_or_else(|| invalid(format!("contexts[{name}].user: no user `{wanted}`")))?,
         _ => AuthInfo::default(),
     };
-    let server = server(&cluster)
-        .map_err(|why| wrong(format!("clusters[{}].server: {why}", entry.cluster)))?;
-    let user = token_of_file(user)
-        .map_err(|why| wrong(format!("users[{}]: {why}", entry.user.unwrap_or_default())))?;
+    let server = server_url(&cluster)
+        .map_err(|err| invalid(format!("clusters[{}].server: {err}", entry.cluster)))?;
+    let user = load_token_file(user)
+        .map_err(|err| invalid(format!("users[{}]: {err}", entry.user.unwrap_or_default())))?;
     Ok(Context {
         name,
         cluster: entry.cluster,
@@ -365,7 +368,7 @@ fn of_kubeconfig(
             .filter(|namespace| !namespace.is_empty())
             .unwrap_or_else(|| "default".into()),
         server,
-        from: From::File {
+        from: ContextOrigin::File {
             cluster: Box::new(cluster),
             user: Box::new(user),
         },
@@ -373,7 +376,7 @@ fn of_kubeconfig(
 }
 
 /// Returns the requested context entry, or else the current one.
-fn entry(
+fn context_entry(
     settings: &KubeSettings,
     kubeconfig: &Kubeconfig,
     file: &str,
@@ -405,11 +408,11 @@ fn no_context(kubeconfig: &Kubeconfig, wanted: String, file: &str) -> ConnectErr
 }
 
 /// Validates and returns the server URL.
-fn server(cluster: &Cluster) -> Result<String, String> {
+fn server_url(cluster: &Cluster) -> Result<String, String> {
     let given = cluster.server.clone().unwrap_or_default();
     let address: http::Uri = given
         .parse()
-        .map_err(|why| format!("`{given}` is not a valid URL: {why}"))?;
+        .map_err(|err| format!("`{given}` is not a valid URL: {err}"))?;
     match address.scheme_str() {
         Some("https" | "http") if address.host().is_some() => {
             Ok(given.trim_end_matches('/').to_owned())
@@ -422,12 +425,12 @@ fn server(cluster: &Cluster) -> Result<String, String> {
 
 /// Loads the token from `tokenFile` and trims the trailing newline, which is not allowed in a
 /// header.
-fn token_of_file(mut user: AuthInfo) -> Result<AuthInfo, String> {
+fn load_token_file(mut user: AuthInfo) -> Result<AuthInfo, String> {
     if user.token.is_none()
         && let Some(path) = user.token_file.take()
     {
         let text =
-            std::fs::read_to_string(&path).map_err(|why| format!("tokenFile {path}: {why}"))?;
+            std::fs::read_to_string(&path).map_err(|err| format!("tokenFile {path}: {err}"))?;
         user.token = Some(text.trim().to_owned().into());
     }
     Ok(user)
@@ -444,7 +447,7 @@ fn in_cluster(settings: &KubeSettings) -> Result<Context, ConnectError> {
             .clone()
             .unwrap_or(config.default_namespace),
         server: server.trim_end_matches('/').to_owned(),
-        from: From::Pod,
+        from: ContextOrigin::Pod,
     })
 }
 
@@ -452,11 +455,11 @@ fn client(mut config: kube::Config) -> Result<kube::Client, String> {
     config.connect_timeout = Some(CONNECT_TIMEOUT);
     config.read_timeout = None;
     config.default_retry = false;
-    kube::Client::try_from(config).map_err(|why| chain(&why))
+    kube::Client::try_from(config).map_err(|err| error_chain(&err))
 }
 
 /// Formats an error and its causes on one line.
-pub(in crate::sources::kube) fn chain(error: &dyn std::error::Error) -> String {
+pub(in crate::sources::kube) fn error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {

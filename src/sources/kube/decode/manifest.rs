@@ -8,17 +8,17 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
-use super::{Form, spec_cache::Replicas};
+use super::{BodyEncoding, spec_cache::PodSpecCache};
 use crate::{
     domain::{Kind, Object, group_of, kind_name},
     sources::{
         kube::{decode, translate::Translator, wire},
-        spread::spread,
+        par_map::par_map,
     },
 };
 
 /// Number of list items per parallel chunk. Fewer items are not worth a thread.
-const SHORT: usize = 256;
+const CHUNK_SIZE: usize = 256;
 
 /// The decoded contents of a JSON document.
 #[derive(Debug, Default)]
@@ -30,14 +30,14 @@ pub(crate) struct Manifest {
     /// Kind and group of the lists whose kind is not a [`Kind`].
     pub other_kinds: Vec<(String, String)>,
     /// An error message for each object that could not be decoded.
-    pub broken: Vec<String>,
+    pub errors: Vec<String>,
     /// Whether the document is not a Kubernetes object.
     pub foreign: bool,
     /// Whether the document is a metrics.k8s.io list.
     pub usage: bool,
     /// Whether the document is a truncated list: it has a version but lacks the kind, which `oc
     /// get` prints after the items.
-    pub unfinished: bool,
+    pub truncated: bool,
 }
 
 #[derive(Deserialize)]
@@ -52,7 +52,7 @@ struct Head<'a> {
 
 impl Head<'_> {
     /// Returns the kind of the items if this is a list of a single kind.
-    fn lists(&self) -> Option<&str> {
+    fn item_kind(&self) -> Option<&str> {
         self.kind
             .strip_suffix("List")
             .filter(|kind| !kind.is_empty())
@@ -65,25 +65,25 @@ impl Head<'_> {
 
 /// The `apiVersion` and `kind` of an object.
 #[derive(Default)]
-struct Label {
+struct ObjectType {
     api_version: Option<String>,
     kind: Option<String>,
 }
 
-impl Label {
+impl ObjectType {
     /// Parses only until both fields are found, usually two lines. Syntax errors are left to the
     /// full parse.
-    fn of(text: &str) -> Self {
-        let mut label = Self::default();
+    fn peek(text: &str) -> Self {
+        let mut object_type = Self::default();
         // Ignore the result: leaving a map before its end also counts as an error.
         serde_json::Deserializer::from_str(text)
-            .deserialize_map(&mut label)
+            .deserialize_map(&mut object_type)
             .ok();
-        label
+        object_type
     }
 }
 
-impl<'de> Visitor<'de> for &mut Label {
+impl<'de> Visitor<'de> for &mut ObjectType {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -107,7 +107,7 @@ impl<'de> Visitor<'de> for &mut Label {
 type AsJson<Item> = fn(&Item) -> Option<Cow<'_, str>>;
 
 /// A list that was split into items without being parsed.
-pub(crate) struct Pieces<'a> {
+pub(crate) struct SplitList<'a> {
     /// The document with an empty item list, as JSON.
     pub frame: String,
     /// The raw items as they appear in the file.
@@ -123,19 +123,19 @@ pub(crate) struct Pieces<'a> {
 /// Fails if the document is not valid JSON.
 pub(crate) fn each_manifest(
     text: &str,
-    take: &mut dyn FnMut(&str, &str),
+    visit: &mut dyn FnMut(&str, &str),
 ) -> Result<(), serde_json::Error> {
     let head: Head<'_> = serde_json::from_str(text)?;
     let Some(items) = &head.items else {
         if !head.kind.is_empty() {
-            take(&head.kind, text);
+            visit(&head.kind, text);
         }
         return Ok(());
     };
     for item in items {
-        match head.lists() {
-            Some(kind) => take(kind, item.get()),
-            None => each_manifest(item.get(), take)?,
+        match head.item_kind() {
+            Some(kind) => visit(kind, item.get()),
+            None => each_manifest(item.get(), visit)?,
         }
     }
     Ok(())
@@ -145,7 +145,7 @@ pub(crate) fn each_manifest(
 #[derive(Debug, Default)]
 pub(crate) struct ManifestReader {
     translator: Translator,
-    replicas: Replicas,
+    spec_cache: PodSpecCache,
 }
 
 impl Manifest {
@@ -153,7 +153,7 @@ impl Manifest {
         self.objects.extend(other.objects);
         self.kinds.extend(other.kinds);
         self.other_kinds.extend(other.other_kinds);
-        self.broken.extend(other.broken);
+        self.errors.extend(other.errors);
     }
 }
 
@@ -163,7 +163,7 @@ impl ManifestReader {
     /// # Errors
     /// Fails if the text is not valid JSON. The message includes the line and column.
     pub(crate) fn read(&mut self, text: &str) -> Result<Manifest, String> {
-        let head: Head<'_> = serde_json::from_str(text).map_err(|why| why.to_string())?;
+        let head: Head<'_> = serde_json::from_str(text).map_err(|err| err.to_string())?;
         let mut manifest = Manifest::default();
         match &head.items {
             Some(_) if head.is_usage() => manifest.usage = true,
@@ -171,7 +171,7 @@ impl ManifestReader {
                 manifest = self.list(&head, items, |item| Some(item.get().into()));
             }
             None if head.kind.is_empty() => manifest.foreign = true,
-            None => self.put(&head.kind, &head.api_version, text, 0, &mut manifest),
+            None => self.push_object(&head.kind, &head.api_version, text, 0, &mut manifest),
         }
         Ok(manifest)
     }
@@ -179,11 +179,11 @@ impl ManifestReader {
     /// Decodes a list that was split into its frame and items. Returns `None` if any part fails to
     /// decode: the split may be wrong, and [`Self::read`] on the whole document gives a better
     /// error.
-    pub(crate) fn pieces(&mut self, pieces: &Pieces<'_>) -> Option<Manifest> {
-        let head: Head<'_> = serde_json::from_str(&pieces.frame).ok()?;
+    pub(crate) fn read_split(&mut self, read_split: &SplitList<'_>) -> Option<Manifest> {
+        let head: Head<'_> = serde_json::from_str(&read_split.frame).ok()?;
         let is_frame = head.items.as_ref().is_some_and(Vec::is_empty) && !head.is_usage();
-        let list = is_frame.then(|| self.list(&head, &pieces.items, pieces.as_json))?;
-        (list.broken.is_empty() && !list.unfinished).then_some(list)
+        let list = is_frame.then(|| self.list(&head, &read_split.items, read_split.as_json))?;
+        (list.errors.is_empty() && !list.truncated).then_some(list)
     }
 
     /// Decodes the items of a list. Long lists are decoded in parallel, preserving order.
@@ -193,25 +193,25 @@ impl ManifestReader {
         items: &[&Item],
         json: AsJson<Item>,
     ) -> Manifest {
-        let parts: Vec<_> = items.chunks(SHORT).enumerate().collect();
-        let parts = spread(self, parts, |reader, (nth, items)| {
+        let parts: Vec<_> = items.chunks(CHUNK_SIZE).enumerate().collect();
+        let parts = par_map(self, parts, |reader, (nth, items)| {
             let mut part = Manifest::default();
-            for (at, item) in (nth * SHORT..).zip(items) {
+            for (index, item) in (nth * CHUNK_SIZE..).zip(items) {
                 match json(item) {
-                    Some(text) => reader.item(head, &text, at, &mut part),
-                    None => part.broken.push(format!("item {at} cannot be read")),
+                    Some(text) => reader.item(head, &text, index, &mut part),
+                    None => part.errors.push(format!("item {index} cannot be read")),
                 }
             }
             part
         });
         let mut list = Manifest {
-            unfinished: head.kind.is_empty() && !head.api_version.is_empty(),
+            truncated: head.kind.is_empty() && !head.api_version.is_empty(),
             ..Manifest::default()
         };
-        if let Some(kind) = head.lists() {
+        if let Some(kind) = head.item_kind() {
             let group = group_of(&head.api_version);
             match Kind::parse(&kind_name(kind, group)) {
-                Some(known) => list.kinds.push(known),
+                Some(list_kind) => list.kinds.push(list_kind),
                 None => list.other_kinds.push((kind.into(), group.into())),
             }
         }
@@ -219,28 +219,38 @@ impl ManifestReader {
         list
     }
 
-    fn item(&mut self, list: &Head<'_>, text: &str, at: usize, into: &mut Manifest) {
-        if let Some(kind) = list.lists() {
-            return self.put(kind, &list.api_version, text, at, into);
+    fn item(&mut self, list: &Head<'_>, text: &str, index: usize, into: &mut Manifest) {
+        if let Some(kind) = list.item_kind() {
+            return self.push_object(kind, &list.api_version, text, index, into);
         }
-        let label = Label::of(text);
-        match label.kind.as_deref() {
+        let object_type = ObjectType::peek(text);
+        match object_type.kind.as_deref() {
             Some(kind) if !kind.ends_with("List") => {
-                let version = label.api_version.as_deref().unwrap_or(&list.api_version);
-                self.put(kind, version, text, at, into);
+                let version = object_type
+                    .api_version
+                    .as_deref()
+                    .unwrap_or(&list.api_version);
+                self.push_object(kind, version, text, index, into);
             }
             // must-gather nests lists in lists.
             _ => match self.read(text) {
                 Ok(inner) => into.append(inner),
-                Err(why) => into.broken.push(format!("item {at}: {why}")),
+                Err(err) => into.errors.push(format!("item {index}: {err}")),
             },
         }
     }
 
-    fn put(&mut self, kind: &str, version: &str, text: &str, at: usize, into: &mut Manifest) {
+    fn push_object(
+        &mut self,
+        kind: &str,
+        version: &str,
+        text: &str,
+        index: usize,
+        into: &mut Manifest,
+    ) {
         match self.object(kind, version, text) {
             Ok(object) => into.objects.push(object),
-            Err(why) => into.broken.push(format!("item {at} ({kind}): {why}")),
+            Err(err) => into.errors.push(format!("item {index} ({kind}): {err}")),
         }
     }
 
@@ -260,8 +270,10 @@ impl ManifestReader {
             Some(Kind::Secret) => Ok(Object::Secret(Arc::new(
                 translator.keyed_object(serde_json::from_str(text)?),
             ))),
-            Some(Kind::Pod) => Ok(Object::Pod(Arc::new(self.replicas.pod(translator, text)?))),
-            Some(known) => decode::object(translator, known, Form::Json, text.as_bytes()),
+            Some(Kind::Pod) => Ok(Object::Pod(Arc::new(
+                self.spec_cache.pod(translator, text)?,
+            ))),
+            Some(known) => decode::object(translator, known, BodyEncoding::Json, text.as_bytes()),
             None => {
                 // Other groups may have a kind of the same name, so qualify the name.
                 let mut custom = translator.custom(serde_json::from_str(text)?);
@@ -283,25 +295,25 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_long_list_keeps_its_order_and_its_broken_items_their_numbers() {
-        let many = SHORT * 3;
-        let mut items: Vec<serde_json::Value> = (0..many)
+    fn long_list_keeps_order_and_indexes_of_invalid_items() {
+        let count = CHUNK_SIZE * 3;
+        let mut items: Vec<serde_json::Value> = (0..count)
             .map(|nth| json!({"metadata": {"namespace": "n", "name": format!("pod-{nth}")}}))
             .collect();
-        items[many - 2] = json!({"metadata": 7});
+        items[count - 2] = json!({"metadata": 7});
         let list = json!({"apiVersion": "v1", "kind": "PodList", "items": items}).to_string();
         let read = ManifestReader::default().read(&list).unwrap();
-        assert_eq!(read.objects.len(), many - 1);
-        assert_eq!(read.broken.len(), 1);
-        let number = format!("item {} (Pod)", many - 2);
-        assert!(read.broken[0].starts_with(&number), "{:?}", read.broken);
+        assert_eq!(read.objects.len(), count - 1);
+        assert_eq!(read.errors.len(), 1);
+        let number = format!("item {} (Pod)", count - 2);
+        assert!(read.errors[0].starts_with(&number), "{:?}", read.errors);
         let names: Vec<&str> = read
             .objects
             .iter()
-            .map(|one| &**one.meta().name())
+            .map(|object| &**object.meta().name())
             .collect();
         assert_eq!(names[1], "pod-1");
-        assert_eq!(names[SHORT + 1], format!("pod-{}", SHORT + 1));
-        assert_eq!(names[many - 2], format!("pod-{}", many - 1));
+        assert_eq!(names[CHUNK_SIZE + 1], format!("pod-{}", CHUNK_SIZE + 1));
+        assert_eq!(names[count - 2], format!("pod-{}", count - 1));
     }
 }

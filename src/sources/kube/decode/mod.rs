@@ -19,7 +19,7 @@ use crd::Json;
 
 /// The encoding of a response body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Form {
+pub(crate) enum BodyEncoding {
     /// `application/json`
     Json,
     /// `application/vnd.kubernetes.protobuf`, without the envelope.
@@ -91,10 +91,13 @@ builtin! {
     Secret => Partial, config_object, Secret;
 }
 
-fn read<T: Message + Default + DeserializeOwned>(form: Form, body: &[u8]) -> Result<T, WireError> {
+fn read<T: Message + Default + DeserializeOwned>(
+    form: BodyEncoding,
+    body: &[u8],
+) -> Result<T, WireError> {
     match form {
-        Form::Json => json(body),
-        Form::Protobuf => Ok(T::decode(body)?),
+        BodyEncoding::Json => json(body),
+        BodyEncoding::Protobuf => Ok(T::decode(body)?),
     }
 }
 
@@ -118,7 +121,7 @@ fn page(meta: Option<wire::ListMeta>, objects: Vec<Object>) -> Page {
 pub(crate) fn object(
     translator: &mut Translator,
     kind: Kind,
-    form: Form,
+    form: BodyEncoding,
     body: &[u8],
 ) -> Result<Object, WireError> {
     match builtin_object(translator, kind, form, body)? {
@@ -131,7 +134,7 @@ pub(crate) fn object(
 pub(crate) fn list(
     translator: &mut Translator,
     kind: Kind,
-    form: Form,
+    form: BodyEncoding,
     body: &[u8],
 ) -> Result<Page, WireError> {
     if let Some(page) = builtin_list(translator, kind, form, body)? {
@@ -141,19 +144,19 @@ pub(crate) fn list(
     let objects = list
         .items
         .into_iter()
-        .map(|one| custom_object(translator, Some(kind), one))
+        .map(|item| custom_object(translator, Some(kind), item))
         .collect();
     Ok(page(list.metadata, objects))
 }
 
 /// Returns the object names in a list of any built-in kind.
-pub(crate) fn names(form: Form, body: Bytes) -> Result<Vec<String>, WireError> {
+pub(crate) fn names(form: BodyEncoding, body: Bytes) -> Result<Vec<String>, WireError> {
     let body = match form {
-        Form::Protobuf => wire::unwrap(body)?.raw,
-        Form::Json => body,
+        BodyEncoding::Protobuf => wire::unwrap(body)?.raw,
+        BodyEncoding::Json => body,
     };
     let list: wire::List<wire::Partial> = read(form, &body)?;
-    let named = list.items.into_iter().filter_map(|one| one.metadata);
+    let named = list.items.into_iter().filter_map(|item| item.metadata);
     Ok(named.map(|meta| meta.name).collect())
 }
 
@@ -164,15 +167,15 @@ pub(crate) fn names(form: Form, body: Bytes) -> Result<Vec<String>, WireError> {
 pub fn read_list(kind: Kind, protobuf: bool, body: Bytes) -> Result<Vec<Object>, String> {
     let read = || {
         let (form, body) = if protobuf {
-            (Form::Protobuf, wire::unwrap(body)?.raw)
+            (BodyEncoding::Protobuf, wire::unwrap(body)?.raw)
         } else {
-            (Form::Json, body)
+            (BodyEncoding::Json, body)
         };
         list(&mut Translator::default(), kind, form, &body)
     };
     read()
         .map(|page| page.objects)
-        .map_err(|why| why.to_string())
+        .map_err(|err| err.to_string())
 }
 
 #[derive(serde::Deserialize)]
@@ -236,12 +239,12 @@ mod tests {
             let from_json = list(
                 &mut translator,
                 kind,
-                Form::Json,
+                BodyEncoding::Json,
                 &recording(&format!("{name}.json")),
             )
             .unwrap();
             let raw = wire::unwrap(recording(&format!("{name}.pb"))).unwrap().raw;
-            let from_protobuf = list(&mut translator, kind, Form::Protobuf, &raw).unwrap();
+            let from_protobuf = list(&mut translator, kind, BodyEncoding::Protobuf, &raw).unwrap();
             assert!(!from_json.objects.is_empty(), "{name}");
             assert_eq!(
                 from_json.objects.len(),
@@ -268,7 +271,7 @@ mod tests {
         let page = list(
             &mut Translator::default(),
             Kind::Secret,
-            Form::Protobuf,
+            BodyEncoding::Protobuf,
             &raw,
         )
         .unwrap();
@@ -281,11 +284,17 @@ mod tests {
     }
 
     #[test]
-    fn a_list_of_nothing_may_be_null() {
+    fn empty_list_may_have_null_items() {
         let body = Bytes::from_static(
             br#"{"kind":"ApplicationList","items":null,"metadata":{"resourceVersion":"7"}}"#,
         );
-        let page = list(&mut Translator::default(), Kind::App, Form::Json, &body).unwrap();
+        let page = list(
+            &mut Translator::default(),
+            Kind::App,
+            BodyEncoding::Json,
+            &body,
+        )
+        .unwrap();
         assert_eq!(
             (page.objects.len(), page.resource_version.as_str()),
             (0, "7")

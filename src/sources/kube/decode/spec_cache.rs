@@ -17,15 +17,15 @@ use crate::{
 
 /// Decodes pods from JSON and caches the spec of the last one.
 #[derive(Debug, Default)]
-pub(super) struct Replicas {
-    last: Option<Pattern>,
+pub(super) struct PodSpecCache {
+    last: Option<SpecPattern>,
 }
 
 /// The text of a spec without the names that differ between replicas.
 #[derive(Debug)]
-struct Pattern {
+struct SpecPattern {
     /// The fixed text before each varying name, and the kind of that name.
-    before: Vec<(String, Own)>,
+    segments: Vec<(String, VaryingName)>,
     end: String,
     spec: Arc<PodSpec>,
     /// Spec fields that are stored with the metadata.
@@ -33,13 +33,13 @@ struct Pattern {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Own {
+enum VaryingName {
     Node,
     /// The random suffix of the token volume's name. It is not stored.
     Token,
 }
 
-impl Replicas {
+impl PodSpecCache {
     /// Decodes a pod, reusing the cached spec if it matches.
     ///
     /// # Errors
@@ -49,23 +49,29 @@ impl Replicas {
         translator: &mut Translator,
         text: &str,
     ) -> serde_json::Result<Pod> {
-        let at = values(text, "spec", "{").next().map(|after| after - 1);
+        let at = value_offsets(text, "spec", "{")
+            .next()
+            .map(|after| after - 1);
         let parts = at.map(|at| text.split_at(at));
-        let known = self.last.as_ref().zip(parts);
+        let cached = self.last.as_ref().zip(parts);
         if let Some(pod) =
-            known.and_then(|(last, (head, rest))| last.replica(translator, head, rest))
+            cached.and_then(|(last, (head, rest))| last.replica(translator, head, rest))
         {
             return Ok(pod);
         }
         let pod = translator.pod(serde_json::from_str(text)?);
-        self.last = parts.and_then(|(_, rest)| Pattern::of(rest, &pod));
+        self.last = parts.and_then(|(_, rest)| SpecPattern::from_pod(rest, &pod));
         Ok(pod)
     }
 }
 
 /// For each field named `field` whose value begins with `start`, yields the offset just after
 /// `start`.
-fn values<'a>(text: &'a str, field: &str, start: &'a str) -> impl Iterator<Item = usize> + 'a {
+fn value_offsets<'a>(
+    text: &'a str,
+    field: &str,
+    start: &'a str,
+) -> impl Iterator<Item = usize> + 'a {
     let key = format!("\"{field}\":");
     let length = key.len();
     let keys = memmem::find_iter(text.as_bytes(), &key).into_owned();
@@ -76,36 +82,36 @@ fn values<'a>(text: &'a str, field: &str, start: &'a str) -> impl Iterator<Item 
 }
 
 /// Splits `text` into a name and the rest, which starts at the closing quote.
-fn name(text: &str) -> Option<(&str, &str)> {
+fn split_name(text: &str) -> Option<(&str, &str)> {
     let (name, rest) = text.split_at(text.find(['"', '\\'])?);
     rest.starts_with('"').then_some((name, rest))
 }
 
-impl Pattern {
+impl SpecPattern {
     /// Builds the pattern of a decoded pod. `text` starts at the pod's spec.
-    fn of(text: &str, pod: &Pod) -> Option<Self> {
+    fn from_pod(text: &str, pod: &Pod) -> Option<Self> {
         let mut reader = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
         reader.next()?.ok()?;
         let text = &text[..reader.byte_offset()];
-        let mut own: Vec<_> = values(text, "nodeName", "\"")
-            .map(|at| (at, Own::Node))
+        let mut varying: Vec<_> = value_offsets(text, "nodeName", "\"")
+            .map(|at| (at, VaryingName::Node))
             .collect();
         // Volume attributes may also have a field with this name.
-        if own.len() != usize::from(pod.node.is_some()) {
+        if varying.len() != usize::from(pod.node.is_some()) {
             return None;
         }
         let token = format!("\"{TOKEN_VOLUME}");
-        own.extend(values(text, "name", &token).map(|at| (at, Own::Token)));
-        own.sort_unstable();
-        let (mut before, mut from) = (Vec::new(), 0);
-        for (at, whose) in own {
-            before.push((text.get(from..at)?.to_owned(), whose));
-            from = at + name(&text[at..])?.0.len();
+        varying.extend(value_offsets(text, "name", &token).map(|at| (at, VaryingName::Token)));
+        varying.sort_unstable();
+        let (mut segments, mut from) = (Vec::new(), 0);
+        for (at, kind) in varying {
+            segments.push((text.get(from..at)?.to_owned(), kind));
+            from = at + split_name(&text[at..])?.0.len();
         }
         let (end, spec) = (text[from..].to_owned(), pod.spec.clone());
         let extras = pod.meta.annotations.extras().to_vec();
         Some(Self {
-            before,
+            segments,
             end,
             spec,
             extras,
@@ -115,18 +121,19 @@ impl Pattern {
     /// Decodes the pod if `rest` begins with this spec. `head` is the pod's text before the spec.
     fn replica(&self, translator: &mut Translator, head: &str, mut rest: &str) -> Option<Pod> {
         let mut node = "";
-        for (before, whose) in &self.before {
-            let own;
-            (own, rest) = name(rest.strip_prefix(before.as_str())?)?;
-            if *whose == Own::Node {
-                node = own;
+        for (segment, kind) in &self.segments {
+            let value;
+            (value, rest) = split_name(rest.strip_prefix(segment.as_str())?)?;
+            if *kind == VaryingName::Node {
+                node = value;
             }
         }
-        let without = [head, "null", rest.strip_prefix(&self.end)?].concat();
-        let wire: wire::Pod = serde_json::from_str(&without).ok()?;
+        let without_spec = [head, "null", rest.strip_prefix(&self.end)?].concat();
+        let wire: wire::Pod = serde_json::from_str(&without_spec).ok()?;
         // If a spec remains, the removed text was a nested field that is also named `spec`.
-        let is_its_spec = wire.spec.is_none();
-        is_its_spec.then(|| translator.pod_with(wire, self.spec.clone(), self.extras.clone(), node))
+        let removed_pod_spec = wire.spec.is_none();
+        removed_pod_spec
+            .then(|| translator.pod_with(wire, self.spec.clone(), self.extras.clone(), node))
     }
 }
 
@@ -145,8 +152,8 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_is_known_by_its_text() {
-        let (mut replicas, mut translator) = (Replicas::default(), Translator::default());
+    fn replica_matches_cached_spec() {
+        let (mut replicas, mut translator) = (PodSpecCache::default(), Translator::default());
         let [first, second] =
             [replica("a", "one"), replica("bb", "other")].map(|pod| format!("{pod:#}"));
         replicas.pod(&mut translator, &first).unwrap();
@@ -160,10 +167,10 @@ mod tests {
     }
 
     #[test]
-    fn whatever_came_before_a_pod_is_what_it_is_by_itself() {
-        let with = |place: &str, value: Value| {
+    fn decoded_pod_does_not_depend_on_previous_pod() {
+        let with = |pointer: &str, value: Value| {
             let mut pod = replica("c", "third");
-            *pod.pointer_mut(place).unwrap() = value;
+            *pod.pointer_mut(pointer).unwrap() = value;
             pod
         };
         let pinned = |node| json!({"nodeSelector": {"nodeName": node}});
@@ -185,7 +192,8 @@ mod tests {
         ];
         for before in &pods {
             for pod in &pods {
-                let (mut replicas, mut translator) = (Replicas::default(), Translator::default());
+                let (mut replicas, mut translator) =
+                    (PodSpecCache::default(), Translator::default());
                 replicas.pod(&mut translator, &before.to_string()).unwrap();
                 let read = replicas.pod(&mut translator, &pod.to_string()).unwrap();
                 let alone = translator.pod(serde_json::from_value(pod.clone()).unwrap());

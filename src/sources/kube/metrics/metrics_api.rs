@@ -10,9 +10,9 @@ use crate::sources::kube::wire::null;
 
 /// The metrics of one node or pod.
 #[derive(Deserialize)]
-pub(in crate::sources::kube) struct Measured<'a> {
+pub(in crate::sources::kube) struct MetricsItem<'a> {
     #[serde(borrow)]
-    pub metadata: Named<'a>,
+    pub metadata: MetricsMeta<'a>,
     #[serde(default)]
     pub timestamp: Option<Cow<'a, str>>,
     /// Set for nodes.
@@ -25,7 +25,7 @@ pub(in crate::sources::kube) struct Measured<'a> {
 
 /// The name and namespace of a node or pod.
 #[derive(Deserialize)]
-pub(in crate::sources::kube) struct Named<'a> {
+pub(in crate::sources::kube) struct MetricsMeta<'a> {
     #[serde(borrow)]
     pub name: Cow<'a, str>,
     #[serde(borrow, default)]
@@ -49,50 +49,54 @@ pub(in crate::sources::kube) struct Container<'a> {
 }
 
 /// The `items` array must begin within this many bytes.
-const LONGEST_HEAD: usize = 64 * 1024;
+const MAX_HEAD_BYTES: usize = 64 * 1024;
 
 /// Splits a streamed list into its items.
 #[derive(Default)]
-pub(super) struct Metrics {
+pub(super) struct MetricsParser {
     buffer: BytesMut,
-    place: Place,
+    position: ListPosition,
 }
 
 /// The part of the list that the next bytes belong to.
 #[derive(Clone, Copy, Default, PartialEq)]
-enum Place {
+enum ListPosition {
     #[default]
     Head,
     Items,
     Tail,
 }
 
-impl Metrics {
+impl MetricsParser {
     /// Consumes a chunk of the list and calls `visit` for each complete item.
     pub(in crate::sources::kube) fn feed(
         &mut self,
         part: &[u8],
-        take: &mut impl FnMut(Measured<'_>),
+        visit: &mut impl FnMut(MetricsItem<'_>),
     ) -> Result<(), serde_json::Error> {
         self.buffer.extend_from_slice(part);
-        if self.place == Place::Head {
+        if self.position == ListPosition::Head {
             self.find_items();
-            if self.place == Place::Head && self.buffer.len() > LONGEST_HEAD {
+            if self.position == ListPosition::Head && self.buffer.len() > MAX_HEAD_BYTES {
                 return self.end();
             }
         }
-        while self.place == Place::Items {
-            let between = |byte: &u8| byte.is_ascii_whitespace() || *byte == b',';
-            let skipped = self.buffer.iter().take_while(|byte| between(byte)).count();
+        while self.position == ListPosition::Items {
+            let is_separator = |byte: &u8| byte.is_ascii_whitespace() || *byte == b',';
+            let skipped = self
+                .buffer
+                .iter()
+                .take_while(|byte| is_separator(byte))
+                .count();
             self.buffer.advance(skipped);
             match self.buffer.first().copied() {
                 None => return Ok(()),
-                Some(b']') => self.place = Place::Tail,
-                Some(_) if !self.item(take)? => return Ok(()),
+                Some(b']') => self.position = ListPosition::Tail,
+                Some(_) if !self.item(visit)? => return Ok(()),
                 Some(_) => {}
             }
         }
-        if self.place == Place::Tail {
+        if self.position == ListPosition::Tail {
             self.buffer.clear();
         }
         Ok(())
@@ -102,7 +106,10 @@ impl Metrics {
     /// quotes would be escaped.
     fn find_items(&mut self) {
         const NAME: &[u8] = b"\"items\"";
-        let found = self.buffer.windows(NAME.len()).position(|at| at == NAME);
+        let found = self
+            .buffer
+            .windows(NAME.len())
+            .position(|window| window == NAME);
         let Some(at) = found else {
             return;
         };
@@ -113,32 +120,32 @@ impl Metrics {
             None => {}
             Some(b'[') => {
                 self.buffer.advance(at + NAME.len() + gap + 1);
-                self.place = Place::Items;
+                self.position = ListPosition::Items;
             }
             // `null`: the list is empty.
-            Some(_) => self.place = Place::Tail,
+            Some(_) => self.position = ListPosition::Tail,
         }
     }
 
     /// Passes the next item to `visit`. Returns whether the item was complete.
-    fn item(&mut self, take: &mut impl FnMut(Measured<'_>)) -> Result<bool, serde_json::Error> {
+    fn item(&mut self, visit: &mut impl FnMut(MetricsItem<'_>)) -> Result<bool, serde_json::Error> {
         let mut items = serde_json::Deserializer::from_slice(&self.buffer).into_iter();
         match items.next() {
             None => return Ok(false),
-            Some(Err(why)) if why.is_eof() => return Ok(false),
-            Some(item) => take(item?),
+            Some(Err(err)) if err.is_eof() => return Ok(false),
+            Some(item) => visit(item?),
         }
-        let taken = items.byte_offset();
-        self.buffer.advance(taken);
+        let consumed = items.byte_offset();
+        self.buffer.advance(consumed);
         Ok(true)
     }
 
     /// Signals the end of the input. Fails if the list is incomplete.
     pub(in crate::sources::kube) fn end(&self) -> Result<(), serde_json::Error> {
-        match self.place {
-            Place::Tail => Ok(()),
-            Place::Items => Err(serde_json::Error::custom("the list is truncated")),
-            Place::Head => Err(serde_json::Error::custom("not a metrics list")),
+        match self.position {
+            ListPosition::Tail => Ok(()),
+            ListPosition::Items => Err(serde_json::Error::custom("the list is truncated")),
+            ListPosition::Head => Err(serde_json::Error::custom("not a metrics list")),
         }
     }
 }
@@ -152,17 +159,20 @@ mod tests {
 
     fn names(list: &str, step: usize) -> Result<Vec<String>, serde_json::Error> {
         let mut found = Vec::new();
-        let mut metrics = Metrics::default();
+        let mut metrics = MetricsParser::default();
         for part in list.as_bytes().chunks(step) {
-            metrics.feed(part, &mut |one| {
-                found.push(format!("{}/{}", one.metadata.namespace, one.metadata.name));
+            metrics.feed(part, &mut |item| {
+                found.push(format!(
+                    "{}/{}",
+                    item.metadata.namespace, item.metadata.name
+                ));
             })?;
         }
         metrics.end().map(|()| found)
     }
 
     #[test]
-    fn items_are_the_same_however_the_bytes_arrive() {
+    fn items_do_not_depend_on_chunk_size() {
         for step in [1, 2, 3, 7, 50, 1000] {
             assert_eq!(names(LIST, step).unwrap(), ["ms/a ] , b", "/b"]);
             assert!(names(r#"{"items":[]}"#, step).unwrap().is_empty());
@@ -171,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_list_and_what_is_none_are_told() {
+    fn truncated_and_invalid_lists_are_errors() {
         for list in [
             &LIST[..LIST.len() / 2],
             "<html>",

@@ -10,7 +10,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::{
     client::{
-        health::{Health, gone, pause},
+        health::{Health, pause, wait_for_outage},
         http::{Getter, JSON, ReadError},
     },
     wire::null,
@@ -20,19 +20,19 @@ use crate::{
     inventory::{SourceId, SourceState, SourceStatus, Update},
 };
 use kubelet_summary::summary_update;
-use metrics_api::{Measured, Metrics, Usage};
+use metrics_api::{MetricsItem, MetricsParser, Usage};
 
-const METRICS_EVERY: Duration = Duration::from_secs(15);
+const MIN_METRICS_INTERVAL: Duration = Duration::from_secs(15);
 /// The poll interval grows by this much per pod, once that exceeds the minimum. Metrics for 10,000
 /// pods take much of 0.1 s of CPU time and change little.
-const A_POD: Duration = Duration::from_millis(3);
+const INTERVAL_PER_POD: Duration = Duration::from_millis(3);
 /// Upper limit of the poll interval, regardless of the number of pods.
-const METRICS_LEAST_OFTEN: Duration = Duration::from_secs(60);
-const FILL_EVERY: Duration = Duration::from_secs(60);
+const MAX_METRICS_INTERVAL: Duration = Duration::from_secs(60);
+const KUBELET_INTERVAL: Duration = Duration::from_secs(60);
 /// Delay after a failed poll.
-const TRY_AGAIN: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// Requests metadata only: a full node with its image list is about 20 kB.
-const NAMES: &str =
+const ACCEPT_METADATA: &str =
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 pub(super) const PATH: &str = "/apis/metrics.k8s.io/v1beta1";
 
@@ -44,59 +44,59 @@ pub(super) async fn metrics(
 ) {
     let mut last_live = None;
     let mut names = Interner::new();
-    let mut usual = METRICS_EVERY;
+    let mut interval = MIN_METRICS_INTERVAL;
     loop {
         let polled = tokio::select! {
-            why = gone(&mut health) => Err(ReadError::Transport(why)),
+            reason = wait_for_outage(&mut health) => Err(ReadError::Transport(reason)),
             polled = poll(&getter, &tx, &mut names) => polled,
         };
         let polled = polled.map(|pods| {
             let pods = u32::try_from(pods).unwrap_or(u32::MAX);
-            usual = A_POD
+            interval = INTERVAL_PER_POD
                 .saturating_mul(pods)
-                .clamp(METRICS_EVERY, METRICS_LEAST_OFTEN);
+                .clamp(MIN_METRICS_INTERVAL, MAX_METRICS_INTERVAL);
         });
         let advice = "request `get` and `list` permission on pods and nodes of metrics.k8s.io";
-        let (state, every) = judge(polled, &mut last_live, usual, advice);
-        if !say(&tx, SourceId::Metrics, state).await {
+        let (state, delay) = state_after_poll(polled, &mut last_live, interval, advice);
+        if !send_state(&tx, SourceId::Metrics, state).await {
             return;
         }
-        pause(&mut health, every).await;
+        pause(&mut health, delay).await;
     }
 }
 
 /// Reports why no usage data will arrive.
-pub(super) async fn none(tx: &mpsc::Sender<Update>, why: &str) {
+pub(super) async fn report_unavailable(tx: &mpsc::Sender<Update>, reason: &str) {
     let state = SourceState::Unreachable {
-        why: why.into(),
+        why: reason.into(),
         retry: None,
     };
     // A dropped receiver is not an error.
-    say(tx, SourceId::Metrics, state).await;
+    send_state(tx, SourceId::Metrics, state).await;
 }
 
 /// Returns the state of a metrics source after a poll, and the delay until the next poll.
-fn judge(
+fn state_after_poll(
     polled: Result<(), ReadError>,
     last_live: &mut Option<Time>,
-    every: Duration,
+    interval: Duration,
     advice: &str,
 ) -> (SourceState, Duration) {
     let now = Time::now();
-    let Err(why) = polled else {
+    let Err(err) = polled else {
         *last_live = Some(now);
-        return (SourceState::Live(now), every);
+        return (SourceState::Live(now), interval);
     };
-    let text: Text = why.to_string().into();
-    if let ReadError::Forbidden(..) = why {
+    let text: Text = err.to_string().into();
+    if let ReadError::Forbidden(..) = err {
         let advice = advice.into();
-        return (SourceState::Refused { why: text, advice }, every);
+        return (SourceState::Refused { why: text, advice }, interval);
     }
-    let again = match why {
-        ReadError::Busy(seconds) => Duration::from_secs(seconds).clamp(TRY_AGAIN, every),
-        _ => TRY_AGAIN,
+    let delay = match err {
+        ReadError::Busy(seconds) => Duration::from_secs(seconds).clamp(RETRY_DELAY, interval),
+        _ => RETRY_DELAY,
     };
-    let retry = now.checked_add(again).ok();
+    let retry = now.checked_add(delay).ok();
     let state = match *last_live {
         Some(since) => SourceState::Stale {
             since,
@@ -105,11 +105,11 @@ fn judge(
         },
         None => SourceState::Unreachable { why: text, retry },
     };
-    (state, again)
+    (state, delay)
 }
 
 /// Sends the state of a source. Returns whether the receiver still exists.
-async fn say(tx: &mpsc::Sender<Update>, source: SourceId, state: SourceState) -> bool {
+async fn send_state(tx: &mpsc::Sender<Update>, source: SourceId, state: SourceState) -> bool {
     let status = SourceStatus {
         state,
         ..SourceStatus::default()
@@ -124,39 +124,39 @@ async fn poll(
     names: &mut Interner,
 ) -> Result<usize, ReadError> {
     let mut nodes = Vec::new();
-    measure(getter, "nodes", |one| nodes.push(node_usage(one, names))).await?;
+    stream_metrics(getter, "nodes", |item| nodes.push(node_usage(item, names))).await?;
     let mut pods = Vec::new();
-    measure(getter, "pods", |one| pods.push(pod_usage(one, names))).await?;
-    in_order(&mut pods);
+    stream_metrics(getter, "pods", |item| pods.push(pod_usage(item, names))).await?;
+    sort_by_pod(&mut pods);
     names.sweep();
-    let gone = |_| ReadError::Transport("the update channel is closed".into());
-    tx.send(Update::NodeUsage(nodes)).await.map_err(gone)?;
+    let closed = |_| ReadError::Transport("the update channel is closed".into());
+    tx.send(Update::NodeUsage(nodes)).await.map_err(closed)?;
     let count = pods.len();
-    tx.send(Update::PodUsage(pods)).await.map_err(gone)?;
+    tx.send(Update::PodUsage(pods)).await.map_err(closed)?;
     Ok(count)
 }
 
 /// Streams the metrics of nodes or pods and calls `visit` for each item.
-async fn measure(
+async fn stream_metrics(
     getter: &Getter,
-    what: &str,
-    mut take: impl FnMut(Measured<'_>),
+    resource: &str,
+    mut visit: impl FnMut(MetricsItem<'_>),
 ) -> Result<(), ReadError> {
-    let unreadable = |why: serde_json::Error| ReadError::Unreadable(why.to_string().into());
-    let mut list = Metrics::default();
+    let unreadable = |err: serde_json::Error| ReadError::Unreadable(err.to_string().into());
+    let mut list = MetricsParser::default();
     getter
-        .parts(&format!("{PATH}/{what}"), JSON, |part| {
-            list.feed(part, &mut take).map_err(unreadable)
+        .get_chunks(&format!("{PATH}/{resource}"), JSON, |part| {
+            list.feed(part, &mut visit).map_err(unreadable)
         })
         .await?;
     list.end().map_err(unreadable)
 }
 
 fn read<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, ReadError> {
-    serde_json::from_slice(body).map_err(|why| ReadError::Unreadable(why.to_string().into()))
+    serde_json::from_slice(body).map_err(|err| ReadError::Unreadable(err.to_string().into()))
 }
 
-fn node_usage(node: Measured<'_>, names: &mut Interner) -> NodeUsage {
+fn node_usage(node: MetricsItem<'_>, names: &mut Interner) -> NodeUsage {
     let usage = node.usage.unwrap_or_default();
     NodeUsage {
         node: names.text(&node.metadata.name),
@@ -166,19 +166,23 @@ fn node_usage(node: Measured<'_>, names: &mut Interner) -> NodeUsage {
     }
 }
 
-fn pod_usage(pod: Measured<'_>, names: &mut Interner) -> PodUsage {
+fn pod_usage(pod: MetricsItem<'_>, names: &mut Interner) -> PodUsage {
     let key = Key {
         namespace: names.text(&pod.metadata.namespace),
         name: Text::from(&*pod.metadata.name),
     };
-    let sum =
-        |of: fn(&Usage<'_>) -> Quantity| pod.containers.iter().map(|one| of(&one.usage)).sum();
+    let sum = |field: fn(&Usage<'_>) -> Quantity| {
+        pod.containers
+            .iter()
+            .map(|container| field(&container.usage))
+            .sum()
+    };
     let cpu = sum(|usage| amount(&usage.cpu));
     PodUsage::new(key, cpu, sum(|usage| amount(&usage.memory)))
 }
 
 /// Sorts into the order of the store, so that comparing and merging take a single pass.
-fn in_order(pods: &mut [PodUsage]) {
+fn sort_by_pod(pods: &mut [PodUsage]) {
     pods.sort_unstable_by(|a, b| a.pod.cmp(&b.pod));
 }
 
@@ -192,29 +196,29 @@ pub(crate) fn usage_updates(body: &[u8]) -> Result<Option<Update>, String> {
         #[serde(borrow)]
         kind: Cow<'a, str>,
     }
-    let words = |why: ReadError| why.to_string();
-    let head: Head<'_> = read(body).map_err(words)?;
+    let to_message = |err: ReadError| err.to_string();
+    let head: Head<'_> = read(body).map_err(to_message)?;
     let mut names = Interner::new();
     Ok(match &*head.kind {
         "NodeMetricsList" => {
-            let rows = all(body, |one| node_usage(one, &mut names))?;
+            let rows = parse_all(body, |item| node_usage(item, &mut names))?;
             Some(Update::NodeUsage(rows))
         }
         "PodMetricsList" => {
-            let mut rows = all(body, |one| pod_usage(one, &mut names))?;
-            in_order(&mut rows);
+            let mut rows = parse_all(body, |item| pod_usage(item, &mut names))?;
+            sort_by_pod(&mut rows);
             Some(Update::PodUsage(rows))
         }
         _ => None,
     })
 }
 
-fn all<T>(body: &[u8], mut row: impl FnMut(Measured<'_>) -> T) -> Result<Vec<T>, String> {
+fn parse_all<T>(body: &[u8], mut row: impl FnMut(MetricsItem<'_>) -> T) -> Result<Vec<T>, String> {
     let mut rows = Vec::new();
-    let mut list = Metrics::default();
-    list.feed(body, &mut |one| rows.push(row(one)))
+    let mut list = MetricsParser::default();
+    list.feed(body, &mut |item| rows.push(row(item)))
         .and_then(|()| list.end())
-        .map_err(|why| why.to_string())?;
+        .map_err(|err| err.to_string())?;
     Ok(rows)
 }
 
@@ -231,44 +235,44 @@ pub(super) async fn kubelets(
     let mut last_live = None;
     loop {
         let polled = tokio::select! {
-            why = gone(&mut health) => Err(ReadError::Transport(why)),
-            polled = fill(&getter, &tx) => polled,
+            reason = wait_for_outage(&mut health) => Err(ReadError::Transport(reason)),
+            polled = poll_kubelets(&getter, &tx) => polled,
         };
         let advice = "request `get` permission on nodes/proxy to see volume usage";
-        let (state, every) = judge(polled, &mut last_live, FILL_EVERY, advice);
-        if !say(&tx, SourceId::Kubelets, state).await {
+        let (state, delay) = state_after_poll(polled, &mut last_live, KUBELET_INTERVAL, advice);
+        if !send_state(&tx, SourceId::Kubelets, state).await {
             return;
         }
-        pause(&mut health, every).await;
+        pause(&mut health, delay).await;
     }
 }
 
 /// A list of which only the object names are decoded.
 #[derive(Deserialize)]
-struct Names {
+struct NameList {
     #[serde(default, deserialize_with = "null")]
-    items: Vec<Item>,
+    items: Vec<NameListItem>,
 }
 
 #[derive(Deserialize)]
-struct Item {
-    metadata: OwnName,
+struct NameListItem {
+    metadata: NameOnlyMeta,
 }
 
 #[derive(Deserialize)]
-struct OwnName {
+struct NameOnlyMeta {
     name: String,
 }
 
-async fn fill(getter: &Getter, tx: &mpsc::Sender<Update>) -> Result<(), ReadError> {
-    let (_, body) = getter.get("/api/v1/nodes", NAMES).await?;
-    let nodes: Names = read(&body)?;
+async fn poll_kubelets(getter: &Getter, tx: &mpsc::Sender<Update>) -> Result<(), ReadError> {
+    let (_, body) = getter.get("/api/v1/nodes", ACCEPT_METADATA).await?;
+    let nodes: NameList = read(&body)?;
     drop(body);
     for node in nodes.items {
         let path = format!("/api/v1/nodes/{}/proxy/stats/summary", node.metadata.name);
         let body = match getter.get(&path, JSON).await {
             Ok((_, body)) => body,
-            Err(why @ (ReadError::Forbidden(..) | ReadError::Unauthorized(_))) => return Err(why),
+            Err(err @ (ReadError::Forbidden(..) | ReadError::Unauthorized(_))) => return Err(err),
             // One unresponsive kubelet must not hide the others.
             Err(_) => continue,
         };
@@ -290,10 +294,10 @@ mod tests {
     fn usage_of_nodes_and_pods_is_read() {
         let mut names = Interner::new();
         let nodes = br#"{"kind":"NodeMetricsList","items":[{"metadata":{"name":"a","creationTimestamp":null},"timestamp":"2025-01-01T00:00:00Z","window":"10s","usage":{"cpu":"1500m","memory":"2Gi"}}]}"#;
-        let found = all(nodes, |one| node_usage(one, &mut names)).unwrap();
+        let found = parse_all(nodes, |item| node_usage(item, &mut names)).unwrap();
         assert_eq!((found[0].cpu.milli(), found[0].at.is_some()), (1500, true));
         let pods = br#"{"items":[{"metadata":{"name":"p\u002d0","namespace":"media"},"timestamp":null,"containers":[{"name":"app","usage":{"cpu":"4m","memory":"1Mi"}},{"name":"side","usage":{}}]},{"metadata":{"name":"q","namespace":"media"},"containers":null}]}"#;
-        let found = all(pods, |one| pod_usage(one, &mut names)).unwrap();
+        let found = parse_all(pods, |item| pod_usage(item, &mut names)).unwrap();
         assert_eq!(found[0].pod, Key::new("media", "p-0"));
         let amounts = (found[0].cpu().milli(), found[0].memory().value());
         assert_eq!(amounts, (4, 1 << 20));

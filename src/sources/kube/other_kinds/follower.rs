@@ -28,8 +28,8 @@ use crate::{
     sources::kube::{
         client::{
             health,
-            http::{ANSWER_TIMEOUT, ReadError},
-            kubeconfig::chain,
+            http::{RESPONSE_TIMEOUT, ReadError},
+            kubeconfig::error_chain,
         },
         decode::crd::Json,
         translate::Translator,
@@ -37,26 +37,26 @@ use crate::{
 };
 
 /// Interval between lists of a kind that has no objects.
-const EMPTY_AGAIN: Duration = Duration::from_secs(60);
+const EMPTY_RELIST_INTERVAL: Duration = Duration::from_secs(60);
 /// Interval between polls of a kind that has no open watch.
-const POLL_AGAIN: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// Delay before retrying a list that was forbidden or too large.
-const REFUSED_AGAIN: Duration = Duration::from_secs(600);
+const REFUSED_RETRY_DELAY: Duration = Duration::from_secs(600);
 /// Server-side timeout of a long-running watch, in seconds.
 const WATCH_SECONDS: u64 = 290;
 /// A watch that ends sooner than this is not reopened immediately.
-const STEADY: Duration = Duration::from_secs(5);
+const MIN_WATCH_DURATION: Duration = Duration::from_secs(5);
 /// Unused interned strings are freed after this many changes.
 const SWEEP_EVERY: usize = 2_000;
 
-pub(super) struct Follower {
+pub(super) struct KindWatcher {
     shared: Arc<OtherKinds>,
     kind: ApiKind,
-    sent: Mutex<Sent>,
+    sent: Mutex<SentState>,
 }
 
 /// The state last sent to the inventory.
-struct Sent {
+struct SentState {
     state: ReadState,
     /// Hash and length of each object's JSON.
     objects: BTreeMap<Key, (u64, usize)>,
@@ -78,9 +78,9 @@ fn key_of(object: &Value) -> Key {
     )
 }
 
-impl Follower {
+impl KindWatcher {
     pub(super) fn new(shared: Arc<OtherKinds>, kind: ApiKind) -> Self {
-        let sent = Sent {
+        let sent = SentState {
             state: ReadState::Loading,
             objects: BTreeMap::new(),
             since_sweep: 0,
@@ -97,11 +97,11 @@ impl Follower {
         let mut health = self.shared.health.clone();
         while !self.shared.tx.is_closed() {
             let wait = match self.list().await {
-                Ok(version) => self.keep_up(version).await,
+                Ok(version) => self.watch_loop(version).await,
                 Err(ListError::Read(ReadError::Busy(seconds))) => {
                     Duration::from_secs(seconds.clamp(1, 60))
                 }
-                Err(why) => self.give_up(why).await,
+                Err(err) => self.report_list_error(err).await,
             };
             // Add jitter so that the kinds do not all send requests in the same second.
             let wait = wait.mul_f64(1.0 - fastrand::f64() / 4.0);
@@ -112,20 +112,30 @@ impl Follower {
     }
 
     /// Returns the changes that remove all objects of this kind from the inventory.
-    pub(super) async fn forget_all(&self) -> Vec<Change> {
+    pub(super) async fn remove_all(&self) -> Vec<Change> {
         let objects = std::mem::take(&mut self.sent.lock().await.objects);
-        objects.into_keys().map(|key| self.gone(key)).collect()
+        objects.into_keys().map(|key| self.deletion(key)).collect()
     }
 
     /// Reports a failed list and returns the delay until the next attempt.
-    async fn give_up(&self, why: ListError) -> Duration {
-        let (state, wait, mut changes) = match why {
-            ListError::TooLarge => (ReadState::TooLarge, REFUSED_AGAIN, self.forget_all().await),
-            ListError::Read(ReadError::Forbidden(..)) => {
-                (ReadState::Forbidden, REFUSED_AGAIN, self.forget_all().await)
-            }
+    async fn report_list_error(&self, err: ListError) -> Duration {
+        let (state, wait, mut changes) = match err {
+            ListError::TooLarge => (
+                ReadState::TooLarge,
+                REFUSED_RETRY_DELAY,
+                self.remove_all().await,
+            ),
+            ListError::Read(ReadError::Forbidden(..)) => (
+                ReadState::Forbidden,
+                REFUSED_RETRY_DELAY,
+                self.remove_all().await,
+            ),
             // Keep the objects that were read earlier.
-            ListError::Read(why) => (ReadState::Failed(why.to_string()), POLL_AGAIN, Vec::new()),
+            ListError::Read(err) => (
+                ReadState::Failed(err.to_string()),
+                POLL_INTERVAL,
+                Vec::new(),
+            ),
         };
         changes.extend(self.set_state(&mut *self.sent.lock().await, state));
         self.shared.send(changes).await;
@@ -146,7 +156,7 @@ impl Follower {
             changes.extend(self.put(&mut sent, object));
         }
         sent.objects.retain(|key, _| !missing.contains(key));
-        changes.extend(missing.into_iter().map(|key| self.gone(key)));
+        changes.extend(missing.into_iter().map(|key| self.deletion(key)));
         changes.extend(self.set_state(&mut sent, ReadState::Listed));
         self.shared.send(changes).await;
         Ok(list.version)
@@ -154,28 +164,32 @@ impl Follower {
 
     /// Watches until the watch fails or is no longer needed, and returns the delay until the next
     /// list.
-    async fn keep_up(&self, mut version: String) -> Duration {
+    async fn watch_loop(&self, mut version: String) -> Duration {
         let is_essential = selection::is_essential(&self.kind);
         let mut health = self.shared.health.clone();
         while !self.shared.tx.is_closed() {
             if !is_essential && self.sent.lock().await.objects.is_empty() {
-                return EMPTY_AGAIN;
+                return EMPTY_RELIST_INTERVAL;
             }
-            let begun = Instant::now();
+            let started = Instant::now();
             let slot = (!is_essential).then(|| self.shared.watches.try_acquire());
             let watched = if let Some(Err(_)) = slot {
-                health::pause(&mut health, POLL_AGAIN.mul_f64(1.0 - fastrand::f64() / 4.0)).await;
+                health::pause(
+                    &mut health,
+                    POLL_INTERVAL.mul_f64(1.0 - fastrand::f64() / 4.0),
+                )
+                .await;
                 let _turn = self.shared.requests.acquire().await;
                 self.watch(&mut version, 1).await
             } else {
                 let seconds = WATCH_SECONDS + fastrand::u64(0..60);
                 tokio::select! {
                     watched = self.watch(&mut version, seconds) => watched,
-                    _ = health::gone(&mut health) => return Duration::ZERO,
+                    _ = health::wait_for_outage(&mut health) => return Duration::ZERO,
                 }
             };
-            if begun.elapsed() < STEADY {
-                return POLL_AGAIN;
+            if started.elapsed() < MIN_WATCH_DURATION {
+                return POLL_INTERVAL;
             }
             if watched.is_err() {
                 break;
@@ -192,13 +206,13 @@ impl Follower {
             .open(&path, requests::accept(&self.kind))
             .await?;
         let mut body = response.into_body();
-        let deadline = Instant::now() + Duration::from_secs(seconds) + ANSWER_TIMEOUT;
+        let deadline = Instant::now() + Duration::from_secs(seconds) + RESPONSE_TIMEOUT;
         let mut buffer = Vec::new();
         loop {
             let part = tokio::time::timeout_at(deadline, body.frame()).await;
             let part = part.map_err(|_| ReadError::Transport("the watch did not end".into()))?;
             let Some(part) = part else { return Ok(()) };
-            let part = part.map_err(|why| ReadError::Transport(chain(&why).into()))?;
+            let part = part.map_err(|err| ReadError::Transport(error_chain(&err).into()))?;
             buffer.extend_from_slice(&part.into_data().unwrap_or_default());
             if let Some(end) = memchr::memrchr(b'\n', &buffer) {
                 let rest = buffer.split_off(end + 1);
@@ -224,7 +238,7 @@ impl Follower {
                 "BOOKMARK" => {}
                 "DELETED" => {
                     sent.objects.remove(&key_of(&object));
-                    changes.push(self.gone(key_of(&object)));
+                    changes.push(self.deletion(key_of(&object)));
                 }
                 _ => {
                     slim(&self.kind, &mut object);
@@ -245,15 +259,15 @@ impl Follower {
     }
 
     /// Returns the change for a slimmed object, or `None` if none of the retained fields changed.
-    fn put(&self, sent: &mut Sent, mut object: Value) -> Option<Change> {
+    fn put(&self, sent: &mut SentState, mut object: Value) -> Option<Change> {
         let version = object
             .pointer_mut("/metadata/resourceVersion")
             .map(Value::take);
         let text = object.to_string();
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);
-        let mark = (hasher.finish(), text.len());
-        if sent.objects.get(&key_of(&object)) == Some(&mark) {
+        let fingerprint = (hasher.finish(), text.len());
+        if sent.objects.get(&key_of(&object)) == Some(&fingerprint) {
             return None;
         }
         let translator = &self.shared.translator;
@@ -269,7 +283,11 @@ impl Follower {
         if selection::is_metadata_only(&self.kind) {
             custom.body = Value::Null;
         }
-        if sent.objects.insert(custom.meta.key.clone(), mark).is_some() {
+        if sent
+            .objects
+            .insert(custom.meta.key.clone(), fingerprint)
+            .is_some()
+        {
             sent.since_sweep += 1;
         }
         if sent.since_sweep > SWEEP_EVERY {
@@ -279,11 +297,11 @@ impl Follower {
         Some(Change::Put(Object::Custom(Arc::new(custom))))
     }
 
-    fn gone(&self, key: Key) -> Change {
+    fn deletion(&self, key: Key) -> Change {
         Change::GoneCustom(self.kind.name.clone(), key)
     }
 
-    fn set_state(&self, sent: &mut Sent, state: ReadState) -> Option<Change> {
+    fn set_state(&self, sent: &mut SentState, state: ReadState) -> Option<Change> {
         let change = (sent.state != state).then(|| record(&self.kind, &state));
         sent.state = state;
         change

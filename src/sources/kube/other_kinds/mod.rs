@@ -29,19 +29,19 @@ use crate::{
     domain::{ApiKind, KIND_RECORD, Object, ReadState, Text},
     inventory::{Change, Update},
 };
-use follower::Follower;
+use follower::KindWatcher;
 
 pub(crate) use on_demand::FetchError;
 pub(super) use slim::without_secrets;
 
 /// Maximum number of concurrent lists and short watches.
-const MOST_REQUESTS: usize = 8;
+const MAX_REQUESTS: usize = 8;
 /// Maximum number of long-running watches, not counting those of essential kinds.
-const MOST_WATCHES: usize = 24;
+const MAX_WATCHES: usize = 24;
 /// Interval between discovery runs.
-const DISCOVER_EVERY: Duration = Duration::from_secs(60);
+const DISCOVERY_INTERVAL: Duration = Duration::from_secs(60);
 /// Delay before discovery is repeated after a failure or after an APIService changed.
-const DISCOVER_SOON: Duration = Duration::from_secs(2);
+const REDISCOVERY_DELAY: Duration = Duration::from_secs(2);
 
 /// State shared by the kind watchers of one cluster.
 pub(super) struct OtherKinds {
@@ -56,9 +56,9 @@ pub(super) struct OtherKinds {
 }
 
 /// A kind that was reported to the inventory.
-struct Known {
+struct RegisteredKind {
     kind: ApiKind,
-    follower: Option<(Arc<Follower>, AbortHandle)>,
+    watcher: Option<(Arc<KindWatcher>, AbortHandle)>,
 }
 
 /// Returns the placeholder that represents all other kinds until discovery completes.
@@ -73,7 +73,7 @@ fn record(kind: &ApiKind, state: &ReadState) -> Change {
     Change::Put(Object::Custom(Arc::new(kind.record(state))))
 }
 
-fn forget(kind: &ApiKind) -> Change {
+fn remove_record(kind: &ApiKind) -> Change {
     Change::GoneCustom(KIND_RECORD.into(), kind.record_key())
 }
 
@@ -89,8 +89,8 @@ impl OtherKinds {
             tx,
             health,
             translator,
-            requests: Semaphore::new(MOST_REQUESTS),
-            watches: Semaphore::new(MOST_WATCHES),
+            requests: Semaphore::new(MAX_REQUESTS),
+            watches: Semaphore::new(MAX_WATCHES),
             apis_changed: Notify::new(),
         })
     }
@@ -106,17 +106,17 @@ impl OtherKinds {
     pub(super) async fn run(self: Arc<Self>, served: Arc<RwLock<Served>>, discovered: Arc<Notify>) {
         let mut health = self.health.clone();
         let mut tasks = JoinSet::new();
-        let mut known = BTreeMap::new();
+        let mut registered = BTreeMap::new();
         let mut is_first = true;
         while !self.tx.is_closed() {
             let found = match discover_all(&self.getter).await {
                 Ok(found) => found,
-                Err(why) => {
+                Err(err) => {
                     if std::mem::take(&mut is_first) {
-                        let failed = ReadState::Failed(format!("discovery: {why}"));
+                        let failed = ReadState::Failed(format!("discovery: {err}"));
                         self.send(vec![record(&undiscovered(), &failed)]).await;
                     }
-                    health::pause(&mut health, DISCOVER_SOON).await;
+                    health::pause(&mut health, REDISCOVERY_DELAY).await;
                     continue;
                 }
             };
@@ -124,11 +124,11 @@ impl OtherKinds {
             let kinds = found.kinds.clone();
             *served.write().await = found;
             discovered.notify_waiters();
-            self.reconcile(&mut known, kinds, &mut tasks).await;
+            self.reconcile(&mut registered, kinds, &mut tasks).await;
             while tasks.try_join_next().is_some() {}
             tokio::select! {
-                () = health::pause(&mut health, DISCOVER_EVERY) => {}
-                () = self.apis_changed.notified() => tokio::time::sleep(DISCOVER_SOON).await,
+                () = health::pause(&mut health, DISCOVERY_INTERVAL) => {}
+                () = self.apis_changed.notified() => tokio::time::sleep(REDISCOVERY_DELAY).await,
             }
         }
     }
@@ -137,40 +137,40 @@ impl OtherKinds {
     /// ones.
     async fn reconcile(
         self: &Arc<Self>,
-        known: &mut BTreeMap<Text, Known>,
+        registered: &mut BTreeMap<Text, RegisteredKind>,
         kinds: Vec<ApiKind>,
         tasks: &mut JoinSet<()>,
     ) {
         let mut changes = Vec::new();
-        if known.is_empty() {
-            changes.push(forget(&undiscovered()));
+        if registered.is_empty() {
+            changes.push(remove_record(&undiscovered()));
         }
-        let gone: BTreeMap<_, _>;
-        (*known, gone) = std::mem::take(known)
+        let removed: BTreeMap<_, _>;
+        (*registered, removed) = std::mem::take(registered)
             .into_iter()
             .partition(|(_, old)| kinds.contains(&old.kind));
-        for old in gone.into_values() {
-            if let Some((follower, task)) = old.follower {
+        for old in removed.into_values() {
+            if let Some((watcher, task)) = old.watcher {
                 task.abort();
-                changes.extend(follower.forget_all().await);
+                changes.extend(watcher.remove_all().await);
             }
-            changes.push(forget(&old.kind));
+            changes.push(remove_record(&old.kind));
         }
-        let is_new = |kind: &ApiKind| !known.contains_key(&kind.name);
+        let is_new = |kind: &ApiKind| !registered.contains_key(&kind.name);
         let mut new: Vec<_> = kinds.into_iter().filter(is_new).collect();
         // Permits are granted in request order, so start the essential kinds first.
         new.sort_by_key(|kind| !selection::is_essential(kind));
         changes.extend(
             new.iter()
-                .map(|kind| record(kind, &selection::first_state(kind))),
+                .map(|kind| record(kind, &selection::initial_state(kind))),
         );
         self.send(changes).await;
         for kind in new {
-            let follower = (selection::first_state(&kind) == ReadState::Loading).then(|| {
-                let follower = Arc::new(Follower::new(self.clone(), kind.clone()));
-                (follower.clone(), tasks.spawn(follower.run()))
+            let watcher = (selection::initial_state(&kind) == ReadState::Loading).then(|| {
+                let watcher = Arc::new(KindWatcher::new(self.clone(), kind.clone()));
+                (watcher.clone(), tasks.spawn(watcher.run()))
             });
-            known.insert(kind.name.clone(), Known { kind, follower });
+            registered.insert(kind.name.clone(), RegisteredKind { kind, watcher });
         }
     }
 

@@ -12,8 +12,8 @@ use crate::{
     domain::{ApiKind, Custom, Kind, Object},
     sources::kube::{
         KubeReader,
-        client::http::{ReadError, url_text},
-        decode::{self, Form},
+        client::http::{ReadError, url_encode},
+        decode::{self, BodyEncoding},
         translate::Translator,
     },
 };
@@ -24,8 +24,8 @@ use crate::{
 pub(crate) struct FetchError(#[from] ListError);
 
 impl From<ReadError> for FetchError {
-    fn from(why: ReadError) -> Self {
-        Self(why.into())
+    fn from(err: ReadError) -> Self {
+        Self(err.into())
     }
 }
 
@@ -42,15 +42,15 @@ impl KubeReader {
         namespace: &str,
         name: &str,
     ) -> Result<Option<Object>, FetchError> {
-        let path = format!("{}/{}", kind.path(&url_text(namespace)), url_text(name));
+        let path = format!("{}/{}", kind.path(&url_encode(namespace)), url_encode(name));
         let body = match self.getter.get(&path, requests::accept(kind)).await {
             Ok((_, body)) => body,
             Err(ReadError::NotFound(_)) => return Ok(None),
-            Err(why) => return Err(why.into()),
+            Err(err) => return Err(err.into()),
         };
         let mut translator = Translator::default();
         if let Some(known) = Kind::parse(&kind.name) {
-            let object = decode::object(&mut translator, known, Form::Json, &body);
+            let object = decode::object(&mut translator, known, BodyEncoding::Json, &body);
             return Ok(Some(object.map_err(ReadError::from)?));
         }
         let mut object: Value = serde_json::from_slice(&body).map_err(unreadable)?;
@@ -67,7 +67,7 @@ impl KubeReader {
         kind: &ApiKind,
         name: &str,
     ) -> Result<Vec<String>, FetchError> {
-        let query = format!("&fieldSelector=metadata.name%3D{}", url_text(name));
+        let query = format!("&fieldSelector=metadata.name%3D{}", url_encode(name));
         let list = requests::list(&self.getter, kind, &query).await?;
         let namespace = |text: &String| {
             let object: Value = serde_json::from_str(text).ok()?;

@@ -7,13 +7,13 @@ use super::{selection, slim::slim};
 use crate::{
     domain::ApiKind,
     sources::kube::{
-        client::http::{Getter, JSON, ReadError, url_text},
+        client::http::{Getter, JSON, ReadError, url_encode},
         wire::{self, WireError},
     },
 };
 
 /// Number of objects per page.
-const PAGE: usize = 250;
+const PAGE_SIZE: usize = 250;
 const METADATA: &str =
     "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 const METADATA_LIST: &str =
@@ -83,8 +83,8 @@ pub(super) fn accept(kind: &ApiKind) -> &'static str {
     }
 }
 
-pub(super) fn unreadable(why: serde_json::Error) -> ReadError {
-    WireError::from(why).into()
+pub(super) fn unreadable(err: serde_json::Error) -> ReadError {
+    WireError::from(err).into()
 }
 
 /// Lists a kind in all namespaces. `query` is empty or begins with `&`.
@@ -95,7 +95,7 @@ pub(super) async fn list(getter: &Getter, kind: &ApiKind, query: &str) -> Result
         JSON
     };
     let first = format!(
-        "{}?limit={PAGE}{}{query}",
+        "{}?limit={PAGE_SIZE}{}{query}",
         kind.path(""),
         selection::filter(kind)
     );
@@ -122,7 +122,7 @@ pub(super) async fn list(getter: &Getter, kind: &ApiKind, query: &str) -> Result
             let version = page.metadata.resource_version;
             return Ok(List { objects, version });
         }
-        path = format!("{first}&continue={}", url_text(&page.metadata.next));
+        path = format!("{first}&continue={}", url_encode(&page.metadata.next));
     }
 }
 
@@ -131,7 +131,7 @@ pub(super) fn watch_path(kind: &ApiKind, version: &str, seconds: u64) -> String 
     format!(
         "{}?watch=1&allowWatchBookmarks=true&resourceVersion={}&timeoutSeconds={seconds}{}",
         kind.path(""),
-        url_text(version),
+        url_encode(version),
         selection::filter(kind),
     )
 }

@@ -103,8 +103,8 @@ pub(super) fn filter(kind: &ApiKind) -> &'static str {
 
 /// Returns [`ReadState::Loading`] for a kind that this module should watch, or else the reason why
 /// not.
-pub(super) fn first_state(kind: &ApiKind) -> ReadState {
-    let why = if Kind::parse(&kind.name).is_some() {
+pub(super) fn initial_state(kind: &ApiKind) -> ReadState {
+    let reason = if Kind::parse(&kind.name).is_some() {
         return ReadState::Core;
     } else if !kind.listable {
         "it cannot be listed"
@@ -121,7 +121,7 @@ pub(super) fn first_state(kind: &ApiKind) -> ReadState {
     } else {
         return ReadState::Loading;
     };
-    ReadState::NotWatched(why.into())
+    ReadState::NotWatched(reason.into())
 }
 
 #[cfg(test)]
@@ -129,8 +129,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kinds_with_a_status_are_followed_unless_they_are_bulky_or_secret() {
-        for (name, group, has_status, is_followed) in [
+    fn kinds_with_a_status_are_watched_unless_bulky_or_secret() {
+        for (name, group, has_status, is_watched) in [
             ("HTTPRoute", "gateway.networking.k8s.io", true, true),
             ("ServiceAccount", "", false, true),
             ("Backup.longhorn.io", "longhorn.io", true, true),
@@ -157,8 +157,8 @@ mod tests {
                 ..ApiKind::guessed(name, group)
             };
             assert_eq!(
-                first_state(&kind) == ReadState::Loading,
-                is_followed,
+                initial_state(&kind) == ReadState::Loading,
+                is_watched,
                 "{name}"
             );
         }

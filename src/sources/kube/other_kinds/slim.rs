@@ -5,11 +5,11 @@ use serde_json::Value;
 use super::selection;
 use crate::{
     domain::ApiKind,
-    sources::mask::{mask_by_field_name, tidy},
+    sources::mask::{mask_by_field_name, sanitize},
 };
 
 /// Maximum bytes of JSON kept for `spec`, and for `status` not counting its conditions.
-const LARGEST_PART: usize = 8 << 10;
+const MAX_PART_BYTES: usize = 8 << 10;
 /// Fields that are of no use to diagnosis, at any depth: certificates, and Helm values as text.
 const UNUSED: [&str; 3] = ["caBundle", "valuesContent", "openAPIV3Schema"];
 
@@ -27,7 +27,7 @@ pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Val
         fields.insert("apiVersion".into(), kind.api_version().into());
         fields.insert("kind".into(), kind.kind.as_str().into());
     }
-    tidy(object);
+    sanitize(object);
     mask_by_field_name(object);
 }
 
@@ -82,7 +82,7 @@ fn shrink(part: &mut Value) {
     let mut kept = 0;
     for (size, name) in sizes {
         kept += size;
-        if kept > LARGEST_PART {
+        if kept > MAX_PART_BYTES {
             fields.shift_remove(&name);
         }
     }
@@ -100,8 +100,8 @@ mod tests {
     }
 
     #[test]
-    fn large_fields_go_and_conditions_stay() {
-        let long = "x".repeat(LARGEST_PART);
+    fn drops_large_fields_and_keeps_conditions() {
+        let long = "x".repeat(MAX_PART_BYTES);
         let object = json!({
             "spec": {"install": long, "replaces": "a.v1", "hook": {"caBundle": "AAAA"}},
             "status": {"phase": "Failed", "conditions": [{"message": long}]},
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_go_and_references_to_them_stay() {
+    fn masks_secrets_and_keeps_references_to_them() {
         let reference = json!({"name": "vault-token", "key": "token"});
         let object = json!({
             "spec": {

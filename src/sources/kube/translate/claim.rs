@@ -1,6 +1,6 @@
 //! Translates PVCs and PVs.
 
-use super::{Translator, meta::conditions, moment, wire};
+use super::{Translator, meta::conditions, timestamp, wire};
 use crate::domain::{Backend, Claim, ClaimSource, Key, Volume};
 
 impl Translator {
@@ -38,7 +38,7 @@ impl Translator {
                 status
                     .allocated_resource_statuses
                     .get("storage")
-                    .map_or("", |word| word),
+                    .map_or("", |value| value),
             ),
         }
     }
@@ -102,7 +102,7 @@ impl Translator {
             phase: self.text(&status.phase),
             reason: self.text(&status.reason),
             message: self.text(&status.message),
-            phase_since: moment(status.last_phase_transition_time),
+            phase_since: timestamp(status.last_phase_transition_time),
             mount_options: self.texts(&spec.mount_options),
         }
     }

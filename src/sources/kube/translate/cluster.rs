@@ -56,7 +56,7 @@ impl Translator {
 
     /// Translates a ConfigMap or Secret from a dump. Keeps the keys and drops all values except a
     /// Velero resource policy.
-    pub(crate) fn keyed_object(&mut self, wire: wire::Keyed) -> ConfigObject {
+    pub(crate) fn keyed_object(&mut self, wire: wire::ConfigKeys) -> ConfigObject {
         let keys = wire
             .data
             .keys()

@@ -1,6 +1,6 @@
 //! Translates events of both API groups.
 
-use super::{Translator, moment, wire};
+use super::{Translator, timestamp, wire};
 use crate::domain::{Event, Key, Time};
 
 /// The prefix that client-go adds to the latest message when it combines similar events.
@@ -15,12 +15,12 @@ impl Translator {
             &source.component
         };
         let times = EventTimes {
-            first: moment(wire.first_timestamp),
-            last: moment(wire.last_timestamp),
-            at: moment(wire.event_time),
+            first: timestamp(wire.first_timestamp),
+            last: timestamp(wire.last_timestamp),
+            at: timestamp(wire.event_time),
             series: wire
                 .series
-                .map(|series| (series.count, moment(series.last_observed_time))),
+                .map(|series| (series.count, timestamp(series.last_observed_time))),
             count: wire.count,
         };
         let about = wire.involved_object.unwrap_or_default();
@@ -42,12 +42,12 @@ impl Translator {
             wire.reporting_controller
         };
         let times = EventTimes {
-            first: moment(wire.deprecated_first_timestamp),
-            last: moment(wire.deprecated_last_timestamp),
-            at: moment(wire.event_time),
+            first: timestamp(wire.deprecated_first_timestamp),
+            last: timestamp(wire.deprecated_last_timestamp),
+            at: timestamp(wire.event_time),
             series: wire
                 .series
-                .map(|series| (series.count, moment(series.last_observed_time))),
+                .map(|series| (series.count, timestamp(series.last_observed_time))),
             count: wire.deprecated_count,
         };
         let about = wire.regarding.unwrap_or_default();
@@ -83,7 +83,7 @@ impl Translator {
             warning: kind == "Warning",
             first: times.first.or(times.at).or(meta.created.time()),
             last: times.newest().or(meta.created.time()),
-            count: times.times(),
+            count: times.occurrences(),
             reporter: self.text(reporter),
             host: self.text(host),
             meta,
@@ -109,7 +109,7 @@ impl EventTimes {
             .max()
     }
 
-    fn times(&self) -> i32 {
+    fn occurrences(&self) -> i32 {
         self.series
             .map_or(0, |(count, _)| count)
             .max(self.count)
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_that_stands_for_several_reads_like_each_of_them() {
+    fn combined_event_prefix_is_stripped() {
         let combined = wire::Event {
             message: "(combined from similar events): Scaled up replica set web-5d from 0 to 2"
                 .into(),

@@ -63,9 +63,11 @@ impl Translator {
 
     pub(super) fn volume_extras(&mut self, spec: &wire::PersistentVolumeSpec) -> Extras {
         let source = spec.persistent_volume_source.as_ref();
-        let has_secret = source.and_then(|one| one.csi.as_ref()).is_some_and(|csi| {
-            csi.node_stage_secret_ref.is_some() || csi.node_publish_secret_ref.is_some()
-        });
+        let has_secret = source
+            .and_then(|source| source.csi.as_ref())
+            .is_some_and(|csi| {
+                csi.node_stage_secret_ref.is_some() || csi.node_publish_secret_ref.is_some()
+            });
         self.extras([(Extra::MountSecret, flag(has_secret))])
     }
 
@@ -84,13 +86,16 @@ pub(super) const fn flag(is_set: bool) -> &'static str {
 }
 
 fn rule_line(direction: &str, peers: usize, ports: &[wire::NetworkPolicyPort]) -> String {
-    let ports = ports.iter().map(|one| {
-        let protocol = match one.protocol.as_str() {
+    let ports = ports.iter().map(|entry| {
+        let protocol = match entry.protocol.as_str() {
             "" => "TCP",
             other => other,
         };
-        let port = one.port.as_ref().map(wire::IntOrString::as_text);
-        let end = one.end_port.map(|end| end.to_string()).unwrap_or_default();
+        let port = entry.port.as_ref().map(wire::IntOrString::as_text);
+        let end = entry
+            .end_port
+            .map(|end| end.to_string())
+            .unwrap_or_default();
         format!(" {protocol}/{}/{end}", port.unwrap_or_default())
     });
     format!("{direction} {peers}{}", ports.collect::<String>())
@@ -109,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_keeps_its_dns_settings_out_of_sight() {
+    fn pod_dns_settings_are_kept_but_hidden_from_annotations() {
         let pod = pod(json!({
             "dnsPolicy": "None",
             "dnsConfig": {"nameservers": ["10.0.0.1", "10.0.0.2"]},
@@ -189,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn defaults_take_no_room() {
+    fn default_values_are_not_stored() {
         let pod = pod(json!({"dnsPolicy": "ClusterFirst", "enableServiceLinks": true}));
         assert!(pod.meta.annotations.extras().is_empty());
         assert_eq!(pod.dns_policy(), "ClusterFirst");

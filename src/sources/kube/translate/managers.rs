@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, de::IgnoredAny};
 
-use super::{Translator, extra::Extras, moment, wire};
+use super::{Translator, extra::Extras, timestamp, wire};
 use crate::domain::{Extra, Meta, Time};
 
 #[derive(Deserialize)]
@@ -38,9 +38,9 @@ impl Translator {
             let owners = owners.iter().filter(|(_, fields)| owns(fields));
             // A write to the scale subresource has no timestamp, and takes the field from all
             // previous managers.
-            let last = owners.max_by_key(|(entry, _)| moment(entry.time).unwrap_or(Time::MAX));
+            let last = owners.max_by_key(|(entry, _)| timestamp(entry.time).unwrap_or(Time::MAX));
             last.map_or_else(String::new, |(entry, _)| {
-                let time = moment(entry.time).map(|time| time.as_second().to_string());
+                let time = timestamp(entry.time).map(|time| time.as_second().to_string());
                 format!("{} {}", time.unwrap_or_default(), entry.manager)
             })
         };

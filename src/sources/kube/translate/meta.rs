@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use super::{Extras, Translator, moment, one_of, wire};
+use super::{Extras, Translator, intern, timestamp, wire};
 use crate::domain::{
-    Condition, EXTRA_MARK, Key, Labels, Meta, Owner, Requirement, Said, Selector, Shared, Text,
-    Truth,
+    Condition, ConditionData, ConditionStatus, EXTRA_MARK, Key, Labels, Meta, Owner, Requirement,
+    Selector, Shared, Text,
 };
 
 /// Annotations longer than this are dropped: they are not meant for people to read.
-const LONGEST_ANNOTATION: usize = 1024;
+const MAX_ANNOTATION_BYTES: usize = 1024;
 /// Annotations that only programs read: the last applied configuration and per-pod network state.
-const FOR_MACHINES: [&str; 6] = [
+const IGNORED_ANNOTATIONS: [&str; 6] = [
     "kubectl.kubernetes.io/last-applied-configuration",
     "k8s.ovn.org/pod-networks",
     "k8s.v1.cni.cncf.io/network-status",
@@ -37,8 +37,8 @@ impl Translator {
             uid: Text::from(wire.uid.as_str()),
             resource_version: Text::from(wire.resource_version.as_str()),
             generation: wire.generation,
-            created: moment(wire.creation_timestamp).into(),
-            deleting: moment(wire.deletion_timestamp).into(),
+            created: timestamp(wire.creation_timestamp).into(),
+            deleting: timestamp(wire.deletion_timestamp).into(),
             finalizers: self.texts(&wire.finalizers),
             labels: self.pairs(&wire.labels),
             annotations: self.annotations(&wire.annotations, extras),
@@ -50,8 +50,8 @@ impl Translator {
         let kept = map
             .iter()
             .filter(|(key, value)| {
-                value.len() <= LONGEST_ANNOTATION
-                    && !FOR_MACHINES.contains(&key.as_str())
+                value.len() <= MAX_ANNOTATION_BYTES
+                    && !IGNORED_ANNOTATIONS.contains(&key.as_str())
                     && !key.starts_with(EXTRA_MARK)
             })
             .map(|(key, value)| (self.strings.text(key), self.strings.text(value)))
@@ -113,15 +113,15 @@ impl Translator {
         message: &str,
         since: Option<wire::Time>,
     ) -> Condition {
-        let said = Said {
+        let data = ConditionData {
             kind: self.text(kind),
-            status: Truth::parse(status),
+            status: ConditionStatus::parse(status),
             reason: self.text(reason),
             message: self.text(message),
         };
         Condition {
-            said: one_of(&mut self.said, said),
-            since: moment(since).into(),
+            said: intern(&mut self.conditions, data),
+            since: timestamp(since).into(),
         }
     }
 }

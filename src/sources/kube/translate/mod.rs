@@ -29,7 +29,8 @@ pub(crate) use podspec::TOKEN_VOLUME;
 
 use super::wire;
 use crate::domain::{
-    self, Container, Interner, Labels, Owner, PodSpec, ResourceList, Said, Shared, Text, Which,
+    self, ConditionData, Container, Interner, Labels, Owner, PodSpec, ResourceList, Shared, Text,
+    Which,
 };
 
 /// Translates the objects of one source and interns the values that they share.
@@ -41,8 +42,8 @@ pub(crate) struct Translator {
     labels: HashSet<Labels>,
     amounts: HashSet<ResourceList>,
     owners: HashSet<Shared<Owner>>,
-    said: HashSet<Arc<Said>>,
-    which: HashSet<Arc<Which>>,
+    conditions: HashSet<Arc<ConditionData>>,
+    container_identities: HashSet<Arc<Which>>,
 }
 
 impl Translator {
@@ -90,7 +91,7 @@ impl Translator {
     pub(crate) fn template(&mut self, spec: PodSpec) -> Arc<PodSpec> {
         let mut spec = spec;
         spec.volumes.shrink_to_fit();
-        one_of(&mut self.templates, spec)
+        intern(&mut self.templates, spec)
     }
 
     /// Interns a container. A template and its pods usually have equal containers, even though the
@@ -99,7 +100,7 @@ impl Translator {
         let mut container = container;
         container.mounts.shrink_to_fit();
         container.env_from.shrink_to_fit();
-        one_of(&mut self.containers, container)
+        intern(&mut self.containers, container)
     }
 
     /// Frees interned values that no object uses any more. Call this periodically on a long-lived
@@ -112,19 +113,20 @@ impl Translator {
         self.labels.clear();
         self.amounts.clear();
         self.owners.clear();
-        self.said.retain(|said| Arc::strong_count(said) > 1);
-        self.which.retain(|which| Arc::strong_count(which) > 1);
+        self.conditions.retain(|data| Arc::strong_count(data) > 1);
+        self.container_identities
+            .retain(|identity| Arc::strong_count(identity) > 1);
         self.strings.sweep();
     }
 }
 
 /// Returns the shared instance equal to `new`, inserting it if there is none.
-fn one_of<T: Eq + Hash>(held: &mut HashSet<Arc<T>>, new: T) -> Arc<T> {
-    if let Some(held) = held.get(&new) {
-        return held.clone();
+fn intern<T: Eq + Hash>(pool: &mut HashSet<Arc<T>>, new: T) -> Arc<T> {
+    if let Some(existing) = pool.get(&new) {
+        return existing.clone();
     }
     let new = Arc::new(new);
-    held.insert(new.clone());
+    pool.insert(new.clone());
     new
 }
 
@@ -144,6 +146,6 @@ impl SharedTranslator {
 }
 
 /// Converts an optional wire timestamp.
-pub(crate) fn moment(time: Option<wire::Time>) -> Option<domain::Time> {
-    time.and_then(wire::Time::moment)
+pub(crate) fn timestamp(time: Option<wire::Time>) -> Option<domain::Time> {
+    time.and_then(wire::Time::timestamp)
 }

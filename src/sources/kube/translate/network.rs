@@ -47,7 +47,7 @@ impl Translator {
             balancer: balancer
                 .ingress
                 .iter()
-                .map(|one| self.address(&one.ip, &one.hostname))
+                .map(|ingress| self.address(&ingress.ip, &ingress.hostname))
                 .collect(),
             external_name: self.text(&spec.external_name),
         }
@@ -94,7 +94,7 @@ impl Translator {
             addresses: balancer
                 .ingress
                 .iter()
-                .map(|one| self.address(&one.ip, &one.hostname))
+                .map(|ingress| self.address(&ingress.ip, &ingress.hostname))
                 .collect(),
         }
     }

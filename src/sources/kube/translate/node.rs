@@ -1,6 +1,6 @@
 //! Translates nodes.
 
-use super::{Translator, meta::conditions, moment, wire};
+use super::{Translator, meta::conditions, timestamp, wire};
 use crate::domain::{Node, Taint};
 
 impl Translator {
@@ -20,7 +20,7 @@ impl Translator {
                 .conditions
                 .iter()
                 .find(|c| c.kind == "Ready")
-                .and_then(|c| moment(c.last_heartbeat_time)),
+                .and_then(|c| timestamp(c.last_heartbeat_time)),
             conditions: conditions!(self, status.conditions),
             taints: spec
                 .taints
@@ -29,7 +29,7 @@ impl Translator {
                     key: self.text(&taint.key),
                     value: self.text(&taint.value),
                     effect: self.text(&taint.effect),
-                    since: moment(taint.time_added),
+                    since: timestamp(taint.time_added),
                 })
                 .collect(),
             unschedulable: spec.unschedulable,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Extras, Translator, meta::conditions, moment, one_of, wire};
+use super::{Extras, Translator, intern, meta::conditions, timestamp, wire};
 use crate::domain::{ContainerState, ContainerStatus, Pod, PodSpec, Terminated, Which};
 
 impl Translator {
@@ -35,12 +35,12 @@ impl Translator {
             statuses: status
                 .container_statuses
                 .iter()
-                .map(|one| self.container_status(one))
+                .map(|container| self.container_status(container))
                 .collect(),
             init_statuses: status
                 .init_container_statuses
                 .iter()
-                .map(|one| self.container_status(one))
+                .map(|container| self.container_status(container))
                 .collect(),
             ip: self.text(&status.pod_ip),
             qos: self.text(&status.qos_class),
@@ -48,13 +48,13 @@ impl Translator {
     }
 
     fn container_status(&mut self, wire: &wire::ContainerStatus) -> ContainerStatus {
-        let which = Which {
+        let identity = Which {
             name: self.text(&wire.name),
             image: self.text(&wire.image),
             image_id: self.text(&wire.image_id),
         };
         ContainerStatus {
-            which: one_of(&mut self.which, which),
+            which: intern(&mut self.container_identities, identity),
             ready: wire.ready,
             started: wire.started.unwrap_or_default(),
             restarts: wire.restart_count,
@@ -77,7 +77,7 @@ impl Translator {
                 message: self.text(&waiting.message),
             }
         } else if let Some(running) = &wire.running {
-            ContainerState::Running(moment(running.started_at).into())
+            ContainerState::Running(timestamp(running.started_at).into())
         } else if let Some(end) = &wire.terminated {
             ContainerState::Terminated(Box::new(self.terminated(end)))
         } else {
@@ -91,8 +91,8 @@ impl Translator {
             signal: wire.signal,
             reason: self.text(&wire.reason),
             message: self.text(&wire.message),
-            started: moment(wire.started_at),
-            finished: moment(wire.finished_at),
+            started: timestamp(wire.started_at),
+            finished: timestamp(wire.finished_at),
         }
     }
 }

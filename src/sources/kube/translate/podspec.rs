@@ -17,34 +17,34 @@ impl Translator {
             containers: wire
                 .containers
                 .iter()
-                .map(|one| self.container(one))
+                .map(|container| self.container(container))
                 .collect(),
             init_containers: wire
                 .init_containers
                 .iter()
-                .map(|one| self.container(one))
+                .map(|container| self.container(container))
                 .collect(),
             volumes: wire
                 .volumes
                 .iter()
-                .filter(|one| !one.name.starts_with(TOKEN_VOLUME))
-                .map(|one| self.volume_of_pod(one))
+                .filter(|volume| !volume.name.starts_with(TOKEN_VOLUME))
+                .map(|volume| self.volume_of_pod(volume))
                 .collect(),
             node_selector: self.node_selector(&wire),
             affinity: wire
                 .affinity
                 .as_ref()
-                .map(|one| self.affinity(one))
+                .map(|affinity| self.affinity(affinity))
                 .unwrap_or_default(),
             tolerations: wire
                 .tolerations
                 .iter()
-                .map(|one| self.toleration(one))
+                .map(|toleration| self.toleration(toleration))
                 .collect(),
             spread: wire
                 .topology_spread_constraints
                 .iter()
-                .map(|one| self.spread(one))
+                .map(|constraint| self.spread(constraint))
                 .collect(),
             service_account: self.text(&wire.service_account_name),
             scheduler: self.text(&wire.scheduler_name),
@@ -57,17 +57,17 @@ impl Translator {
             security: wire
                 .security_context
                 .as_ref()
-                .map(|one| self.pod_security(one))
+                .map(|context| self.pod_security(context))
                 .unwrap_or_default(),
             pull_secrets: wire
                 .image_pull_secrets
                 .iter()
-                .map(|one| self.text(&one.name))
+                .map(|secret| self.text(&secret.name))
                 .collect(),
             gates: wire
                 .scheduling_gates
                 .iter()
-                .map(|one| self.text(&one.name))
+                .map(|gate| self.text(&gate.name))
                 .collect(),
             overhead: self.resources(&wire.overhead),
             runtime_class: self.text(&wire.runtime_class_name),
@@ -83,33 +83,33 @@ impl Translator {
             pull_policy: self.text(&wire.image_pull_policy),
             command: self.texts(&wire.command),
             args: self.texts(&wire.args),
-            env: wire.env.iter().map(|one| self.env(one)).collect(),
+            env: wire.env.iter().map(|variable| self.env(variable)).collect(),
             env_from: wire
                 .env_from
                 .iter()
-                .filter_map(|one| self.env_from(one))
+                .filter_map(|source| self.env_from(source))
                 .collect(),
             requests: self.resources(&resources.requests),
             limits: self.resources(&resources.limits),
-            ports: wire.ports.iter().map(|one| self.port(one)).collect(),
+            ports: wire.ports.iter().map(|port| self.port(port)).collect(),
             mounts: wire
                 .volume_mounts
                 .iter()
-                .filter(|one| !one.name.starts_with(TOKEN_VOLUME))
-                .map(|one| self.mount(one))
+                .filter(|mount| !mount.name.starts_with(TOKEN_VOLUME))
+                .map(|mount| self.mount(mount))
                 .collect(),
             devices: wire
                 .volume_devices
                 .iter()
-                .map(|one| (self.text(&one.name), self.text(&one.device_path)))
+                .map(|device| (self.text(&device.name), self.text(&device.device_path)))
                 .collect(),
-            liveness: wire.liveness_probe.as_ref().map(|one| self.probe(one)),
-            readiness: wire.readiness_probe.as_ref().map(|one| self.probe(one)),
-            startup: wire.startup_probe.as_ref().map(|one| self.probe(one)),
+            liveness: wire.liveness_probe.as_ref().map(|probe| self.probe(probe)),
+            readiness: wire.readiness_probe.as_ref().map(|probe| self.probe(probe)),
+            startup: wire.startup_probe.as_ref().map(|probe| self.probe(probe)),
             security: wire
                 .security_context
                 .as_ref()
-                .map(|one| self.security(one))
+                .map(|context| self.security(context))
                 .unwrap_or_default(),
             restart_policy: self.text(&wire.restart_policy),
             post_start: self.post_start(wire.lifecycle.as_ref()),
@@ -197,7 +197,7 @@ impl Translator {
             action: wire
                 .handler
                 .as_ref()
-                .map(|one| self.probe_action(one))
+                .map(|handler| self.probe_action(handler))
                 .unwrap_or_default(),
             delay: wire.initial_delay_seconds,
             period: wire.period_seconds,

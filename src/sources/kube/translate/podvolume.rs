@@ -114,7 +114,7 @@ impl Translator {
     pub(crate) fn affinity(&mut self, wire: &wire::Affinity) -> Affinity {
         let node = wire.node_affinity.clone().unwrap_or_default();
         let anti = wire.pod_anti_affinity.clone().unwrap_or_default();
-        let with = wire.pod_affinity.clone().unwrap_or_default();
+        let pod_affinity = wire.pod_affinity.clone().unwrap_or_default();
         let required = node
             .required_during_scheduling_ignored_during_execution
             .unwrap_or_default();
@@ -137,7 +137,8 @@ impl Translator {
                     )
                 })
                 .collect(),
-            pod_required: self.pod_terms(&with.required_during_scheduling_ignored_during_execution),
+            pod_required: self
+                .pod_terms(&pod_affinity.required_during_scheduling_ignored_during_execution),
             anti_required: self
                 .pod_terms(&anti.required_during_scheduling_ignored_during_execution),
             anti_preferred: anti
@@ -157,15 +158,15 @@ impl Translator {
     }
 
     pub(crate) fn node_term(&mut self, wire: &wire::NodeSelectorTerm) -> NodeTerm {
-        let mut all = |rules: &[wire::NodeSelectorRequirement]| {
+        let mut requirements = |rules: &[wire::NodeSelectorRequirement]| {
             rules
                 .iter()
                 .map(|rule| self.requirement(&rule.key, &rule.operator, &rule.values))
                 .collect()
         };
         NodeTerm {
-            labels: all(&wire.match_expressions),
-            fields: all(&wire.match_fields),
+            labels: requirements(&wire.match_expressions),
+            fields: requirements(&wire.match_fields),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Translator, meta::conditions, moment, wire};
+use super::{Translator, meta::conditions, timestamp, wire};
 use crate::domain::{
     CronJob, DisruptionBudget, Extra, Job, Labels, PodSpec, Revision, VmSize, Workload,
     WorkloadKind,
@@ -180,8 +180,8 @@ impl Translator {
             active: status.active,
             succeeded: status.succeeded,
             failed: status.failed,
-            started: moment(status.start_time),
-            finished: moment(status.completion_time),
+            started: timestamp(status.start_time),
+            finished: timestamp(status.completion_time),
             conditions: conditions!(self, status.conditions),
         }
     }
@@ -200,8 +200,8 @@ impl Translator {
             suspended: spec.suspend,
             template: self.pod_template(job.template).0,
             active: i32::try_from(status.active.len()).unwrap_or(i32::MAX),
-            last_scheduled: moment(status.last_schedule_time),
-            last_success: moment(status.last_successful_time),
+            last_scheduled: timestamp(status.last_schedule_time),
+            last_success: timestamp(status.last_successful_time),
         }
     }
 

@@ -6,8 +6,8 @@ use std::{
 };
 
 use super::{
-    End, State, Watcher,
-    frames::{Frame, Frames},
+    WatchEnd, WatchState, Watcher,
+    frames::{Frame, FrameDecoder},
 };
 use crate::{
     domain::{Freshness, Key},
@@ -16,101 +16,101 @@ use crate::{
 };
 
 /// A watch that ends sooner than this ended abnormally.
-const STEADY: Duration = Duration::from_secs(1);
+const MIN_WATCH_DURATION: Duration = Duration::from_secs(1);
 /// Maximum number of changes in one update.
 const BATCH: usize = 512;
 /// Unused interned strings and templates are freed after this many changes.
 const SWEEP_EVERY: usize = 20_000;
 
 /// The progress of one open watch.
-pub(super) struct Told {
-    pub(super) frames: Frames,
+pub(super) struct WatchProgress {
+    pub(super) frames: FrameDecoder,
     /// Whether the watch begins with a streaming list.
     pub(super) stream: bool,
     /// Keys seen in the streaming list.
     pub(super) seen: BTreeSet<Key>,
     /// Size of the streaming list, in bytes.
-    pub(super) streamed: usize,
+    pub(super) streamed_bytes: usize,
     /// Whether the server has yet to confirm that it resumes from the requested version.
-    pub(super) unproven: bool,
-    begun: Instant,
+    pub(super) unconfirmed: bool,
+    started: Instant,
 }
 
-impl Told {
+impl WatchProgress {
     /// Creates the progress of a watch that was just opened.
-    pub(super) fn new(frames: Frames, stream: bool, unproven: bool) -> Self {
+    pub(super) fn new(frames: FrameDecoder, stream: bool, unconfirmed: bool) -> Self {
         Self {
             frames,
             stream,
             seen: BTreeSet::new(),
-            streamed: 0,
-            unproven,
-            begun: Instant::now(),
+            streamed_bytes: 0,
+            unconfirmed,
+            started: Instant::now(),
         }
     }
 
     /// Classifies the end of the stream when the server closes it.
-    pub(super) fn end(&self, state: &State) -> Result<End, End> {
-        if self.frames.is_torn() {
-            let why = "the stream ended in the middle of an object";
-            return Err(End::Failed(ReadError::Unreadable(why.into())));
+    pub(super) fn on_close(&self, state: &WatchState) -> Result<WatchEnd, WatchEnd> {
+        if self.frames.has_partial_frame() {
+            let reason = "the stream ended in the middle of an object";
+            return Err(WatchEnd::Failed(ReadError::Unreadable(reason.into())));
         }
         if self.stream && !state.listed {
-            return Ok(End::NoStream);
+            return Ok(WatchEnd::NoStream);
         }
-        if self.begun.elapsed() < STEADY {
-            let why = "every watch closes immediately after it starts";
-            return Err(End::Cut(ReadError::Transport(why.into())));
+        if self.started.elapsed() < MIN_WATCH_DURATION {
+            let reason = "every watch closes immediately after it starts";
+            return Err(WatchEnd::EndedEarly(ReadError::Transport(reason.into())));
         }
-        Ok(End::Again)
+        Ok(WatchEnd::Resume)
     }
 
     /// Classifies a transport error in the stream.
-    pub(super) fn broken(&self, why: ReadError) -> End {
-        if self.begun.elapsed() < STEADY {
-            End::Cut(why)
+    pub(super) fn on_error(&self, err: ReadError) -> WatchEnd {
+        if self.started.elapsed() < MIN_WATCH_DURATION {
+            WatchEnd::EndedEarly(err)
         } else {
-            End::Failed(why)
+            WatchEnd::Failed(err)
         }
     }
 }
 
 impl Watcher {
     /// Processes a chunk of the response body.
-    pub(super) async fn take(
+    pub(super) async fn handle_chunk(
         &self,
-        state: &mut State,
-        told: &mut Told,
+        state: &mut WatchState,
+        progress: &mut WatchProgress,
         part: &[u8],
-    ) -> Result<(), End> {
-        told.frames.feed(part);
+    ) -> Result<(), WatchEnd> {
+        progress.frames.feed(part);
         while let Some(frame) = self
             .translator
-            .with(|translator| told.frames.next(translator))
-            .map_err(|why| End::Failed(why.into()))?
+            .with(|translator| progress.frames.next(translator))
+            .map_err(|err| WatchEnd::Failed(err.into()))?
         {
-            self.frame(state, frame, told.stream, &mut told.seen)
+            self.handle_frame(state, frame, progress.stream, &mut progress.seen)
                 .await?;
-            if std::mem::take(&mut told.unproven) {
-                self.say_live(state).await?;
+            if std::mem::take(&mut progress.unconfirmed) {
+                self.report_live(state).await?;
             }
         }
-        told.frames.rest();
+        progress.frames.release_buffer();
         self.flush(state).await?;
-        if told.stream && !state.listed && state.live_at.is_none() {
-            let loading = Freshness::Loading(told.seen.len(), None);
+        if progress.stream && !state.listed && state.live_at.is_none() {
+            let loading = Freshness::Loading(progress.seen.len(), None);
             self.send(Update::Freshness(self.kind, loading)).await?;
         }
         Ok(())
     }
 
-    async fn frame(
+    async fn handle_frame(
         &self,
-        state: &mut State,
+        state: &mut WatchState,
         frame: Frame,
         stream: bool,
         seen: &mut BTreeSet<Key>,
-    ) -> Result<(), End> {
+    ) -> Result<(), WatchEnd> {
         match frame {
             Frame::Put(object) => {
                 let meta = object.meta();
@@ -121,7 +121,7 @@ impl Watcher {
                 }
                 state.changes.push(Change::Put(object));
             }
-            Frame::Gone(key, version) => {
+            Frame::Deleted(key, version) => {
                 if state.listed {
                     state.version = version;
                 }
@@ -132,20 +132,20 @@ impl Watcher {
                 if end && !state.listed {
                     self.flush(state).await?;
                     state.version = version;
-                    self.listed(state, std::mem::take(seen).into_iter().collect())
+                    self.finish_list(state, std::mem::take(seen).into_iter().collect())
                         .await?;
                 } else if state.listed {
                     state.version = version;
-                    self.say_live(state).await?;
+                    self.report_live(state).await?;
                 }
             }
-            Frame::Error(410, _) => return Err(End::Failed(ReadError::Gone)),
+            Frame::Error(410, _) => return Err(WatchEnd::Failed(ReadError::Gone)),
             // etcd is too old for streaming lists. The server reports this inside the stream.
-            Frame::Error(500, why) if !state.listed && why.contains("storage feature") => {
-                return Err(End::NoStream);
+            Frame::Error(500, message) if !state.listed && message.contains("storage feature") => {
+                return Err(WatchEnd::NoStream);
             }
             Frame::Error(code, message) => {
-                return Err(End::Failed(ReadError::Server(
+                return Err(WatchEnd::Failed(ReadError::Server(
                     u16::try_from(code).unwrap_or(500),
                     message.into(),
                 )));
@@ -158,7 +158,7 @@ impl Watcher {
         }
     }
 
-    async fn flush(&self, state: &mut State) -> Result<(), End> {
+    async fn flush(&self, state: &mut WatchState) -> Result<(), WatchEnd> {
         if state.changes.is_empty() {
             return Ok(());
         }

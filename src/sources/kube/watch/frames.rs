@@ -8,14 +8,14 @@ use serde_json::value::RawValue;
 use crate::{
     domain::{Key, Kind, Object},
     sources::kube::{
-        decode::{self, Form},
+        decode::{self, BodyEncoding},
         translate::Translator,
         wire::{self, WireError},
     },
 };
 
 /// A larger frame is corrupt: the server's limit on object size is far lower.
-const LARGEST: usize = 64 * 1024 * 1024;
+const MAX_FRAME_BYTES: usize = 64 * 1024 * 1024;
 const INITIAL_END: &str = "k8s.io/initial-events-end";
 
 /// One decoded watch event.
@@ -24,7 +24,7 @@ pub(in crate::sources::kube) enum Frame {
     /// An object was added or modified.
     Put(Object),
     /// An object was deleted: its key and resource version.
-    Gone(Key, String),
+    Deleted(Key, String),
     /// Nothing changed up to this resource version. The flag marks the end of a streaming list.
     Bookmark(String, bool),
     /// The server ends the watch: code and message.
@@ -33,9 +33,9 @@ pub(in crate::sources::kube) enum Frame {
 
 /// Splits a byte stream into frames.
 #[derive(Debug)]
-pub(super) struct Frames {
+pub(super) struct FrameDecoder {
     kind: Kind,
-    form: Form,
+    form: BodyEncoding,
     buffer: BytesMut,
 }
 
@@ -47,8 +47,8 @@ struct JsonEvent<'a> {
     object: &'a RawValue,
 }
 
-impl Frames {
-    pub(in crate::sources::kube) fn new(kind: Kind, form: Form) -> Self {
+impl FrameDecoder {
+    pub(in crate::sources::kube) fn new(kind: Kind, form: BodyEncoding) -> Self {
         Self {
             kind,
             form,
@@ -62,14 +62,14 @@ impl Frames {
 
     /// Frees the buffer once all its frames are consumed. There is one buffer per kind, and after
     /// the initial list it stays nearly empty.
-    pub(in crate::sources::kube) fn rest(&mut self) {
+    pub(in crate::sources::kube) fn release_buffer(&mut self) {
         if self.buffer.is_empty() {
             self.buffer = BytesMut::new();
         }
     }
 
     /// Whether bytes of an unfinished frame are left.
-    pub(super) fn is_torn(&self) -> bool {
+    pub(super) fn has_partial_frame(&self) -> bool {
         self.buffer.iter().any(|byte| !byte.is_ascii_whitespace())
     }
 
@@ -79,8 +79,8 @@ impl Frames {
         translator: &mut Translator,
     ) -> Result<Option<Frame>, WireError> {
         match self.form {
-            Form::Protobuf => self.next_protobuf(translator),
-            Form::Json => self.next_json(translator),
+            BodyEncoding::Protobuf => self.next_protobuf(translator),
+            BodyEncoding::Json => self.next_json(translator),
         }
     }
 
@@ -89,7 +89,7 @@ impl Frames {
             return Ok(None);
         };
         let length = u32::from_be_bytes(*head) as usize;
-        if length > LARGEST {
+        if length > MAX_FRAME_BYTES {
             return Err(WireError::NoMagic);
         }
         if self.buffer.len() < 4 + length {
@@ -99,8 +99,13 @@ impl Frames {
         self.buffer.advance(4);
         let event = wire::WatchEvent::decode(self.buffer.split_to(length).freeze())?;
         let unknown = wire::unwrap(event.object.map(|object| object.raw).unwrap_or_default())?;
-        self.frame(translator, &event.kind, Form::Protobuf, &unknown.raw)
-            .map(Some)
+        self.frame(
+            translator,
+            &event.kind,
+            BodyEncoding::Protobuf,
+            &unknown.raw,
+        )
+        .map(Some)
     }
 
     fn next_json(&mut self, translator: &mut Translator) -> Result<Option<Frame>, WireError> {
@@ -113,7 +118,7 @@ impl Frames {
         }
         let event: JsonEvent<'_> = serde_json::from_slice(&line)?;
         let object = event.object.get().as_bytes();
-        self.frame(translator, &event.kind, Form::Json, object)
+        self.frame(translator, &event.kind, BodyEncoding::Json, object)
             .map(Some)
     }
 
@@ -121,18 +126,18 @@ impl Frames {
         &self,
         translator: &mut Translator,
         event: &str,
-        form: Form,
+        form: BodyEncoding,
         object: &[u8],
     ) -> Result<Frame, WireError> {
         match event {
             "BOOKMARK" | "DELETED" => {
                 let meta = match form {
-                    Form::Protobuf => wire::Partial::decode(object)?,
-                    Form::Json => serde_json::from_slice(object)?,
+                    BodyEncoding::Protobuf => wire::Partial::decode(object)?,
+                    BodyEncoding::Json => serde_json::from_slice(object)?,
                 };
                 let meta = meta.metadata.unwrap_or_default();
                 if event == "DELETED" {
-                    return Ok(Frame::Gone(
+                    return Ok(Frame::Deleted(
                         Key::new(&meta.namespace, &meta.name),
                         meta.resource_version,
                     ));
@@ -145,8 +150,8 @@ impl Frames {
             }
             "ERROR" => {
                 let status = match form {
-                    Form::Protobuf => wire::Status::decode(object)?,
-                    Form::Json => serde_json::from_slice(object)?,
+                    BodyEncoding::Protobuf => wire::Status::decode(object)?,
+                    BodyEncoding::Json => serde_json::from_slice(object)?,
                 };
                 Ok(Frame::Error(status.code, status.message))
             }
@@ -170,8 +175,8 @@ mod tests {
         .unwrap()
     }
 
-    fn all(kind: Kind, bytes: &[u8], step: usize) -> Vec<Frame> {
-        let mut frames = Frames::new(kind, Form::Protobuf);
+    fn decode_all(kind: Kind, bytes: &[u8], step: usize) -> Vec<Frame> {
+        let mut frames = FrameDecoder::new(kind, BodyEncoding::Protobuf);
         let mut translator = Translator::default();
         let mut found = Vec::new();
         for part in bytes.chunks(step) {
@@ -180,14 +185,14 @@ mod tests {
                 found.push(frame);
             }
         }
-        assert!(!frames.is_torn());
+        assert!(!frames.has_partial_frame());
         found
     }
 
     #[test]
     fn a_streaming_list_of_a_real_server_ends_with_its_bookmark() {
         for step in [1, 7, 100_000] {
-            let found = all(Kind::Pod, &recording("watch-list-pods.pb"), step);
+            let found = decode_all(Kind::Pod, &recording("watch-list-pods.pb"), step);
             assert_eq!(found.len(), 7);
             assert!(matches!(found.last(), Some(Frame::Bookmark(_, true))));
         }
@@ -195,13 +200,13 @@ mod tests {
 
     #[test]
     fn an_expired_version_is_an_error_frame() {
-        let found = all(Kind::Pod, &recording("watch-410.pb"), 64);
+        let found = decode_all(Kind::Pod, &recording("watch-410.pb"), 64);
         assert!(matches!(found[..], [Frame::Error(410, _)]));
     }
 
     #[test]
-    fn a_deletion_names_what_is_gone() {
-        let found = all(
+    fn deletion_frame_carries_the_key() {
+        let found = decode_all(
             Kind::ConfigMap,
             &recording("watch-configmaps-add-modify-delete.pb"),
             64,
@@ -209,7 +214,7 @@ mod tests {
         assert!(
             found
                 .iter()
-                .any(|frame| matches!(frame, Frame::Gone(key, _) if !key.name.is_empty()))
+                .any(|frame| matches!(frame, Frame::Deleted(key, _) if !key.name.is_empty()))
         );
     }
 }

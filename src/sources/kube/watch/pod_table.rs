@@ -29,16 +29,16 @@ const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io,application
 /// Path of the namespace list. Core kinds need no discovery.
 const NAMESPACES: &str = "/api/v1/namespaces";
 /// Number of namespaces requested concurrently.
-const AT_A_TIME: usize = 6;
+const CONCURRENT_REQUESTS: usize = 6;
 /// Size of the read buffer, in bytes.
-const PART: usize = 64 * 1024;
+const BUFFER_BYTES: usize = 64 * 1024;
 
 /// Fetches the table of all pods.
 pub(in crate::sources::kube) async fn pod_rows(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
     match namespaces(getter).await {
         Ok(names) => by_namespace(getter, names).await,
         Err(ReadError::Forbidden(..)) => with_metadata(getter).await,
-        Err(why) => Err(why),
+        Err(err) => Err(err),
     }
 }
 
@@ -57,7 +57,7 @@ async fn by_namespace(getter: &Getter, names: Vec<String>) -> Result<Vec<PodRow>
             let (_, body) = getter.get(&path, AS_TABLE).await?;
             Ok::<_, ReadError>((namespace, body))
         })
-        .buffered(AT_A_TIME);
+        .buffered(CONCURRENT_REQUESTS);
     let mut shared = Interner::new();
     let mut rows = Vec::new();
     while let Some((namespace, body)) = tables.try_next().await? {
@@ -85,15 +85,15 @@ async fn with_metadata(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
         .map_err(std::io::Error::other);
     let bytes = SyncIoBridge::new(StreamReader::new(Box::pin(stream)));
     tokio::task::spawn_blocking(move || {
-        let bytes = BufReader::with_capacity(PART, bytes);
-        whole(&mut serde_json::Deserializer::from_reader(bytes))
+        let bytes = BufReader::with_capacity(BUFFER_BYTES, bytes);
+        read_with_metadata(&mut serde_json::Deserializer::from_reader(bytes))
     })
     .await
-    .map_err(|why| ReadError::Unreadable(why.to_string().into()))?
+    .map_err(|err| ReadError::Unreadable(err.to_string().into()))?
 }
 
 /// Reads a table whose rows include their namespace.
-fn whole<'de, R: serde_json::de::Read<'de>>(
+fn read_with_metadata<'de, R: serde_json::de::Read<'de>>(
     from: &mut serde_json::Deserializer<R>,
 ) -> Result<Vec<PodRow>, ReadError> {
     let mut rows = Vec::new();
@@ -112,7 +112,7 @@ fn read<'de, R: serde_json::de::Read<'de>>(
 ) -> Result<(), ReadError> {
     table
         .deserialize(from)
-        .map_err(|why| ReadError::Unreadable(why.to_string().into()))
+        .map_err(|err| ReadError::Unreadable(err.to_string().into()))
 }
 
 /// Deserializes a table and appends its rows to `rows`.
@@ -138,12 +138,12 @@ struct Row {
 #[derive(Deserialize, Default)]
 struct Partial {
     #[serde(default)]
-    metadata: Place,
+    metadata: RowMeta,
 }
 
 #[derive(Deserialize, Default)]
 #[serde(default)]
-struct Place {
+struct RowMeta {
     namespace: String,
     name: String,
 }
@@ -169,7 +169,7 @@ impl<'de> Visitor<'de> for Table<'_> {
             match field.as_str() {
                 // Servers send the column definitions before the rows.
                 "columnDefinitions" => columns = map.next_value()?,
-                "rows" => map.next_value_seed(Rows(At::of(&columns), &mut self))?,
+                "rows" => map.next_value_seed(Rows(ColumnIndexes::of(&columns), &mut self))?,
                 _ => {
                     map.next_value::<IgnoredAny>()?;
                 }
@@ -181,7 +181,7 @@ impl<'de> Visitor<'de> for Table<'_> {
 
 /// The index of each column in a row.
 #[derive(Clone, Copy)]
-struct At {
+struct ColumnIndexes {
     name: Option<usize>,
     ready: Option<usize>,
     status: Option<usize>,
@@ -191,34 +191,34 @@ struct At {
     node: Option<usize>,
 }
 
-impl At {
+impl ColumnIndexes {
     fn of(columns: &[Column]) -> Self {
-        let at = |name: &str| {
+        let index_of = |name: &str| {
             columns
                 .iter()
                 .position(|column| column.name.eq_ignore_ascii_case(name))
         };
         Self {
-            name: at("name"),
-            ready: at("ready"),
-            status: at("status"),
-            restarts: at("restarts"),
-            age: at("age"),
-            ip: at("ip"),
-            node: at("node"),
+            name: index_of("name"),
+            ready: index_of("ready"),
+            status: index_of("status"),
+            restarts: index_of("restarts"),
+            age: index_of("age"),
+            ip: index_of("ip"),
+            node: index_of("node"),
         }
     }
 }
 
 impl Table<'_> {
-    fn row(&mut self, at: At, row: &Row) -> PodRow {
-        let place = &row.object.metadata;
+    fn row(&mut self, columns: ColumnIndexes, row: &Row) -> PodRow {
+        let meta = &row.object.metadata;
         let namespace = match self.namespace {
             Some(namespace) => namespace.clone(),
-            None => self.names.text(&place.namespace),
+            None => self.names.text(&meta.namespace),
         };
-        let mut cell = |at: Option<usize>| -> Text {
-            match at.and_then(|at| row.cells.get(at)) {
+        let mut cell = |index: Option<usize>| -> Text {
+            match index.and_then(|index| row.cells.get(index)) {
                 Some(Value::String(text)) => self.names.text(text),
                 Some(Value::Null) | None => self.names.text(""),
                 Some(other) => self.names.text(&other.to_string()),
@@ -227,24 +227,24 @@ impl Table<'_> {
         PodRow {
             pod: Key {
                 namespace,
-                name: if place.name.is_empty() {
-                    cell(at.name)
+                name: if meta.name.is_empty() {
+                    cell(columns.name)
                 } else {
-                    place.name.as_str().into()
+                    meta.name.as_str().into()
                 },
             },
-            ready: cell(at.ready),
-            status: cell(at.status),
-            restarts: cell(at.restarts),
-            age: cell(at.age),
-            ip: cell(at.ip),
-            node: cell(at.node),
+            ready: cell(columns.ready),
+            status: cell(columns.status),
+            restarts: cell(columns.restarts),
+            age: cell(columns.age),
+            ip: cell(columns.ip),
+            node: cell(columns.node),
         }
     }
 }
 
 /// Reads the rows one by one.
-struct Rows<'r, 't>(At, &'r mut Table<'t>);
+struct Rows<'r, 't>(ColumnIndexes, &'r mut Table<'t>);
 
 impl<'de> DeserializeSeed<'de> for Rows<'_, '_> {
     type Value = ();
@@ -279,7 +279,7 @@ mod tests {
     use super::*;
 
     fn rows(body: &str) -> Vec<PodRow> {
-        whole(&mut serde_json::Deserializer::from_str(body)).unwrap()
+        read_with_metadata(&mut serde_json::Deserializer::from_str(body)).unwrap()
     }
 
     fn recording() -> String {
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_of_nothing_may_be_null() {
+    fn empty_table_may_have_null_rows() {
         let body = r#"{"kind":"Table","columnDefinitions":[{"name":"Name"}],"rows":null}"#;
         assert!(rows(body).is_empty());
     }

@@ -19,62 +19,64 @@ pub(in crate::sources::kube) enum StallEvent {
     /// The server responds to no request, but this one may still complete.
     Silent(Text),
     /// The server responds again and the request is cheap to repeat, so retry it.
-    Back,
+    Recovered,
     /// The server has been responding again for a while, but not to this request.
     Unanswered,
     /// The program is exiting.
-    Over,
+    Shutdown,
 }
 
 /// Tracks whether one open request has stalled.
 pub(super) struct StallDetector {
     /// Time to wait for the response after the server recovers. `None` if the request is cheap to
     /// repeat.
-    patience: Option<Duration>,
+    timeout: Option<Duration>,
     silent: bool,
-    is_back: bool,
+    recovered: bool,
 }
 
 impl StallDetector {
-    pub(in crate::sources::kube) const fn new(patience: Option<Duration>) -> Self {
+    pub(in crate::sources::kube) const fn new(timeout: Option<Duration>) -> Self {
         Self {
-            patience,
+            timeout,
             silent: false,
-            is_back: false,
+            recovered: false,
         }
     }
 
     /// Records that data arrived. Returns whether the server was considered unresponsive.
     pub(super) const fn reset(&mut self) -> bool {
-        self.is_back = false;
+        self.recovered = false;
         std::mem::replace(&mut self.silent, false)
     }
 
     /// Waits for the next stall event. May be dropped and called again.
     pub(super) async fn next_event(&mut self, health: &mut watch::Receiver<Health>) -> StallEvent {
         loop {
-            let changed = match self.patience.filter(|_| self.is_back) {
-                Some(patience) => tokio::time::timeout(patience, health.changed()).await,
+            let changed = match self.timeout.filter(|_| self.recovered) {
+                Some(timeout) => tokio::time::timeout(timeout, health.changed()).await,
                 None => Ok(health.changed().await),
             };
             match changed {
                 Ok(Ok(())) => {}
-                Ok(Err(_)) => return StallEvent::Over,
+                Ok(Err(_)) => return StallEvent::Shutdown,
                 Err(_) => return StallEvent::Unanswered,
             }
             match &*health.borrow_and_update() {
-                Health::Down(why, _) => return StallEvent::Lost(ReadError::Transport(why.clone())),
-                Health::Silent(why, _) => {
-                    self.is_back = false;
+                Health::Down(reason, _) => {
+                    return StallEvent::Lost(ReadError::Transport(reason.clone()));
+                }
+                Health::Unresponsive(reason, _) => {
+                    self.recovered = false;
                     if !std::mem::replace(&mut self.silent, true) {
-                        return StallEvent::Silent(why.clone());
+                        return StallEvent::Silent(reason.clone());
                     }
                 }
                 Health::Up | Health::Busy if self.silent => {
                     self.silent = false;
-                    self.is_back = true;
-                    if self.patience.is_none() {
-                        return StallEvent::Back;
+                    self.recovered = true;
+                    if self.timeout.is_none() {
+                        return StallEvent::Recovered;
                     }
                 }
                 Health::Unknown | Health::Up | Health::Busy => {}
@@ -90,7 +92,7 @@ mod tests {
     const SOON: Duration = Duration::from_millis(20);
 
     fn silent() -> Health {
-        Health::Silent("quiet".into(), None)
+        Health::Unresponsive("quiet".into(), None)
     }
 
     #[tokio::test]
@@ -103,18 +105,18 @@ mod tests {
             StallEvent::Silent("quiet".into())
         );
         tx.send_replace(Health::Up);
-        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Back);
+        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Recovered);
         tx.send_replace(Health::Down("refused".into(), None));
         assert!(matches!(
             detector.next_event(&mut rx).await,
             StallEvent::Lost(_)
         ));
         drop(tx);
-        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Over);
+        assert_eq!(detector.next_event(&mut rx).await, StallEvent::Shutdown);
     }
 
     #[tokio::test]
-    async fn what_costs_much_is_given_time_after_the_silence() {
+    async fn expensive_request_gets_a_timeout_after_recovery() {
         let (tx, mut rx) = watch::channel(Health::Up);
         let mut detector = StallDetector::new(Some(SOON));
         tx.send_replace(silent());

@@ -11,7 +11,7 @@ use super::{ObjectMeta, null};
 /// stored.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Keyed {
+pub(crate) struct ConfigKeys {
     pub metadata: Option<ObjectMeta>,
     #[serde(rename = "type", deserialize_with = "null")]
     pub kind: String,

@@ -23,7 +23,7 @@ pub(crate) use apps::*;
 pub(crate) use claim::*;
 pub(crate) use core::*;
 pub(crate) use envelope::*;
-pub(crate) use keyed::Keyed;
+pub(crate) use keyed::ConfigKeys;
 pub(crate) use managed::*;
 pub(crate) use meta::*;
 pub(crate) use net::*;

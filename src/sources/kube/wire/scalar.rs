@@ -26,7 +26,7 @@ pub(crate) struct Time {
 
 impl Time {
     /// Converts to a timestamp. Returns `None` for Go's zero time and for out-of-range values.
-    pub fn moment(self) -> Option<jiff::Timestamp> {
+    pub fn timestamp(self) -> Option<jiff::Timestamp> {
         if self.seconds == 0 && self.nanos == 0 {
             return None;
         }
@@ -59,7 +59,7 @@ impl Visitor<'_> for Written {
         }
         let time: jiff::Timestamp = text
             .parse()
-            .map_err(|why| E::custom(format!("`{text}` is not an RFC 3339 time: {why}")))?;
+            .map_err(|err| E::custom(format!("`{text}` is not an RFC 3339 time: {err}")))?;
         Ok(Time {
             seconds: time.as_second(),
             nanos: time.subsec_nanosecond(),
@@ -83,21 +83,21 @@ impl Quantity {
 
 impl<'de> Deserialize<'de> for Quantity {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_any(Amount)
+        from.deserialize_any(QuantityVisitor)
     }
 }
 
 /// Parses a quantity, which hand-written files may also give as a number.
-struct Amount;
+struct QuantityVisitor;
 
-impl Amount {
-    fn of<E>(text: impl ToString) -> Result<Quantity, E> {
+impl QuantityVisitor {
+    fn quantity<E>(text: impl ToString) -> Result<Quantity, E> {
         let text = text.to_string();
         Ok(Quantity { text })
     }
 }
 
-impl Visitor<'_> for Amount {
+impl Visitor<'_> for QuantityVisitor {
     type Value = Quantity;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -105,23 +105,23 @@ impl Visitor<'_> for Amount {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Quantity, E> {
-        Self::of(text)
+        Self::quantity(text)
     }
 
     fn visit_i64<E: Error>(self, number: i64) -> Result<Quantity, E> {
-        Self::of(number)
+        Self::quantity(number)
     }
 
     fn visit_u64<E: Error>(self, number: u64) -> Result<Quantity, E> {
-        Self::of(number)
+        Self::quantity(number)
     }
 
     fn visit_f64<E: Error>(self, number: f64) -> Result<Quantity, E> {
-        Self::of(number)
+        Self::quantity(number)
     }
 
     fn visit_unit<E: Error>(self) -> Result<Quantity, E> {
-        Self::of("")
+        Self::quantity("")
     }
 }
 

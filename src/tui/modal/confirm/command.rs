@@ -3,12 +3,12 @@
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::input::{Answer, Asks, Said};
+use super::input::{ConfirmInput, KeyOutcome, Requirements};
 use crate::{
     domain::ObjectRef,
     journal::Registry,
     redbutton::{
-        Refusal, Shut,
+        GateError, Refusal,
         command::{
             Cleared, Judgement, UNCHECKED_DATA, Verdict, as_plan, clear, is_asked, judge_line,
             learnable, may_delete_unlisted_pvcs, objection, runs_freely, scales_stateful_set,
@@ -17,20 +17,20 @@ use crate::{
     },
     tui::{
         app::{App, Screen},
-        modal::{self, Modal, Then, break_glass},
+        modal::{self, Modal, PendingAction, break_glass},
         msg::Effect,
         pager::log_view::{LogState, TextView},
     },
 };
 
 /// The confirmation dialog for a typed command whose impact has not been computed.
-pub(crate) struct CommandAsk {
+pub(crate) struct CommandDialog {
     /// The command line and its classification.
     pub judgement: Judgement,
     /// The user's input so far.
-    pub answer: Answer,
+    pub answer: ConfirmInput,
     /// Why no impact is shown. Empty if the command is harmless.
-    pub aside: String,
+    pub impact_note: String,
     /// The pattern that would allow this and similar commands from now on. `None` if the command
     /// always needs confirmation.
     pub pattern: Option<String>,
@@ -38,9 +38,9 @@ pub(crate) struct CommandAsk {
     pub learn: bool,
 }
 
-impl CommandAsk {
+impl CommandDialog {
     /// Whether the user must type a confirmation word.
-    pub(in crate::tui::modal) fn wants_words(&self) -> bool {
+    pub(in crate::tui::modal) fn needs_typed_text(&self) -> bool {
         !typed_for(&self.judgement).is_empty()
     }
 
@@ -48,16 +48,16 @@ impl CommandAsk {
     pub(in crate::tui::modal) fn is_behind_glass(&self, app: &App) -> bool {
         let context = &app.inventory.identity.context;
         let typed = &self.answer.typed;
-        objection(&self.judgement, &app.glass, context, typed, app.now) == Some(Shut::Glass)
+        objection(&self.judgement, &app.glass, context, typed, app.now) == Some(GateError::Glass)
     }
 }
 
 /// Pseudo kind that identifies a pane with command output.
-const OUTPUT: &str = "Command";
+const OUTPUT_KIND: &str = "Command";
 
 /// Whether a text pane shows the output of a command.
 pub(crate) fn is_output(about: &ObjectRef) -> bool {
-    &*about.kind == OUTPUT
+    &*about.kind == OUTPUT_KIND
 }
 
 /// Whether a screen shows a command that is still running.
@@ -71,10 +71,10 @@ pub(crate) fn is_running(screen: &Screen) -> bool {
 pub(crate) fn begin(app: &mut App, line: &str) -> Vec<Effect> {
     let judgement = judge_line(line, &app.registry);
     if runs_freely(&judgement) {
-        return run_unasked(app, &judgement);
+        return run_without_confirmation(app, &judgement);
     }
     if app.glass.is_welded() {
-        app.say(format!("read-only: not run ({})", judgement.why));
+        app.notify(format!("read-only: not run ({})", judgement.why));
         return Vec::new();
     }
     // a shell line may start with a builtin or keyword instead of a tool
@@ -85,12 +85,12 @@ pub(crate) fn begin(app: &mut App, line: &str) -> Vec<Effect> {
 }
 
 /// Runs a command that needs no confirmation.
-fn run_unasked(app: &mut App, judgement: &Judgement) -> Vec<Effect> {
+fn run_without_confirmation(app: &mut App, judgement: &Judgement) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
     match clear(judgement, &app.glass, &context, "", app.now) {
         Ok(cleared) => run(app, cleared),
-        Err(why) => {
-            app.say(why.to_string());
+        Err(err) => {
+            app.notify(err.to_string());
             Vec::new()
         }
     }
@@ -101,75 +101,76 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     let judgement = judge_line(line, &app.registry);
     let context = app.inventory.identity.context.to_string();
     if app.glass.open_for(&context, app.now).is_none() {
-        break_glass::ask(app, Some(Then::Command(line.to_owned())));
+        break_glass::ask_reason(app, Some(PendingAction::Command(line.to_owned())));
         return Vec::new();
     }
-    let known = as_plan(&judgement, &app.inventory, &app.profile, app.now);
+    let planned = as_plan(&judgement, &app.inventory, &app.profile, app.now);
     // an approval does not cover data loss
-    let deletes_data =
-        scales_stateful_set(&judgement) && matches!(&known, Some(Ok(plan)) if plan.deletes_data());
+    let deletes_data = scales_stateful_set(&judgement)
+        && matches!(&planned, Some(Ok(plan)) if plan.deletes_data());
     if !is_asked(&judgement) && !deletes_data {
-        return run_unasked(app, &judgement);
+        return run_without_confirmation(app, &judgement);
     }
-    let aside = match known {
+    let impact_note = match planned {
         Some(Ok(plan)) => {
             let plan = app.rules.applied_to(plan);
-            return modal::try_dry(app, plan);
+            return modal::start_dry_run(app, plan);
         }
-        Some(Err(why @ Refusal::Elsewhere(..))) => {
-            app.say(format!("not run: {why}"));
+        Some(Err(refusal @ Refusal::Elsewhere(..))) => {
+            app.notify(format!("not run: {refusal}"));
             return Vec::new();
         }
-        Some(Err(why)) => why.to_string(),
+        Some(Err(refusal)) => refusal.to_string(),
         None if judgement.verdict == Verdict::Allowed => String::new(),
         None if may_delete_unlisted_pvcs(&judgement) => UNCHECKED_DATA.into(),
         None => "impact unknown: the command runs as typed".into(),
     };
     let pattern = learnable(line, &app.registry);
-    app.modal = Some(Modal::Command(Box::new(CommandAsk {
+    app.modal = Some(Modal::Command(Box::new(CommandDialog {
         pattern,
         learn: false,
         judgement,
-        answer: Answer::default(),
-        aside,
+        answer: ConfirmInput::default(),
+        impact_note,
     })));
     Vec::new()
 }
 
 /// Handles a key in the dialog. The rules are the same as for any other change.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut ask: Box<CommandAsk>) -> Vec<Effect> {
-    if break_glass::is_glass_key(app, key) && ask.is_behind_glass(app) {
-        break_glass::ask(app, Some(Then::Command(ask.judgement.line)));
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
+    if break_glass::is_glass_key(app, key) && dialog.is_behind_glass(app) {
+        break_glass::ask_reason(app, Some(PendingAction::Command(dialog.judgement.line)));
         return Vec::new();
     }
-    let asks = Asks {
-        words: ask.wants_words(),
-        mild: false,
+    let requirements = Requirements {
+        typed_text: dialog.needs_typed_text(),
+        low_risk: false,
     };
     let learns = key.code == KeyCode::Char('a') && key.modifiers.is_empty();
-    match ask.answer.press(key, asks) {
-        Said::Cancel => {
-            app.say("cancelled: nothing was run");
+    match dialog.answer.press(key, requirements) {
+        KeyOutcome::Cancel => {
+            app.notify("cancelled: nothing was run");
             return Vec::new();
         }
-        Said::Confirm => return confirm(app, ask),
-        Said::Nothing => {
-            ask.learn ^= learns && ask.pattern.is_some() && ask.answer.calm.counts();
-            app.modal = Some(Modal::Command(ask));
+        KeyOutcome::Confirm => return confirm(app, dialog),
+        KeyOutcome::Pending => {
+            dialog.learn ^=
+                learns && dialog.pattern.is_some() && dialog.answer.debounce.accepts_keys();
+            app.modal = Some(Modal::Command(dialog));
         }
     }
     Vec::new()
 }
 
-fn confirm(app: &mut App, mut ask: Box<CommandAsk>) -> Vec<Effect> {
+fn confirm(app: &mut App, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
-    let typed = &ask.answer.typed;
-    let Ok(cleared) = clear(&ask.judgement, &app.glass, &context, typed, app.now) else {
-        ask.answer.refused();
-        app.modal = Some(Modal::Command(ask));
+    let typed = &dialog.answer.typed;
+    let Ok(cleared) = clear(&dialog.judgement, &app.glass, &context, typed, app.now) else {
+        dialog.answer.refused();
+        app.modal = Some(Modal::Command(dialog));
         return Vec::new();
     };
-    let learnt = ask.pattern.filter(|_| ask.learn);
+    let learnt = dialog.pattern.filter(|_| dialog.learn);
     let mut effects: Vec<Effect> = learnt
         .map(|pattern| learn(app, pattern))
         .into_iter()
@@ -180,8 +181,8 @@ fn confirm(app: &mut App, mut ask: Box<CommandAsk>) -> Vec<Effect> {
 
 /// Allows a pattern in this session immediately, and saves it for later sessions.
 fn learn(app: &mut App, pattern: String) -> Effect {
-    let known = std::mem::take(&mut app.registry);
-    app.registry = known.and(Registry::parse(&pattern));
+    let existing = std::mem::take(&mut app.registry);
+    app.registry = existing.and(Registry::parse(&pattern));
     Effect::Learn {
         pattern,
         why: "allowed in the console".into(),
@@ -194,7 +195,7 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
     app.notes.begin_command(id, &cleared);
     let mut view = TextView::new(
         format!("$ {}", cleared.line()),
-        ObjectRef::new(OUTPUT, "", cleared.line()),
+        ObjectRef::new(OUTPUT_KIND, "", cleared.line()),
     );
     view.log = Some(LogState {
         id,
@@ -203,10 +204,10 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
         ..LogState::default()
     });
     app.stack.push(Screen::Text(Box::new(view)));
-    let who = app.inventory.identity.user.to_string();
+    let user = app.inventory.identity.user.to_string();
     vec![Effect::Run {
         id,
         cleared: Box::new(cleared),
-        who,
+        who: user,
     }]
 }

@@ -9,8 +9,8 @@ use ratatui::{
 };
 
 use super::{
-    command::CommandAsk,
-    dialog::{self, Part, Told},
+    command::CommandDialog,
+    dialog::{self, DialogSection, MarkedLine},
 };
 use crate::{
     redbutton::{
@@ -25,31 +25,31 @@ use crate::{
 };
 
 /// Draws the dialog over the screen.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut CommandAsk) {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut CommandDialog) {
     let theme = &app.theme;
-    let told = |head: &'static str, told: Told| Part {
+    let single_line = |head: &'static str, single_line: MarkedLine| DialogSection {
         head,
-        lines: vec![told],
+        lines: vec![single_line],
     };
     let bold = theme.text().add_modifier(Modifier::BOLD);
     let context = format!("context={}", app.inventory.identity.context);
     let parts = vec![
-        told("Command", (None, ask.judgement.line.clone(), bold)),
-        Part {
+        single_line("Command", (None, ask.judgement.line.clone(), bold)),
+        DialogSection {
             head: "Impact",
             lines: impact(ask, theme),
         },
-        Part {
+        DialogSection {
             head: "Unknown",
-            lines: Some(ask.aside.clone())
-                .filter(|aside| !aside.is_empty())
-                .map(|aside| (Some(("?", theme.warning())), aside, theme.dim()))
+            lines: Some(ask.impact_note.clone())
+                .filter(|note| !note.is_empty())
+                .map(|note| (Some(("?", theme.warning())), note, theme.dim()))
                 .into_iter()
                 .collect(),
         },
-        told(dialog::SCOPE, (None, context, theme.dim())),
+        single_line(dialog::SCOPE, (None, context, theme.dim())),
     ];
-    let foot = foot(app, ask, dialog::room(area));
+    let foot = foot(app, ask, dialog::text_width(area));
     let tier = ask.judgement.tier;
     dialog::draw(
         frame,
@@ -62,57 +62,55 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Comma
 }
 
 /// Explains why each part of the line needs confirmation, and names the part if there are several.
-fn impact(ask: &CommandAsk, theme: &Theme) -> Vec<Told> {
+fn impact(ask: &CommandDialog, theme: &Theme) -> Vec<MarkedLine> {
     let parts = &ask.judgement.parts;
-    let grave = parts.iter().filter(|part| part.verdict != Verdict::Allowed);
-    let told = grave.map(|part| {
-        let words = if parts.len() == 1 {
+    let risky = parts.iter().filter(|part| part.verdict != Verdict::Allowed);
+    let lines = risky.map(|part| {
+        let reason = if parts.len() == 1 {
             part.why.clone()
         } else {
             format!("{}: {}", part.command, part.why)
         };
         if part.verdict == Verdict::Destructive {
-            (Some(("✖", theme.broken())), words, theme.broken())
+            (Some(("✖", theme.broken())), reason, theme.broken())
         } else {
-            (Some(("▲", theme.warning())), words, theme.text())
+            (Some(("▲", theme.warning())), reason, theme.text())
         }
     });
-    let told: Vec<Told> = told.collect();
-    if !told.is_empty() {
-        return told;
+    let lines: Vec<MarkedLine> = lines.collect();
+    if !lines.is_empty() {
+        return lines;
     }
-    let plain = |words: String| (Some(("·", theme.dim())), words, theme.dim());
+    let plain = |text: String| (Some(("·", theme.dim())), text, theme.dim());
     let approved = parts.iter().filter(|part| part.tier > Tier::Observe);
-    let approved: Vec<Told> = approved.map(|part| plain(part.why.clone())).collect();
+    let approved: Vec<MarkedLine> = approved.map(|part| plain(part.why.clone())).collect();
     if approved.is_empty() {
-        return vec![plain(
-            "read-only, but a shell parses and runs it".into(),
-        )];
+        return vec![plain("read-only, but a shell parses and runs it".into())];
     }
     approved
 }
 
-fn foot(app: &App, ask: &CommandAsk, room: usize) -> Vec<Line<'static>> {
+fn foot(app: &App, ask: &CommandDialog, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let mut lines = Vec::new();
     if let Some(pattern) = &ask.pattern {
         let mark = if ask.learn { "[x]" } else { "[ ]" };
-        let words = format!("{mark} allow `{}` from now on", clean(pattern));
+        let label = format!("{mark} allow `{}` from now on", clean(pattern));
         lines.push(Line::from(vec![
             Span::styled("a  ", theme.accent()),
-            Span::styled(fit(&words, room.saturating_sub(3)), theme.text()),
+            Span::styled(fit(&label, room.saturating_sub(3)), theme.text()),
         ]));
     }
     let (judgement, answer) = (&ask.judgement, &ask.answer);
-    let wanted = typed_for(judgement);
-    if !wanted.is_empty() {
+    let expected = typed_for(judgement);
+    if !expected.is_empty() {
         let typed = (&*answer.typed, "the confirmation word");
-        lines.extend(dialog::entry(theme, &wanted, typed, room));
+        lines.extend(dialog::entry(theme, &expected, typed, room));
     }
     lines.push(dialog::buttons(theme, answer.proceed));
     let context = &app.inventory.identity.context;
-    let shut = objection(judgement, &app.glass, context, &answer.typed, app.now);
-    let (words, style) = answer.state(theme, false, shut);
-    lines.push(Line::styled(fit(&words, room), style));
+    let gate_error = objection(judgement, &app.glass, context, &answer.typed, app.now);
+    let (status, style) = answer.status_line(theme, false, gate_error);
+    lines.push(Line::styled(fit(&status, room), style));
     lines
 }

@@ -5,31 +5,31 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::style::Style;
 
 use crate::{
-    redbutton::Shut,
-    tui::{theme::Theme, widgets::debounce::Calm},
+    redbutton::GateError,
+    tui::{theme::Theme, widgets::debounce::Debounce},
 };
 
 /// Maximum length of the typed text, in bytes.
-const LONGEST: usize = 300;
+const MAX_TYPED_BYTES: usize = 300;
 
 /// The user's input in a confirmation dialog.
 #[derive(Default)]
-pub(crate) struct Answer {
+pub(crate) struct ConfirmInput {
     /// The typed confirmation text.
     pub typed: String,
     /// Whether Proceed has the focus instead of Cancel.
     pub proceed: bool,
     /// Tracks whether key presses are accepted yet.
-    pub calm: Calm,
+    pub debounce: Debounce,
     /// Scroll offset, in lines.
     pub offset: usize,
     /// The last key, if it did not do what the user may have expected.
-    vain: Option<Vain>,
+    ignored_key: Option<IgnoredKey>,
 }
 
 /// A key that did not confirm the change.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Vain {
+enum IgnoredKey {
     Enter,
     /// `y`, while a safety check blocked the change.
     Yes,
@@ -37,47 +37,47 @@ enum Vain {
 
 /// The result of a key press.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Said {
+pub(crate) enum KeyOutcome {
     /// The dialog stays open.
-    Nothing,
+    Pending,
     Cancel,
     Confirm,
 }
 
 /// The input that a dialog requires.
 #[derive(Clone, Copy)]
-pub(crate) struct Asks {
+pub(crate) struct Requirements {
     /// Whether a confirmation text must be typed.
-    pub words: bool,
+    pub typed_text: bool,
     /// Whether the change is harmless, so that `y` is enough.
-    pub mild: bool,
+    pub low_risk: bool,
 }
 
-impl Answer {
+impl ConfirmInput {
     /// Whether `y` would confirm now.
-    pub(super) const fn is_ready(&self, mild: bool) -> bool {
-        self.calm.is_steady() && (self.proceed || mild)
+    pub(super) const fn is_ready(&self, low_risk: bool) -> bool {
+        self.debounce.is_steady() && (self.proceed || low_risk)
     }
 
     /// Records that a safety check rejected `y`.
     pub(super) fn refused(&mut self) {
-        self.vain = Some(Vain::Yes);
+        self.ignored_key = Some(IgnoredKey::Yes);
     }
 
     /// Handles a key.
-    pub(crate) fn press(&mut self, key: KeyEvent, asks: Asks) -> Said {
+    pub(crate) fn press(&mut self, key: KeyEvent, requirements: Requirements) -> KeyOutcome {
         if key.code == KeyCode::Esc {
-            return Said::Cancel;
+            return KeyOutcome::Cancel;
         }
-        let ready = self.is_ready(asks.mild);
-        let on_purpose = self.calm.is_steady();
-        self.calm.pressed();
-        if !self.calm.counts() {
-            return Said::Nothing;
+        let ready = self.is_ready(requirements.low_risk);
+        let deliberate = self.debounce.is_steady();
+        self.debounce.pressed();
+        if !self.debounce.accepts_keys() {
+            return KeyOutcome::Pending;
         }
-        let held = KeyModifiers::CONTROL | KeyModifiers::ALT;
-        let plain = !key.modifiers.intersects(held);
-        self.vain = None;
+        let chord_modifiers = KeyModifiers::CONTROL | KeyModifiers::ALT;
+        let plain = !key.modifiers.intersects(chord_modifiers);
+        self.ignored_key = None;
         match key.code {
             KeyCode::Down => self.offset = self.offset.saturating_add(1),
             KeyCode::Up => self.offset = self.offset.saturating_sub(1),
@@ -90,44 +90,64 @@ impl Answer {
             }
             // Enter can only cancel, and not during a paste: the rest of the paste would reach the
             // screen behind as keys
-            KeyCode::Enter if !self.proceed && !on_purpose => {}
-            KeyCode::Enter if !self.proceed => return Said::Cancel,
-            KeyCode::Enter => self.vain = Some(Vain::Enter),
+            KeyCode::Enter if !self.proceed && !deliberate => {}
+            KeyCode::Enter if !self.proceed => return KeyOutcome::Cancel,
+            KeyCode::Enter => self.ignored_key = Some(IgnoredKey::Enter),
             KeyCode::Backspace if !self.proceed => {
                 self.typed.pop();
             }
             KeyCode::Char('u') if key.modifiers == KeyModifiers::CONTROL => self.typed.clear(),
-            KeyCode::Char('y') if plain && ready => return Said::Confirm,
+            KeyCode::Char('y') if plain && ready => return KeyOutcome::Confirm,
             KeyCode::Char(c)
-                if plain && asks.words && !self.proceed && self.typed.len() < LONGEST =>
+                if plain
+                    && requirements.typed_text
+                    && !self.proceed
+                    && self.typed.len() < MAX_TYPED_BYTES =>
             {
                 self.typed.push(c);
             }
             _ => {}
         }
-        Said::Nothing
+        KeyOutcome::Pending
     }
 
     /// Returns the status line: what to do next, or why the change cannot proceed.
-    pub(crate) fn state(&self, theme: &Theme, mild: bool, shut: Option<Shut>) -> (String, Style) {
-        let (loud, next, quiet) = (theme.broken(), theme.warning(), theme.dim());
-        let (words, style) = match shut {
-            _ if !self.calm.counts() => ("wait a moment: keys typed ahead are ignored", quiet),
-            _ if self.vain == Some(Vain::Enter) => ("Enter does not confirm: press y", loud),
-            Some(why) if self.vain == Some(Vain::Yes) => return (why.to_string(), loud),
-            Some(Shut::CoolDown(left)) => {
-                return (format!("cooldown, {left} s: review the change"), next);
+    pub(crate) fn status_line(
+        &self,
+        theme: &Theme,
+        low_risk: bool,
+        gate_error: Option<GateError>,
+    ) -> (String, Style) {
+        let (error_style, prompt_style, dim_style) = (theme.broken(), theme.warning(), theme.dim());
+        let (message, style) = match gate_error {
+            _ if !self.debounce.accepts_keys() => {
+                ("wait a moment: keys typed ahead are ignored", dim_style)
             }
-            Some(Shut::DryRun(_)) => ("the server would reject this: esc goes back", loud),
-            Some(why @ Shut::Glass) => return (why.to_string(), loud),
-            Some(Shut::Typed(_)) if self.proceed => {
-                ("type the text above first: tab goes back to it", next)
+            _ if self.ignored_key == Some(IgnoredKey::Enter) => {
+                ("Enter does not confirm: press y", error_style)
             }
-            Some(Shut::Typed(_)) => ("type the text above, tab to Proceed, then y", quiet),
-            None if self.is_ready(mild) => ("press y to confirm", next),
-            None if self.proceed || mild => ("wait a moment, then y", quiet),
-            None => ("tab to Proceed, then y", quiet),
+            Some(err) if self.ignored_key == Some(IgnoredKey::Yes) => {
+                return (err.to_string(), error_style);
+            }
+            Some(GateError::CoolDown(left)) => {
+                return (
+                    format!("cooldown, {left} s: review the change"),
+                    prompt_style,
+                );
+            }
+            Some(GateError::DryRun(_)) => {
+                ("the server would reject this: esc goes back", error_style)
+            }
+            Some(err @ GateError::Glass) => return (err.to_string(), error_style),
+            Some(GateError::Typed(_)) if self.proceed => (
+                "type the text above first: tab goes back to it",
+                prompt_style,
+            ),
+            Some(GateError::Typed(_)) => ("type the text above, tab to Proceed, then y", dim_style),
+            None if self.is_ready(low_risk) => ("press y to confirm", prompt_style),
+            None if self.proceed || low_risk => ("wait a moment, then y", dim_style),
+            None => ("tab to Proceed, then y", dim_style),
         };
-        (words.to_owned(), style)
+        (message.to_owned(), style)
     }
 }

@@ -4,33 +4,33 @@ use crossterm::event::KeyEvent;
 
 use super::{
     command,
-    input::{Answer, Asks, Said},
+    input::{ConfirmInput, KeyOutcome, Requirements},
 };
 use crate::{
-    redbutton::{Confirmed, DryRun, Plan, Preflighted, Shut, Tier},
+    redbutton::{Confirmed, DryRun, GateError, Plan, Preflighted, Tier},
     tui::{
         app::App,
-        modal::{Modal, Then, break_glass},
+        modal::{Modal, PendingAction, break_glass},
         msg::Effect,
     },
 };
 
 /// State of the confirmation dialog for a plan.
-pub(crate) struct Ask {
+pub(crate) struct PlanDialog {
     /// The plan and the result of its dry run.
     pub preflighted: Preflighted,
     /// The user's input so far.
-    pub answer: Answer,
+    pub answer: ConfirmInput,
 }
 
-impl Ask {
+impl PlanDialog {
     /// Whether `y` alone confirms the change.
-    pub(in crate::tui::modal) fn is_mild(&self) -> bool {
+    pub(in crate::tui::modal) fn is_low_risk(&self) -> bool {
         self.preflighted.plan().tier <= Tier::Nudge
     }
 
     /// Whether the user must type a confirmation text.
-    pub(in crate::tui::modal) fn wants_words(&self) -> bool {
+    pub(in crate::tui::modal) fn needs_typed_text(&self) -> bool {
         !self.preflighted.plan().typed().is_empty() && !self.is_refused()
     }
 
@@ -41,59 +41,59 @@ impl Ask {
 
     /// Returns the plan if the closed glass blocks it.
     pub(in crate::tui::modal) fn behind_glass(&self, app: &App) -> Option<&Plan> {
-        let held = &self.preflighted;
-        let shut = held.objection(&app.glass, &self.answer.typed, app.now);
-        (shut == Some(Shut::Glass)).then(|| held.plan())
+        let preflighted = &self.preflighted;
+        let gate_error = preflighted.objection(&app.glass, &self.answer.typed, app.now);
+        (gate_error == Some(GateError::Glass)).then(|| preflighted.plan())
     }
 }
 
 /// Opens the dialog after the dry run has finished.
 pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
-    app.modal = Some(Modal::Ask(Box::new(Ask {
+    app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
         preflighted: Preflighted::new(plan, dry_run, app.now),
-        answer: Answer::default(),
+        answer: ConfirmInput::default(),
     })));
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut ask: Box<Ask>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PlanDialog>) -> Vec<Effect> {
     if break_glass::is_glass_key(app, key)
-        && let Some(plan) = ask.behind_glass(app)
+        && let Some(plan) = dialog.behind_glass(app)
     {
         let plan = Box::new(plan.clone());
-        break_glass::ask(app, Some(Then::Plan(plan)));
+        break_glass::ask_reason(app, Some(PendingAction::Plan(plan)));
         return Vec::new();
     }
-    let asks = Asks {
-        words: ask.wants_words(),
-        mild: ask.is_mild(),
+    let requirements = Requirements {
+        typed_text: dialog.needs_typed_text(),
+        low_risk: dialog.is_low_risk(),
     };
-    match ask.answer.press(key, asks) {
-        Said::Cancel => {
-            app.say("cancelled: nothing was changed");
+    match dialog.answer.press(key, requirements) {
+        KeyOutcome::Cancel => {
+            app.notify("cancelled: nothing was changed");
             return Vec::new();
         }
-        Said::Confirm => return confirm(app, *ask),
-        Said::Nothing => {
-            ask.answer.proceed &= !ask.is_refused();
-            app.modal = Some(Modal::Ask(ask));
+        KeyOutcome::Confirm => return confirm(app, *dialog),
+        KeyOutcome::Pending => {
+            dialog.answer.proceed &= !dialog.is_refused();
+            app.modal = Some(Modal::Confirm(dialog));
         }
     }
     Vec::new()
 }
 
-fn confirm(app: &mut App, ask: Ask) -> Vec<Effect> {
-    let Ask {
+fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
+    let PlanDialog {
         preflighted,
         mut answer,
-    } = ask;
+    } = dialog;
     match preflighted.confirm(&app.glass, &answer.typed, app.now) {
         Ok(confirmed) if confirmed.plan().runs_as_typed => command::run(app, confirmed.into()),
         Ok(confirmed) => vec![execute(confirmed, app)],
-        Err(back) => {
+        Err(rejected) => {
             answer.refused();
-            app.modal = Some(Modal::Ask(Box::new(Ask {
-                preflighted: back.0,
+            app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
+                preflighted: rejected.0,
                 answer,
             })));
             Vec::new()

@@ -3,11 +3,11 @@
 use ratatui::{Frame, layout::Rect, style::Modifier, text::Line};
 
 use super::{
-    dialog::{self, HEADS, Part, Told},
-    plan_dialog::Ask,
+    dialog::{self, DialogSection, HEADING_WIDTH, MarkedLine},
+    plan_dialog::PlanDialog,
 };
 use crate::{
-    redbutton::{DryRun, Fate, Plan, Target, Weight},
+    redbutton::{AffectedObject, DryRun, ImpactLevel, Plan, Target},
     tui::{
         app::App,
         text::{fit, pad, width},
@@ -15,36 +15,41 @@ use crate::{
 };
 
 /// Draws the dialog over the screen.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Ask) {
-    let held = &ask.preflighted;
-    let plan = held.plan();
-    let room = dialog::room(area);
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut PlanDialog) {
+    let preflighted = &ask.preflighted;
+    let plan = preflighted.plan();
+    let room = dialog::text_width(area);
     let parts = vec![
         commands(app, plan),
-        facts(app, plan, "Impact", |weight| {
-            matches!(weight, Weight::Loss | Weight::Caution | Weight::Plain)
+        impact_section(app, plan, "Impact", |weight| {
+            matches!(
+                weight,
+                ImpactLevel::Loss | ImpactLevel::Caution | ImpactLevel::Plain
+            )
         }),
-        facts(app, plan, "Unknown", |weight| weight == Weight::Unknown),
-        dry_run(app, plan, held.dry_run()),
-        facts(app, plan, "Git way", |weight| weight == Weight::Git),
+        impact_section(app, plan, "Unknown", |weight| {
+            weight == ImpactLevel::Unknown
+        }),
+        dry_run(app, plan, preflighted.dry_run()),
+        impact_section(app, plan, "Git way", |weight| weight == ImpactLevel::Git),
         scope(app, plan),
         objects(app, plan),
-        fates(app, plan, room),
+        affected_section(app, plan, room),
     ];
-    let told = (parts, foot(app, ask, room));
-    dialog::draw(frame, area, app, plan.tier, told, &mut ask.answer.offset);
+    let content = (parts, foot(app, ask, room));
+    dialog::draw(frame, area, app, plan.tier, content, &mut ask.answer.offset);
 }
 
 /// Maximum number of commands listed in full. If there are more, only the first is shown.
-const COMMANDS: usize = 2;
+const MAX_COMMANDS: usize = 2;
 
-fn commands(app: &App, plan: &Plan) -> Part {
+fn commands(app: &App, plan: &Plan) -> DialogSection {
     let shown = match plan.commands.len() {
-        0..=COMMANDS => plan.commands.len(),
+        0..=MAX_COMMANDS => plan.commands.len(),
         _ => 1,
     };
     let bold = app.theme.text().add_modifier(Modifier::BOLD);
-    let mut lines: Vec<Told> = plan
+    let mut lines: Vec<MarkedLine> = plan
         .commands
         .iter()
         .take(shown)
@@ -58,66 +63,71 @@ fn commands(app: &App, plan: &Plan) -> Part {
         );
         lines.push((None, text, app.theme.broken()));
     }
-    Part {
+    DialogSection {
         head: "Command",
         lines,
     }
 }
 
-fn facts(app: &App, plan: &Plan, head: &'static str, which: impl Fn(Weight) -> bool) -> Part {
+fn impact_section(
+    app: &App,
+    plan: &Plan,
+    head: &'static str,
+    include: impl Fn(ImpactLevel) -> bool,
+) -> DialogSection {
     let theme = &app.theme;
     let lines = plan
         .impact
         .iter()
-        .filter(|fact| which(fact.weight))
+        .filter(|fact| include(fact.weight))
         .map(|fact| {
             let mark = match fact.weight {
-                Weight::Loss => Some(("✖", theme.broken())),
-                Weight::Caution => Some(("▲", theme.warning())),
-                Weight::Unknown => Some(("?", theme.warning())),
-                Weight::Plain => Some(("·", theme.dim())),
-                Weight::Git => None,
+                ImpactLevel::Loss => Some(("✖", theme.broken())),
+                ImpactLevel::Caution => Some(("▲", theme.warning())),
+                ImpactLevel::Unknown => Some(("?", theme.warning())),
+                ImpactLevel::Plain => Some(("·", theme.dim())),
+                ImpactLevel::Git => None,
             };
             let style = match fact.weight {
-                Weight::Loss => theme.broken(),
-                Weight::Plain | Weight::Unknown => theme.dim(),
-                Weight::Caution | Weight::Git => theme.text(),
+                ImpactLevel::Loss => theme.broken(),
+                ImpactLevel::Plain | ImpactLevel::Unknown => theme.dim(),
+                ImpactLevel::Caution | ImpactLevel::Git => theme.text(),
             };
             (mark, fact.text.clone(), style)
         });
-    Part {
+    DialogSection {
         head,
         lines: lines.collect(),
     }
 }
 
-fn scope(app: &App, plan: &Plan) -> Part {
+fn scope(app: &App, plan: &Plan) -> DialogSection {
     let text = format!("context={}, {}", plan.context, plan.scope);
-    Part {
+    DialogSection {
         head: dialog::SCOPE,
         lines: vec![(None, text, app.theme.text())],
     }
 }
 
-fn dry_run(app: &App, plan: &Plan, said: &DryRun) -> Part {
+fn dry_run(app: &App, plan: &Plan, result: &DryRun) -> DialogSection {
     let theme = &app.theme;
-    let mark = match said {
+    let mark = match result {
         DryRun::Passed => ("●", theme.good()),
         DryRun::Partly(_) => ("▲", theme.warning()),
         DryRun::Refused(_) => ("✖", theme.broken()),
         DryRun::None => ("·", theme.dim()),
         DryRun::Unknown(_) => ("?", theme.warning()),
     };
-    Part {
+    DialogSection {
         head: "Dry run",
-        lines: vec![(Some(mark), said.words_for(plan.verb), theme.text())],
+        lines: vec![(Some(mark), result.describe_for(plan.verb), theme.text())],
     }
 }
 
 /// Shows the object and its identity. The objects of a batch are listed in `affected_section`
 /// instead.
-fn objects(app: &App, plan: &Plan) -> Part {
-    let one = |target: &Target| {
+fn objects(app: &App, plan: &Plan) -> DialogSection {
+    let describe = |target: &Target| {
         let name = &target.title;
         let text = if target.uid.starts_with('/') {
             format!("{name}, {}", target.version)
@@ -126,57 +136,62 @@ fn objects(app: &App, plan: &Plan) -> Part {
         };
         (None, text, app.theme.dim())
     };
-    let told = plan.targets.len() == 1;
-    Part {
+    let is_single = plan.targets.len() == 1;
+    DialogSection {
         head: "Object",
-        lines: plan.targets.iter().filter(|_| told).map(one).collect(),
+        lines: plan
+            .targets
+            .iter()
+            .filter(|_| is_single)
+            .map(describe)
+            .collect(),
     }
 }
 
 /// Lists the affected objects and the effect on each, in two columns if they fit.
-fn fates(app: &App, plan: &Plan, room: usize) -> Part {
+fn affected_section(app: &App, plan: &Plan, room: usize) -> DialogSection {
     let theme = &app.theme;
-    let widest = |text: fn(&Fate) -> &str| {
+    let widest = |text: fn(&AffectedObject) -> &str| {
         let all = plan.fates.iter().map(|fate| width(text(fate)));
         all.max().unwrap_or_default()
     };
     let names = widest(|fate| &fate.name);
-    let fits = HEADS + 2 + names + 2 + widest(|fate| &fate.what) <= room;
+    let fits = HEADING_WIDTH + 2 + names + 2 + widest(|fate| &fate.what) <= room;
     let column = if fits { names } else { 0 };
-    let lines = plan.fates.iter().map(|fate| {
+    let lines = plan.fates.iter().map(|affected| {
         let text = format!(
             "{}  {}",
-            pad(&fate.name, column.max(width(&fate.name)), false),
-            fate.what
+            pad(&affected.name, column.max(width(&affected.name)), false),
+            affected.what
         );
-        let (mark, style) = match fate.weight {
-            Weight::Loss => (("✖", theme.broken()), theme.text()),
-            Weight::Caution => (("▲", theme.warning()), theme.text()),
-            Weight::Unknown => (("?", theme.warning()), theme.text()),
-            Weight::Plain | Weight::Git => (("·", theme.dim()), theme.dim()),
+        let (mark, style) = match affected.weight {
+            ImpactLevel::Loss => (("✖", theme.broken()), theme.text()),
+            ImpactLevel::Caution => (("▲", theme.warning()), theme.text()),
+            ImpactLevel::Unknown => (("?", theme.warning()), theme.text()),
+            ImpactLevel::Plain | ImpactLevel::Git => (("·", theme.dim()), theme.dim()),
         };
         (Some(mark), text, style)
     });
-    Part {
+    DialogSection {
         head: "Affected",
         lines: lines.collect(),
     }
 }
 
 /// Renders the footer: the input field, the buttons and the status line.
-fn foot(app: &App, ask: &Ask, room: usize) -> Vec<Line<'static>> {
-    let (theme, answer, held) = (&app.theme, &ask.answer, &ask.preflighted);
-    let (wanted, means) = (held.plan().typed(), held.plan().typed_means());
+fn foot(app: &App, ask: &PlanDialog, room: usize) -> Vec<Line<'static>> {
+    let (theme, answer, preflighted) = (&app.theme, &ask.answer, &ask.preflighted);
+    let (expected, hint) = (preflighted.plan().typed(), preflighted.plan().typed_means());
     let mut lines = Vec::new();
-    if ask.wants_words() {
-        let typed = (&*answer.typed, means);
-        lines.extend(dialog::entry(theme, &wanted, typed, room));
+    if ask.needs_typed_text() {
+        let typed = (&*answer.typed, hint);
+        lines.extend(dialog::entry(theme, &expected, typed, room));
     }
     if !ask.is_refused() {
         lines.push(dialog::buttons(theme, answer.proceed));
     }
-    let shut = held.objection(&app.glass, &answer.typed, app.now);
-    let (words, style) = answer.state(theme, ask.is_mild(), shut);
-    lines.push(Line::styled(fit(&words, room), style));
+    let gate_error = preflighted.objection(&app.glass, &answer.typed, app.now);
+    let (status, style) = answer.status_line(theme, ask.is_low_risk(), gate_error);
+    lines.push(Line::styled(fit(&status, room), style));
     lines
 }

@@ -3,9 +3,9 @@ use crate::tui::table::spec::Cut;
 
 struct Line(&'static [&'static str], Labels);
 
-impl Searched for &Line {
-    fn cell(&self, column: usize, is: &mut dyn FnMut(&str) -> bool) -> bool {
-        is(self.0[column])
+impl Searchable for &Line {
+    fn cell(&self, column: usize, predicate: &mut dyn FnMut(&str) -> bool) -> bool {
+        predicate(self.0[column])
     }
 
     fn labels(&self) -> Option<&Labels> {
@@ -19,8 +19,8 @@ const fn column(name: &'static str, right: bool, rank: u8) -> Column {
         right,
         names: false,
         cut: Cut::End,
-        least: 5,
-        most: 40,
+        min_width: 5,
+        max_width: 40,
         rank,
         greatest_first: right,
         identifies: false,
@@ -57,8 +57,8 @@ fn lines() -> Vec<Line> {
 fn names(text: &str) -> Vec<&'static str> {
     let (lines, mut filter) = (lines(), Filter::new(text));
     let mut rows = vec![0, 1, 2];
-    let mut verdicts = [Verdict::default(); 3];
-    filter.keep(&COLUMNS, &mut rows, &mut verdicts, |at| &lines[at as usize]);
+    let mut caches = [MatchCache::default(); 3];
+    filter.keep(&COLUMNS, &mut rows, &mut caches, |at| &lines[at as usize]);
     rows.iter().map(|at| lines[*at as usize].0[0]).collect()
 }
 
@@ -77,7 +77,7 @@ fn filters_by_word_negation_column_and_label() {
 }
 
 #[test]
-fn a_bare_word_looks_into_names_not_into_numbers_and_details() {
+fn bare_word_skips_numeric_and_detail_columns() {
     assert_eq!(names("3d"), [""; 0]);
     assert_eq!(names("age:3d"), ["plex-0", "sonarr-1"]);
     assert_eq!(names("ghcr"), [""; 0]);
@@ -91,14 +91,14 @@ fn a_bare_word_looks_into_names_not_into_numbers_and_details() {
 }
 
 #[test]
-fn what_is_found_nowhere_is_guessed() {
+fn word_without_literal_match_is_matched_fuzzily() {
     assert_eq!(names("snrr"), ["sonarr-1"]);
     assert_eq!(names("RADARR"), ["Radarr-2"]);
     assert_eq!(names("zzzz"), [""; 0]);
 }
 
 #[test]
-fn what_is_guessed_lies_close_together_in_a_name() {
+fn fuzzy_match_needs_nearby_letters_in_a_name() {
     assert_eq!(names("nd2"), [""; 0], "NODE is not a name column");
     assert_eq!(names("pe0"), ["plex-0"]);
     assert_eq!(names("s1"), ["sonarr-1"]);
@@ -108,32 +108,32 @@ fn what_is_guessed_lies_close_together_in_a_name() {
     )];
     let mut filter = Filter::new("plex");
     let mut rows = vec![0];
-    filter.keep(&COLUMNS, &mut rows, &mut [Verdict::default()], |at| {
+    filter.keep(&COLUMNS, &mut rows, &mut [MatchCache::default()], |at| {
         &lines[at as usize]
     });
     assert!(rows.is_empty(), "letters that are far apart do not match");
 }
 
 #[test]
-fn where_a_word_stands_in_the_name_is_known() {
+fn match_in_another_column_is_not_a_name_match() {
     let (lines, mut filter) = (lines(), Filter::new("node"));
-    let (mut rows, mut verdicts) = (vec![0, 1, 2], [Verdict::default(); 3]);
-    filter.keep(&COLUMNS, &mut rows, &mut verdicts, |at| &lines[at as usize]);
-    assert!(!filter.is_in_name(verdicts[0]));
+    let (mut rows, mut caches) = (vec![0, 1, 2], [MatchCache::default(); 3]);
+    filter.keep(&COLUMNS, &mut rows, &mut caches, |at| &lines[at as usize]);
+    assert!(!filter.is_in_name(caches[0]));
     let mut filter = Filter::new("node plex");
-    filter.keep(&COLUMNS, &mut rows, &mut [Verdict::default(); 3], |at| {
+    filter.keep(&COLUMNS, &mut rows, &mut [MatchCache::default(); 3], |at| {
         &lines[at as usize]
     });
-    assert!(!filter.is_guess());
+    assert!(!filter.is_fuzzy());
     assert_eq!(rows, [0]);
 }
 
 #[test]
-fn what_matched_is_marked() {
+fn matches_are_highlighted() {
     let (lines, mut filter) = (lines(), Filter::new("arr node:3"));
     let mut rows = vec![0, 1, 2];
-    let mut verdicts = [Verdict::default(); 3];
-    filter.keep(&COLUMNS, &mut rows, &mut verdicts, |at| &lines[at as usize]);
+    let mut caches = [MatchCache::default(); 3];
+    filter.keep(&COLUMNS, &mut rows, &mut caches, |at| &lines[at as usize]);
     assert_eq!(filter.marks(0, &COLUMNS, "sonarr-1"), vec![3..6]);
     assert_eq!(filter.marks(1, &COLUMNS, "node3"), vec![4..5]);
     assert!(filter.marks(3, &COLUMNS, "arr").is_empty());

@@ -1,18 +1,18 @@
 //! The table of Argo CD applications.
 
-use super::{Cell, Field, Level, Sheet, labels, name, since_cell};
+use super::{Cell, ColumnSpec, Level, TableSpec, labels, name, since_cell};
 use crate::{
     domain::{App, Health, Phase, SyncStatus, short_revision},
-    tui::table::spec::Asked,
+    tui::table::spec::RowAccessors,
 };
 
-pub(super) static APPS: Sheet<App> = Sheet {
+pub(super) static APPS: TableSpec<App> = TableSpec {
     fields: &[
-        Field::<App>::new("NAMESPACE", |_, app| Cell::text(app.namespace_there()))
+        ColumnSpec::<App>::new("NAMESPACE", |_, app| Cell::text(app.namespace_there()))
             .between(9, 30)
             .rank(2),
         name(),
-        Field::<App>::new("SOURCE", |_, app| {
+        ColumnSpec::<App>::new("SOURCE", |_, app| {
             Cell::text(if app.instance.is_empty() {
                 "kubernetes"
             } else {
@@ -22,7 +22,7 @@ pub(super) static APPS: Sheet<App> = Sheet {
         .middle()
         .between(8, 20)
         .rank(1),
-        Field::<App>::new("SYNC", |_, app| {
+        ColumnSpec::<App>::new("SYNC", |_, app| {
             Cell::text(app.sync.as_str()).level(if app.sync == SyncStatus::Synced {
                 Level::Ok
             } else {
@@ -30,14 +30,14 @@ pub(super) static APPS: Sheet<App> = Sheet {
             })
         })
         .between(9, 9),
-        Field::<App>::new("HEALTH", |_, app| {
-            Cell::text(health_word(app)).level(app_level(app))
+        ColumnSpec::<App>::new("HEALTH", |_, app| {
+            Cell::text(health_label(app)).level(app_level(app))
         })
         .between(8, 11),
-        Field::<App>::new("OPERATION", |_, app| Cell::text(operation_word(app)))
+        ColumnSpec::<App>::new("OPERATION", |_, app| Cell::text(operation_label(app)))
             .between(9, 11)
             .rank(1),
-        Field::<App>::new("POLICY", |_, app| {
+        ColumnSpec::<App>::new("POLICY", |_, app| {
             Cell::text(match app.auto_sync {
                 None => "manual",
                 Some(auto) if auto.self_heal => "self-heal",
@@ -46,38 +46,38 @@ pub(super) static APPS: Sheet<App> = Sheet {
         })
         .between(9, 9)
         .rank(3),
-        Field::<App>::new("PROJECT", |_, app| Cell::text(&*app.project))
+        ColumnSpec::<App>::new("PROJECT", |_, app| Cell::text(&*app.project))
             .between(8, 20)
             .rank(5),
-        Field::<App>::new("PATH", |_, app| Cell::text(app.path()))
+        ColumnSpec::<App>::new("PATH", |_, app| Cell::text(app.path()))
             .middle()
             .between(16, 60)
             .rank(4),
-        Field::<App>::new("REVISION", |_, app| {
+        ColumnSpec::<App>::new("REVISION", |_, app| {
             Cell::text(short_revision(app.deployed()))
         })
         .between(8, 8)
         .rank(5),
-        Field::<App>::since("SYNCED", |source, app| {
+        ColumnSpec::<App>::since("SYNCED", |source, app| {
             since_cell(app.history.last().and_then(|last| last.at), source.now)
         }),
-        Field::<App>::new("MESSAGE", |_, app| Cell::text(message(app)))
+        ColumnSpec::<App>::new("MESSAGE", |_, app| Cell::text(message(app)))
             .between(24, 160)
             .rank(6),
         labels(),
     ],
     each: |source, _, row| source.inventory.apps.iter().for_each(row),
     level: |_, app| app_level(app),
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked {
-        namespace: goes_to,
-        ..Asked::of_object(|app| super::about("Application", app))
+    accessors: RowAccessors {
+        namespace: destination_namespace,
+        ..RowAccessors::of_object(|app| super::object_ref("Application", app))
     },
 };
 
 /// Returns the destination namespace of an application, or its own namespace if it has none.
-pub(crate) fn goes_to(app: &App) -> &str {
+pub(crate) fn destination_namespace(app: &App) -> &str {
     if app.namespace.is_empty() {
         app.namespace_there()
     } else {
@@ -86,7 +86,7 @@ pub(crate) fn goes_to(app: &App) -> &str {
 }
 
 /// Returns the health status of an application, or `Terminating` while it is being deleted.
-pub(crate) fn health_word(app: &App) -> &'static str {
+pub(crate) fn health_label(app: &App) -> &'static str {
     if app.meta.deleting.is_some() {
         "Terminating"
     } else {
@@ -114,7 +114,7 @@ pub(crate) fn app_level(app: &App) -> Level {
 
 /// Returns the state of the operation. A sync between two attempts is `retrying`, whatever its
 /// phase.
-pub(crate) fn operation_word(app: &App) -> &'static str {
+pub(crate) fn operation_label(app: &App) -> &'static str {
     match &app.operation {
         _ if app.is_retrying() => "retrying",
         Some(operation) if operation.phase != Phase::Succeeded => operation.phase.as_str(),

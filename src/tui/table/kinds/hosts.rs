@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{Cell, Field, Level, Sheet, Source, cluster, storage::full};
+use super::{Cell, ColumnSpec, Level, TableData, TableSpec, cluster, storage::percent_cell};
 use crate::{
     domain::{Node, ObjectRef, Profile, PveNode, PveState},
-    insight::capacity::{Blade, Share},
+    insight::capacity::{NodeCapacity, Share},
     tui::{
-        table::spec::Asked,
+        table::spec::RowAccessors,
         text::{bytes, seconds},
     },
 };
@@ -15,7 +15,7 @@ use crate::{
 /// A host that runs pods or guests.
 pub(super) enum Host {
     /// A cluster node.
-    Blade(Arc<Node>),
+    Node(Arc<Node>),
     /// A Proxmox VE host, by its index in the installation.
     Pve(Arc<PveState>, usize),
 }
@@ -23,7 +23,7 @@ pub(super) enum Host {
 impl Host {
     fn object(&self) -> ObjectRef {
         match self {
-            Self::Blade(node) => super::about("Node", &**node),
+            Self::Node(node) => super::object_ref("Node", &**node),
             Self::Pve(state, at) => {
                 let node = &state.nodes[*at];
                 ObjectRef::new("pve-node", &node.host, &node.name)
@@ -33,14 +33,14 @@ impl Host {
 
     fn pve(&self) -> Option<&PveNode> {
         match self {
-            Self::Blade(_) => None,
+            Self::Node(_) => None,
             Self::Pve(state, at) => state.nodes.get(*at),
         }
     }
 
-    fn each(source: &Source<'_>, row: &mut dyn FnMut(&Arc<Self>)) {
+    fn each(source: &TableData<'_>, row: &mut dyn FnMut(&Arc<Self>)) {
         for node in source.inventory.nodes.iter() {
-            row(&Arc::new(Self::Blade(node.clone())));
+            row(&Arc::new(Self::Node(node.clone())));
         }
         for state in source.inventory.proxmox.values() {
             for at in 0..state.nodes.len() {
@@ -51,12 +51,12 @@ impl Host {
 }
 
 /// Returns the state of a host and its level.
-fn state<'a>(source: &Source<'a>, host: &'a Host) -> (&'a str, Level) {
+fn state<'a>(source: &TableData<'a>, host: &'a Host) -> (&'a str, Level) {
     match host {
-        Host::Blade(node) => {
-            let blade = cluster::blade(source, node);
+        Host::Node(node) => {
+            let capacity = cluster::node_capacity(source, node);
             let (word, level) = cluster::state(node);
-            (word, level.max(asked_for(blade)))
+            (word, level.max(request_level(capacity)))
         }
         Host::Pve(state, at) => {
             let node = &state.nodes[*at];
@@ -67,8 +67,10 @@ fn state<'a>(source: &Source<'a>, host: &'a Host) -> (&'a str, Level) {
 }
 
 /// Returns the level for a node's requests. High requests are a warning, never critical.
-fn asked_for(blade: Option<&Blade>) -> Level {
-    blade.map_or(Level::Ok, |one| one.level).min(Level::Warning)
+fn request_level(capacity: Option<&NodeCapacity>) -> Level {
+    capacity
+        .map_or(Level::Ok, |capacity| capacity.level)
+        .min(Level::Warning)
 }
 
 /// Returns the level of a Proxmox VE host: critical if it is not online, a warning if its memory is
@@ -78,121 +80,126 @@ pub(crate) fn pve_level(profile: &Profile, node: &PveNode) -> Level {
         return Level::Critical;
     }
     let bounds = &profile.thresholds;
-    let memory = part(node.memory, node.memory_max);
+    let memory = used_fraction(node.memory, node.memory_max);
     Level::of(memory, bounds.blade_warning, bounds.blade_critical).min(Level::Warning)
 }
 
 /// Returns the used fraction, if both amounts are known.
 #[allow(clippy::cast_precision_loss)] // only a ratio
-pub(crate) fn part(used: Option<u64>, all: Option<u64>) -> Option<f64> {
-    let (used, all) = (used?, all?);
+pub(crate) fn used_fraction(used: Option<u64>, total: Option<u64>) -> Option<f64> {
+    let (used, all) = (used?, total?);
     (all > 0).then(|| used as f64 / all as f64)
 }
 
 /// Returns one resource of a host, if the host is a cluster node.
-fn share<'a>(source: &Source<'a>, host: &Host, of: fn(&Blade) -> &Share) -> Option<&'a Share> {
+fn share<'a>(
+    source: &TableData<'a>,
+    host: &Host,
+    resource: fn(&NodeCapacity) -> &Share,
+) -> Option<&'a Share> {
     match host {
-        Host::Blade(node) => cluster::blade(source, node).map(of),
+        Host::Node(node) => cluster::node_capacity(source, node).map(resource),
         Host::Pve(..) => None,
     }
 }
 
-fn cores<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
+fn cores<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     let cores = match host.pve() {
         Some(node) => node.cores.map(|cores| cores as f64),
-        None => share(source, host, |blade| &blade.cpu).map(|cpu| cpu.allocatable.as_f64()),
+        None => share(source, host, |capacity| &capacity.cpu).map(|cpu| cpu.allocatable.as_f64()),
     };
     cores.map_or_else(Cell::no_number, |cores| {
         Cell::number(format!("{cores:.0}"), cores)
     })
 }
 
-fn cpu<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
+fn cpu<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     let used = match host.pve() {
         Some(node) => node.cpu,
-        None => share(source, host, |blade| &blade.cpu).and_then(Share::used_share),
+        None => share(source, host, |capacity| &capacity.cpu).and_then(Share::used_share),
     };
-    full((used, Level::Ok))
+    percent_cell((used, Level::Ok))
 }
 
-fn memory<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
+fn memory<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     let all = match host.pve() {
         Some(node) => node.memory_max,
-        None => share(source, host, |blade| &blade.memory)
+        None => share(source, host, |capacity| &capacity.memory)
             .map(|memory| memory.allocatable.value().unsigned_abs()),
     };
     all.map_or_else(Cell::no_number, |all| Cell::number(bytes(all), all as f64))
 }
 
-fn memory_used<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
+fn memory_used<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     let used = match host.pve() {
-        Some(node) => part(node.memory, node.memory_max),
-        None => share(source, host, |blade| &blade.memory).and_then(Share::used_share),
+        Some(node) => used_fraction(node.memory, node.memory_max),
+        None => share(source, host, |capacity| &capacity.memory).and_then(Share::used_share),
     };
     let bounds = &source.profile.thresholds;
     let level = Level::of(used, bounds.blade_warning, bounds.blade_critical);
-    full((used, level))
+    percent_cell((used, level))
 }
 
 /// Counts the pods of a node or the guests of a Proxmox VE host.
-fn runs<'a>(source: &Source<'a>, host: &'a Host) -> Cell<'a> {
+fn workloads<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     match host {
-        Host::Blade(node) => cluster::blade(source, node).map_or_else(Cell::no_number, |blade| {
-            Cell::number(format!("{} pods", blade.pods.0), blade.pods.0 as f64)
-        }),
+        Host::Node(node) => cluster::node_capacity(source, node)
+            .map_or_else(Cell::no_number, |capacity| {
+                Cell::number(format!("{} pods", capacity.pods.0), capacity.pods.0 as f64)
+            }),
         Host::Pve(state, at) => {
             let name = &state.nodes[*at].name;
-            let own = state
+            let guests = state
                 .guests
                 .iter()
                 .filter(|guest| guest.node == *name && !guest.template);
-            let up = own
+            let up = guests
                 .clone()
                 .filter(|guest| &*guest.status == "running")
                 .count();
-            Cell::number(format!("{up}/{} guests", own.count()), up as f64)
+            Cell::number(format!("{up}/{} guests", guests.count()), up as f64)
         }
     }
 }
 
-pub(super) static HOSTS: Sheet<Host> = Sheet {
+pub(super) static HOSTS: TableSpec<Host> = TableSpec {
     fields: &[
-        Field::<Host>::name("HOST", |_, host| match host {
-            Host::Blade(node) => Cell::text(&**node.meta.name()),
+        ColumnSpec::<Host>::name("HOST", |_, host| match host {
+            Host::Node(node) => Cell::text(&**node.meta.name()),
             Host::Pve(state, at) => Cell::text(&*state.nodes[*at].name),
         }),
-        Field::<Host>::new("KIND", |_, host| {
+        ColumnSpec::<Host>::new("KIND", |_, host| {
             Cell::text(match host {
-                Host::Blade(_) => "node",
+                Host::Node(_) => "node",
                 Host::Pve(..) => "proxmox",
             })
         })
         .between(7, 7),
-        Field::<Host>::new("STATE", |source, host| {
+        ColumnSpec::<Host>::new("STATE", |source, host| {
             let (word, level) = state(source, host);
             Cell::text(word).level(level)
         })
         .between(7, 9),
-        Field::<Host>::number("CORES", cores).rank(2),
-        Field::<Host>::number("CPU USE", cpu),
-        Field::<Host>::number("MEM", memory).rank(1),
-        Field::<Host>::number("MEM USE", memory_used),
-        Field::<Host>::number("RUNS", runs),
-        Field::<Host>::number("UP", |_, host| {
+        ColumnSpec::<Host>::number("CORES", cores).rank(2),
+        ColumnSpec::<Host>::number("CPU USE", cpu),
+        ColumnSpec::<Host>::number("MEM", memory).rank(1),
+        ColumnSpec::<Host>::number("MEM USE", memory_used),
+        ColumnSpec::<Host>::number("RUNS", workloads),
+        ColumnSpec::<Host>::number("UP", |_, host| {
             let up = host.pve().and_then(|node| node.uptime);
             up.filter(|up| *up > 0)
                 .map_or_else(Cell::no_number, |up| Cell::number(seconds(up), up as f64))
         })
         .rank(3),
-        Field::<Host>::new("SOURCE", |source, host| match host {
-            Host::Blade(_) => Cell::text(&*source.inventory.identity.context),
+        ColumnSpec::<Host>::new("SOURCE", |source, host| match host {
+            Host::Node(_) => Cell::text(&*source.inventory.identity.context),
             Host::Pve(state, at) => Cell::text(&*state.nodes[*at].host),
         })
         .middle()
         .between(8, 30)
         .rank(3),
-        Field::<Host>::new("VERSION", |_, host| match host {
-            Host::Blade(node) => Cell::text(&*node.kubelet),
+        ColumnSpec::<Host>::new("VERSION", |_, host| match host {
+            Host::Node(node) => Cell::text(&*node.kubelet),
             Host::Pve(state, at) => {
                 let own = &state.nodes[*at].version;
                 Cell::text(if own.is_empty() { &*state.version } else { own })
@@ -200,8 +207,8 @@ pub(super) static HOSTS: Sheet<Host> = Sheet {
         })
         .between(8, 20)
         .rank(4),
-        Field::<Host>::new("KERNEL", |_, host| match host {
-            Host::Blade(node) => Cell::text(&*node.kernel),
+        ColumnSpec::<Host>::new("KERNEL", |_, host| match host {
+            Host::Node(node) => Cell::text(&*node.kernel),
             Host::Pve(state, at) => Cell::text(&*state.nodes[*at].kernel),
         })
         .middle()
@@ -210,9 +217,9 @@ pub(super) static HOSTS: Sheet<Host> = Sheet {
     ],
     each: |source, _, row| Host::each(source, row),
     level: |source, host| state(source, host).1,
-    alone: false,
+    cacheable: false,
     worst_first: true,
-    asked: Asked {
+    accessors: RowAccessors {
         object: Host::object,
         same: |a, b| a.object() == b.object(),
         namespace: |_| "",

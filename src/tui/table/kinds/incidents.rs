@@ -1,13 +1,13 @@
 //! The tables of incidents with their causes, and of the symptoms that they were derived from.
 
-use super::{Cell, Field, Kind, Level, Sheet, since_cell};
+use super::{Cell, ColumnSpec, Kind, Level, TableSpec, since_cell};
 use crate::{
     domain::ObjectRef,
     insight::{
         incidents::{Incident, Severity, incident_of},
-        troubles::Trouble,
+        symptoms::Symptom,
     },
-    tui::table::{ordering::is_in, spec::Asked},
+    tui::table::{ordering::is_in, spec::RowAccessors},
 };
 
 /// Returns the level of an incident.
@@ -19,7 +19,7 @@ pub(crate) const fn incident_level(incident: &Incident) -> Level {
 }
 
 /// Returns the namespace of an object, or an empty string if it is not a Kubernetes object.
-pub(crate) fn place(object: &ObjectRef) -> &str {
+pub(crate) fn namespace_of(object: &ObjectRef) -> &str {
     match Kind::parse(&object.kind) {
         Some(_) => &object.key.namespace,
         None => "",
@@ -30,46 +30,54 @@ pub(crate) fn place(object: &ObjectRef) -> &str {
 pub(crate) fn concerns(incident: &Incident, namespace: Option<&str>) -> bool {
     let roots = [&incident.subject, &incident.root].into_iter();
     let mut all = roots.chain(incident.held_up());
-    all.any(|object| is_in(namespace, place(object)))
+    all.any(|object| is_in(namespace, namespace_of(object)))
 }
 
-pub(super) static INCIDENTS: Sheet<Incident> = Sheet {
+pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {
     fields: &[
-        Field::<Incident>::name("INCIDENT", |_, one| Cell::text(one.title.as_str()))
-            .end()
-            .between(30, 110),
-        Field::<Incident>::new("CAUSE", |_, one| {
-            Cell::text(one.known_cause().unwrap_or("cause unknown"))
+        ColumnSpec::<Incident>::name("INCIDENT", |_, incident| {
+            Cell::text(incident.title.as_str())
+        })
+        .end()
+        .between(30, 110),
+        ColumnSpec::<Incident>::new("CAUSE", |_, incident| {
+            Cell::text(incident.known_cause().unwrap_or("cause unknown"))
         })
         .between(24, 40),
-        Field::<Incident>::number("CERTAINTY", |_, one| match one.known_cause() {
+        ColumnSpec::<Incident>::number("CERTAINTY", |_, incident| match incident.known_cause() {
             None => Cell::no_number(),
-            Some(_) => Cell::number(one.certainty().to_owned(), one.confidence),
+            Some(_) => Cell::number(incident.certainty().to_owned(), incident.confidence),
         })
         .rank(2),
-        Field::<Incident>::since("SINCE", |source, one| since_cell(one.since, source.now)),
-        Field::<Incident>::new("BLOCKS", |_, one| Cell::text(one.holds_up_words()))
-            .between(16, 60)
-            .rank(3),
-        Field::<Incident>::new("OBJECT", |_, one| Cell::text(one.root.short()))
+        ColumnSpec::<Incident>::since("SINCE", |source, incident| {
+            since_cell(incident.since, source.now)
+        }),
+        ColumnSpec::<Incident>::new("BLOCKS", |_, incident| {
+            Cell::text(incident.holds_up_words())
+        })
+        .between(16, 60)
+        .rank(3),
+        ColumnSpec::<Incident>::new("OBJECT", |_, incident| Cell::text(incident.root.short()))
             .middle()
             .between(18, 60)
             .rank(4),
-        Field::<Incident>::new("EVIDENCE", |_, one| Cell::text(one.evidence.as_str()))
-            .between(24, 200)
-            .rank(6),
+        ColumnSpec::<Incident>::new("EVIDENCE", |_, incident| {
+            Cell::text(incident.evidence.as_str())
+        })
+        .between(24, 200)
+        .rank(6),
     ],
     each: |source, _, row| {
         let all = source.incidents.iter();
-        for incident in all.filter(|one| concerns(one, source.namespace)) {
+        for incident in all.filter(|incident| concerns(incident, source.namespace)) {
             row(&incident.clone().into());
         }
     },
-    level: |_, one| incident_level(one),
-    alone: true,
+    level: |_, incident| incident_level(incident),
+    cacheable: true,
     worst_first: true,
-    asked: Asked {
-        object: |one| one.subject.clone(),
+    accessors: RowAccessors {
+        object: |incident| incident.subject.clone(),
         same: |a, b| a.id == b.id,
         // `each` has already filtered by namespace
         namespace: |_| "",
@@ -77,45 +85,46 @@ pub(super) static INCIDENTS: Sheet<Incident> = Sheet {
     },
 };
 
-pub(super) static SYMPTOMS: Sheet<Trouble> = Sheet {
+pub(super) static SYMPTOMS: TableSpec<Symptom> = TableSpec {
     fields: &[
-        Field::<Trouble>::new("KIND", |_, trouble| {
-            let kind = &*trouble.object.kind;
+        ColumnSpec::<Symptom>::new("KIND", |_, symptom| {
+            let kind = &*symptom.object.kind;
             Cell::text(Kind::parse(kind).map_or(kind, |kind| kind.short()))
         })
         .between(4, 14),
-        Field::<Trouble>::new("OBJECT", |_, trouble| {
-            Cell::text(trouble.object.key.to_string())
+        ColumnSpec::<Symptom>::new("OBJECT", |_, symptom| {
+            Cell::text(symptom.object.key.to_string())
         })
         .middle()
         .between(18, 70),
-        Field::<Trouble>::new("STATE", |_, trouble| {
-            Cell::text(&*trouble.what).level(trouble.level)
+        ColumnSpec::<Symptom>::new("STATE", |_, symptom| {
+            Cell::text(&*symptom.what).level(symptom.level)
         })
         .between(12, 44),
-        Field::<Trouble>::since("SINCE", |source, trouble| {
-            since_cell(trouble.since, source.now)
+        ColumnSpec::<Symptom>::since("SINCE", |source, symptom| {
+            since_cell(symptom.since, source.now)
         }),
-        Field::<Trouble>::new("REASON", |_, trouble| Cell::text(&*trouble.why)).between(12, 200),
-        Field::<Trouble>::new("INCIDENT", |source, trouble| {
-            let incident = incident_of(source.incidents, &trouble.object);
-            Cell::text(incident.map_or("-", |one| one.title.as_str()))
+        ColumnSpec::<Symptom>::new("REASON", |_, symptom| Cell::text(&*symptom.why))
+            .between(12, 200),
+        ColumnSpec::<Symptom>::new("INCIDENT", |source, symptom| {
+            let incident = incident_of(source.incidents, &symptom.object);
+            Cell::text(incident.map_or("-", |incident| incident.title.as_str()))
         })
         .between(24, 110)
         .rank(1),
     ],
     each: |source, _, row| {
-        for trouble in source.troubles {
-            row(&trouble.clone().into());
+        for symptom in source.symptoms {
+            row(&symptom.clone().into());
         }
     },
-    level: |_, trouble| trouble.level,
-    alone: true,
+    level: |_, symptom| symptom.level,
+    cacheable: true,
     worst_first: true,
-    asked: Asked {
-        object: |trouble| trouble.object.clone(),
+    accessors: RowAccessors {
+        object: |symptom| symptom.object.clone(),
         same: |a, b| a.object == b.object && a.what == b.what,
-        namespace: |trouble| place(&trouble.object),
+        namespace: |symptom| namespace_of(&symptom.object),
         labels: |_| None,
     },
 };

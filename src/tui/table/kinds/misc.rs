@@ -1,23 +1,25 @@
 //! The tables of Services, Ingresses, quotas and network policies, and the generic table for other
 //! kinds.
 
-use super::{Cell, Field, Level, Sheet, View, age, labels, name, namespace, pairs};
+use super::{Cell, ColumnSpec, Level, TableId, TableSpec, age, labels, name, namespace, pairs};
 use crate::{
-    domain::{Condition, Ingress, NetworkPolicy, Object, Quantity, Quota, Service, Truth},
-    tui::{table::spec::Asked, text::bytes},
+    domain::{
+        Condition, ConditionStatus, Ingress, NetworkPolicy, Object, Quantity, Quota, Service,
+    },
+    tui::{table::spec::RowAccessors, text::bytes},
 };
 
-pub(super) static SERVICES: Sheet<Service> = Sheet {
+pub(super) static SERVICES: TableSpec<Service> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<Service>::new("TYPE", |_, one| Cell::text(&*one.kind)).between(9, 12),
-        Field::<Service>::new("ADDRESS", |_, one| {
-            Cell::text(&**one.balancer.first().unwrap_or(&one.cluster_ip))
+        ColumnSpec::<Service>::new("TYPE", |_, service| Cell::text(&*service.kind)).between(9, 12),
+        ColumnSpec::<Service>::new("ADDRESS", |_, service| {
+            Cell::text(&**service.balancer.first().unwrap_or(&service.cluster_ip))
         })
         .between(13, 40),
-        Field::<Service>::new("PORTS", |_, one| {
-            let ports: Vec<String> = one
+        ColumnSpec::<Service>::new("PORTS", |_, service| {
+            let ports: Vec<String> = service
                 .ports
                 .iter()
                 .map(|port| format!("{}/{}", port.port, port.protocol))
@@ -27,33 +29,35 @@ pub(super) static SERVICES: Sheet<Service> = Sheet {
         .between(10, 60)
         .rank(1),
         age(),
-        Field::<Service>::new("SELECTOR", |_, one| Cell::text(pairs(&one.selector)))
-            .between(20, 120)
-            .rank(6),
+        ColumnSpec::<Service>::new("SELECTOR", |_, service| {
+            Cell::text(pairs(&service.selector))
+        })
+        .between(20, 120)
+        .rank(6),
         labels(),
     ],
     each: |source, _, row| source.inventory.services.iter().for_each(row),
     level: |_, _| Level::Ok,
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|one| super::about("Service", one)),
+    accessors: RowAccessors::of_object(|service| super::object_ref("Service", service)),
 };
 
-pub(super) static INGRESSES: Sheet<Ingress> = Sheet {
+pub(super) static INGRESSES: TableSpec<Ingress> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<Ingress>::new("HOSTS", |_, one| {
-            let hosts: Vec<&str> = one.rules.iter().map(|(host, ..)| &**host).collect();
+        ColumnSpec::<Ingress>::new("HOSTS", |_, ingress| {
+            let hosts: Vec<&str> = ingress.rules.iter().map(|(host, ..)| &**host).collect();
             Cell::text(hosts.join(" "))
         })
         .between(20, 100),
         age(),
-        Field::<Ingress>::new("CLASS", |_, one| Cell::text(&*one.class))
+        ColumnSpec::<Ingress>::new("CLASS", |_, ingress| Cell::text(&*ingress.class))
             .between(8, 24)
             .rank(1),
-        Field::<Ingress>::new("TLS", |_, one| {
-            let tls: Vec<&str> = one.tls.iter().map(|(_, secret)| &**secret).collect();
+        ColumnSpec::<Ingress>::new("TLS", |_, ingress| {
+            let tls: Vec<&str> = ingress.tls.iter().map(|(_, secret)| &**secret).collect();
             Cell::text(if tls.is_empty() {
                 "-".into()
             } else {
@@ -62,21 +66,23 @@ pub(super) static INGRESSES: Sheet<Ingress> = Sheet {
         })
         .between(12, 60)
         .rank(2),
-        Field::<Ingress>::new("ADDRESS", |_, one| Cell::text(one.addresses.join(" ")))
-            .between(13, 60)
-            .rank(3),
+        ColumnSpec::<Ingress>::new("ADDRESS", |_, ingress| {
+            Cell::text(ingress.addresses.join(" "))
+        })
+        .between(13, 60)
+        .rank(3),
         labels(),
     ],
     each: |source, _, row| source.inventory.ingresses.iter().for_each(row),
     level: |_, _| Level::Ok,
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|one| super::about("Ingress", one)),
+    accessors: RowAccessors::of_object(|ingress| super::object_ref("Ingress", ingress)),
 };
 
-fn quota_level(one: &Quota) -> Level {
-    let shares = one.hard.iter().map(|(name, hard)| {
-        let used = one.used.of(name);
+fn quota_level(quota: &Quota) -> Level {
+    let shares = quota.hard.iter().map(|(name, hard)| {
+        let used = quota.used.of(name);
         Level::of(used.share_of(hard), 0.85, 1.0)
     });
     shares.max().unwrap_or_default()
@@ -98,42 +104,42 @@ pub(crate) fn amount(resource: &str, amount: Quantity) -> String {
     }
 }
 
-pub(super) static QUOTAS: Sheet<Quota> = Sheet {
+pub(super) static QUOTAS: TableSpec<Quota> = TableSpec {
     fields: &[
         namespace(),
         name(),
         age(),
-        Field::<Quota>::new("USED / HARD", |_, one| {
-            let parts: Vec<String> = one
+        ColumnSpec::<Quota>::new("USED / HARD", |_, quota| {
+            let parts: Vec<String> = quota
                 .hard
                 .iter()
                 .map(|(name, hard)| {
                     format!(
                         "{name} {} of {}",
-                        amount(name, one.used.of(name)),
+                        amount(name, quota.used.of(name)),
                         amount(name, hard)
                     )
                 })
                 .collect();
-            Cell::text(parts.join("  ")).level(quota_level(one))
+            Cell::text(parts.join("  ")).level(quota_level(quota))
         })
         .between(30, 200),
     ],
     each: |source, _, row| source.inventory.quotas.iter().for_each(row),
-    level: |_, one| quota_level(one),
-    alone: true,
+    level: |_, quota| quota_level(quota),
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|one| super::about("ResourceQuota", one)),
+    accessors: RowAccessors::of_object(|quota| super::object_ref("ResourceQuota", quota)),
 };
 
-pub(super) static POLICIES: Sheet<NetworkPolicy> = Sheet {
+pub(super) static POLICIES: TableSpec<NetworkPolicy> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<NetworkPolicy>::new("TYPES", |_, one| Cell::text(one.types.join(",")))
+        ColumnSpec::<NetworkPolicy>::new("TYPES", |_, policy| Cell::text(policy.types.join(",")))
             .between(7, 16),
-        Field::<NetworkPolicy>::number("PEERS", |_, one| {
-            Cell::count(i64::try_from(one.peers.len()).unwrap_or(i64::MAX))
+        ColumnSpec::<NetworkPolicy>::number("PEERS", |_, policy| {
+            Cell::count(i64::try_from(policy.peers.len()).unwrap_or(i64::MAX))
         })
         .rank(1),
         age(),
@@ -141,38 +147,40 @@ pub(super) static POLICIES: Sheet<NetworkPolicy> = Sheet {
     ],
     each: |source, _, row| source.inventory.network_policies.iter().for_each(row),
     level: |_, _| Level::Ok,
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|one| super::about("NetworkPolicy", one)),
+    accessors: RowAccessors::of_object(|policy| super::object_ref("NetworkPolicy", policy)),
 };
 
 /// The generic table. The state of an object is its phase, or else its conditions.
-pub(super) static OTHERS: Sheet<Object> = Sheet {
+pub(super) static OTHERS: TableSpec<Object> = TableSpec {
     fields: &[
-        Field::<Object>::new("NAMESPACE", |_, one: &Object| {
-            Cell::text(&**one.meta().namespace())
+        ColumnSpec::<Object>::new("NAMESPACE", |_, object: &Object| {
+            Cell::text(&**object.meta().namespace())
         })
         .between(9, 30),
-        Field::<Object>::name("NAME", |_, one| Cell::text(&**one.meta().name())),
-        Field::<Object>::new("STATE", |_, one| {
-            Cell::text(state(one)).level(other_level(one))
+        ColumnSpec::<Object>::name("NAME", |_, object| Cell::text(&**object.meta().name())),
+        ColumnSpec::<Object>::new("STATE", |_, object| {
+            Cell::text(state(object)).level(other_level(object))
         })
         .between(8, 44),
-        Field::<Object>::since("AGE", |source, one| {
-            super::since_cell(one.meta().created.time(), source.now)
+        ColumnSpec::<Object>::since("AGE", |source, object| {
+            super::since_cell(object.meta().created.time(), source.now)
         }),
-        Field::<Object>::new("MESSAGE", |_, one| {
-            let telling = failing(one).or_else(|| conditions(one).first());
-            Cell::text(telling.map_or("", |condition| &condition.message))
+        ColumnSpec::<Object>::new("MESSAGE", |_, object| {
+            let relevant = failing(object).or_else(|| conditions(object).first());
+            Cell::text(relevant.map_or("", |condition| &condition.message))
         })
         .between(20, 200)
         .rank(3),
-        Field::<Object>::new("LABELS", |_, one| Cell::text(pairs(&one.meta().labels)))
-            .between(24, 200)
-            .rank(8),
+        ColumnSpec::<Object>::new("LABELS", |_, object| {
+            Cell::text(pairs(&object.meta().labels))
+        })
+        .between(24, 200)
+        .rank(8),
     ],
     each: |source, view, row| {
-        let View::Custom(kind) = view else { return };
+        let TableId::Custom(kind) = view else { return };
         for key in source.inventory.keys_of(kind) {
             let reference = kind.at(&key);
             if let Some(object) = source.inventory.object(&reference) {
@@ -180,34 +188,34 @@ pub(super) static OTHERS: Sheet<Object> = Sheet {
             }
         }
     },
-    level: |_, one| other_level(one),
-    alone: true,
+    level: |_, object| other_level(object),
+    cacheable: true,
     worst_first: true,
-    asked: Asked {
+    accessors: RowAccessors {
         object: Object::reference,
         same: |a, b| a.meta().key == b.meta().key,
-        namespace: |one| &one.meta().key.namespace,
-        labels: |one| Some(&one.meta().labels),
+        namespace: |object| &object.meta().key.namespace,
+        labels: |object| Some(&object.meta().labels),
     },
 };
 
 fn conditions(object: &Object) -> &[Condition] {
     match object {
-        Object::Custom(one) => &one.conditions,
-        Object::Vmi(one) => &one.conditions,
-        Object::DataVolume(one) => &one.conditions,
+        Object::Custom(custom) => &custom.conditions,
+        Object::Vmi(vmi) => &vmi.conditions,
+        Object::DataVolume(volume) => &volume.conditions,
         _ => &[],
     }
 }
 
 fn phase(object: &Object) -> &str {
     match object {
-        Object::Custom(one) => one
+        Object::Custom(custom) => custom
             .text("status.phase")
-            .or_else(|| one.text("status.state"))
+            .or_else(|| custom.text("status.state"))
             .unwrap_or_default(),
-        Object::Vmi(one) => &one.phase,
-        Object::DataVolume(one) => &one.phase,
+        Object::Vmi(vmi) => &vmi.phase,
+        Object::DataVolume(volume) => &volume.phase,
         _ => "",
     }
 }
@@ -219,8 +227,8 @@ fn failing(object: &Object) -> Option<&Condition> {
             &*condition.kind,
             "Ready" | "Available" | "Synced" | "Healthy"
         );
-        (good && condition.status == Truth::False)
-            || (&*condition.kind == "Degraded" && condition.status == Truth::True)
+        (good && condition.status == ConditionStatus::False)
+            || (&*condition.kind == "Degraded" && condition.status == ConditionStatus::True)
     })
 }
 
@@ -229,12 +237,12 @@ fn state(object: &Object) -> String {
     if !phase.is_empty() {
         return phase.to_owned();
     }
-    let holding: Vec<&str> = conditions(object)
+    let true_conditions: Vec<&str> = conditions(object)
         .iter()
-        .filter(|condition| condition.status == Truth::True)
+        .filter(|condition| condition.status == ConditionStatus::True)
         .map(|condition| &*condition.kind)
         .collect();
-    holding.join(",")
+    true_conditions.join(",")
 }
 
 pub(super) fn other_level(object: &Object) -> Level {
@@ -250,12 +258,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_are_told_in_the_words_for_them() {
-        let told = |resource, text: &str| amount(resource, text.parse().unwrap());
-        assert_eq!(told("requests.memory", "17Gi"), "17 Gi");
-        assert_eq!(told("requests.storage", "512Mi"), "512 Mi");
-        assert_eq!(told("limits.cpu", "4500m"), "4.5");
-        assert_eq!(told("requests.cpu", "8"), "8");
-        assert_eq!(told("pods", "20"), "20");
+    fn amounts_are_formatted_in_the_unit_of_their_resource() {
+        let formatted = |resource, text: &str| amount(resource, text.parse().unwrap());
+        assert_eq!(formatted("requests.memory", "17Gi"), "17 Gi");
+        assert_eq!(formatted("requests.storage", "512Mi"), "512 Mi");
+        assert_eq!(formatted("limits.cpu", "4500m"), "4.5");
+        assert_eq!(formatted("requests.cpu", "8"), "8");
+        assert_eq!(formatted("pods", "20"), "20");
     }
 }

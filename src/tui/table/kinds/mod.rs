@@ -14,14 +14,14 @@ mod timeline;
 mod vms;
 mod workloads;
 
-pub(crate) use argocd::{app_level, goes_to, health_word, operation_word};
-pub(crate) use hosts::{part, pve_level};
-pub(crate) use incidents::{concerns, incident_level, place};
+pub(crate) use argocd::{app_level, destination_namespace, health_label, operation_label};
+pub(crate) use hosts::{pve_level, used_fraction};
+pub(crate) use incidents::{concerns, incident_level, namespace_of};
 pub(crate) use misc::amount;
-pub(crate) use probes::past as probe_past;
+pub(crate) use probes::sparkline as probe_past;
 pub(crate) use proxmox::{guest_level, storage_fill};
 pub(crate) use status::{pod_state, state_at};
-pub(crate) use storage::{claim_level, claim_word};
+pub(crate) use storage::{claim_level, claim_status};
 pub(crate) use vms::{status_level, vm_level};
 pub(crate) use workloads::workload_level;
 
@@ -29,24 +29,24 @@ use std::sync::Arc;
 
 use super::{
     listing::{List, Listing},
-    spec::{Cell, Field, Sheet},
+    spec::{Cell, ColumnSpec, TableSpec},
 };
 use crate::{
     domain::{HasMeta, Kind, Labels, ObjectRef, Profile, Time},
     insight::{
-        capacity::{Blade, Level, Loss},
+        capacity::{Level, Loss, NodeCapacity},
         incidents::Incident,
         policy::Finding,
+        symptoms::Symptom,
         timeline::TimedChange,
-        troubles::Trouble,
     },
     inventory::Inventory,
 };
 
 /// Identifies a full-screen table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum View {
-    Blades,
+pub(crate) enum TableId {
+    Nodes,
     Hosts,
     /// Incidents with their causes.
     Incidents,
@@ -59,7 +59,7 @@ pub(crate) enum View {
     Volumes,
     Classes,
     Apps,
-    Machines,
+    Vms,
     Guests,
     Tasks,
     PveStorages,
@@ -82,14 +82,14 @@ pub(crate) enum View {
 
 /// The data that tables are built from.
 #[derive(Clone, Copy)]
-pub(crate) struct Source<'a> {
+pub(crate) struct TableData<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
-    pub blades: &'a [Blade],
+    pub nodes: &'a [NodeCapacity],
     /// The effect of losing each node, in node order. Nodes that were not simulated have no entry.
     pub losses: &'a [Loss],
     pub incidents: &'a [Incident],
-    pub troubles: &'a [Trouble],
+    pub symptoms: &'a [Symptom],
     /// The changes of the open timeline, oldest first.
     pub changes: &'a [Arc<TimedChange>],
     /// The selected namespace, if any.
@@ -100,46 +100,52 @@ pub(crate) struct Source<'a> {
 }
 
 /// Command-bar words for each table. The first is also its title.
-const WORDS: &[(View, &[&str])] = &[
-    (View::Blades, &["blades", "nodes", "node", "no"]),
-    (View::Hosts, &["hosts", "host"]),
-    (View::Incidents, &["incidents", "incident"]),
-    (View::Symptoms, &["symptoms", "troubles"]),
-    (View::Timeline, &["timeline", "changes"]),
-    (View::Findings, &["policy", "findings", "rules"]),
-    (View::Pods, &["pods", "pod", "po"]),
+const COMMAND_WORDS: &[(TableId, &[&str])] = &[
+    (TableId::Nodes, &["blades", "nodes", "node", "no"]),
+    (TableId::Hosts, &["hosts", "host"]),
+    (TableId::Incidents, &["incidents", "incident"]),
+    (TableId::Symptoms, &["symptoms", "troubles"]),
+    (TableId::Timeline, &["timeline", "changes"]),
+    (TableId::Findings, &["policy", "findings", "rules"]),
+    (TableId::Pods, &["pods", "pod", "po"]),
     (
-        View::Claims,
+        TableId::Claims,
         &["claims", "pvc", "persistentvolumeclaims", "storage"],
     ),
-    (View::Volumes, &["volumes", "pv", "persistentvolumes"]),
-    (View::Classes, &["classes", "sc", "storageclasses"]),
-    (View::Apps, &["applications", "apps", "app", "argo"]),
-    (View::Machines, &["machines", "vms", "vm", "vmi"]),
-    (View::Guests, &["guests", "lxc", "qemu", "proxmox", "pve"]),
-    (View::Tasks, &["tasks"]),
-    (View::PveStorages, &["pvestorages", "pve-storages"]),
-    (View::Deployments, &["deployments", "deploy"]),
-    (View::ReplicaSets, &["replicasets", "rs"]),
-    (View::StatefulSets, &["statefulsets", "sts"]),
-    (View::DaemonSets, &["daemonsets", "ds"]),
-    (View::Jobs, &["jobs", "job"]),
-    (View::CronJobs, &["cronjobs", "cj"]),
-    (View::Events, &["events", "event", "ev"]),
-    (View::Namespaces, &["namespaces"]),
-    (View::Services, &["services", "svc"]),
-    (View::Ingresses, &["ingresses", "ing"]),
-    (View::Budgets, &["budgets", "pdb"]),
-    (View::Quotas, &["quotas", "quota"]),
-    (View::Policies, &["networkpolicies", "netpol", "policies"]),
-    (View::Probes, &["probes", "probe"]),
+    (TableId::Volumes, &["volumes", "pv", "persistentvolumes"]),
+    (TableId::Classes, &["classes", "sc", "storageclasses"]),
+    (TableId::Apps, &["applications", "apps", "app", "argo"]),
+    (TableId::Vms, &["machines", "vms", "vm", "vmi"]),
+    (
+        TableId::Guests,
+        &["guests", "lxc", "qemu", "proxmox", "pve"],
+    ),
+    (TableId::Tasks, &["tasks"]),
+    (TableId::PveStorages, &["pvestorages", "pve-storages"]),
+    (TableId::Deployments, &["deployments", "deploy"]),
+    (TableId::ReplicaSets, &["replicasets", "rs"]),
+    (TableId::StatefulSets, &["statefulsets", "sts"]),
+    (TableId::DaemonSets, &["daemonsets", "ds"]),
+    (TableId::Jobs, &["jobs", "job"]),
+    (TableId::CronJobs, &["cronjobs", "cj"]),
+    (TableId::Events, &["events", "event", "ev"]),
+    (TableId::Namespaces, &["namespaces"]),
+    (TableId::Services, &["services", "svc"]),
+    (TableId::Ingresses, &["ingresses", "ing"]),
+    (TableId::Budgets, &["budgets", "pdb"]),
+    (TableId::Quotas, &["quotas", "quota"]),
+    (
+        TableId::Policies,
+        &["networkpolicies", "netpol", "policies"],
+    ),
+    (TableId::Probes, &["probes", "probe"]),
 ];
 
-impl View {
+impl TableId {
     /// Returns the table that a command-bar word names.
     pub(crate) fn named(word: &str) -> Option<Self> {
         let word = word.to_lowercase();
-        WORDS
+        COMMAND_WORDS
             .iter()
             .find(|(_, words)| words.contains(&word.as_str()))
             .map(|(view, _)| *view)
@@ -150,7 +156,7 @@ impl View {
                         || kind.short() == word
                         || resource.kind.to_lowercase() == word
                 })?;
-                let mut views = WORDS.iter().map(|(view, _)| *view);
+                let mut views = COMMAND_WORDS.iter().map(|(view, _)| *view);
                 Some(
                     views
                         .find(|view| view.kind() == Some(custom))
@@ -161,16 +167,16 @@ impl View {
 
     /// Returns the main command-bar word of each table.
     pub(crate) fn words() -> impl Iterator<Item = &'static str> {
-        WORDS.iter().map(|(_, words)| words[0])
+        COMMAND_WORDS.iter().map(|(_, words)| words[0])
     }
 
     /// Returns the title of the table.
     pub(crate) fn title(self) -> String {
         match self {
             Self::Custom(kind) => kind.resource().plural.to_owned(),
-            view => WORDS
+            view => COMMAND_WORDS
                 .iter()
-                .find(|(known, _)| *known == view)
+                .find(|(id, _)| *id == view)
                 .map_or_else(String::new, |(_, words)| words[0].to_owned()),
         }
     }
@@ -178,13 +184,13 @@ impl View {
     /// Returns the kind whose freshness the table shows, or `None` for tables with several sources.
     pub(crate) const fn kind(self) -> Option<Kind> {
         Some(match self {
-            Self::Blades => Kind::Node,
+            Self::Nodes => Kind::Node,
             Self::Pods => Kind::Pod,
             Self::Claims => Kind::Claim,
             Self::Volumes => Kind::Volume,
             Self::Classes => Kind::StorageClass,
             Self::Apps => Kind::App,
-            Self::Machines => Kind::Vm,
+            Self::Vms => Kind::Vm,
             Self::Deployments => Kind::Deployment,
             Self::ReplicaSets => Kind::ReplicaSet,
             Self::StatefulSets => Kind::StatefulSet,
@@ -229,11 +235,11 @@ impl View {
     /// Creates an empty row list for the table. For pods, `early` selects the server-side table
     /// that is shown while the full objects load.
     pub(crate) fn listing(self, early: bool) -> Box<dyn Listing> {
-        fn of<T: Send + Sync>(sheet: &'static Sheet<T>, view: View) -> Box<dyn Listing> {
-            Box::new(List::new(sheet, view))
+        fn of<T: Send + Sync>(spec: &'static TableSpec<T>, view: TableId) -> Box<dyn Listing> {
+            Box::new(List::new(spec, view))
         }
         match self {
-            Self::Blades => of(&cluster::BLADES, self),
+            Self::Nodes => of(&cluster::NODES, self),
             Self::Hosts => of(&hosts::HOSTS, self),
             Self::Incidents => of(&incidents::INCIDENTS, self),
             Self::Symptoms => of(&incidents::SYMPTOMS, self),
@@ -257,7 +263,7 @@ impl View {
             Self::Claims => of(&storage::CLAIMS, self),
             Self::Volumes => of(&storage::VOLUMES, self),
             Self::Classes => of(&storage::CLASSES, self),
-            Self::Machines => of(&vms::MACHINES, self),
+            Self::Vms => of(&vms::VMS, self),
             Self::Guests => of(&proxmox::GUESTS, self),
             Self::Tasks => of(&proxmox::TASKS, self),
             Self::PveStorages => of(&proxmox::STORAGES, self),
@@ -268,28 +274,31 @@ impl View {
 }
 
 /// Returns a reference to an object of the given kind.
-fn about(kind: &str, object: &impl HasMeta) -> ObjectRef {
+fn object_ref(kind: &str, object: &impl HasMeta) -> ObjectRef {
     ObjectRef::at(kind, &object.meta().key)
 }
 
-const fn namespace<T: HasMeta>() -> Field<T> {
-    Field::<T>::new("NAMESPACE", |_, one| Cell::text(&**one.meta().namespace())).between(9, 30)
+const fn namespace<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::<T>::new("NAMESPACE", |_, object| {
+        Cell::text(&**object.meta().namespace())
+    })
+    .between(9, 30)
 }
 
-const fn name<T: HasMeta>() -> Field<T> {
-    Field::name("NAME", |_, one| Cell::text(&**one.meta().name()))
+const fn name<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::name("NAME", |_, object| Cell::text(&**object.meta().name()))
 }
 
-const fn age<T: HasMeta>() -> Field<T> {
-    Field::since("AGE", |source, one| {
-        since_cell(one.meta().created.time(), source.now)
+const fn age<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::since("AGE", |source, object| {
+        since_cell(object.meta().created.time(), source.now)
     })
 }
 
 /// The column with the controller or the first owner.
-const fn owner<T: HasMeta>() -> Field<T> {
-    Field::<T>::new("OWNER", |_, one| {
-        let meta = one.meta();
+const fn owner<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::<T>::new("OWNER", |_, object| {
+        let meta = object.meta();
         let owner = meta.controller().or_else(|| meta.owners.first());
         Cell::text(owner.map_or_else(String::new, |owner| {
             let kind = Kind::parse(&owner.kind).map_or(&*owner.kind, |kind| kind.short());
@@ -301,10 +310,12 @@ const fn owner<T: HasMeta>() -> Field<T> {
     .rank(6)
 }
 
-const fn labels<T: HasMeta>() -> Field<T> {
-    Field::<T>::new("LABELS", |_, one| Cell::text(pairs(&one.meta().labels)))
-        .between(24, 200)
-        .rank(8)
+const fn labels<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::<T>::new("LABELS", |_, object| {
+        Cell::text(pairs(&object.meta().labels))
+    })
+    .between(24, 200)
+    .rank(8)
 }
 
 /// Formats labels as `key=value key=value`.

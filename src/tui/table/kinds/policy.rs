@@ -1,50 +1,52 @@
 //! The table of policy findings, most severe first.
 
-use super::{Cell, Field, Sheet};
+use super::{Cell, ColumnSpec, TableSpec};
 use crate::{
     domain::Kind,
     insight::policy::Finding,
-    tui::{detail::policy_finding::finding_level, table::spec::Asked},
+    tui::{detail::policy_finding::finding_level, table::spec::RowAccessors},
 };
 
-pub(super) static FINDINGS: Sheet<Finding> = Sheet {
+pub(super) static FINDINGS: TableSpec<Finding> = TableSpec {
     fields: &[
-        Field::<Finding>::new("SEVERITY", |_, one| {
-            let word = match one.suppressed {
+        ColumnSpec::<Finding>::new("SEVERITY", |_, finding| {
+            let word = match finding.suppressed {
                 Some(_) => "accepted",
-                None => one.severity.as_str(),
+                None => finding.severity.as_str(),
             };
-            Cell::number(word, f64::from(one.severity as u8)).level(finding_level(one))
+            Cell::number(word, f64::from(finding.severity as u8)).level(finding_level(finding))
         })
         .between(8, 8),
-        Field::<Finding>::new("TITLE", |_, one| Cell::text(&*one.title)).between(28, 38),
-        Field::<Finding>::name("OBJECT", |_, one| Cell::text(one.object.short())).between(20, 90),
-        Field::<Finding>::new("EVIDENCE", |_, one| {
-            Cell::text(one.evidence.first().map_or("", |first| &*first.quote))
+        ColumnSpec::<Finding>::new("TITLE", |_, finding| Cell::text(&*finding.title))
+            .between(28, 38),
+        ColumnSpec::<Finding>::name("OBJECT", |_, finding| Cell::text(finding.object.short()))
+            .between(20, 90),
+        ColumnSpec::<Finding>::new("EVIDENCE", |_, finding| {
+            Cell::text(finding.evidence.first().map_or("", |first| &*first.quote))
         })
         .between(24, 200)
         .rank(3),
-        Field::<Finding>::new("APP", |_, one| {
-            Cell::text(one.owner.app.as_deref().unwrap_or_default())
+        ColumnSpec::<Finding>::new("APP", |_, finding| {
+            Cell::text(finding.owner.app.as_deref().unwrap_or_default())
         })
         .between(8, 24)
         .rank(4),
-        Field::<Finding>::new("RULE", |_, one| Cell::text(&*one.id))
+        ColumnSpec::<Finding>::new("RULE", |_, finding| Cell::text(&*finding.id))
             .between(16, 36)
             .rank(5),
     ],
     each: |source, _, row| source.findings.iter().for_each(row),
-    level: |_, one| finding_level(one),
-    alone: true,
+    level: |_, finding| finding_level(finding),
+    cacheable: true,
     worst_first: false,
-    asked: Asked {
-        object: |one| one.object.object(),
+    accessors: RowAccessors {
+        object: |finding| finding.object.object(),
         same: |a, b| a.id == b.id && a.object == b.object,
-        namespace: |one| {
-            if &*one.object.kind == Kind::Namespace.as_str() {
-                &one.object.name
+        namespace: |finding| {
+            if &*finding.object.kind == Kind::Namespace.as_str() {
+                &finding.object.name
             } else {
-                &one.object.namespace
+                &finding.object.namespace
             }
         },
         labels: |_| None,

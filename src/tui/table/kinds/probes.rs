@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use super::{Cell, Field, Level, Sheet, since_cell};
+use super::{Cell, ColumnSpec, Level, TableSpec, since_cell};
 use crate::{
     domain::{ObjectRef, ProbeOutcome, ProbeState, Time},
-    tui::table::spec::Asked,
+    tui::table::spec::RowAccessors,
 };
 
 /// Number of results in the history graph, newest last.
-const DRAWN: usize = 30;
+const HISTORY_LEN: usize = 30;
 /// A certificate that expires in fewer days than this is a warning.
-const SOON: i64 = 21;
+const EXPIRY_WARNING_DAYS: i64 = 21;
 /// From this many days on, the time until expiry is shown as "years".
-const FAR: i64 = 1000;
+const DISTANT_EXPIRY_DAYS: i64 = 1000;
 
 /// A reference to one probe in the shared list, which avoids a copy.
 pub(super) struct Endpoint {
@@ -22,49 +22,50 @@ pub(super) struct Endpoint {
 }
 
 impl Endpoint {
-    fn it(&self) -> &ProbeState {
+    fn probe(&self) -> &ProbeState {
         &self.all[self.at]
     }
 }
 
 /// Returns the response time in milliseconds, if the endpoint responded.
-const fn took(outcome: &ProbeOutcome) -> Option<f64> {
+const fn latency(outcome: &ProbeOutcome) -> Option<f64> {
     match outcome {
         ProbeOutcome::Open(took) => Some(*took),
         _ => None,
     }
 }
 
-fn level(one: &ProbeState) -> Level {
-    match one.last() {
-        Some(last) if took(&last.outcome).is_none() => Level::Critical,
+fn level(probe: &ProbeState) -> Level {
+    match probe.last() {
+        Some(last) if latency(&last.outcome).is_none() => Level::Critical,
         _ => Level::Ok,
     }
 }
 
 /// Returns when the probe entered its current state, as far back as the history goes.
-fn since(one: &ProbeState) -> Option<Time> {
-    let is_open = took(&one.last()?.outcome).is_some();
-    let own = one.history.iter().rev();
-    own.take_while(|past| took(&past.outcome).is_some() == is_open)
+fn since(probe: &ProbeState) -> Option<Time> {
+    let is_open = latency(&probe.last()?.outcome).is_some();
+    let newest_first = probe.history.iter().rev();
+    newest_first
+        .take_while(|result| latency(&result.outcome).is_some() == is_open)
         .last()
-        .map(|past| past.at)
+        .map(|result| result.at)
 }
 
 /// Renders the history as a sparkline: taller means slower, and a cross marks a failure.
-pub(crate) fn past(one: &ProbeState) -> String {
+pub(crate) fn sparkline(probe: &ProbeState) -> String {
     const STEPS: [char; 7] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇'];
-    let from = one.history.len().saturating_sub(DRAWN);
-    let shown = one.history.get(from..).unwrap_or_default();
-    let times = shown.iter().filter_map(|past| took(&past.outcome));
+    let from = probe.history.len().saturating_sub(HISTORY_LEN);
+    let shown = probe.history.get(from..).unwrap_or_default();
+    let times = shown.iter().filter_map(|result| latency(&result.outcome));
     // differences below a few milliseconds say nothing
-    let most = times.fold(5.0, f64::max);
+    let slowest = times.fold(5.0, f64::max);
     shown
         .iter()
-        .map(|past| match took(&past.outcome) {
+        .map(|result| match latency(&result.outcome) {
             None => '✖',
             Some(took) => {
-                let reached = |nth: usize| took > most * nth as f64 / STEPS.len() as f64;
+                let reached = |nth: usize| took > slowest * nth as f64 / STEPS.len() as f64;
                 let step = (1..STEPS.len()).filter(|nth| reached(*nth)).count();
                 STEPS[step]
             }
@@ -77,53 +78,62 @@ fn certificate<'a>(until: Option<Time>, now: Time) -> Cell<'a> {
         return Cell::no_number();
     };
     let days = until.duration_since(now).as_hours() / 24;
-    let (words, level) = match days {
+    let (text, level) = match days {
         _ if until < now => ("expired".to_owned(), Level::Critical),
-        ..SOON => (format!("{days}d"), Level::Warning),
-        FAR.. => ("years".to_owned(), Level::Ok),
+        ..EXPIRY_WARNING_DAYS => (format!("{days}d"), Level::Warning),
+        DISTANT_EXPIRY_DAYS.. => ("years".to_owned(), Level::Ok),
         _ => (format!("{days}d"), Level::Ok),
     };
-    Cell::number(words, days as f64).level(level)
+    Cell::number(text, days as f64).level(level)
 }
 
-pub(super) static PROBES: Sheet<Endpoint> = Sheet {
+pub(super) static PROBES: TableSpec<Endpoint> = TableSpec {
     fields: &[
-        Field::<Endpoint>::name("NAME", |_, one| Cell::text(&*one.it().name)),
-        Field::<Endpoint>::new("TARGET", |_, one| Cell::text(&*one.it().target))
-            .middle()
-            .between(12, 50),
-        Field::<Endpoint>::new("STATE", |_, one| {
-            let last = one.it().last().map(|last| &last.outcome);
-            let words = match last {
+        ColumnSpec::<Endpoint>::name("NAME", |_, endpoint| Cell::text(&*endpoint.probe().name)),
+        ColumnSpec::<Endpoint>::new("TARGET", |_, endpoint| {
+            Cell::text(&*endpoint.probe().target)
+        })
+        .middle()
+        .between(12, 50),
+        ColumnSpec::<Endpoint>::new("STATE", |_, endpoint| {
+            let last = endpoint.probe().last().map(|last| &last.outcome);
+            let text = match last {
                 None => "not probed yet".to_owned(),
                 Some(ProbeOutcome::Open(_)) => "open".to_owned(),
                 Some(other) => other.to_string(),
             };
-            Cell::text(words).level(level(one.it()))
+            Cell::text(text).level(level(endpoint.probe()))
         })
         .between(18, 60),
-        Field::<Endpoint>::since("SINCE", |source, one| {
-            since_cell(since(one.it()), source.now)
+        ColumnSpec::<Endpoint>::since("SINCE", |source, endpoint| {
+            since_cell(since(endpoint.probe()), source.now)
         })
         .rank(1),
-        Field::<Endpoint>::number("TIME", |_, one| {
-            let last = one.it().last().and_then(|last| took(&last.outcome));
+        ColumnSpec::<Endpoint>::number("TIME", |_, endpoint| {
+            let last = endpoint
+                .probe()
+                .last()
+                .and_then(|last| latency(&last.outcome));
             last.map_or_else(Cell::no_number, |took| {
                 Cell::number(format!("{took:.1} ms"), took)
             })
         }),
-        Field::<Endpoint>::number("FAILED", |_, one| {
-            let all = &one.it().history;
-            let failed = all.iter().filter(|past| took(&past.outcome).is_none());
+        ColumnSpec::<Endpoint>::number("FAILED", |_, endpoint| {
+            let all = &endpoint.probe().history;
+            let failed = all
+                .iter()
+                .filter(|result| latency(&result.outcome).is_none());
             let failed = failed.count();
             Cell::number(format!("{failed} of {}", all.len()), failed as f64)
         })
         .rank(2),
-        Field::<Endpoint>::new("HISTORY", |_, one| Cell::text(past(one.it())))
-            .between(10, 30)
-            .rank(3),
-        Field::<Endpoint>::number("CERTIFICATE", |source, one| {
-            certificate(one.it().certificate_until, source.now)
+        ColumnSpec::<Endpoint>::new("HISTORY", |_, endpoint| {
+            Cell::text(sparkline(endpoint.probe()))
+        })
+        .between(10, 30)
+        .rank(3),
+        ColumnSpec::<Endpoint>::number("CERTIFICATE", |source, endpoint| {
+            certificate(endpoint.probe().certificate_until, source.now)
         })
         .rank(2),
     ],
@@ -136,12 +146,12 @@ pub(super) static PROBES: Sheet<Endpoint> = Sheet {
             }));
         }
     },
-    level: |_, one| level(one.it()),
-    alone: false,
+    level: |_, endpoint| level(endpoint.probe()),
+    cacheable: false,
     worst_first: true,
-    asked: Asked {
-        object: |one| ObjectRef::new("probe", "", &one.it().name),
-        same: |a, b| a.it().name == b.it().name,
+    accessors: RowAccessors {
+        object: |endpoint| ObjectRef::new("probe", "", &endpoint.probe().name),
+        same: |a, b| a.probe().name == b.probe().name,
         namespace: |_| "",
         labels: |_| None,
     },
@@ -153,13 +163,13 @@ mod tests {
     use crate::domain::ProbeResult;
 
     #[test]
-    fn the_past_is_a_line_in_which_failures_stand_out() {
+    fn sparkline_marks_failures() {
         let outcomes = [
             ProbeOutcome::Open(1.0),
             ProbeOutcome::Refused,
             ProbeOutcome::Open(40.0),
         ];
-        let one = ProbeState {
+        let probe = ProbeState {
             name: "nfs".into(),
             target: "x:2049".into(),
             history: (0..)
@@ -171,8 +181,8 @@ mod tests {
                 .collect(),
             certificate_until: None,
         };
-        assert_eq!(past(&one), "▁✖▇");
-        assert_eq!(since(&one), Time::from_second(2).ok());
-        assert_eq!(level(&one), Level::Ok);
+        assert_eq!(sparkline(&probe), "▁✖▇");
+        assert_eq!(since(&probe), Time::from_second(2).ok());
+        assert_eq!(level(&probe), Level::Ok);
     }
 }

@@ -2,28 +2,31 @@
 
 use std::sync::Arc;
 
-use super::{Cell, Field, Level, Sheet, Source, hosts::part, since_cell, storage::full};
+use super::{
+    Cell, ColumnSpec, Level, TableData, TableSpec, hosts::used_fraction, since_cell,
+    storage::percent_cell,
+};
 use crate::{
     domain::{Guest, GuestBackup, GuestState, ObjectRef, Profile, PveState, PveStorage, PveTask},
     tui::{
-        table::spec::Asked,
+        table::spec::RowAccessors,
         text::{bytes, seconds},
     },
 };
 
 /// A reference to one item in a list of an installation, which avoids a copy.
-pub(super) struct OfHost<T: 'static> {
+pub(super) struct PveItem<T: 'static> {
     state: Arc<PveState>,
     list: fn(&PveState) -> &[T],
     at: usize,
 }
 
-impl<T> OfHost<T> {
-    fn it(&self) -> &T {
+impl<T> PveItem<T> {
+    fn item(&self) -> &T {
         &(self.list)(&self.state)[self.at]
     }
 
-    fn each(source: &Source<'_>, list: fn(&PveState) -> &[T], row: &mut dyn FnMut(&Arc<Self>)) {
+    fn each(source: &TableData<'_>, list: fn(&PveState) -> &[T], row: &mut dyn FnMut(&Arc<Self>)) {
         for state in source.inventory.proxmox.values() {
             for at in 0..list(state).len() {
                 row(&Arc::new(Self {
@@ -42,8 +45,8 @@ fn amount<'a>(value: Option<u64>) -> Cell<'a> {
     })
 }
 
-fn part_of<'a>(used: Option<u64>, all: Option<u64>) -> Cell<'a> {
-    match (used, all) {
+fn used_of_total<'a>(used: Option<u64>, total: Option<u64>) -> Cell<'a> {
+    match (used, total) {
         (Some(used), Some(all)) => {
             Cell::number(format!("{}/{}", bytes(used), bytes(all)), used as f64)
         }
@@ -62,7 +65,7 @@ pub(crate) fn guest_level(guest: &Guest) -> Level {
 }
 
 /// Returns the age of the newest usable backup, if the backups could be read.
-fn backup<'a>(source: &Source<'_>, guest: &Guest) -> Cell<'a> {
+fn backup<'a>(source: &TableData<'_>, guest: &Guest) -> Cell<'a> {
     match guest.backup_status() {
         GuestBackup::Unknown => Cell::number("-", f64::MAX),
         GuestBackup::Missing(_) => Cell::number("none", f64::MAX).level(Level::Warning),
@@ -75,44 +78,53 @@ fn backup<'a>(source: &Source<'_>, guest: &Guest) -> Cell<'a> {
     }
 }
 
-pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
+pub(super) static GUESTS: TableSpec<PveItem<Guest>> = TableSpec {
     fields: &[
-        Field::<OfHost<Guest>>::identifier("ID", |_, one| Cell::count(i64::from(one.it().id))),
-        Field::<OfHost<Guest>>::name("NAME", |_, one| Cell::text(&*one.it().name)),
-        Field::<OfHost<Guest>>::new("TYPE", |_, one| Cell::text(one.it().kind.as_str()))
-            .between(4, 4),
-        Field::<OfHost<Guest>>::new("STATUS", |_, one| {
-            Cell::text(one.it().status_label()).level(guest_level(one.it()))
+        ColumnSpec::<PveItem<Guest>>::identifier("ID", |_, guest| {
+            Cell::count(i64::from(guest.item().id))
+        }),
+        ColumnSpec::<PveItem<Guest>>::name("NAME", |_, guest| Cell::text(&*guest.item().name)),
+        ColumnSpec::<PveItem<Guest>>::new("TYPE", |_, guest| {
+            Cell::text(guest.item().kind.as_str())
+        })
+        .between(4, 4),
+        ColumnSpec::<PveItem<Guest>>::new("STATUS", |_, guest| {
+            Cell::text(guest.item().status_label()).level(guest_level(guest.item()))
         })
         .between(7, 14),
-        Field::<OfHost<Guest>>::new("HOST", |_, one| Cell::text(&*one.it().node))
+        ColumnSpec::<PveItem<Guest>>::new("HOST", |_, guest| Cell::text(&*guest.item().node))
             .middle()
             .between(8, 24)
             .rank(2),
-        Field::<OfHost<Guest>>::new("SOURCE", |_, one| Cell::text(&*one.it().host))
+        ColumnSpec::<PveItem<Guest>>::new("SOURCE", |_, guest| Cell::text(&*guest.item().host))
             .middle()
             .between(8, 20)
             .rank(5),
-        Field::<OfHost<Guest>>::new("LOCK", |_, one| {
-            let lock = &*one.it().lock;
+        ColumnSpec::<PveItem<Guest>>::new("LOCK", |_, guest| {
+            let lock = &*guest.item().lock;
             Cell::text(if lock.is_empty() { "-" } else { lock })
         })
         .between(4, 12)
         .rank(4),
-        Field::<OfHost<Guest>>::number("CORES", |_, one| {
-            one.it().cores.map_or_else(Cell::no_number, |cores| {
+        ColumnSpec::<PveItem<Guest>>::number("CORES", |_, guest| {
+            guest.item().cores.map_or_else(Cell::no_number, |cores| {
                 Cell::number(format!("{cores:.0}"), cores)
             })
         })
         .rank(1),
-        Field::<OfHost<Guest>>::number("CPU", |_, one| full((one.it().cpu, Level::Ok))).rank(1),
-        Field::<OfHost<Guest>>::number("MEM", |_, one| {
-            part_of(one.it().memory, one.it().memory_max)
+        ColumnSpec::<PveItem<Guest>>::number("CPU", |_, guest| {
+            percent_cell((guest.item().cpu, Level::Ok))
+        })
+        .rank(1),
+        ColumnSpec::<PveItem<Guest>>::number("MEM", |_, guest| {
+            used_of_total(guest.item().memory, guest.item().memory_max)
         }),
-        Field::<OfHost<Guest>>::number("DISK", |_, one| part_of(one.it().disk, one.it().disk_max))
-            .rank(5),
-        Field::<OfHost<Guest>>::new("ADDRESS", |_, one| {
-            let addresses = one.it().addresses.as_ref();
+        ColumnSpec::<PveItem<Guest>>::number("DISK", |_, guest| {
+            used_of_total(guest.item().disk, guest.item().disk_max)
+        })
+        .rank(5),
+        ColumnSpec::<PveItem<Guest>>::new("ADDRESS", |_, guest| {
+            let addresses = guest.item().addresses.as_ref();
             Cell::text(
                 addresses
                     .and_then(|all| all.first())
@@ -121,13 +133,16 @@ pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
         })
         .between(15, 40)
         .rank(3),
-        Field::<OfHost<Guest>>::number("BACKUP", |source, one| backup(source, one.it())).rank(2),
-        Field::<OfHost<Guest>>::number("UP", |_, one| {
-            let up = one.it().uptime.filter(|up| *up > 0);
+        ColumnSpec::<PveItem<Guest>>::number("BACKUP", |source, guest| {
+            backup(source, guest.item())
+        })
+        .rank(2),
+        ColumnSpec::<PveItem<Guest>>::number("UP", |_, guest| {
+            let up = guest.item().uptime.filter(|up| *up > 0);
             up.map_or_else(Cell::no_number, |up| Cell::number(seconds(up), up as f64))
         }),
-        Field::<OfHost<Guest>>::new("STARTS", |_, one| {
-            Cell::text(match one.it().onboot {
+        ColumnSpec::<PveItem<Guest>>::new("STARTS", |_, guest| {
+            Cell::text(match guest.item().onboot {
                 Some(true) => "on boot",
                 Some(false) => "manually",
                 None => "-",
@@ -135,57 +150,61 @@ pub(super) static GUESTS: Sheet<OfHost<Guest>> = Sheet {
         })
         .between(9, 9)
         .rank(6),
-        Field::<OfHost<Guest>>::new("TAGS", |_, one| Cell::text(one.it().tags.join(" ")))
-            .between(6, 40)
-            .rank(7),
+        ColumnSpec::<PveItem<Guest>>::new("TAGS", |_, guest| {
+            Cell::text(guest.item().tags.join(" "))
+        })
+        .between(6, 40)
+        .rank(7),
     ],
     each: |source, _, row| {
-        OfHost::<Guest>::each(source, |state| &state.guests, &mut |one| {
-            if !one.it().template {
-                row(one);
+        PveItem::<Guest>::each(source, |state| &state.guests, &mut |guest| {
+            if !guest.item().template {
+                row(guest);
             }
         });
     },
-    level: |_, one| guest_level(one.it()),
-    alone: false,
+    level: |_, guest| guest_level(guest.item()),
+    cacheable: false,
     worst_first: true,
-    asked: Asked {
-        object: |one| {
-            let guest = one.it();
+    accessors: RowAccessors {
+        object: |row| {
+            let guest = row.item();
             ObjectRef::new(guest.kind.as_str(), &guest.host, &guest.id.to_string())
         },
-        same: |a, b| (a.it().id, &a.it().host) == (b.it().id, &b.it().host),
+        same: |a, b| (a.item().id, &a.item().host) == (b.item().id, &b.item().host),
         namespace: |_| "",
         labels: |_| None,
     },
 };
 
-pub(super) static TASKS: Sheet<OfHost<PveTask>> = Sheet {
+pub(super) static TASKS: TableSpec<PveItem<PveTask>> = TableSpec {
     fields: &[
-        Field::<OfHost<PveTask>>::since("STARTED", |source, one| {
-            since_cell(one.it().started, source.now)
+        ColumnSpec::<PveItem<PveTask>>::since("STARTED", |source, task| {
+            since_cell(task.item().started, source.now)
         }),
-        Field::<OfHost<PveTask>>::new("TYPE", |_, one| Cell::text(&*one.it().kind)).between(8, 20),
-        Field::<OfHost<PveTask>>::new("ID", |_, one| Cell::text(&*one.it().about))
+        ColumnSpec::<PveItem<PveTask>>::new("TYPE", |_, task| Cell::text(&*task.item().kind))
+            .between(8, 20),
+        ColumnSpec::<PveItem<PveTask>>::new("ID", |_, task| Cell::text(&*task.item().about))
             .between(5, 24),
-        Field::<OfHost<PveTask>>::new("STATUS", |_, one| {
-            Cell::text(if one.it().ended.is_none() {
+        ColumnSpec::<PveItem<PveTask>>::new("STATUS", |_, task| {
+            Cell::text(if task.item().ended.is_none() {
                 "running"
             } else {
-                &one.it().status
+                &task.item().status
             })
-            .level(task_level(one.it()))
+            .level(task_level(task.item()))
         })
         .between(20, 120),
-        Field::<OfHost<PveTask>>::new("NODE", |_, one| Cell::text(&*one.it().node))
+        ColumnSpec::<PveItem<PveTask>>::new("NODE", |_, task| Cell::text(&*task.item().node))
             .middle()
             .between(8, 24)
             .rank(1),
-        Field::<OfHost<PveTask>>::new("USER", |_, one| Cell::text(&*one.it().user))
+        ColumnSpec::<PveItem<PveTask>>::new("USER", |_, task| Cell::text(&*task.item().user))
             .between(8, 32)
             .rank(2),
-        Field::<OfHost<PveTask>>::number("TOOK", |source, one| {
-            let (Some(from), to) = (one.it().started, one.it().ended.unwrap_or(source.now)) else {
+        ColumnSpec::<PveItem<PveTask>>::number("TOOK", |source, task| {
+            let (Some(from), to) = (task.item().started, task.item().ended.unwrap_or(source.now))
+            else {
                 return Cell::no_number();
             };
             let took = to.duration_since(from).as_secs().max(0).unsigned_abs();
@@ -193,13 +212,13 @@ pub(super) static TASKS: Sheet<OfHost<PveTask>> = Sheet {
         })
         .rank(1),
     ],
-    each: |source, _, row| OfHost::each(source, |state| &state.tasks, row),
-    level: |_, one| task_level(one.it()),
-    alone: false,
+    each: |source, _, row| PveItem::each(source, |state| &state.tasks, row),
+    level: |_, task| task_level(task.item()),
+    cacheable: false,
     worst_first: true,
-    asked: Asked {
-        object: |one| ObjectRef::new("task", &one.it().host, &one.it().upid),
-        same: |a, b| a.it().upid == b.it().upid,
+    accessors: RowAccessors {
+        object: |task| ObjectRef::new("task", &task.item().host, &task.item().upid),
+        same: |a, b| a.item().upid == b.item().upid,
         namespace: |_| "",
         labels: |_| None,
     },
@@ -214,10 +233,10 @@ fn task_level(task: &PveTask) -> Level {
 }
 
 /// Returns the used fraction of a storage, if known, and its level.
-pub(crate) fn storage_fill(profile: &Profile, one: &PveStorage) -> (Option<f64>, Level) {
+pub(crate) fn storage_fill(profile: &Profile, storage: &PveStorage) -> (Option<f64>, Level) {
     let bounds = &profile.thresholds;
-    let share = part(one.used, one.total);
-    let level = match one.active {
+    let share = used_fraction(storage.used, storage.total);
+    let level = match storage.active {
         // an inactive storage reports no usage, and nothing on it can be used
         Some(false) => Level::Critical,
         _ => Level::of(share, bounds.storage_warning, bounds.storage_critical),
@@ -225,45 +244,59 @@ pub(crate) fn storage_fill(profile: &Profile, one: &PveStorage) -> (Option<f64>,
     (share, level)
 }
 
-pub(super) static STORAGES: Sheet<OfHost<PveStorage>> = Sheet {
+pub(super) static STORAGES: TableSpec<PveItem<PveStorage>> = TableSpec {
     fields: &[
-        Field::<OfHost<PveStorage>>::new("NODE", |_, one| Cell::text(&*one.it().node))
-            .middle()
-            .between(8, 24),
-        Field::<OfHost<PveStorage>>::name("STORAGE", |_, one| Cell::text(&*one.it().name)),
-        Field::<OfHost<PveStorage>>::new("TYPE", |_, one| Cell::text(&*one.it().kind))
-            .between(4, 12),
-        Field::<OfHost<PveStorage>>::number("USED", |_, one| amount(one.it().used)),
-        Field::<OfHost<PveStorage>>::number("SIZE", |_, one| amount(one.it().total)),
-        Field::<OfHost<PveStorage>>::number("FULL", |source, one| {
-            full(storage_fill(source.profile, one.it()))
+        ColumnSpec::<PveItem<PveStorage>>::new("NODE", |_, storage| {
+            Cell::text(&*storage.item().node)
+        })
+        .middle()
+        .between(8, 24),
+        ColumnSpec::<PveItem<PveStorage>>::name("STORAGE", |_, storage| {
+            Cell::text(&*storage.item().name)
         }),
-        Field::<OfHost<PveStorage>>::new("STATE", |_, one| match one.it().active {
+        ColumnSpec::<PveItem<PveStorage>>::new("TYPE", |_, storage| {
+            Cell::text(&*storage.item().kind)
+        })
+        .between(4, 12),
+        ColumnSpec::<PveItem<PveStorage>>::number("USED", |_, storage| amount(storage.item().used)),
+        ColumnSpec::<PveItem<PveStorage>>::number("SIZE", |_, storage| {
+            amount(storage.item().total)
+        }),
+        ColumnSpec::<PveItem<PveStorage>>::number("FULL", |source, storage| {
+            percent_cell(storage_fill(source.profile, storage.item()))
+        }),
+        ColumnSpec::<PveItem<PveStorage>>::new("STATE", |_, storage| match storage.item().active {
             Some(true) => Cell::text("active"),
             Some(false) => Cell::text("inactive").level(Level::Critical),
             None => Cell::text("-"),
         })
         .between(6, 8),
-        Field::<OfHost<PveStorage>>::new("SHARED", |_, one| {
-            Cell::text(if one.it().shared { "yes" } else { "no" })
+        ColumnSpec::<PveItem<PveStorage>>::new("SHARED", |_, storage| {
+            Cell::text(if storage.item().shared { "yes" } else { "no" })
         })
         .between(6, 6)
         .rank(2),
-        Field::<OfHost<PveStorage>>::new("CONTENT", |_, one| {
-            Cell::text(one.it().content.join(" "))
+        ColumnSpec::<PveItem<PveStorage>>::new("CONTENT", |_, storage| {
+            Cell::text(storage.item().content.join(" "))
         })
         .between(12, 60)
         .rank(3),
     ],
-    each: |source, _, row| OfHost::each(source, |state| &state.storages, row),
-    level: |source, one| storage_fill(source.profile, one.it()).1,
-    alone: false,
+    each: |source, _, row| PveItem::each(source, |state| &state.storages, row),
+    level: |source, storage| storage_fill(source.profile, storage.item()).1,
+    cacheable: false,
     worst_first: true,
-    asked: Asked {
-        object: |one| ObjectRef::new("storage", &one.it().host, &one.it().name),
+    accessors: RowAccessors {
+        object: |storage| ObjectRef::new("storage", &storage.item().host, &storage.item().name),
         same: |a, b| {
-            let place = |one: &PveStorage| (one.host.clone(), one.node.clone(), one.name.clone());
-            place(a.it()) == place(b.it())
+            let identity = |storage: &PveStorage| {
+                (
+                    storage.host.clone(),
+                    storage.node.clone(),
+                    storage.name.clone(),
+                )
+            };
+            identity(a.item()) == identity(b.item())
         },
         namespace: |_| "",
         labels: |_| None,

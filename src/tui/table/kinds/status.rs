@@ -1,9 +1,9 @@
 //! The status text and level of objects, shared by tables, panes and detail views.
 
 use super::{
-    Level, app_level, cluster, health_word,
+    Level, app_level, cluster, health_label,
     misc::other_level,
-    storage::{claim_level, claim_word, volume_level},
+    storage::{claim_level, claim_status, volume_level},
     vms::vm_level,
     workloads::{job_state, pod_level, workload_level},
 };
@@ -21,25 +21,25 @@ pub(crate) fn pod_state(pod: &Pod) -> (String, Level) {
 
 /// Returns the status of the referenced object, if it is in the inventory.
 pub(crate) fn state_at(inventory: &Inventory, object: &ObjectRef) -> Option<(String, Level)> {
-    let known = inventory.object(object)?;
-    Some(state_of(inventory, &known))
+    let found = inventory.object(object)?;
+    Some(state_of(inventory, &found))
 }
 
 /// Returns the one-line status of an object. The text may be empty.
 fn state_of(inventory: &Inventory, object: &Object) -> (String, Level) {
     match object {
         Object::Pod(pod) => pod_state(pod),
-        Object::Claim(claim) => (claim_word(claim).into(), claim_level(inventory, claim)),
+        Object::Claim(claim) => (claim_status(claim).into(), claim_level(inventory, claim)),
         Object::Volume(volume) => (
             format!("{} {}", volume.phase, volume.reclaim),
             volume_level(volume),
         ),
-        Object::Workload(one) => (
-            format!("{}/{} ready", one.ready, one.desired),
-            workload_level(one),
+        Object::Workload(workload) => (
+            format!("{}/{} ready", workload.ready, workload.desired),
+            workload_level(workload),
         ),
         Object::App(app) => (
-            format!("{} {}", app.sync.as_str(), health_word(app)),
+            format!("{} {}", app.sync.as_str(), health_label(app)),
             app_level(app),
         ),
         Object::Vmi(vmi) => (vmi.phase.to_string(), other_level(object)),

@@ -1,10 +1,10 @@
 //! The tables of PVCs, PVs and storage classes.
 
-use super::{Cell, Field, Level, Sheet, Source, age, labels, name, namespace};
+use super::{Cell, ColumnSpec, Level, TableData, TableSpec, age, labels, name, namespace};
 use crate::{
     domain::{Claim, Quantity, StorageClass, Volume, VolumeUsage, short_modes},
     inventory::Inventory,
-    tui::{table::spec::Asked, text::bytes},
+    tui::{table::spec::RowAccessors, text::bytes},
 };
 
 fn size<'a>(quantity: Quantity) -> Cell<'a> {
@@ -14,7 +14,7 @@ fn size<'a>(quantity: Quantity) -> Cell<'a> {
 
 /// Returns the phase of a PVC, or `Terminating` while it is being deleted, because its phase then
 /// stays `Bound`.
-pub(crate) fn claim_word(claim: &Claim) -> &str {
+pub(crate) fn claim_status(claim: &Claim) -> &str {
     if claim.meta.deleting.is_some() {
         "Terminating"
     } else {
@@ -49,7 +49,7 @@ pub(crate) fn claim_level(inventory: &Inventory, claim: &Claim) -> Level {
 }
 
 /// Returns the used fraction of a PVC's volume, and its level.
-fn fill(source: &Source<'_>, claim: &Claim) -> (Option<f64>, Level) {
+fn fill(source: &TableData<'_>, claim: &Claim) -> (Option<f64>, Level) {
     let bounds = &source.profile.thresholds;
     let usage = source.inventory.volume_usage.get(&claim.meta.key);
     let share = usage.and_then(VolumeUsage::share);
@@ -58,7 +58,7 @@ fn fill(source: &Source<'_>, claim: &Claim) -> (Option<f64>, Level) {
 }
 
 /// Returns a percentage cell with a level.
-pub(super) fn full<'a>((share, level): (Option<f64>, Level)) -> Cell<'a> {
+pub(super) fn percent_cell<'a>((share, level): (Option<f64>, Level)) -> Cell<'a> {
     share
         .map_or_else(Cell::no_number, |share| {
             Cell::number(format!("{:.0} %", share * 100.0), share)
@@ -66,32 +66,32 @@ pub(super) fn full<'a>((share, level): (Option<f64>, Level)) -> Cell<'a> {
         .level(level)
 }
 
-pub(super) static CLAIMS: Sheet<Claim> = Sheet {
+pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<Claim>::new("STATUS", |source, claim| {
-            Cell::text(claim_word(claim)).level(claim_level(source.inventory, claim))
+        ColumnSpec::<Claim>::new("STATUS", |source, claim| {
+            Cell::text(claim_status(claim)).level(claim_level(source.inventory, claim))
         })
         .between(7, 12),
-        Field::<Claim>::new("CLASS", |_, claim| {
+        ColumnSpec::<Claim>::new("CLASS", |_, claim| {
             Cell::text(claim.class_name().map_or("(default)", |class| class))
         })
         .between(10, 32)
         .rank(1),
-        Field::<Claim>::number("SIZE", |_, claim| {
+        ColumnSpec::<Claim>::number("SIZE", |_, claim| {
             size(if claim.capacity.is_zero() {
                 claim.requested
             } else {
                 claim.capacity
             })
         }),
-        Field::<Claim>::number("FULL", |source, claim| full(fill(source, claim))),
-        Field::<Claim>::new("MODE", |_, claim| Cell::text(claim.short_modes()))
+        ColumnSpec::<Claim>::number("FULL", |source, claim| percent_cell(fill(source, claim))),
+        ColumnSpec::<Claim>::new("MODE", |_, claim| Cell::text(claim.short_modes()))
             .between(4, 11)
             .rank(2),
         age(),
-        Field::<Claim>::new("USED BY", |source, claim| {
+        ColumnSpec::<Claim>::new("USED BY", |source, claim| {
             let users: Vec<&str> = source
                 .inventory
                 .pods_of_claim(&claim.meta.key)
@@ -106,7 +106,7 @@ pub(super) static CLAIMS: Sheet<Claim> = Sheet {
         .middle()
         .between(16, 70)
         .rank(3),
-        Field::<Claim>::new("VOLUME", |_, claim| Cell::text(&*claim.volume))
+        ColumnSpec::<Claim>::new("VOLUME", |_, claim| Cell::text(&*claim.volume))
             .middle()
             .between(20, 48)
             .rank(6),
@@ -114,21 +114,21 @@ pub(super) static CLAIMS: Sheet<Claim> = Sheet {
     ],
     each: |source, _, row| source.inventory.claims.iter().for_each(row),
     level: |source, claim| claim_level(source.inventory, claim).max(fill(source, claim).1),
-    alone: false,
+    cacheable: false,
     worst_first: true,
-    asked: Asked::of_object(|claim| super::about("PersistentVolumeClaim", claim)),
+    accessors: RowAccessors::of_object(|claim| super::object_ref("PersistentVolumeClaim", claim)),
 };
 
-pub(super) static VOLUMES: Sheet<Volume> = Sheet {
+pub(super) static VOLUMES: TableSpec<Volume> = TableSpec {
     fields: &[
-        Field::<Volume>::new("NAME", |_, volume| Cell::text(&**volume.meta.name()))
+        ColumnSpec::<Volume>::new("NAME", |_, volume| Cell::text(&**volume.meta.name()))
             .middle()
             .between(14, 60),
-        Field::<Volume>::new("STATUS", |_, volume| {
+        ColumnSpec::<Volume>::new("STATUS", |_, volume| {
             Cell::text(&*volume.phase).level(volume_level(volume))
         })
         .between(8, 10),
-        Field::<Volume>::new("PVC", |_, volume| {
+        ColumnSpec::<Volume>::new("PVC", |_, volume| {
             Cell::text(
                 volume
                     .claim
@@ -138,27 +138,27 @@ pub(super) static VOLUMES: Sheet<Volume> = Sheet {
         })
         .middle()
         .between(14, 60),
-        Field::<Volume>::number("SIZE", |_, volume| size(volume.capacity)),
-        Field::<Volume>::new("CLASS", |_, volume| Cell::text(&*volume.class))
+        ColumnSpec::<Volume>::number("SIZE", |_, volume| size(volume.capacity)),
+        ColumnSpec::<Volume>::new("CLASS", |_, volume| Cell::text(&*volume.class))
             .between(10, 32)
             .rank(2),
-        Field::<Volume>::new("RECLAIM", |_, volume| Cell::text(&*volume.reclaim))
+        ColumnSpec::<Volume>::new("RECLAIM", |_, volume| Cell::text(&*volume.reclaim))
             .between(7, 8)
             .rank(2),
-        Field::<Volume>::new("MODE", |_, volume| Cell::text(short_modes(&volume.modes)))
+        ColumnSpec::<Volume>::new("MODE", |_, volume| Cell::text(short_modes(&volume.modes)))
             .between(4, 11)
             .rank(3),
         age(),
-        Field::<Volume>::new("REASON", |_, volume| Cell::text(&*volume.message))
+        ColumnSpec::<Volume>::new("REASON", |_, volume| Cell::text(&*volume.message))
             .between(20, 100)
             .rank(6),
         labels(),
     ],
     each: |source, _, row| source.inventory.volumes.iter().for_each(row),
     level: |_, volume| volume_level(volume),
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|volume| super::about("PersistentVolume", volume)),
+    accessors: RowAccessors::of_object(|volume| super::object_ref("PersistentVolume", volume)),
 };
 
 pub(super) fn volume_level(volume: &Volume) -> Level {
@@ -169,34 +169,34 @@ pub(super) fn volume_level(volume: &Volume) -> Level {
     }
 }
 
-pub(super) static CLASSES: Sheet<StorageClass> = Sheet {
+pub(super) static CLASSES: TableSpec<StorageClass> = TableSpec {
     fields: &[
         name(),
-        Field::<StorageClass>::new("DEFAULT", |_, class| {
+        ColumnSpec::<StorageClass>::new("DEFAULT", |_, class| {
             Cell::text(if class.is_default() { "yes" } else { "" })
         })
         .between(7, 7),
-        Field::<StorageClass>::new("PROVISIONER", |_, class| Cell::text(&*class.provisioner))
+        ColumnSpec::<StorageClass>::new("PROVISIONER", |_, class| Cell::text(&*class.provisioner))
             .middle()
             .between(16, 44),
-        Field::<StorageClass>::number("PVCS", |source, class| {
+        ColumnSpec::<StorageClass>::number("PVCS", |source, class| {
             let by_class = &source.inventory.indexes.claims_by_class;
             let used = by_class.get(&**class.meta.name()).len();
             Cell::count(i64::try_from(used).unwrap_or(i64::MAX))
         }),
-        Field::<StorageClass>::new("RECLAIM", |_, class| Cell::text(&*class.reclaim))
+        ColumnSpec::<StorageClass>::new("RECLAIM", |_, class| Cell::text(&*class.reclaim))
             .between(7, 8)
             .rank(1),
-        Field::<StorageClass>::new("EXPANDS", |_, class| {
+        ColumnSpec::<StorageClass>::new("EXPANDS", |_, class| {
             Cell::text(if class.expandable { "yes" } else { "no" })
         })
         .between(7, 7)
         .rank(2),
-        Field::<StorageClass>::new("BINDING", |_, class| Cell::text(&*class.binding))
+        ColumnSpec::<StorageClass>::new("BINDING", |_, class| Cell::text(&*class.binding))
             .between(9, 20)
             .rank(3),
         age().rank(4),
-        Field::<StorageClass>::new("PARAMETERS", |_, class| {
+        ColumnSpec::<StorageClass>::new("PARAMETERS", |_, class| {
             Cell::text(super::pairs(&class.parameters))
         })
         .between(24, 160)
@@ -204,7 +204,7 @@ pub(super) static CLASSES: Sheet<StorageClass> = Sheet {
     ],
     each: |source, _, row| source.inventory.classes.iter().for_each(row),
     level: |_, _| Level::Ok,
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|class| super::about("StorageClass", class)),
+    accessors: RowAccessors::of_object(|class| super::object_ref("StorageClass", class)),
 };

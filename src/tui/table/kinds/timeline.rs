@@ -1,42 +1,45 @@
 //! The timeline table: changes, newest first.
 
-use super::{Cell, Field, Level, Sheet, since_cell};
+use super::{Cell, ColumnSpec, Level, TableSpec, since_cell};
 use crate::{
     insight::timeline::{ChangeKind, TimedChange},
-    tui::table::spec::Asked,
+    tui::table::spec::RowAccessors,
 };
 
-fn level(one: &TimedChange) -> Level {
-    match one.kind {
+fn level(change: &TimedChange) -> Level {
+    match change.kind {
         ChangeKind::Restart | ChangeKind::Condition => Level::Critical,
         ChangeKind::Event => Level::Warning,
         _ => Level::Ok,
     }
 }
 
-pub(super) static CHANGES: Sheet<TimedChange> = Sheet {
+pub(super) static CHANGES: TableSpec<TimedChange> = TableSpec {
     fields: &[
-        Field::<TimedChange>::new("WHEN", |_, one| {
-            Cell::text(one.at.strftime("%m-%d %H:%M:%S").to_string())
+        ColumnSpec::<TimedChange>::new("WHEN", |_, change| {
+            Cell::text(change.at.strftime("%m-%d %H:%M:%S").to_string())
         })
         .between(14, 14),
-        Field::<TimedChange>::since("AGO", |source, one| since_cell(Some(one.at), source.now)),
-        Field::<TimedChange>::new("CHANGE", |_, one| {
-            Cell::text(one.kind.word()).level(level(one))
+        ColumnSpec::<TimedChange>::since("AGO", |source, change| {
+            since_cell(Some(change.at), source.now)
+        }),
+        ColumnSpec::<TimedChange>::new("CHANGE", |_, change| {
+            Cell::text(change.kind.word()).level(level(change))
         })
         .between(9, 9),
-        Field::<TimedChange>::name("OBJECT", |_, one| Cell::text(one.object.short()))
+        ColumnSpec::<TimedChange>::name("OBJECT", |_, change| Cell::text(change.object.short()))
             .between(16, 44),
-        Field::<TimedChange>::new("DETAILS", |_, one| Cell::text(one.what.as_str())).between(20, 200),
+        ColumnSpec::<TimedChange>::new("DETAILS", |_, change| Cell::text(change.what.as_str()))
+            .between(20, 200),
     ],
     each: |source, _, row| source.changes.iter().rev().for_each(row),
-    level: |_, one| level(one),
-    alone: true,
+    level: |_, change| level(change),
+    cacheable: true,
     worst_first: false,
-    asked: Asked {
-        object: |one| one.object.clone(),
+    accessors: RowAccessors {
+        object: |change| change.object.clone(),
         same: |a, b| a == b,
-        namespace: |one| &one.object.key.namespace,
+        namespace: |change| &change.object.key.namespace,
         labels: |_| None,
     },
 };

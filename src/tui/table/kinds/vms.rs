@@ -1,20 +1,20 @@
 //! The table of KubeVirt VMs.
 
-use super::{Cell, Field, Level, Sheet, Source, age, labels, name, namespace};
+use super::{Cell, ColumnSpec, Level, TableData, TableSpec, age, labels, name, namespace};
 use crate::{
-    domain::{Conditions, Truth, Vm, Vmi},
-    tui::{table::spec::Asked, text::bytes},
+    domain::{ConditionStatus, Conditions, Vm, Vmi},
+    tui::{table::spec::RowAccessors, text::bytes},
 };
 
-fn running<'a>(source: &Source<'a>, vm: &Vm) -> Option<&'a Vmi> {
+fn running<'a>(source: &TableData<'a>, vm: &Vm) -> Option<&'a Vmi> {
     source.inventory.vmis.get(&vm.meta.key).map(|vmi| &**vmi)
 }
 
 /// Returns the level of a VM. A running VM that is not migratable is a warning.
 pub(crate) fn vm_level(vm: &Vm, vmi: Option<&Vmi>) -> Level {
-    let is_stuck = vmi.is_some_and(|vmi| vmi.conditions.as_slice().fails("LiveMigratable"));
+    let not_migratable = vmi.is_some_and(|vmi| vmi.conditions.as_slice().fails("LiveMigratable"));
     match status_level(vm) {
-        Level::Ok if is_stuck && &*vm.status == "Running" => Level::Warning,
+        Level::Ok if not_migratable && &*vm.status == "Running" => Level::Warning,
         level => level,
     }
 }
@@ -30,33 +30,38 @@ pub(crate) fn status_level(vm: &Vm) -> Level {
 }
 
 /// Returns `yes` or `no` for a condition of the VMI, or `-` if the condition is absent.
-fn word(vmi: Option<&Vmi>, kind: &str, yes: &'static str, no: &'static str) -> &'static str {
+fn condition_label(
+    vmi: Option<&Vmi>,
+    kind: &str,
+    yes: &'static str,
+    no: &'static str,
+) -> &'static str {
     let condition = vmi.and_then(|vmi| vmi.conditions.as_slice().condition(kind));
     match condition.map(|condition| condition.status) {
-        Some(Truth::True) => yes,
+        Some(ConditionStatus::True) => yes,
         Some(_) => no,
         None => "-",
     }
 }
 
-pub(super) static MACHINES: Sheet<Vm> = Sheet {
+pub(super) static VMS: TableSpec<Vm> = TableSpec {
     fields: &[
         namespace().rank(2),
         name(),
-        Field::<Vm>::new("STATUS", |_, vm| {
+        ColumnSpec::<Vm>::new("STATUS", |_, vm| {
             Cell::text(&*vm.status).level(status_level(vm))
         })
         .between(8, 24),
-        Field::<Vm>::new("NODE", |source, vm| {
+        ColumnSpec::<Vm>::new("NODE", |source, vm| {
             Cell::text(running(source, vm).map_or("-", |vmi| &vmi.node))
         })
         .middle()
         .between(8, 40),
-        Field::<Vm>::number("CPU", |source, vm| {
+        ColumnSpec::<Vm>::number("CPU", |source, vm| {
             let size = source.inventory.vm_size(vm);
             size.map_or_else(Cell::no_number, |size| Cell::count(i64::from(size.vcpus)))
         }),
-        Field::<Vm>::number("MEM", |source, vm| {
+        ColumnSpec::<Vm>::number("MEM", |source, vm| {
             let size = source.inventory.vm_size(vm);
             size.map_or_else(Cell::no_number, |size| {
                 Cell::number(
@@ -65,8 +70,8 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
                 )
             })
         }),
-        Field::<Vm>::new("MIGRATES", |source, vm| {
-            let word = word(running(source, vm), "LiveMigratable", "yes", "no");
+        ColumnSpec::<Vm>::new("MIGRATES", |source, vm| {
+            let word = condition_label(running(source, vm), "LiveMigratable", "yes", "no");
             Cell::text(word).level(if word == "no" {
                 Level::Warning
             } else {
@@ -75,12 +80,17 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
         })
         .between(8, 8)
         .rank(1),
-        Field::<Vm>::new("AGENT", |source, vm| {
-            Cell::text(word(running(source, vm), "AgentConnected", "●", "✖"))
+        ColumnSpec::<Vm>::new("AGENT", |source, vm| {
+            Cell::text(condition_label(
+                running(source, vm),
+                "AgentConnected",
+                "●",
+                "✖",
+            ))
         })
         .between(5, 5)
         .rank(2),
-        Field::<Vm>::new("ADDRESS", |source, vm| {
+        ColumnSpec::<Vm>::new("ADDRESS", |source, vm| {
             let addresses = running(source, vm).map(|vmi| &vmi.addresses);
             Cell::text(
                 addresses
@@ -91,20 +101,20 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
         .between(15, 40)
         .rank(3),
         age().rank(4),
-        Field::<Vm>::new("OS", |source, vm| {
+        ColumnSpec::<Vm>::new("OS", |source, vm| {
             Cell::text(running(source, vm).map_or("", |vmi| &vmi.guest_os))
         })
         .between(12, 44)
         .rank(5),
-        Field::<Vm>::new("STRATEGY", |_, vm| Cell::text(&*vm.run_strategy))
+        ColumnSpec::<Vm>::new("STRATEGY", |_, vm| Cell::text(&*vm.run_strategy))
             .between(8, 16)
             .rank(6),
-        Field::<Vm>::new("MIGRATION BLOCKER", |source, vm| {
+        ColumnSpec::<Vm>::new("MIGRATION BLOCKER", |source, vm| {
             let vmi = running(source, vm);
             let condition = vmi.and_then(|vmi| {
                 let all = vmi.conditions.as_slice();
                 all.condition("LiveMigratable")
-                    .filter(|condition| condition.status != Truth::True)
+                    .filter(|condition| condition.status != ConditionStatus::True)
             });
             Cell::text(condition.map_or("", |condition| &condition.message))
         })
@@ -114,7 +124,7 @@ pub(super) static MACHINES: Sheet<Vm> = Sheet {
     ],
     each: |source, _, row| source.inventory.vms.iter().for_each(row),
     level: |source, vm| vm_level(vm, running(source, vm)),
-    alone: false,
+    cacheable: false,
     worst_first: true,
-    asked: Asked::of_object(|vm| super::about("VirtualMachine", vm)),
+    accessors: RowAccessors::of_object(|vm| super::object_ref("VirtualMachine", vm)),
 };

@@ -1,30 +1,32 @@
 //! The tables of pods and their controllers.
 
-use super::{Cell, Field, Level, Sheet, View, age, labels, name, namespace, owner, since_cell};
+use super::{
+    Cell, ColumnSpec, Level, TableId, TableSpec, age, labels, name, namespace, owner, since_cell,
+};
 use crate::{
     domain::{Conditions, CronJob, DisruptionBudget, Job, Kind, Pod, PodRow, PodSpec, Workload},
-    tui::{table::spec::Asked, text::bytes},
+    tui::{table::spec::RowAccessors, text::bytes},
 };
 
-pub(super) static PODS: Sheet<Pod> = Sheet {
+pub(super) static PODS: TableSpec<Pod> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<Pod>::number("READY", |_, pod| {
+        ColumnSpec::<Pod>::number("READY", |_, pod| {
             Cell::text(format!(
                 "{}/{}",
                 pod.ready_count(),
                 pod.spec.containers.len()
             ))
         }),
-        Field::<Pod>::new("STATUS", |_, pod| {
-            let word = pod.status_word();
-            let level = pod_level(pod, &word);
-            Cell::text(word).level(level)
+        ColumnSpec::<Pod>::new("STATUS", |_, pod| {
+            let status = pod.status_word();
+            let level = pod_level(pod, &status);
+            Cell::text(status).level(level)
         })
         .between(16, 40),
-        Field::<Pod>::number("RESTARTS", |_, pod| Cell::count(i64::from(pod.restarts()))),
-        Field::<Pod>::number("CPU", |source, pod| {
+        ColumnSpec::<Pod>::number("RESTARTS", |_, pod| Cell::count(i64::from(pod.restarts()))),
+        ColumnSpec::<Pod>::number("CPU", |source, pod| {
             let usage = source.inventory.usage_of(&pod.meta.key);
             usage.map_or_else(Cell::no_number, |usage| {
                 let milli = usage.cpu().milli();
@@ -32,7 +34,7 @@ pub(super) static PODS: Sheet<Pod> = Sheet {
             })
         })
         .rank(1),
-        Field::<Pod>::number("MEM", |source, pod| {
+        ColumnSpec::<Pod>::number("MEM", |source, pod| {
             let usage = source.inventory.usage_of(&pod.meta.key);
             usage.map_or_else(Cell::no_number, |usage| {
                 let value = usage.memory().value().unsigned_abs();
@@ -40,18 +42,18 @@ pub(super) static PODS: Sheet<Pod> = Sheet {
             })
         })
         .rank(1),
-        Field::<Pod>::new("NODE", |_, pod| {
+        ColumnSpec::<Pod>::new("NODE", |_, pod| {
             Cell::text(pod.node.as_deref().unwrap_or("-"))
         })
         .middle()
         .between(12, 40)
         .rank(3),
         age(),
-        Field::<Pod>::new("IP", |_, pod| Cell::text(&*pod.ip))
+        ColumnSpec::<Pod>::new("IP", |_, pod| Cell::text(&*pod.ip))
             .between(15, 40)
             .rank(5),
         owner(),
-        Field::<Pod>::new("IMAGE", |_, pod| Cell::text(image(&pod.spec)))
+        ColumnSpec::<Pod>::new("IMAGE", |_, pod| Cell::text(image(&pod.spec)))
             .middle()
             .between(24, 80)
             .rank(7),
@@ -59,9 +61,9 @@ pub(super) static PODS: Sheet<Pod> = Sheet {
     ],
     each: |source, _, row| source.inventory.pods.iter().for_each(row),
     level: |_, pod| pod_level(pod, &pod.status_word()),
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|pod| super::about("Pod", pod)),
+    accessors: RowAccessors::of_object(|pod| super::object_ref("Pod", pod)),
 };
 
 /// Returns the image of the first container.
@@ -71,13 +73,17 @@ fn image(spec: &PodSpec) -> &str {
         .map_or("", |container| &container.image)
 }
 
-pub(super) fn pod_level(pod: &Pod, word: &str) -> Level {
-    match word {
+pub(super) fn pod_level(pod: &Pod, status: &str) -> Level {
+    match status {
         "Completed" | "Succeeded" => Level::Ok,
         "Running" if pod.conditions.as_slice().holds("Ready") => Level::Ok,
         "Running" | "Pending" | "ContainerCreating" | "PodInitializing" | "Terminating"
         | "NotReady" | "SchedulingGated" => Level::Warning,
-        word if word.starts_with("Init:") && !word.contains("Err") && !word.contains("Back") => {
+        status
+            if status.starts_with("Init:")
+                && !status.contains("Err")
+                && !status.contains("Back") =>
+        {
             Level::Warning
         }
         _ => Level::Critical,
@@ -85,22 +91,23 @@ pub(super) fn pod_level(pod: &Pod, word: &str) -> Level {
 }
 
 /// The server-side pod table, shown while the full objects load.
-pub(super) static EARLY_PODS: Sheet<PodRow> = Sheet {
+pub(super) static EARLY_PODS: TableSpec<PodRow> = TableSpec {
     fields: &[
-        Field::<PodRow>::new("NAMESPACE", |_, pod| Cell::text(&*pod.pod.namespace)).between(9, 30),
-        Field::<PodRow>::name("NAME", |_, pod| Cell::text(&*pod.pod.name)),
-        Field::<PodRow>::number("READY", |_, pod| Cell::text(&*pod.ready)),
-        Field::<PodRow>::new("STATUS", |_, pod| {
+        ColumnSpec::<PodRow>::new("NAMESPACE", |_, pod| Cell::text(&*pod.pod.namespace))
+            .between(9, 30),
+        ColumnSpec::<PodRow>::name("NAME", |_, pod| Cell::text(&*pod.pod.name)),
+        ColumnSpec::<PodRow>::number("READY", |_, pod| Cell::text(&*pod.ready)),
+        ColumnSpec::<PodRow>::new("STATUS", |_, pod| {
             Cell::text(&*pod.status).level(early_level(pod))
         })
         .between(16, 40),
-        Field::<PodRow>::number("RESTARTS", |_, pod| Cell::text(&*pod.restarts)),
-        Field::<PodRow>::new("NODE", |_, pod| Cell::text(&*pod.node))
+        ColumnSpec::<PodRow>::number("RESTARTS", |_, pod| Cell::text(&*pod.restarts)),
+        ColumnSpec::<PodRow>::new("NODE", |_, pod| Cell::text(&*pod.node))
             .middle()
             .between(12, 40)
             .rank(3),
-        Field::<PodRow>::since("AGE", |_, pod| Cell::text(&*pod.age)),
-        Field::<PodRow>::new("IP", |_, pod| Cell::text(&*pod.ip))
+        ColumnSpec::<PodRow>::since("AGE", |_, pod| Cell::text(&*pod.age)),
+        ColumnSpec::<PodRow>::new("IP", |_, pod| Cell::text(&*pod.ip))
             .between(15, 40)
             .rank(5),
     ],
@@ -110,9 +117,9 @@ pub(super) static EARLY_PODS: Sheet<PodRow> = Sheet {
         }
     },
     level: |_, pod| early_level(pod),
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked {
+    accessors: RowAccessors {
         object: |pod| Kind::Pod.at(&pod.pod),
         same: |a, b| a.pod == b.pod,
         namespace: |pod| &pod.pod.namespace,
@@ -128,23 +135,28 @@ fn early_level(pod: &PodRow) -> Level {
     }
 }
 
-pub(super) static WORKLOADS: Sheet<Workload> = Sheet {
+pub(super) static WORKLOADS: TableSpec<Workload> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<Workload>::number("READY", |_, one| {
-            let text = format!("{}/{}", one.ready, one.desired);
-            Cell::number(text, f64::from(one.ready)).level(workload_level(one))
+        ColumnSpec::<Workload>::number("READY", |_, workload| {
+            let text = format!("{}/{}", workload.ready, workload.desired);
+            Cell::number(text, f64::from(workload.ready)).level(workload_level(workload))
         }),
-        Field::<Workload>::number("UPDATED", |_, one| Cell::count(i64::from(one.updated))).rank(2),
-        Field::<Workload>::number("AVAILABLE", |_, one| Cell::count(i64::from(one.available)))
-            .rank(2),
+        ColumnSpec::<Workload>::number("UPDATED", |_, workload| {
+            Cell::count(i64::from(workload.updated))
+        })
+        .rank(2),
+        ColumnSpec::<Workload>::number("AVAILABLE", |_, workload| {
+            Cell::count(i64::from(workload.available))
+        })
+        .rank(2),
         age(),
-        Field::<Workload>::new("IMAGE", |_, one| Cell::text(image(&one.template)))
+        ColumnSpec::<Workload>::new("IMAGE", |_, workload| Cell::text(image(&workload.template)))
             .middle()
             .between(24, 90)
             .rank(3),
-        Field::<Workload>::new("STRATEGY", |_, one| Cell::text(&*one.strategy))
+        ColumnSpec::<Workload>::new("STRATEGY", |_, workload| Cell::text(&*workload.strategy))
             .between(13, 20)
             .rank(5),
         owner(),
@@ -153,52 +165,54 @@ pub(super) static WORKLOADS: Sheet<Workload> = Sheet {
     each: |source, view, row| {
         let inventory = source.inventory;
         let table = match view {
-            View::ReplicaSets => &inventory.replica_sets,
-            View::StatefulSets => &inventory.stateful_sets,
-            View::DaemonSets => &inventory.daemon_sets,
+            TableId::ReplicaSets => &inventory.replica_sets,
+            TableId::StatefulSets => &inventory.stateful_sets,
+            TableId::DaemonSets => &inventory.daemon_sets,
             _ => &inventory.deployments,
         };
         table.iter().for_each(row);
     },
-    level: |_, one| workload_level(one),
-    alone: true,
+    level: |_, workload| workload_level(workload),
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|one| super::about(one.kind.kind().as_str(), one)),
+    accessors: RowAccessors::of_object(|workload| {
+        super::object_ref(workload.kind.kind().as_str(), workload)
+    }),
 };
 
 /// Returns the level of a controller. A controller that is scaled to zero is `Off`.
-pub(crate) const fn workload_level(one: &Workload) -> Level {
-    if one.desired == 0 && one.ready == 0 {
+pub(crate) const fn workload_level(workload: &Workload) -> Level {
+    if workload.desired == 0 && workload.ready == 0 {
         Level::Off
-    } else if one.ready >= one.desired {
+    } else if workload.ready >= workload.desired {
         Level::Ok
-    } else if one.ready == 0 {
+    } else if workload.ready == 0 {
         Level::Critical
     } else {
         Level::Warning
     }
 }
 
-pub(super) static JOBS: Sheet<Job> = Sheet {
+pub(super) static JOBS: TableSpec<Job> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<Job>::new("STATUS", |_, job| {
+        ColumnSpec::<Job>::new("STATUS", |_, job| {
             let (word, level) = job_state(job);
             Cell::text(word).level(level)
         })
         .between(9, 12),
-        Field::<Job>::number("DONE", |_, job| {
+        ColumnSpec::<Job>::number("DONE", |_, job| {
             Cell::number(
                 format!("{}/{}", job.succeeded, job.completions),
                 f64::from(job.succeeded),
             )
         }),
-        Field::<Job>::number("FAILED", |_, job| Cell::count(i64::from(job.failed))).rank(1),
-        Field::<Job>::number("RUNNING", |_, job| Cell::count(i64::from(job.active))).rank(2),
+        ColumnSpec::<Job>::number("FAILED", |_, job| Cell::count(i64::from(job.failed))).rank(1),
+        ColumnSpec::<Job>::number("RUNNING", |_, job| Cell::count(i64::from(job.active))).rank(2),
         age(),
         owner(),
-        Field::<Job>::new("IMAGE", |_, job| Cell::text(image(&job.template)))
+        ColumnSpec::<Job>::new("IMAGE", |_, job| Cell::text(image(&job.template)))
             .middle()
             .between(24, 90)
             .rank(4),
@@ -206,9 +220,9 @@ pub(super) static JOBS: Sheet<Job> = Sheet {
     ],
     each: |source, _, row| source.inventory.jobs.iter().for_each(row),
     level: |_, job| job_state(job).1,
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|job| super::about("Job", job)),
+    accessors: RowAccessors::of_object(|job| super::object_ref("Job", job)),
 };
 
 pub(super) fn job_state(job: &Job) -> (&'static str, Level) {
@@ -224,23 +238,24 @@ pub(super) fn job_state(job: &Job) -> (&'static str, Level) {
     }
 }
 
-pub(super) static CRON_JOBS: Sheet<CronJob> = Sheet {
+pub(super) static CRON_JOBS: TableSpec<CronJob> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<CronJob>::new("SCHEDULE", |_, job| Cell::text(&*job.schedule)).between(9, 24),
-        Field::<CronJob>::new("STATE", |_, job| {
+        ColumnSpec::<CronJob>::new("SCHEDULE", |_, job| Cell::text(&*job.schedule)).between(9, 24),
+        ColumnSpec::<CronJob>::new("STATE", |_, job| {
             Cell::text(if job.suspended { "suspended" } else { "active" })
         })
         .between(9, 9),
-        Field::<CronJob>::number("RUNNING", |_, job| Cell::count(i64::from(job.active))).rank(2),
-        Field::<CronJob>::since("LAST RUN", |source, job| {
+        ColumnSpec::<CronJob>::number("RUNNING", |_, job| Cell::count(i64::from(job.active)))
+            .rank(2),
+        ColumnSpec::<CronJob>::since("LAST RUN", |source, job| {
             since_cell(job.last_scheduled, source.now)
         }),
-        Field::<CronJob>::since("LAST DONE", |source, job| {
+        ColumnSpec::<CronJob>::since("LAST DONE", |source, job| {
             since_cell(job.last_success, source.now)
         }),
-        Field::<CronJob>::new("IMAGE", |_, job| Cell::text(image(&job.template)))
+        ColumnSpec::<CronJob>::new("IMAGE", |_, job| Cell::text(image(&job.template)))
             .middle()
             .between(24, 90)
             .rank(4),
@@ -250,33 +265,39 @@ pub(super) static CRON_JOBS: Sheet<CronJob> = Sheet {
     level: |_, job| {
         if job.suspended { Level::Off } else { Level::Ok }
     },
-    alone: true,
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|job| super::about("CronJob", job)),
+    accessors: RowAccessors::of_object(|job| super::object_ref("CronJob", job)),
 };
 
-pub(super) static BUDGETS: Sheet<DisruptionBudget> = Sheet {
+pub(super) static BUDGETS: TableSpec<DisruptionBudget> = TableSpec {
     fields: &[
         namespace(),
         name(),
-        Field::<DisruptionBudget>::number("ALLOWED", |_, one| {
-            Cell::count(i64::from(one.allowed)).level(budget_level(one))
+        ColumnSpec::<DisruptionBudget>::number("ALLOWED", |_, budget| {
+            Cell::count(i64::from(budget.allowed)).level(budget_level(budget))
         }),
-        Field::<DisruptionBudget>::number("HEALTHY", |_, one| Cell::count(i64::from(one.healthy))),
-        Field::<DisruptionBudget>::number("DESIRED", |_, one| Cell::count(i64::from(one.desired))),
-        Field::<DisruptionBudget>::number("PODS", |_, one| Cell::count(i64::from(one.expected))),
+        ColumnSpec::<DisruptionBudget>::number("HEALTHY", |_, budget| {
+            Cell::count(i64::from(budget.healthy))
+        }),
+        ColumnSpec::<DisruptionBudget>::number("DESIRED", |_, budget| {
+            Cell::count(i64::from(budget.desired))
+        }),
+        ColumnSpec::<DisruptionBudget>::number("PODS", |_, budget| {
+            Cell::count(i64::from(budget.expected))
+        }),
         age(),
         labels(),
     ],
     each: |source, _, row| source.inventory.budgets.iter().for_each(row),
-    level: |_, one| budget_level(one),
-    alone: true,
+    level: |_, budget| budget_level(budget),
+    cacheable: true,
     worst_first: true,
-    asked: Asked::of_object(|one| super::about("PodDisruptionBudget", one)),
+    accessors: RowAccessors::of_object(|budget| super::object_ref("PodDisruptionBudget", budget)),
 };
 
-const fn budget_level(one: &DisruptionBudget) -> Level {
-    if one.allowed == 0 && one.expected > 0 {
+const fn budget_level(budget: &DisruptionBudget) -> Level {
+    if budget.allowed == 0 && budget.expected > 0 {
         Level::Warning
     } else {
         Level::Ok

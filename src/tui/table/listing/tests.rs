@@ -4,7 +4,7 @@ use crate::{
     inventory::{Change, Inventory, Update},
 };
 
-struct Desk {
+struct Fixture {
     inventory: Inventory,
     profile: Profile,
     list: Box<dyn Listing>,
@@ -12,14 +12,14 @@ struct Desk {
 }
 
 /// Returns table data that holds only an inventory.
-fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> Source<'a> {
-    Source {
+fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> TableData<'a> {
+    TableData {
         inventory,
         profile,
-        blades: &[],
+        nodes: &[],
         losses: &[],
         incidents: &[],
-        troubles: &[],
+        symptoms: &[],
         changes: &[],
         namespace: None,
         findings: &[],
@@ -27,12 +27,12 @@ fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> Source<'a> {
     }
 }
 
-impl Desk {
+impl Fixture {
     fn new() -> Self {
         Self {
             inventory: Inventory::new(),
             profile: Profile::default(),
-            list: View::Pods.listing(false),
+            list: TableId::Pods.listing(false),
             filter: Filter::default(),
         }
     }
@@ -45,124 +45,124 @@ impl Desk {
         self.inventory.apply(Update::Changes(vec![change]));
     }
 
-    fn source(&self) -> Source<'_> {
+    fn source(&self) -> TableData<'_> {
         source(&self.inventory, &self.profile)
     }
 
-    fn names(&mut self, look: &Look<'_>) -> Vec<String> {
+    fn names(&mut self, options: &ListOptions<'_>) -> Vec<String> {
         let source = source(&self.inventory, &self.profile);
-        self.list.refill(&source, &mut self.filter, look);
+        self.list.refill(&source, &mut self.filter, options);
         let rows = (0..self.list.len()).filter_map(|at| self.list.object(at));
         rows.map(|object| object.key.name.to_string()).collect()
     }
 }
 
-const PLAIN: Look<'_> = Look {
+const PLAIN: ListOptions<'_> = ListOptions {
     namespace: None,
     sort: None,
     reverse: false,
 };
 
 #[test]
-fn what_is_broken_comes_first_and_changes_are_taken_over() {
-    let mut desk = Desk::new();
-    desk.put("a", "done", "Succeeded");
-    desk.put("b", "lost", "Failed");
-    assert_eq!(desk.names(&PLAIN), ["lost", "done"]);
-    desk.put("b", "lost", "Succeeded");
-    desk.put("c", "new", "Pending");
-    assert_eq!(desk.names(&PLAIN), ["new", "done", "lost"]);
-    let gone = Change::Gone(crate::domain::Kind::Pod, Key::new("a", "done"));
-    desk.inventory.apply(Update::Changes(vec![gone]));
-    assert_eq!(desk.names(&PLAIN), ["new", "lost"]);
+fn broken_rows_come_first_and_follow_changes() {
+    let mut fixture = Fixture::new();
+    fixture.put("a", "done", "Succeeded");
+    fixture.put("b", "lost", "Failed");
+    assert_eq!(fixture.names(&PLAIN), ["lost", "done"]);
+    fixture.put("b", "lost", "Succeeded");
+    fixture.put("c", "new", "Pending");
+    assert_eq!(fixture.names(&PLAIN), ["new", "done", "lost"]);
+    let deletion = Change::Gone(crate::domain::Kind::Pod, Key::new("a", "done"));
+    fixture.inventory.apply(Update::Changes(vec![deletion]));
+    assert_eq!(fixture.names(&PLAIN), ["new", "lost"]);
 }
 
 #[test]
-fn the_level_of_a_row_is_that_of_its_object_after_many_changes() {
-    let mut desk = Desk::new();
+fn row_levels_stay_correct_after_many_changes() {
+    let mut fixture = Fixture::new();
     for nth in 0..300 {
-        desk.put("a", &format!("pod-{nth:03}"), "Succeeded");
+        fixture.put("a", &format!("pod-{nth:03}"), "Succeeded");
     }
-    desk.names(&PLAIN);
+    fixture.names(&PLAIN);
     // more consecutive changes than the lookahead covers
     for nth in 50..250 {
-        desk.put("a", &format!("pod-{nth:03}"), "Failed");
+        fixture.put("a", &format!("pod-{nth:03}"), "Failed");
     }
-    desk.names(&PLAIN);
-    let source = desk.source();
+    fixture.names(&PLAIN);
+    let source = fixture.source();
     let rows: Vec<Row<'_>> = (0..300)
-        .filter_map(|at| desk.list.row(&source, at))
+        .filter_map(|at| fixture.list.row(&source, at))
         .collect();
     assert!(rows[..200].iter().all(|row| row.level == Level::Critical));
     assert!(rows[200..].iter().all(|row| row.level == Level::Ok));
 }
 
 #[test]
-fn a_column_and_a_namespace_are_chosen() {
-    let mut desk = Desk::new();
-    desk.put("a", "z", "Succeeded");
-    desk.put("b", "Y", "Succeeded");
-    desk.put("b", "x", "Failed");
-    let name = desk
+fn sorts_by_column_and_limits_to_namespace() {
+    let mut fixture = Fixture::new();
+    fixture.put("a", "z", "Succeeded");
+    fixture.put("b", "Y", "Succeeded");
+    fixture.put("b", "x", "Failed");
+    let name = fixture
         .list
         .columns()
         .iter()
         .position(|column| column.name == "NAME");
-    let look = Look {
+    let options = ListOptions {
         sort: name,
         ..PLAIN
     };
-    assert_eq!(desk.names(&look), ["x", "Y", "z"]);
-    let look = Look {
+    assert_eq!(fixture.names(&options), ["x", "Y", "z"]);
+    let options = ListOptions {
         namespace: Some("b"),
         sort: name,
         reverse: true,
     };
-    assert_eq!(desk.names(&look), ["Y", "x"]);
-    assert_eq!(desk.list.unfiltered(), 2);
+    assert_eq!(fixture.names(&options), ["Y", "x"]);
+    assert_eq!(fixture.list.unfiltered(), 2);
 }
 
 #[test]
-fn a_filter_and_an_order_look_again_at_what_changed() {
-    let mut desk = Desk::new();
-    desk.put("a", "plex-0", "Failed");
-    desk.put("a", "sonarr-1", "Failed");
-    desk.filter = Filter::new("pending");
-    assert_eq!(desk.names(&PLAIN), [""; 0]);
-    desk.put("a", "sonarr-1", "Pending");
-    assert_eq!(desk.names(&PLAIN), ["sonarr-1"]);
-    desk.put("a", "sonarr-1", "Failed");
-    assert_eq!(desk.names(&PLAIN), [""; 0]);
-    let columns = desk.list.columns();
-    let look = Look {
+fn changed_rows_are_filtered_and_sorted_again() {
+    let mut fixture = Fixture::new();
+    fixture.put("a", "plex-0", "Failed");
+    fixture.put("a", "sonarr-1", "Failed");
+    fixture.filter = Filter::new("pending");
+    assert_eq!(fixture.names(&PLAIN), [""; 0]);
+    fixture.put("a", "sonarr-1", "Pending");
+    assert_eq!(fixture.names(&PLAIN), ["sonarr-1"]);
+    fixture.put("a", "sonarr-1", "Failed");
+    assert_eq!(fixture.names(&PLAIN), [""; 0]);
+    let columns = fixture.list.columns();
+    let options = ListOptions {
         sort: columns.iter().position(|column| column.name == "STATUS"),
         ..PLAIN
     };
-    desk.filter = Filter::default();
-    assert_eq!(desk.names(&look), ["plex-0", "sonarr-1"]);
-    desk.put("a", "sonarr-1", "Ended");
-    assert_eq!(desk.names(&look), ["sonarr-1", "plex-0"]);
+    fixture.filter = Filter::default();
+    assert_eq!(fixture.names(&options), ["plex-0", "sonarr-1"]);
+    fixture.put("a", "sonarr-1", "Ended");
+    assert_eq!(fixture.names(&options), ["sonarr-1", "plex-0"]);
 }
 
 #[test]
-fn a_word_is_guessed_only_as_long_as_it_is_found_nowhere() {
-    let mut desk = Desk::new();
-    desk.put("a", "sonarr-1", "Failed");
-    desk.put("a", "plex-0", "Failed");
-    desk.filter = Filter::new("snrr");
-    assert_eq!(desk.names(&PLAIN), ["sonarr-1"]);
-    desk.put("a", "snrr", "Failed");
-    assert_eq!(desk.names(&PLAIN), ["snrr"]);
-    let gone = Change::Gone(crate::domain::Kind::Pod, Key::new("a", "snrr"));
-    desk.inventory.apply(Update::Changes(vec![gone]));
-    assert_eq!(desk.names(&PLAIN), ["sonarr-1"]);
+fn fuzzy_matching_applies_only_without_a_literal_match() {
+    let mut fixture = Fixture::new();
+    fixture.put("a", "sonarr-1", "Failed");
+    fixture.put("a", "plex-0", "Failed");
+    fixture.filter = Filter::new("snrr");
+    assert_eq!(fixture.names(&PLAIN), ["sonarr-1"]);
+    fixture.put("a", "snrr", "Failed");
+    assert_eq!(fixture.names(&PLAIN), ["snrr"]);
+    let deletion = Change::Gone(crate::domain::Kind::Pod, Key::new("a", "snrr"));
+    fixture.inventory.apply(Update::Changes(vec![deletion]));
+    assert_eq!(fixture.names(&PLAIN), ["sonarr-1"]);
 }
 
 #[test]
-fn a_filter_that_is_typed_finds_what_it_would_find_at_once() {
-    let mut desk = Desk::new();
+fn incremental_filtering_matches_filtering_from_scratch() {
+    let mut fixture = Fixture::new();
     for name in ["sonarr-1", "snrr", "plex-0", "arr-son"] {
-        desk.put("a", name, "Failed");
+        fixture.put("a", name, "Failed");
     }
     for text in [
         "sonarr",
@@ -173,24 +173,24 @@ fn a_filter_that_is_typed_finds_what_it_would_find_at_once() {
         "status:fa 0",
     ] {
         for end in 1..=text.len() {
-            desk.filter = Filter::new(&text[..end]);
-            let typed = desk.names(&PLAIN);
-            let list = std::mem::replace(&mut desk.list, View::Pods.listing(false));
-            assert_eq!(typed, desk.names(&PLAIN), "{}", &text[..end]);
-            desk.list = list;
+            fixture.filter = Filter::new(&text[..end]);
+            let typed = fixture.names(&PLAIN);
+            let list = std::mem::replace(&mut fixture.list, TableId::Pods.listing(false));
+            assert_eq!(typed, fixture.names(&PLAIN), "{}", &text[..end]);
+            fixture.list = list;
         }
     }
 }
 
 #[test]
 fn the_selection_stays_on_its_object() {
-    let mut desk = Desk::new();
-    desk.put("b", "mine", "Succeeded");
-    desk.names(&PLAIN);
-    desk.list.select(0);
-    desk.put("a", "before", "Succeeded");
-    desk.put("b", "mine", "Pending");
-    desk.put("c", "worse", "Failed");
-    desk.names(&PLAIN);
-    assert_eq!(desk.list.selected(), Some(1));
+    let mut fixture = Fixture::new();
+    fixture.put("b", "mine", "Succeeded");
+    fixture.names(&PLAIN);
+    fixture.list.select(0);
+    fixture.put("a", "before", "Succeeded");
+    fixture.put("b", "mine", "Pending");
+    fixture.put("c", "worse", "Failed");
+    fixture.names(&PLAIN);
+    assert_eq!(fixture.list.selected(), Some(1));
 }

@@ -110,21 +110,21 @@ impl Page {
         for (name, right) in grid.columns() {
             let class = if right { "number" } else { "" };
             // headings that are uppercase in the terminal are lowercase in HTML
-            let shouts = !name.contains(char::is_lowercase);
-            let small = name.to_lowercase().replace("cpu", "CPU");
-            self.put("th", class, if shouts { &small } else { name });
+            let is_uppercase = !name.contains(char::is_lowercase);
+            let lowercase = name.to_lowercase().replace("cpu", "CPU");
+            self.put("th", class, if is_uppercase { &lowercase } else { name });
         }
         self.close("tr");
         let last = grid.columns().count() - 1;
         for row in grid.rows() {
             self.open("tr", "");
-            for (at, (cell, (_, right))) in row.iter().zip(grid.columns()).enumerate() {
+            for (index, (cell, (_, right))) in row.iter().zip(grid.columns()).enumerate() {
                 let class = match (cell.as_str(), right) {
                     ("✖", _) => "critical",
                     ("▲", _) => "warning",
                     ("●", _) => "ok",
                     (_, true) => "number",
-                    _ if at == last => "wide",
+                    _ if index == last => "wide",
                     _ => "",
                 };
                 self.put("td", class, cell);
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_cluster_says_is_text_and_never_markup() {
+    fn cluster_data_is_escaped() {
         let hostile = "</td><script>alert('1')</script><img src=x onerror=\"x\">&\u{1b}[2J";
         let mut page = Page::new(hostile);
         page.put("p", "", hostile);

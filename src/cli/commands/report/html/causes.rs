@@ -14,55 +14,55 @@ use crate::{
 const QUOTES: usize = 3;
 
 /// Appends the incidents, worst first.
-pub(super) fn incidents(page: &mut Page, of: &Overview<'_>) {
+pub(super) fn incidents(page: &mut Page, overview: &Overview<'_>) {
     page.put("h2", "", "Incidents");
-    for one in &of.survey.incidents {
-        let diagnosis = of.survey.diagnoses.get(&one.subject);
-        incident(page, one, diagnosis, of.now);
+    for other in &overview.scan.incidents {
+        let diagnosis = overview.scan.diagnoses.get(&other.subject);
+        incident(page, other, diagnosis, overview.now);
     }
-    let notes = of.report.scope.note_lines();
+    let notes = overview.report.scope.note_lines();
     if !notes.is_empty() {
         page.put("h3", "", "Notes");
         page.list("ul", &notes);
     }
-    for line in of.report.coverage_lines() {
+    for line in overview.report.coverage_lines() {
         page.put("p", "dim", &line);
     }
 }
 
-fn incident(page: &mut Page, one: &Incident, diagnosis: Option<&Diagnosis>, now: Time) {
-    let (class, mark) = match one.severity {
+fn incident(page: &mut Page, incident: &Incident, diagnosis: Option<&Diagnosis>, now: Time) {
+    let (class, mark) = match incident.severity {
         Severity::Critical => ("incident critical", "✖"),
         Severity::Warning => ("incident warning", "▲"),
     };
     page.open("article", class);
-    page.put("h3", "", &format!("{mark} {}", one.title));
-    let mut words = vec![one.root.short(), one.cause_label()];
-    if let Some(since) = one.since {
+    page.put("h3", "", &format!("{mark} {}", incident.title));
+    let mut parts = vec![incident.root.short(), incident.cause_label()];
+    if let Some(since) = incident.since {
         let age = now.duration_since(since).as_secs().max(0).unsigned_abs();
-        words.push(format!("for {}", seconds(age)));
+        parts.push(format!("for {}", seconds(age)));
     }
-    if !one.holds_up.is_empty() {
-        words.push(format!("blocks {}", one.holds_up_words()));
+    if !incident.holds_up.is_empty() {
+        parts.push(format!("blocks {}", incident.holds_up_words()));
     }
-    page.put("p", "dim", &words.join(" · "));
+    page.put("p", "dim", &parts.join(" · "));
     // the incident's cause is the most likely cause of its subject, if the subject was diagnosed
     let causes = diagnosis.map_or(&[] as &[_], |found| &found.causes);
-    let cause = causes.iter().find(|cause| cause.id == one.cause);
+    let cause = causes.iter().find(|cause| cause.id == incident.cause);
     match cause {
-        Some(cause) => explained(page, cause, diagnosis),
-        None if one.evidence.is_empty() => {}
-        None => page.put("pre", "", &one.evidence),
+        Some(cause) => explain_cause(page, cause, diagnosis),
+        None if incident.evidence.is_empty() => {}
+        None => page.put("pre", "", &incident.evidence),
     }
     page.close("article");
 }
 
-fn explained(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
+fn explain_cause(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
     page.put("p", "", &cause.why);
-    let evidence = cause.evidence.iter().filter(|one| one.supports);
-    for one in evidence.take(QUOTES) {
-        page.put("span", "dim", &one.reference);
-        quote(page, one);
+    let evidence = cause.evidence.iter().filter(|item| item.supports);
+    for item in evidence.take(QUOTES) {
+        page.put("span", "dim", &item.reference);
+        quote(page, item);
     }
     page.list("ol", &cause.fix.steps);
     page.open("details", "");
@@ -85,17 +85,17 @@ fn explained(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
 }
 
 /// Appends a quote with its key phrase highlighted.
-fn quote(page: &mut Page, one: &Evidence) {
-    let text = one.quote.as_str();
+fn quote(page: &mut Page, evidence: &Evidence) {
+    let text = evidence.quote.as_str();
     page.open("pre", "");
-    let parts = one
+    let parts = evidence
         .telling
         .and_then(|(from, to)| Some((text.get(..from)?, text.get(from..to)?, text.get(to..)?)));
     match parts {
-        Some((before, telling, after)) => {
+        Some((before, phrase, after)) => {
             page.text(before);
             page.open("mark", "");
-            page.text(telling);
+            page.text(phrase);
             page.close_within("mark");
             page.text(after);
         }

@@ -6,13 +6,13 @@ mod systems;
 
 use super::{collect::Report, print::title};
 use crate::{
-    cli::commands::capacity::{Stand, blade_grid, class_grid, loss_lines, mark},
+    cli::commands::capacity::{CapacityOverview, class_grid, loss_lines, mark, node_grid},
     domain::{Key, Profile, Time, counted},
     insight::{
         Level,
         backup::Gaps,
-        capacity::{Blade, Share},
-        incidents::{Severity, Survey},
+        capacity::{NodeCapacity, Share},
+        incidents::{Scan, Severity},
     },
     inventory::Inventory,
     tui::bytes,
@@ -22,56 +22,58 @@ use builder::Page;
 /// The data shown on the page.
 pub(super) struct Overview<'a> {
     pub report: &'a Report,
-    pub stand: &'a Stand,
-    pub survey: &'a Survey,
+    pub capacity: &'a CapacityOverview,
+    pub scan: &'a Scan,
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
     pub now: Time,
 }
 
 /// Renders the whole page.
-pub(super) fn html(of: &Overview<'_>) -> String {
-    let title = title(of.report);
+pub(super) fn html(overview: &Overview<'_>) -> String {
+    let title = title(overview.report);
     let mut page = Page::new(&title);
     page.put("h1", "", &title);
-    let at = of.now.strftime("%A %-d %B %Y, %H:%M UTC");
+    let at = overview.now.strftime("%A %-d %B %Y, %H:%M UTC");
     page.put("p", "dim", &at.to_string());
-    tiles(&mut page, of);
-    causes::incidents(&mut page, of);
-    capacity(&mut page, of);
-    storage(&mut page, of);
-    systems::systems(&mut page, of);
-    if !of.report.unread.is_empty() {
+    tiles(&mut page, overview);
+    causes::incidents(&mut page, overview);
+    capacity(&mut page, overview);
+    storage(&mut page, overview);
+    systems::systems(&mut page, overview);
+    if !overview.report.unread.is_empty() {
         page.put("h2", "", "Not read");
-        page.list("ul", &of.report.unread);
+        page.list("ul", &overview.report.unread);
     }
     let version = env!("CARGO_PKG_VERSION");
     page.put("footer", "", &format!("redbutton {version} report"));
     page.end()
 }
 
-fn tiles(page: &mut Page, of: &Overview<'_>) {
+fn tiles(page: &mut Page, overview: &Overview<'_>) {
     page.open("div", "tiles");
-    let mut tile = |class: &'static str, number: String, what: &str| {
+    let mut tile = |class: &'static str, number: String, label: &str| {
         page.open("div", "tile");
         page.put("b", class, &number);
-        page.put("span", "dim", what);
+        page.put("span", "dim", label);
         page.close("div");
     };
-    for (severity, class, what) in [
+    for (severity, class, label) in [
         (Severity::Critical, "critical", "critical"),
         (Severity::Warning, "warning", "warnings"),
     ] {
-        let found = of.survey.incidents.iter();
-        let count = found.filter(|one| one.severity == severity).count();
+        let found = overview.scan.incidents.iter();
+        let count = found
+            .filter(|incident| incident.severity == severity)
+            .count();
         tile(
             if count > 0 { class } else { "ok" },
             count.to_string(),
-            what,
+            label,
         );
     }
-    let counts = &of.report.counts;
-    for (what, (good, all)) in [
+    let counts = &overview.report.counts;
+    for (label, (good, all)) in [
         ("nodes ready", counts.blades),
         ("pods ready", counts.pods),
         ("PVCs bound", counts.claims),
@@ -80,39 +82,39 @@ fn tiles(page: &mut Page, of: &Overview<'_>) {
         ("guests running", counts.guests),
     ] {
         if all > 0 {
-            tile("", format!("{good}/{all}"), what);
+            tile("", format!("{good}/{all}"), label);
         }
     }
     page.close("div");
 }
 
-fn capacity(page: &mut Page, of: &Overview<'_>) {
+fn capacity(page: &mut Page, overview: &Overview<'_>) {
     page.put("h2", "", "Capacity");
     page.open("div", "cards");
-    for blade in &of.stand.blades {
-        card(page, blade);
+    for node in &overview.capacity.nodes {
+        card(page, node);
     }
     page.close("div");
-    for (level, text) in loss_lines(of.stand) {
+    for (level, text) in loss_lines(overview.capacity) {
         page.put("p", level.as_str(), &format!("{} {text}", mark(level)));
     }
     page.open("details", "");
     page.put("summary", "", "Details");
-    page.grid(&blade_grid(of.stand));
+    page.grid(&node_grid(overview.capacity));
     page.close("details");
 }
 
 /// Appends a node's card with its requests and usage.
-fn card(page: &mut Page, blade: &Blade) {
-    let level = if blade.ready {
-        blade.level.min(Level::Warning)
+fn card(page: &mut Page, node: &NodeCapacity) {
+    let level = if node.ready {
+        node.level.min(Level::Warning)
     } else {
         Level::Critical
     };
     page.open("div", "card");
     page.open("h3", "");
     page.put("span", level.as_str(), mark(level));
-    page.text(&format!(" {}", blade.label));
+    page.text(&format!(" {}", node.label));
     page.close("h3");
     let cores = |share: &Share| {
         format!(
@@ -128,50 +130,56 @@ fn card(page: &mut Page, blade: &Blade) {
     meter(
         page,
         "CPU requested",
-        &blade.cpu,
-        cores(&blade.cpu),
-        blade.level,
+        &node.cpu,
+        cores(&node.cpu),
+        node.level,
     );
     meter(
         page,
         "memory requested",
-        &blade.memory,
-        sizes(&blade.memory),
-        blade.level,
+        &node.memory,
+        sizes(&node.memory),
+        node.level,
     );
-    let link = match blade.link_gbit {
+    let link = match node.link_gbit {
         0 => String::new(),
         gbit => format!(" · {gbit} Gbit/s"),
     };
-    let (pods, most) = blade.pods;
-    page.put("p", "dim", &format!("{pods} of {most} pods{link}"));
+    let (pods, max) = node.pods;
+    page.put("p", "dim", &format!("{pods} of {max} pods{link}"));
     page.close("div");
 }
 
-fn meter(page: &mut Page, what: &str, share: &Share, amounts: String, level: Level) {
-    let asked = share.requested_share().unwrap_or_default();
+fn meter(page: &mut Page, label: &str, share: &Share, amounts: String, level: Level) {
+    let requested = share.requested_share().unwrap_or_default();
     page.open("div", "meter");
-    page.put("span", "dim", what);
-    page.put("span", "", &format!("{amounts} · {:.0} %", asked * 100.0));
+    page.put("span", "dim", label);
+    page.put(
+        "span",
+        "",
+        &format!("{amounts} · {:.0} %", requested * 100.0),
+    );
     page.close("div");
-    let used = share.used_share().map_or(asked, |used| used.min(asked));
+    let used = share
+        .used_share()
+        .map_or(requested, |used| used.min(requested));
     let class = if level > Level::Ok {
         "bar warning"
     } else {
         "bar"
     };
-    page.bar(class, &[asked, used]);
+    page.bar(class, &[requested, used]);
 }
 
-fn storage(page: &mut Page, of: &Overview<'_>) {
-    let grid = class_grid(of.stand);
+fn storage(page: &mut Page, overview: &Overview<'_>) {
+    let grid = class_grid(overview.capacity);
     if grid.is_empty() {
         return;
     }
     page.put("h2", "", "Storage");
     page.grid(&grid);
-    let limits = &of.profile.thresholds;
-    let mut full: Vec<(f64, &Key, u64)> = (of.inventory.volume_usage.values())
+    let limits = &overview.profile.thresholds;
+    let mut full: Vec<(f64, &Key, u64)> = (overview.inventory.volume_usage.values())
         .filter_map(|usage| Some((usage.share()?, &usage.claim, usage.capacity)))
         .filter(|(share, ..)| *share >= limits.storage_warning)
         .collect();
@@ -186,7 +194,7 @@ fn storage(page: &mut Page, of: &Overview<'_>) {
         );
         page.put("p", level.as_str(), &text);
     }
-    let gaps = Gaps::of(of.inventory, of.profile, of.now).unwrap_or_default();
+    let gaps = Gaps::of(overview.inventory, overview.profile, overview.now).unwrap_or_default();
     let groups = [
         (gaps.without, "without a backup"),
         (gaps.unproven, "whose backup is not proven"),

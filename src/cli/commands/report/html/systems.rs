@@ -6,27 +6,27 @@ use super::{Overview, builder::Page};
 use crate::{
     cli::{commands::capacity::mark, output::table::Grid},
     domain::{Health, ObjectRef, SyncStatus},
-    insight::{Level, troubles::troubles},
+    insight::{Level, symptoms::symptoms},
     tui::bytes,
 };
 
 /// Appends the three sections.
-pub(super) fn systems(page: &mut Page, of: &Overview<'_>) {
-    let levels = levels(of);
-    apps(page, of, &levels);
-    machines(page, of, &levels);
-    guests(page, of, &levels);
+pub(super) fn systems(page: &mut Page, overview: &Overview<'_>) {
+    let levels = levels(overview);
+    apps(page, overview, &levels);
+    vms(page, overview, &levels);
+    guests(page, overview, &levels);
 }
 
 /// The level and reason for each unhealthy object.
 type Levels = BTreeMap<ObjectRef, (Level, String)>;
 
-fn levels(of: &Overview<'_>) -> Levels {
+fn levels(overview: &Overview<'_>) -> Levels {
     let mut found = Levels::new();
-    for one in troubles(of.inventory, of.profile, of.now) {
-        let entry = found.entry(one.object).or_default();
-        if one.level > entry.0 {
-            *entry = (one.level, one.why);
+    for symptom in symptoms(overview.inventory, overview.profile, overview.now) {
+        let entry = found.entry(symptom.object).or_default();
+        if symptom.level > entry.0 {
+            *entry = (symptom.level, symptom.why);
         }
     }
     found
@@ -44,35 +44,35 @@ fn worst_first(grid: &mut Grid, mut rows: Vec<(Level, Vec<String>)>) {
     }
 }
 
-fn apps(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
-    let apps = of.inventory.apps.iter();
-    let (well, ill): (Vec<_>, Vec<_>) = apps
+fn apps(page: &mut Page, overview: &Overview<'_>, levels: &Levels) {
+    let apps = overview.inventory.apps.iter();
+    let (healthy, unhealthy): (Vec<_>, Vec<_>) = apps
         .partition(|app| app.true_health() == Health::Healthy && app.sync == SyncStatus::Synced);
-    if well.is_empty() && ill.is_empty() {
+    if healthy.is_empty() && unhealthy.is_empty() {
         return;
     }
     page.put("h2", "", "Argo CD");
     let mut grid = Grid::new(&["", "Application", "Sync", "Health", "Reason"]);
-    let rows = ill.iter().map(|app| {
-        let (level, why) = level_of(levels, &app.reference());
+    let rows = unhealthy.iter().map(|app| {
+        let (level, reason) = level_of(levels, &app.reference());
         let cells = [
             &**app.meta.name(),
             app.sync.as_str(),
             app.true_health().as_str(),
-            &why,
+            &reason,
         ];
         (level.max(Level::Warning), cells.map(str::to_owned).to_vec())
     });
     worst_first(&mut grid, rows.collect());
     page.grid(&grid);
-    if !well.is_empty() {
-        let names: Vec<&str> = well.iter().map(|app| &**app.meta.name()).collect();
-        let text = format!("● {} healthy: {}", well.len(), names.join(", "));
+    if !healthy.is_empty() {
+        let names: Vec<&str> = healthy.iter().map(|app| &**app.meta.name()).collect();
+        let text = format!("● {} healthy: {}", healthy.len(), names.join(", "));
         page.put("p", "dim", &text);
     }
 }
 
-fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
+fn vms(page: &mut Page, overview: &Overview<'_>, levels: &Levels) {
     let mut grid = Grid::new(&[
         "",
         "VM",
@@ -82,32 +82,32 @@ fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
         ">Memory",
         "Live-migratable",
     ]);
-    let rows = of.inventory.vms.iter().map(|vm| {
-        let running = of.inventory.vmis.get(&vm.meta.key);
+    let rows = overview.inventory.vms.iter().map(|vm| {
+        let running = overview.inventory.vmis.get(&vm.meta.key);
         let of_kind = |kind: &str| ObjectRef::at(kind, &vm.meta.key);
         let level = level_of(levels, &of_kind("VirtualMachine")).0;
         let level = level.max(level_of(levels, &of_kind("VirtualMachineInstance")).0);
-        let held = running.map_or_else(Vec::new, |vmi| vmi.immobile());
-        let level = if held.is_empty() {
+        let blockers = running.map_or_else(Vec::new, |vmi| vmi.immobile());
+        let level = if blockers.is_empty() {
             level
         } else {
             level.max(Level::Warning)
         };
-        let moves = match (running, held.is_empty()) {
+        let migratable = match (running, blockers.is_empty()) {
             (None, _) => String::new(),
             (_, true) => "yes".to_owned(),
-            _ => format!("no: {}", held.join("; ")),
+            _ => format!("no: {}", blockers.join("; ")),
         };
-        let size = of.inventory.vm_size(vm);
+        let size = overview.inventory.vm_size(vm);
         let cells = vec![
             vm.meta.key.to_string(),
             vm.status.to_string(),
-            running.map_or_else(String::new, |vmi| of.stand.label(&vmi.node)),
+            running.map_or_else(String::new, |vmi| overview.capacity.label(&vmi.node)),
             size.map_or_else(String::new, |size| size.vcpus.to_string()),
             size.map_or_else(String::new, |size| {
                 bytes(size.memory.value().unsigned_abs())
             }),
-            moves,
+            migratable,
         ];
         (level, cells)
     });
@@ -118,8 +118,8 @@ fn machines(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
     }
 }
 
-fn guests(page: &mut Page, of: &Overview<'_>, levels: &Levels) {
-    for (name, state) in of.inventory.proxmox.iter() {
+fn guests(page: &mut Page, overview: &Overview<'_>, levels: &Levels) {
+    for (name, state) in overview.inventory.proxmox.iter() {
         let mut grid = Grid::new(&["", ">Id", "Guest", "Type", "Status", ">Memory", "Address"]);
         let guests = state.guests.iter().filter(|guest| !guest.template);
         let rows = guests.map(|guest| {

@@ -7,8 +7,8 @@ use fastrand::Rng;
 use super::*;
 use crate::{
     domain::{
-        Condition, Container, Key, Labels, Node, Object, Owner, PodSpec, PodTerm, Port, Quantity,
-        ResourceList, Said, Selector, Spread, Truth,
+        Condition, ConditionData, ConditionStatus, Container, Key, Labels, Node, Object, Owner,
+        PodSpec, PodTerm, Port, Quantity, ResourceList, Selector, Spread,
     },
     insight::capacity::scheduler::{Refusal, Scoring, Snapshot},
     inventory::Inventory,
@@ -22,10 +22,10 @@ fn amounts(rng: &mut Rng, range: std::ops::RangeInclusive<i64>, names: &[&str]) 
 }
 
 fn node(rng: &mut Rng, nth: usize) -> Node {
-    let ready = Said {
+    let ready = ConditionData {
         kind: "Ready".into(),
-        status: Truth::True,
-        ..Said::default()
+        status: ConditionStatus::True,
+        ..ConditionData::default()
     };
     let mut node = Node {
         allocatable: amounts(rng, 3..=12, &["cpu", "memory", "pods"]),

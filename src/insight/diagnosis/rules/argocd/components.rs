@@ -23,36 +23,36 @@ pub(crate) fn server(cx: &mut Context<'_>) {
     let servers: Vec<_> = inventory
         .workloads(WorkloadKind::Deployment)
         .iter()
-        .filter(|one| one.meta.key.name.ends_with("repo-server"))
+        .filter(|deployment| deployment.meta.key.name.ends_with("repo-server"))
         .cloned()
         .collect();
-    for one in servers {
+    for server in servers {
         cx.expect(
-            one.ready > 0,
-            format!("{} is running", one.meta.key),
-            format!("{} has no ready pod", one.meta.key),
-            one.ready_words(),
+            server.ready > 0,
+            format!("{} is running", server.meta.key),
+            format!("{} has no ready pod", server.meta.key),
+            server.ready_words(),
         );
-        let object = one.reference();
+        let object = server.reference();
         // The object to fix is the server, not the Application that shows the error.
-        for found in &mut cx.findings {
-            if &*found.cause == SERVER_DOWN {
-                found.object = object.clone();
-                let (name, namespace) = (one.meta.name(), one.meta.namespace());
-                found.facts.insert("server".into(), name.to_string());
-                found
+        for finding in &mut cx.findings {
+            if &*finding.cause == SERVER_DOWN {
+                finding.object = object.clone();
+                let (name, namespace) = (server.meta.name(), server.meta.namespace());
+                finding.facts.insert("server".into(), name.to_string());
+                finding
                     .facts
                     .insert("server_ns".into(), namespace.to_string());
             }
         }
-        if one.ready == 0 {
-            cx.support(SERVER_DOWN, &[workloads::counts(&one)]);
+        if server.ready == 0 {
+            cx.support(SERVER_DOWN, &[workloads::counts(&server)]);
             cx.descend(&object, |cx| {
-                workload::examine(cx, &one);
+                workload::examine(cx, &server);
             });
             continue;
         }
-        for running in workloads::pods_of(cx, &one) {
+        for running in workloads::pods_of(cx, &server) {
             oom_killed(cx, &running);
             let (namespace, name) = (running.meta.namespace(), running.meta.name());
             for (key, _) in cx.case.logs.of_pod(namespace, name) {
@@ -65,19 +65,20 @@ pub(crate) fn server(cx: &mut Context<'_>) {
 /// A rendering tool was killed because the repo server ran out of memory: the manifests are not at
 /// fault.
 fn oom_killed(cx: &mut Context<'_>, server: &Pod) {
-    let quotes = cx.findings.iter().flat_map(|found| &found.evidence);
+    let quotes = cx.findings.iter().flat_map(|finding| &finding.evidence);
     let quotes = quotes
-        .filter(|one| one.quote.contains("signal: killed"))
+        .filter(|evidence| evidence.quote.contains("signal: killed"))
         .cloned();
     let kills: Vec<_> = quotes.take(1).collect();
-    let last = |one: &&ContainerStatus| {
-        one.last
+    let was_oom_killed = |status: &&ContainerStatus| {
+        status
+            .last
             .as_ref()
-            .is_some_and(|end| &*end.reason == "OOMKilled")
+            .is_some_and(|terminated| &*terminated.reason == "OOMKilled")
     };
     let status = server
         .all_statuses()
-        .find(last)
+        .find(was_oom_killed)
         .filter(|_| !kills.is_empty());
     if let Some(status) = status {
         let before = cx.findings.len();
@@ -91,7 +92,7 @@ fn oom_killed(cx: &mut Context<'_>, server: &Pod) {
 /// Examines the application controller if an Application was not reconciled for long. Returns
 /// whether the controller is down.
 pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
-    let Some(compared) = app.reconciled.filter(|at| cx.age(*at) > STALE) else {
+    let Some(reconciled) = app.reconciled.filter(|at| cx.age(*at) > STALE) else {
         return false;
     };
     let inventory = cx.inventory();
@@ -99,8 +100,9 @@ pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) ->
     let mut all = kinds
         .iter()
         .flat_map(|kind| inventory.workloads(*kind).iter());
-    let down = all.find(|one| {
-        one.meta.name().ends_with("application-controller") && one.ready < one.desired.max(1)
+    let down = all.find(|workload| {
+        workload.meta.name().ends_with("application-controller")
+            && workload.ready < workload.desired.max(1)
     });
     let Some(down) = down.cloned() else {
         return false;
@@ -124,9 +126,9 @@ pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) ->
             &[],
         );
     }
-    let reconciled_at = field(object, "status.reconciledAt", compared.to_string());
-    for found in &mut cx.findings[before..] {
-        found.evidence.push(reconciled_at.clone());
+    let reconciled_at = field(object, "status.reconciledAt", reconciled.to_string());
+    for finding in &mut cx.findings[before..] {
+        finding.evidence.push(reconciled_at.clone());
     }
     cx.findings.len() > before
 }

@@ -18,12 +18,12 @@ use crate::{
 };
 
 /// Number of self-heal syncs of the same revision that indicates a conflict.
-const FIGHT: i64 = 3;
+const MIN_SELF_HEALS: i64 = 3;
 /// Number of syncs in the events, which are kept for an hour, that indicates a conflict if no
 /// self-heal count is available.
-const MANY: i32 = 10;
+const MIN_SYNC_EVENTS: i32 = 10;
 /// Event count above which a controller is assumed to be undoing another writer's changes.
-const AGAIN: i32 = 5;
+const REPEAT_THRESHOLD: i32 = 5;
 
 /// Maximum age, in seconds, of a write that counts as part of a conflict.
 const RECENT: i64 = 3600;
@@ -34,7 +34,7 @@ const ARGO_CD: [&str; 2] = ["argocd-controller", "argocd-application-controller"
 const SCALERS: [&str; 2] = ["HorizontalPodAutoscaler", "ScaledObject"];
 
 /// The writer that conflicts with Git, and the field that it writes.
-struct Rival {
+struct ConflictingWriter {
     writer: String,
     field: String,
     evidence: Vec<Evidence>,
@@ -48,23 +48,23 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
     if app.sync != SyncStatus::OutOfSync || !matches!(op.phase, Phase::Succeeded | Phase::Running) {
         return false;
     }
-    let Some((count, mut evidence)) = rounds(cx, app, object, op) else {
+    let Some((count, mut evidence)) = sync_count(cx, app, object, op) else {
         return false;
     };
     let shared = app
         .conditions
         .iter()
-        .any(|one| &*one.kind == "SharedResourceWarning");
-    let rival = rival(cx, app, object);
-    evidence.extend(rival.evidence);
+        .any(|condition| &*condition.kind == "SharedResourceWarning");
+    let conflict = conflicting_writer(cx, app, object);
+    evidence.extend(conflict.evidence);
     cx.report(
         "selfheal-drift",
         object,
         if shared { 0.6 } else { 0.93 },
         evidence,
         &[
-            ("writer", &rival.writer),
-            ("field", &rival.field),
+            ("writer", &conflict.writer),
+            ("field", &conflict.field),
             ("count", &count.to_string()),
         ],
     );
@@ -73,39 +73,39 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
 
 /// Returns how often the same revision was synced, from Argo CD's counter or its events, with
 /// evidence.
-fn rounds(
+fn sync_count(
     cx: &Context<'_>,
     app: &App,
     object: &ObjectRef,
     op: &Operation,
 ) -> Option<(i64, Vec<Evidence>)> {
-    if op.self_heals >= FIGHT {
+    if op.self_heals >= MIN_SELF_HEALS {
         let path = "status.operationState.operation.sync.autoHealAttemptsCount";
-        let proof = field(object, path, op.self_heals.to_string());
-        return Some((op.self_heals, vec![proof]));
+        let evidence = field(object, path, op.self_heals.to_string());
+        return Some((op.self_heals, vec![evidence]));
     }
-    let told = cx.inventory().self_heal_events(app);
-    if let Some(last) = told.last()
-        && cx.inventory().self_heals(app) >= FIGHT
+    let events = cx.inventory().self_heal_events(app);
+    if let Some(last) = events.last()
+        && cx.inventory().self_heals(app) >= MIN_SELF_HEALS
     {
-        let proof = vec![Signal::event(last).evidence()];
-        return Some((cx.inventory().self_heals(app), proof));
+        let evidence = vec![Signal::event(last).evidence()];
+        return Some((cx.inventory().self_heals(app), evidence));
     }
-    let again = cx
+    let repeated = cx
         .inventory()
         .events_about("Application", &app.meta)
         .into_iter()
-        .filter(|event| event.reason.starts_with("Operation") && event.count >= MANY)
+        .filter(|event| event.reason.starts_with("Operation") && event.count >= MIN_SYNC_EVENTS)
         .max_by_key(|event| event.count)?;
     Some((
-        i64::from(again.count),
-        vec![Signal::event(again).evidence()],
+        i64::from(repeated.count),
+        vec![Signal::event(repeated).evidence()],
     ))
 }
 
 /// Identifies the other writer from the drifting resource's field manager, autoscaler or events.
-fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
-    let mut rival = Rival {
+fn conflicting_writer(cx: &Context<'_>, app: &App, object: &ObjectRef) -> ConflictingWriter {
+    let mut conflict = ConflictingWriter {
         writer: "another controller".to_owned(),
         field: "a field".to_owned(),
         evidence: Vec::new(),
@@ -113,52 +113,50 @@ fn rival(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Rival {
     let drifting = app
         .resources
         .iter()
-        .filter(|one| one.sync == SyncStatus::OutOfSync);
-    for one in drifting.take(3) {
-        let words = format!("{} {} OutOfSync", one.kind, one.name);
-        rival
+        .filter(|resource| resource.sync == SyncStatus::OutOfSync);
+    for resource in drifting.take(3) {
+        let text = format!("{} {} OutOfSync", resource.kind, resource.name);
+        conflict
             .evidence
-            .push(field(object, "status.resources[]", words));
-        let written = match cx.inventory().object(&one.reference()) {
+            .push(field(object, "status.resources[]", text));
+        let written = match cx.inventory().object(&resource.reference()) {
             Some(Object::Workload(workload)) => last_writer(cx, &workload, None),
             _ => None,
         };
-        let scaler = scaler_of(cx, app, one);
+        let scaler = scaler_of(cx, app, resource);
         if let Some(scaler) = &scaler {
             let path = "spec.scaleTargetRef";
-            let words = format!("{} {}", one.kind, one.name);
-            rival.evidence.push(field(scaler, path, words));
-            rival.writer = scaler.short();
-            rival.field = "spec.replicas".into();
+            let text = format!("{} {}", resource.kind, resource.name);
+            conflict.evidence.push(field(scaler, path, text));
+            conflict.writer = scaler.short();
+            conflict.field = "spec.replicas".into();
         }
         let has_scaler = scaler.is_some();
-        let parts = [Some(one.reference()), scaler];
-        let named = parts.iter().flatten();
-        let told = named
-            .filter_map(|part| controller_logs::writer(cx, part))
+        let objects = [Some(resource.reference()), scaler];
+        let references = objects.iter().flatten();
+        let logged = references
+            .filter_map(|reference| controller_logs::writer(cx, reference))
             .next();
-        rival.evidence.extend(told);
-        let again = cx
-            .inventory()
-            .events
-            .iter()
-            .filter(|event| event.count > AGAIN && parts.contains(&Some(event.subject())));
-        for event in again {
+        conflict.evidence.extend(logged);
+        let repeated = cx.inventory().events.iter().filter(|event| {
+            event.count > REPEAT_THRESHOLD && objects.contains(&Some(event.subject()))
+        });
+        for event in repeated {
             if event.message.starts_with("Scaled") {
-                rival.field = "spec.replicas".into();
+                conflict.field = "spec.replicas".into();
             }
-            rival.evidence.push(Signal::event(event).evidence());
+            conflict.evidence.push(Signal::event(event).evidence());
         }
         if let Some(written) = written {
             // The autoscaler's name is more useful than that of the controller that acts for it.
             if !(has_scaler && written.is_autoscaler()) {
-                rival.writer = written.manager;
-                rival.field = written.field.into();
+                conflict.writer = written.manager;
+                conflict.field = written.field.into();
             }
-            rival.evidence.push(written.evidence);
+            conflict.evidence.push(written.evidence);
         }
     }
-    rival
+    conflict
 }
 
 /// A write to a workload that `managedFields` records.
@@ -186,11 +184,11 @@ pub(crate) fn last_writer(
     let is_recent = |at| cx.case.now.duration_since(at).as_secs() <= RECENT;
     // On a tie the first wins: the manager that scales may also own parts of the template from
     // earlier.
-    let newest = |one: &FieldWriter<'_>| std::cmp::Reverse(one.at);
+    let newest = |writer: &FieldWriter<'_>| std::cmp::Reverse(writer.at);
     let writer = workload
         .writers()
-        .filter(|one| only.is_none_or(|only| only == one.field))
-        .filter(|one| !ARGO_CD.contains(&one.manager) && one.at.is_none_or(is_recent))
+        .filter(|writer| only.is_none_or(|only| only == writer.field))
+        .filter(|writer| !ARGO_CD.contains(&writer.manager) && writer.at.is_none_or(is_recent))
         .min_by_key(newest)?;
     let path = "metadata.managedFields[].manager";
     Some(Write {
@@ -204,22 +202,22 @@ pub(crate) fn last_writer(
 pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> {
     let of_kind = |kind| cx.inventory().custom(kind);
     let all = SCALERS.into_iter().filter_map(of_kind);
-    let there = all.flat_map(|all| all.in_namespace(&target.key.namespace));
-    let sets_it = |one: &&Arc<Custom>| {
-        let kind = one.text("spec.scaleTargetRef.kind");
-        one.text("spec.scaleTargetRef.name") == Some(&*target.key.name)
+    let in_namespace = all.flat_map(|all| all.in_namespace(&target.key.namespace));
+    let scales_target = |scaler: &&Arc<Custom>| {
+        let kind = scaler.text("spec.scaleTargetRef.kind");
+        scaler.text("spec.scaleTargetRef.name") == Some(&*target.key.name)
             && kind.is_none_or(|kind| *kind == *target.kind)
     };
-    there.filter(sets_it).cloned().collect()
+    in_namespace.filter(scales_target).cloned().collect()
 }
 
 /// Returns the autoscaler of a resource, from the cluster or from the same Application.
 fn scaler_of(cx: &Context<'_>, app: &App, target: &AppResource) -> Option<ObjectRef> {
     let live = scalers(cx, &target.reference());
-    live.first().map(|one| one.reference()).or_else(|| {
+    live.first().map(|scaler| scaler.reference()).or_else(|| {
         app.resources
             .iter()
-            .find(|one| SCALERS.contains(&&*one.kind))
+            .find(|resource| SCALERS.contains(&&*resource.kind))
             .filter(|_| matches!(&*target.kind, "Deployment" | "StatefulSet"))
             .map(AppResource::reference)
     })

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Maximum number of resources to examine per Application.
-const MOST: usize = 6;
+const MAX_RESOURCES: usize = 6;
 /// Seconds that a rollout or an automatic sync may take.
 const LONGEST_ROLLOUT: i64 = 900;
 /// Seconds that a change may wait for a manual sync.
@@ -34,26 +34,26 @@ const DELETION_GRACE: i64 = 300;
 pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     let object = app.reference();
     let before = cx.findings.len();
-    let mut trouble = false;
+    let mut failing = false;
     let (inventory, conditions) = (cx.inventory(), app.conditions.iter());
-    for one in conditions.filter(|one| !is_false_alarm(inventory, app, one)) {
-        let error = one.kind.ends_with("Error");
-        trouble |= error || &*one.kind == "SharedResourceWarning";
+    for condition in conditions.filter(|condition| !is_false_alarm(inventory, app, condition)) {
+        let error = condition.kind.ends_with("Error");
+        failing |= error || &*condition.kind == "SharedResourceWarning";
         cx.fail(
-            format!("{} reports {}", app.meta.key.name, one.kind),
-            one.message.to_string(),
+            format!("{} reports {}", app.meta.key.name, condition.kind),
+            condition.message.to_string(),
         );
         let signal = Signal::field(
             &object,
-            format!("app:{}", one.kind),
-            &format!("status.conditions[{}]", one.kind),
-            &*one.message,
+            format!("app:{}", condition.kind),
+            &format!("status.conditions[{}]", condition.kind),
+            &*condition.message,
         );
         cx.match_runbooks(&applications::argo_facts(signal, app));
     }
-    trouble |= deletion(cx, app, &object);
-    trouble |= sync::examine(cx, app, &object);
-    trouble |= drift::examine(cx, app, &object);
+    failing |= deletion(cx, app, &object);
+    failing |= sync::examine(cx, app, &object);
+    failing |= drift::examine(cx, app, &object);
     // Until the comparison succeeds, the reported health says nothing about the resources.
     let compared = app.error().is_none() || app.sync != SyncStatus::Unknown;
     let (broken, outdated) = if compared {
@@ -62,12 +62,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
         components::server(cx);
         (false, false)
     };
-    trouble |= broken || components::controller(cx, app, &object);
-    if !trouble {
-        trouble = write_conflict::among(cx, app);
+    failing |= broken || components::controller(cx, app, &object);
+    if !failing {
+        failing = write_conflict::examine_app(cx, app);
     }
-    let ill = health(cx, app, outdated);
-    if ill && cx.findings.len() == before {
+    let unhealthy = health(cx, app, outdated);
+    if unhealthy && cx.findings.len() == before {
         let evidence = vec![field(
             &object,
             "status.health",
@@ -75,52 +75,56 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
         )];
         let facts = [("message", &*app.health_message)];
         cx.report("resource-health-degraded", &object, 0.4, evidence, &facts);
-        trouble = true;
+        failing = true;
     }
-    trouble || unsettled(cx, app, &object)
+    failing || check_stalled(cx, app, &object)
 }
 
 /// Whether a shared resource warning names an Application on another cluster. Argo CD does not
 /// compare the clusters before it warns.
-fn is_false_alarm(inventory: &Inventory, app: &App, one: &Condition) -> bool {
-    let named = one
+fn is_false_alarm(inventory: &Inventory, app: &App, condition: &Condition) -> bool {
+    let named = condition
         .message
         .rsplit_once(" and ")
         .map(|(_, name)| name.trim());
-    let Some(name) = named.filter(|_| &*one.kind == "SharedResourceWarning") else {
+    let Some(name) = named.filter(|_| &*condition.kind == "SharedResourceWarning") else {
         return false;
     };
     let name = name.rsplit('/').next().unwrap_or(name);
-    let other = inventory.apps.iter().find(|one| **one.meta.name() == *name);
+    let other = inventory
+        .apps
+        .iter()
+        .find(|candidate| **candidate.meta.name() == *name);
     other.is_some_and(|other| other.server != app.server)
 }
 
 /// Checks the health that Argo CD reports. Returns whether it is bad and not out of date.
 fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
     let health = app.true_health();
-    let sick = matches!(
+    let not_healthy = matches!(
         health,
         Health::Degraded | Health::Missing | Health::Progressing | Health::Unknown
     );
     let word = health.as_str();
     let mut missing = app.resources.iter();
-    let waits = missing.any(|one| one.health == Some(Health::Missing) && !was_made(app, one));
-    let words = if outdated {
+    let awaits_sync = missing
+        .any(|resource| resource.health == Some(Health::Missing) && !was_created(app, resource));
+    let detail = if outdated {
         format!("its workloads are healthy; Argo CD reports {word} until its next refresh")
-    } else if waits {
+    } else if awaits_sync {
         format!("{word}: new resources in Git are waiting for a sync")
     } else {
         word.to_owned()
     };
     let name = app.meta.name();
     cx.expect(
-        !sick || outdated || waits,
+        !not_healthy || outdated || awaits_sync,
         format!("{name} has no unhealthy resource"),
         format!("{name} is not healthy"),
-        words,
+        detail,
     );
-    let ill = health == Health::Degraded || health == Health::Missing && !waits;
-    ill && !outdated
+    let unhealthy = health == Health::Degraded || health == Health::Missing && !awaits_sync;
+    unhealthy && !outdated
 }
 
 /// Reports an Application that is stuck in deletion. Returns whether it is stuck.
@@ -129,15 +133,20 @@ fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     if deleted.is_none_or(|since| cx.age(since) < DELETION_GRACE) {
         return false;
     }
-    let finalizers: Vec<&str> = app.meta.finalizers.iter().map(|one| &**one).collect();
+    let finalizers: Vec<&str> = app
+        .meta
+        .finalizers
+        .iter()
+        .map(|finalizer| &**finalizer)
+        .collect();
     let finalizers = finalizers.join(", ");
     let mut evidence = vec![field(object, "metadata.finalizers", finalizers.clone())];
     let mark = format!("application={}", app.meta.name());
-    let tells = |line: &str| line.contains(&mark) && line.contains("deletion");
-    evidence.extend(log_evidence::written_by(
+    let is_relevant = |line: &str| line.contains(&mark) && line.contains("deletion");
+    evidence.extend(log_evidence::find_controller_line(
         cx,
         "application-controller",
-        tells,
+        is_relevant,
     ));
     let namespaces = &cx.inventory().namespaces;
     let namespace = namespaces.find("", &app.namespace).cloned();
@@ -159,42 +168,42 @@ fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
 /// Checks the managed resources that Argo CD reports as unhealthy. Returns whether one is failing, and
 /// whether they have all recovered without Argo CD having noticed yet.
 fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
-    let (mut trouble, mut outdated) = (false, false);
-    let mut sick: Vec<&AppResource> = app
+    let (mut failing, mut outdated) = (false, false);
+    let mut suspects: Vec<&AppResource> = app
         .resources
         .iter()
-        .filter(|one| !one.hook && may_be_sick(cx, app, one))
+        .filter(|resource| !resource.hook && may_be_unhealthy(cx, app, resource))
         .collect();
-    sick.sort_by_key(|one| one.health.unwrap_or(Health::Unknown));
-    let all_seen = sick.len() <= MOST;
-    for one in sick.into_iter().take(MOST) {
-        let reference = one.reference();
+    suspects.sort_by_key(|resource| resource.health.unwrap_or(Health::Unknown));
+    let all_seen = suspects.len() <= MAX_RESOURCES;
+    for resource in suspects.into_iter().take(MAX_RESOURCES) {
+        let reference = resource.reference();
         let before = cx.findings.len();
         let broken = rules::resource(cx, &reference);
-        trouble |= broken;
-        let told = cx.findings[before..]
+        failing |= broken;
+        let explained = cx.findings[before..]
             .iter()
-            .any(|found| found.confidence >= 0.3);
-        if let Some(health @ (Health::Degraded | Health::Missing)) = one.health {
-            if health == Health::Missing && !was_made(app, one) {
+            .any(|finding| finding.confidence >= 0.3);
+        if let Some(health @ (Health::Degraded | Health::Missing)) = resource.health {
+            if health == Health::Missing && !was_created(app, resource) {
                 continue;
             }
-            if !broken && workload::is_whole(cx, &reference) {
+            if !broken && workload::is_healthy(cx, &reference) {
                 outdated = true;
                 continue;
             }
-            trouble = true;
+            failing = true;
             let signal = Signal::field(
                 &reference,
                 "health",
                 "status.health",
-                format!("{} {}", health.as_str(), one.health_message),
+                format!("{} {}", health.as_str(), resource.health_message),
             );
             let hit = cx.match_runbooks(&signal);
-            if !told && hit == 0 {
+            if !explained && hit == 0 {
                 // For workloads, Argo CD only repeats that their pods are not ready.
                 let workload = matches!(
-                    &*one.kind,
+                    &*resource.kind,
                     "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Job" | "Pod"
                 );
                 cx.report(
@@ -202,59 +211,60 @@ fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
                     &reference,
                     if workload { 0.5 } else { 0.9 },
                     vec![signal.evidence()],
-                    &[("message", &one.health_message)],
+                    &[("message", &resource.health_message)],
                 );
             }
         }
     }
-    (trouble, outdated && !trouble && all_seen)
+    (failing, outdated && !failing && all_seen)
 }
 
 /// Whether a sync ever created the resource in the cluster. One that exists only in Git is waiting
 /// for a sync: the problem is whatever blocks that sync, or there is none if syncs are manual.
-fn was_made(app: &App, one: &AppResource) -> bool {
+fn was_created(app: &App, resource: &AppResource) -> bool {
     let failed = |op: &Operation| op.phase != Phase::Succeeded;
     match &app.operation {
         None => app.auto_sync.is_some() || !app.history.is_empty(),
         Some(op) if failed(op) => false,
         Some(op) => {
-            let mut known = op.results.iter();
+            let mut results = op.results.iter();
             app.auto_sync.is_some()
-                || known.any(|made| made.kind == one.kind && made.name == one.name)
+                || results
+                    .any(|result| result.kind == resource.kind && result.name == resource.name)
         }
     }
 }
 
 /// Whether a resource should be examined, judged by its own health if known, otherwise by the
 /// Application's.
-fn may_be_sick(cx: &Context<'_>, app: &App, one: &AppResource) -> bool {
-    let found = cx.inventory().object(&one.reference());
+fn may_be_unhealthy(cx: &Context<'_>, app: &App, resource: &AppResource) -> bool {
+    let found = cx.inventory().object(&resource.reference());
     if found
         .as_ref()
         .is_some_and(|found| found.meta().deleting.is_some())
     {
         return true;
     }
-    match one.health {
+    match resource.health {
         Some(Health::Healthy) => false,
         Some(_) => true,
         None => {
-            let sick = matches!(
+            let app_unhealthy = matches!(
                 app.health,
                 Health::Degraded | Health::Progressing | Health::Missing
             );
-            sick && found.is_some()
+            app_unhealthy && found.is_some()
         }
     }
 }
 
 /// Reports an Application that has been Progressing or OutOfSync for longer than a rollout or a
 /// sync takes.
-fn unsettled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
+fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     if app
         .operation
         .as_ref()
-        .is_some_and(|one| one.finished.is_none())
+        .is_some_and(|op| op.finished.is_none())
     {
         return false;
     }
@@ -266,9 +276,9 @@ fn unsettled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
         let waiting = app
             .resources
             .iter()
-            .filter(|one| one.health == Some(Health::Progressing));
+            .filter(|resource| resource.health == Some(Health::Progressing));
         let waiting: Vec<String> = waiting
-            .map(|one| format!("{} {}", one.kind, one.name))
+            .map(|resource| format!("{} {}", resource.kind, resource.name))
             .collect();
         let evidence = vec![field(object, "status.health.status", "Progressing")];
         cx.report(
@@ -286,33 +296,33 @@ fn unsettled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     // The status does not record when the Application went out of sync. An event does, for an hour;
     // after that the last sync is the only bound.
     let events = cx.events("Application", app);
-    let turned = events
+    let out_of_sync_since = events
         .iter()
         .rfind(|event| event.message.ends_with("-> OutOfSync"))
         .and_then(|event| event.last);
     let last_sync = app
         .operation
         .as_ref()
-        .and_then(|one| one.finished)
+        .and_then(|op| op.finished)
         .or(app.meta.created.time());
     let allowed = if app.auto_sync.is_some() {
         LONGEST_ROLLOUT
     } else {
         LONGEST_UNSYNCED
     };
-    let Some(age) = lasts(turned.or(last_sync), allowed) else {
+    let Some(age) = lasts(out_of_sync_since.or(last_sync), allowed) else {
         return false;
     };
     let differing = app
         .resources
         .iter()
-        .filter(|one| one.sync == SyncStatus::OutOfSync);
+        .filter(|resource| resource.sync == SyncStatus::OutOfSync);
     let differing: Vec<String> = differing
-        .take(MOST)
-        .map(|one| format!("{} {}", one.kind, one.name))
+        .take(MAX_RESOURCES)
+        .map(|resource| format!("{} {}", resource.kind, resource.name))
         .collect();
     let evidence = vec![field(object, "status.sync.status", "OutOfSync")];
-    let since = if turned.is_some() {
+    let since = if out_of_sync_since.is_some() {
         format!("for {}", span(age))
     } else {
         format!("and was last synced {} ago", span(age))

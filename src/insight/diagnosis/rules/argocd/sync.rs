@@ -48,7 +48,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
         }
     }
     add_resource_errors(cx, object, op, before);
-    fault |= waits(cx, app, object, op);
+    fault |= awaited_resources(cx, app, object, op);
     if fault && cx.findings.len() == before {
         let evidence = vec![message(object, op)];
         cx.report(
@@ -68,15 +68,18 @@ fn add_resource_errors(cx: &mut Context<'_>, object: &ObjectRef, op: &Operation,
     let likeliest = cx.findings[before.min(cx.findings.len())..]
         .iter()
         .max_by(|a, b| a.confidence.total_cmp(&b.confidence))
-        .map(|found| found.cause.clone());
+        .map(|finding| finding.cause.clone());
     let Some(cause) = likeliest else { return };
-    let results = op.results.iter().filter(|one| &*one.status == "SyncFailed");
-    for one in results.take(2) {
+    let results = op
+        .results
+        .iter()
+        .filter(|result| &*result.status == "SyncFailed");
+    for result in results.take(2) {
         let path = format!(
             "status.operationState.syncResult.resources[{}/{}].message",
-            one.kind, one.name
+            result.kind, result.name
         );
-        let signal = Signal::field(object, "sync", &path, &*one.message);
+        let signal = Signal::field(object, "sync", &path, &*result.message);
         cx.support(&cause, &[signal.evidence()]);
     }
 }
@@ -86,7 +89,7 @@ fn is_resolved(app: &App, op: &Operation) -> bool {
     let hooks_succeeded = op
         .results
         .iter()
-        .all(|one| one.hook.is_empty() || &*one.hook_phase == "Succeeded");
+        .all(|result| result.hook.is_empty() || &*result.hook_phase == "Succeeded");
     let fixed = matches!(op.phase, Phase::Failed | Phase::Error)
         && app.sync == SyncStatus::Synced
         && app.true_health() == Health::Healthy
@@ -106,7 +109,7 @@ fn message(object: &ObjectRef, op: &Operation) -> Evidence {
 }
 
 /// Examines the resources that the operation waits for. Returns whether one has a fault.
-fn waits(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) -> bool {
+fn awaited_resources(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) -> bool {
     let deletion = op.message.contains("waiting for deletion of");
     if !deletion
         && !op.message.contains("waiting for healthy state of")
@@ -129,7 +132,7 @@ fn waits(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &Operation) ->
         fault |= broken;
         let causes: Vec<_> = cx.findings[before..]
             .iter()
-            .map(|found| found.cause.clone())
+            .map(|finding| finding.cause.clone())
             .collect();
         for cause in causes {
             cx.support(&cause, &[message(object, op)]);
@@ -160,8 +163,8 @@ fn hook_is_stuck(
     hook: &ObjectRef,
     since: i64,
 ) -> bool {
-    let gone = &*hook.kind == "Job" && cx.inventory().object(hook).is_none();
-    let sure = gone && since >= DELETION_GRACE && cx.readable(Kind::Job);
+    let deleted = &*hook.kind == "Job" && cx.inventory().object(hook).is_none();
+    let sure = deleted && since >= DELETION_GRACE && cx.readable(Kind::Job);
     if !op.message.contains("completion of hook") || !sure && since < LONGEST_HOOK {
         return false;
     }
@@ -175,11 +178,11 @@ fn hook_is_stuck(
 
 /// Resolves the namespace of a resource that the operation names without one.
 fn resolve(app: &App, kind: &str, name: &str) -> ObjectRef {
-    let known = app
+    let resource = app
         .resources
         .iter()
-        .find(|one| &*one.kind == kind && &*one.name == name);
-    let namespace = known.map_or(&app.namespace, |one| &one.namespace);
+        .find(|resource| &*resource.kind == kind && &*resource.name == name);
+    let namespace = resource.map_or(&app.namespace, |resource| &resource.namespace);
     ObjectRef::new(kind, namespace, name)
 }
 
@@ -202,7 +205,7 @@ fn hook(
     let unhealthy = rules::resource(cx, &reference);
     let deeper = cx.findings[before..]
         .iter()
-        .any(|found| !found.symptom && found.confidence >= 0.5);
+        .any(|finding| !finding.symptom && finding.confidence >= 0.5);
     if !failed && !unhealthy && op.phase == Phase::Running {
         return false;
     }
@@ -241,8 +244,8 @@ fn hook(
     );
     let causes: Vec<_> = cx.findings[before..]
         .iter()
-        .filter(|found| !found.symptom)
-        .map(|found| found.cause.clone())
+        .filter(|finding| !finding.symptom)
+        .map(|finding| finding.cause.clone())
         .collect();
     for cause in causes {
         cx.support(&cause, &own);

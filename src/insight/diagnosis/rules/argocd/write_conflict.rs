@@ -14,11 +14,11 @@ use crate::{
 };
 
 /// Number of scale-up and scale-down cycles that is unlikely to be a coincidence.
-const TURNS: i32 = 5;
+const MIN_CYCLES: i32 = 5;
 /// Maximum average length of a cycle, in seconds. Scheduled scaling is slower.
-const PACE: i64 = 1800;
+const MAX_CYCLE_SECS: i64 = 1800;
 /// Reasons of the events that an autoscaler emits when it scales.
-const OWNED: [&str; 3] = [
+const SCALER_REASONS: [&str; 3] = [
     "SuccessfulRescale",
     "KEDAScaleTargetActivated",
     "KEDAScaleTargetDeactivated",
@@ -27,19 +27,19 @@ const OWNED: [&str; 3] = [
 /// The scaling events of one ReplicaSet: how often it was scaled up and down, and the newest event
 /// of each direction.
 #[derive(Default)]
-struct Turns<'a> {
+struct ScaleHistory<'a> {
     up: i32,
     down: i32,
-    told: [Option<&'a Event>; 2],
+    newest: [Option<&'a Event>; 2],
     first: Option<Time>,
     last: Option<Time>,
 }
 
-impl<'a> Turns<'a> {
+impl<'a> ScaleHistory<'a> {
     fn add(&mut self, event: &'a Event, up: bool) {
         let count = if up { &mut self.up } else { &mut self.down };
         *count += event.count.max(1);
-        self.told[usize::from(!up)] = Some(event);
+        self.newest[usize::from(!up)] = Some(event);
         let began = event.first.or(event.last);
         self.first = self.first.into_iter().chain(began).min();
         self.last = self.last.max(event.last);
@@ -49,7 +49,7 @@ impl<'a> Turns<'a> {
     fn count(&self) -> Option<i32> {
         let count = self.up.min(self.down);
         let took = self.last?.duration_since(self.first?).as_secs();
-        (count >= TURNS && took / i64::from(count) <= PACE).then_some(count)
+        (count >= MIN_CYCLES && took / i64::from(count) <= MAX_CYCLE_SECS).then_some(count)
     }
 }
 
@@ -57,25 +57,25 @@ impl<'a> Turns<'a> {
 /// template. Returns whether they do.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let object = workload.reference();
-    let mut sets: BTreeMap<&str, Turns<'_>> = BTreeMap::new();
+    let mut sets: BTreeMap<&str, ScaleHistory<'_>> = BTreeMap::new();
     for event in cx.events(&object.kind, &**workload) {
-        if let Some((set, up)) = scaled(&event.message) {
+        if let Some((set, up)) = parse_scale_event(&event.message) {
             sets.entry(set).or_default().add(event, up);
         }
     }
-    sets.retain(|_, turns| turns.count().is_some());
-    let Some(turns) = sets.values().max_by_key(|turns| turns.count()) else {
+    sets.retain(|_, history| history.count().is_some());
+    let Some(history) = sets.values().max_by_key(|history| history.count()) else {
         return false;
     };
     let scalers = drift::scalers(cx, &object);
-    let owned: Vec<&Arc<Event>> = scalers
+    let scaler_events: Vec<&Arc<Event>> = scalers
         .iter()
-        .flat_map(|one| cx.events(&one.kind, &**one))
-        .filter(|event| OWNED.contains(&&*event.reason))
+        .flat_map(|scaler| cx.events(&scaler.kind, &**scaler))
+        .filter(|event| SCALER_REASONS.contains(&&*event.reason))
         .collect();
-    let by_scalers: i32 = owned.iter().map(|event| event.count.max(1)).sum();
+    let by_scalers: i32 = scaler_events.iter().map(|event| event.count.max(1)).sum();
     // An autoscaler that scales in both directions by itself is following the load.
-    if turns.up + turns.down - by_scalers < TURNS {
+    if history.up + history.down - by_scalers < MIN_CYCLES {
         return false;
     }
     let field = if sets.len() > 1 {
@@ -83,7 +83,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     } else {
         "spec.replicas"
     };
-    let line = logged(cx, workload);
+    let line = scaler_in_logs(cx, workload);
     let written = drift::last_writer(cx, workload, Some(field));
     // An autoscaler that cannot be read may be following the load, but would not change the
     // template.
@@ -91,10 +91,19 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     if may_scale && line.is_none() {
         return false;
     }
-    let told = turns.told.iter().flatten();
-    let mut evidence: Vec<Evidence> = told.map(|event| Signal::event(event).evidence()).collect();
-    evidence.extend(owned.last().map(|event| Signal::event(event).evidence()));
-    let mut writers: Vec<String> = scalers.iter().map(|one| one.reference().short()).collect();
+    let events = history.newest.iter().flatten();
+    let mut evidence: Vec<Evidence> = events
+        .map(|event| Signal::event(event).evidence())
+        .collect();
+    evidence.extend(
+        scaler_events
+            .last()
+            .map(|event| Signal::event(event).evidence()),
+    );
+    let mut writers: Vec<String> = scalers
+        .iter()
+        .map(|scaler| scaler.reference().short())
+        .collect();
     if let Some((name, line)) = line {
         writers.push(name);
         evidence.push(line);
@@ -107,32 +116,32 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         }
         evidence.push(written.evidence);
     }
-    writers.extend(heals(cx, workload).then(|| "Argo CD self-heal".to_owned()));
+    writers.extend(has_self_heal(cx, workload).then(|| "Argo CD self-heal".to_owned()));
     match writers.len() {
         0 => writers.push("two controllers".to_owned()),
         1 => writers.push("another controller".to_owned()),
         _ => {}
     }
-    let count = turns.count().unwrap_or_default().to_string();
+    let count = history.count().unwrap_or_default().to_string();
     let facts = [
         ("writers", &*writers.join(" and ")),
         ("field", field),
         ("count", &*count),
     ];
     cx.report("written-in-turns", &object, 0.9, evidence, &facts);
-    shared(cx, workload);
+    match_shared_warnings(cx, workload);
     true
 }
 
 /// Checks each Deployment of an Application for a write conflict. Returns whether any has one.
-pub(crate) fn among(cx: &mut Context<'_>, app: &App) -> bool {
-    let parts = app
+pub(crate) fn examine_app(cx: &mut Context<'_>, app: &App) -> bool {
+    let deployments = app
         .resources
         .iter()
-        .filter(|one| &*one.kind == "Deployment");
+        .filter(|resource| &*resource.kind == "Deployment");
     let mut found = false;
-    for one in parts {
-        let object = one.reference();
+    for resource in deployments {
+        let object = resource.reference();
         if let Some(Object::Workload(workload)) = cx.inventory().object(&object) {
             cx.descend(&object, |cx| found |= examine(cx, &workload));
         }
@@ -142,17 +151,17 @@ pub(crate) fn among(cx: &mut Context<'_>, app: &App) -> bool {
 
 /// Parses `Scaled up replica set web-abc from 0 to 2` into the ReplicaSet name and whether it was
 /// scaled up.
-fn scaled(message: &str) -> Option<(&str, bool)> {
-    let (way, rest) = message.strip_prefix("Scaled ")?.split_once(' ')?;
+fn parse_scale_event(message: &str) -> Option<(&str, bool)> {
+    let (direction, rest) = message.strip_prefix("Scaled ")?.split_once(' ')?;
     let set = rest.strip_prefix("replica set ")?.split(' ').next()?;
-    Some((set, way == "up"))
+    Some((set, direction == "up"))
 }
 
 /// Finds a workload that logs that it scales this Deployment. Returns its name and the log line.
-fn logged(cx: &Context<'_>, workload: &Workload) -> Option<(String, Evidence)> {
+fn scaler_in_logs(cx: &Context<'_>, workload: &Workload) -> Option<(String, Evidence)> {
     let name = workload.meta.name();
     // `Deployment media/plex`, `deployment.apps/plex scaled`
-    let names_it = |line: &str| {
+    let mentions_workload = |line: &str| {
         let mut words = line.split([' ', '"', '\'', ',']);
         words.any(|word| {
             word.rsplit_once('/')
@@ -161,7 +170,8 @@ fn logged(cx: &Context<'_>, workload: &Workload) -> Option<(String, Evidence)> {
     };
     cx.case.logs.iter().find_map(|(key, text)| {
         let mut lines = log_tail::tail(text);
-        let line = lines.find(|line| names_it(line) && line.to_lowercase().contains("scal"))?;
+        let line =
+            lines.find(|line| mentions_workload(line) && line.to_lowercase().contains("scal"))?;
         let pod = cx.inventory().pods.find(&key.namespace, &key.pod)?;
         let writer = cx.inventory().top_owner(&pod.meta);
         let writer = writer.unwrap_or_else(|| pod.reference());
@@ -171,7 +181,7 @@ fn logged(cx: &Context<'_>, workload: &Workload) -> Option<(String, Evidence)> {
 }
 
 /// Whether an Application with self-heal enabled manages the workload.
-fn heals(cx: &Context<'_>, workload: &Workload) -> bool {
+fn has_self_heal(cx: &Context<'_>, workload: &Workload) -> bool {
     let kind = workload.kind.kind().as_str();
     let apps = cx.inventory().apps_managing(kind, &workload.meta);
     apps.iter()
@@ -180,21 +190,21 @@ fn heals(cx: &Context<'_>, workload: &Workload) -> bool {
 
 /// Matches runbooks against the conditions in which Applications report the workload as a shared
 /// resource.
-fn shared(cx: &mut Context<'_>, workload: &Workload) {
+fn match_shared_warnings(cx: &mut Context<'_>, workload: &Workload) {
     let kind = workload.kind.kind().as_str();
     let name = format!("{kind}/{}", workload.meta.name());
     for app in cx.inventory().apps_managing(kind, &workload.meta) {
-        let told = app
+        let condition = app
             .conditions
             .iter()
-            .find(|one| one.message.contains(&name));
-        if let Some(told) = told {
-            let path = format!("status.conditions[{}]", told.kind);
+            .find(|condition| condition.message.contains(&name));
+        if let Some(condition) = condition {
+            let path = format!("status.conditions[{}]", condition.kind);
             let signal = Signal::field(
                 &app.reference(),
-                format!("app:{}", told.kind),
+                format!("app:{}", condition.kind),
                 &path,
-                &*told.message,
+                &*condition.message,
             );
             cx.match_runbooks(&argo_facts(signal, app));
         }

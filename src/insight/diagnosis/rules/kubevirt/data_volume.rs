@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Claim, DataVolume, Key, Truth},
+    domain::{Claim, ConditionStatus, DataVolume, Key},
     insight::diagnosis::{
         engine::{
             context::Context,
@@ -35,16 +35,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
     for event in events.into_iter().filter(|event| event.warning) {
         cx.match_runbooks(&dv_facts(Signal::event(event)));
     }
-    for one in volume
-        .conditions
-        .iter()
-        .filter(|one| one.status != Truth::True && !one.message.is_empty())
-    {
+    for condition in volume.conditions.iter().filter(|condition| {
+        condition.status != ConditionStatus::True && !condition.message.is_empty()
+    }) {
         cx.match_runbooks(&dv_facts(Signal::field(
             &object,
-            format!("condition:{}", one.kind),
-            &format!("status.conditions[{}]", one.kind),
-            &*one.message,
+            format!("condition:{}", condition.kind),
+            &format!("status.conditions[{}]", condition.kind),
+            &*condition.message,
         )));
     }
     importers(cx, &volume.meta.key);
@@ -54,7 +52,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
         .find(volume.meta.namespace(), &volume.claim)
         .filter(|claim| &*claim.phase != "Bound")
         .cloned()
-        && !cx.knows(0.6)
+        && !cx.has_root_cause(0.6)
     {
         let reference = claim.reference();
         cx.descend(&reference, |cx| {
@@ -83,7 +81,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
         format!("{} {}", volume.phase, volume.progress),
     );
     let mut found = cx.findings[before..].iter();
-    found.any(|found| &*found.cause != "wait-for-first-consumer") || is_late(cx, volume)
+    found.any(|finding| &*finding.cause != "wait-for-first-consumer") || is_late(cx, volume)
 }
 
 /// Whether the import was scheduled long ago and has not started.
@@ -95,10 +93,10 @@ fn is_late(cx: &Context<'_>, volume: &DataVolume) -> bool {
 
 /// Whether a PVC waits for a failing import. It binds only afterwards, so its provisioner is not at
 /// fault.
-pub(crate) fn keeps_waiting(cx: &mut Context<'_>, claim: &Claim) -> bool {
+pub(crate) fn waits_for_failing_import(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let volumes = &cx.inventory().data_volumes;
     let mut in_namespace = volumes.in_namespace(claim.meta.namespace());
-    let volume = in_namespace.find(|one| one.claim == *claim.meta.name());
+    let volume = in_namespace.find(|volume| volume.claim == *claim.meta.name());
     let Some(volume) = volume.cloned() else {
         return false;
     };
@@ -109,7 +107,7 @@ pub(crate) fn keeps_waiting(cx: &mut Context<'_>, claim: &Claim) -> bool {
     });
     cx.findings[before..]
         .iter()
-        .any(|found| !found.symptom && found.confidence >= 0.6)
+        .any(|finding| !finding.symptom && finding.confidence >= 0.6)
 }
 
 /// Examines the importer pods of a PVC, which are named after it or after its prime PVC.
@@ -123,8 +121,8 @@ pub(crate) fn importers(cx: &mut Context<'_>, claim: &Key) {
         .inventory()
         .pods
         .in_namespace(&claim.namespace)
-        .filter(|one| {
-            let name = &one.meta.key.name;
+        .filter(|pod| {
+            let name = &pod.meta.key.name;
             let importer = name.starts_with("importer-")
                 || name.starts_with("cdi-upload-")
                 || name.contains("-source-pod");
@@ -132,7 +130,7 @@ pub(crate) fn importers(cx: &mut Context<'_>, claim: &Key) {
                 || uid
                     .as_ref()
                     .is_some_and(|uid| !uid.is_empty() && name.contains(&**uid))
-                || one
+                || pod
                     .meta
                     .annotations
                     .is("cdi.kubevirt.io/storage.import.importPvcName", &claim.name);
@@ -140,12 +138,12 @@ pub(crate) fn importers(cx: &mut Context<'_>, claim: &Key) {
         })
         .cloned()
         .collect();
-    for one in pods {
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, &one);
+    for importer in pods {
+        cx.descend(&importer.reference(), |cx| {
+            pod::examine(cx, &importer);
             // An upload server keeps running after an error, so read its log too.
-            for status in one.statuses.iter().filter(|status| status.ready) {
-                container_logs::read(cx, &one, status, None);
+            for status in importer.statuses.iter().filter(|status| status.ready) {
+                container_logs::read(cx, &importer, status, None);
             }
         });
     }

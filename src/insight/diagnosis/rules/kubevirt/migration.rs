@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Conditions, DiskSource, ObjectRef, Pod, Truth, Vmi},
+    domain::{ConditionStatus, Conditions, DiskSource, ObjectRef, Pod, Vmi},
     insight::diagnosis::{
         engine::{
             context::Context,
@@ -13,7 +13,7 @@ use crate::{
             pod_stage::{self, Stage},
             workloads,
         },
-        rules::kubevirt::vm::scheduling_proof,
+        rules::kubevirt::vm::scheduling_evidence,
     },
 };
 
@@ -22,7 +22,7 @@ pub(crate) fn migratable(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRe
     let conditions = vmi.conditions.as_slice();
     let Some(condition) = conditions
         .condition("LiveMigratable")
-        .filter(|one| one.status == Truth::False)
+        .filter(|condition| condition.status == ConditionStatus::False)
     else {
         cx.pass("the VM is live-migratable", "");
         return false;
@@ -48,14 +48,14 @@ pub(crate) fn migratable(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRe
         format!("{}: {}", condition.reason, condition.message),
     );
     let before = cx.findings.len();
-    let known: Vec<_> = cx
+    let causes: Vec<_> = cx
         .findings
         .iter()
-        .map(|found| found.cause.clone())
+        .map(|finding| finding.cause.clone())
         .collect();
     cx.match_runbooks(&signal);
     if cx.findings.len() == before
-        && !known
+        && !causes
             .iter()
             .any(|cause| cause.starts_with("not-migratable"))
     {
@@ -119,15 +119,15 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
             &[("device", device)],
         );
     }
-    for one in vmi
+    for interface in vmi
         .spec
         .interfaces
         .iter()
-        .filter(|one| &*one.binding == "bridge" && &*one.network == "pod")
+        .filter(|interface| &*interface.binding == "bridge" && &*interface.network == "pod")
     {
         let evidence = field(
             object,
-            &format!("spec.domain.devices.interfaces[{}]", one.name),
+            &format!("spec.domain.devices.interfaces[{}]", interface.name),
             "bridge on the pod network",
         );
         cx.report(
@@ -135,25 +135,25 @@ pub(crate) fn more_reasons(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &Object
             object,
             0.6,
             vec![evidence],
-            &[("interface", &one.name)],
+            &[("interface", &interface.name)],
         );
     }
 }
 
 /// Whether the VM already runs, so that an unscheduled launcher pod must be a migration target.
 pub(crate) fn has_source(vmi: &Vmi, pods: &[Arc<Pod>]) -> bool {
-    &*vmi.phase == "Running" || pods.len() > 1 && pods.iter().any(|one| &*one.phase == "Running")
+    &*vmi.phase == "Running" || pods.len() > 1 && pods.iter().any(|pod| &*pod.phase == "Running")
 }
 
 /// Whether the VM's newest migration succeeded, which makes earlier failures obsolete.
 pub(crate) fn has_succeeded(cx: &Context<'_>, vmi: &Vmi) -> bool {
-    let all = cx
+    let migrations = cx
         .inventory()
         .migrations
         .in_namespace(&vmi.meta.key.namespace);
-    let own = all.filter(|one| one.vmi == vmi.meta.key.name);
-    let newest = own.max_by_key(|one| one.meta.created.time());
-    newest.is_some_and(|one| &*one.phase == "Succeeded")
+    let own = migrations.filter(|migration| migration.vmi == vmi.meta.key.name);
+    let newest = own.max_by_key(|migration| migration.meta.created.time());
+    newest.is_some_and(|migration| &*migration.phase == "Succeeded")
 }
 
 /// Examines a VM's unfinished migrations. Returns whether there is a fault.
@@ -163,16 +163,24 @@ pub(crate) fn migration(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef
         .inventory()
         .migrations
         .in_namespace(&vmi.meta.key.namespace)
-        .filter(|one| one.vmi == vmi.meta.key.name && !succeeded && &*one.phase != "Succeeded")
+        .filter(|migration| {
+            migration.vmi == vmi.meta.key.name && !succeeded && &*migration.phase != "Succeeded"
+        })
         .cloned()
         .collect();
-    for one in &running {
-        let reference = one.reference();
+    for migration in &running {
+        let reference = migration.reference();
         // An abandoned target is reported as a Normal event.
-        cx.read_events("VirtualMachineInstanceMigration", &one.meta, |event| {
-            event.warning || &*event.reason == "SuccessfulDelete"
-        });
-        for condition in one.conditions.iter().filter(|one| !one.message.is_empty()) {
+        cx.read_events(
+            "VirtualMachineInstanceMigration",
+            &migration.meta,
+            |event| event.warning || &*event.reason == "SuccessfulDelete",
+        );
+        for condition in migration
+            .conditions
+            .iter()
+            .filter(|condition| !condition.message.is_empty())
+        {
             cx.match_runbooks(&Signal::field(
                 &reference,
                 format!("condition:{}", condition.kind),
@@ -180,7 +188,11 @@ pub(crate) fn migration(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef
                 &*condition.message,
             ));
         }
-        if let Some(state) = one.state.as_ref().filter(|state| !state.failure.is_empty()) {
+        if let Some(state) = migration
+            .state
+            .as_ref()
+            .filter(|state| !state.failure.is_empty())
+        {
             cx.match_runbooks(&Signal::field(
                 &reference,
                 "migration",
@@ -193,12 +205,12 @@ pub(crate) fn migration(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef
     let has_source = has_source(vmi, &pods);
     let target = pods
         .iter()
-        .find(|one| pod_stage::stage(cx, one) == Stage::Unscheduled)
+        .find(|pod| pod_stage::stage(cx, pod) == Stage::Unscheduled)
         .filter(|_| has_source);
     let Some(target) = target else {
-        return !running.is_empty() && cx.knows(0.5);
+        return !running.is_empty() && cx.has_root_cause(0.5);
     };
-    let mut evidence = scheduling_proof(cx, target);
+    let mut evidence = scheduling_evidence(cx, target);
     if !vmi.spec.node_selector.is_empty() {
         let labels: Vec<String> = vmi
             .spec
@@ -211,7 +223,7 @@ pub(crate) fn migration(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef
     let model = cx
         .findings
         .iter()
-        .any(|found| &*found.cause == "node-cpu-model-incompatible");
+        .any(|finding| &*finding.cause == "node-cpu-model-incompatible");
     cx.fail("the migration's target pod cannot be scheduled", "");
     cx.report(
         "migration-target-unschedulable",

@@ -46,15 +46,15 @@ pub(crate) fn examine_vm(cx: &mut Context<'_>, vm: &Arc<Vm>) -> bool {
         let reference = vmi.reference();
         cx.descend(&reference, |cx| fault |= examine_vmi(cx, &vmi));
     }
-    let good = vm.is_in_order();
+    let in_desired_state = vm.is_in_order();
     cx.expect(
-        good,
+        in_desired_state,
         format!("VM {} is in its desired state", vm.meta.key),
         format!("VM {} is not in its desired state", vm.meta.key),
         vm.status.to_string(),
     );
     cx.read_events("VirtualMachine", &vm.meta, |event| event.warning);
-    fault || !(good || stopped)
+    fault || !(in_desired_state || stopped)
 }
 
 /// Matches a VM's failing conditions. Returns whether a runbook matched.
@@ -63,14 +63,14 @@ fn match_conditions<'a>(
     object: &ObjectRef,
     conditions: impl Iterator<Item = &'a Condition>,
 ) -> bool {
-    let mut known = false;
-    for one in conditions {
-        let path = format!("status.conditions[{}]", one.kind);
-        let topic = format!("condition:{}", one.kind);
-        let text = format!("{}: {}", one.reason, one.message);
-        known |= cx.match_runbooks(&Signal::field(object, topic, &path, text)) > 0;
+    let mut matched = false;
+    for condition in conditions {
+        let path = format!("status.conditions[{}]", condition.kind);
+        let topic = format!("condition:{}", condition.kind);
+        let text = format!("{}: {}", condition.reason, condition.message);
+        matched |= cx.match_runbooks(&Signal::field(object, topic, &path, text)) > 0;
     }
-    known
+    matched
 }
 
 /// Examines the PVCs and DataVolumes behind the disks. Returns whether one has a fault.
@@ -105,7 +105,7 @@ fn volumes(
 /// PVC.
 fn missing_pvc(cx: &mut Context<'_>, claim: &Key) -> bool {
     let events = cx.inventory().events.in_namespace(&claim.namespace);
-    let mentions = events.filter(|event| csi_drivers::bears(&event.message, &claim.name));
+    let mentions = events.filter(|event| csi_drivers::contains_word(&event.message, &claim.name));
     let evidence: Vec<_> = mentions
         .map(|event| Signal::event(event).evidence())
         .take(2)
@@ -146,14 +146,14 @@ pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
     if &*vmi.phase != "Running" || !vmi.conditions.as_slice().holds("Ready") {
         let scheduling = workloads::launcher_pods(cx, vmi)
             .iter()
-            .flat_map(|one| scheduling_proof(cx, one))
+            .flat_map(|launcher| scheduling_evidence(cx, launcher))
             .collect();
         handler(cx, &object, scheduling);
     }
     // A probe that fails for lack of a guest agent is not a separate fault.
-    let other = fault || cx.findings[before..].iter().any(|found| !found.symptom);
+    let other = fault || cx.findings[before..].iter().any(|finding| !finding.symptom);
     fault |= cx.findings.len() > before || is_late(cx, vmi);
-    if !other || cx.blames("guest-agent-missing") {
+    if !other || cx.has_cause("guest-agent-missing") {
         fault |= agent(cx, vmi, &object);
     }
     fault
@@ -169,22 +169,22 @@ fn is_late(cx: &Context<'_>, vmi: &Vmi) -> bool {
 fn launchers(cx: &mut Context<'_>, vmi: &Arc<Vmi>) {
     let pods = workloads::launcher_pods(cx, vmi);
     let migrating = migration::has_source(vmi, &pods);
-    for one in &pods {
-        let reference = one.reference();
-        let stage = pod_stage::stage(cx, one);
+    for launcher in &pods {
+        let reference = launcher.reference();
+        let stage = pod_stage::stage(cx, launcher);
         if stage == Stage::Unscheduled && !migrating {
             cx.descend(&reference, |cx| {
-                pod::examine(cx, one);
+                pod::examine(cx, launcher);
             });
-            unschedulable(cx, vmi, one);
+            unschedulable(cx, vmi, launcher);
         } else if stage != Stage::Unscheduled {
             cx.descend(&reference, |cx| {
-                pod::examine(cx, one);
+                pod::examine(cx, launcher);
             });
             for (key, text) in cx
                 .case
                 .logs
-                .of_pod(&one.meta.key.namespace, &one.meta.key.name)
+                .of_pod(&launcher.meta.key.namespace, &launcher.meta.key.name)
             {
                 for line in log_tail::tail(text) {
                     cx.match_runbooks(&Signal::line(&reference, "log:app", key, line, None));
@@ -194,8 +194,8 @@ fn launchers(cx: &mut Context<'_>, vmi: &Arc<Vmi>) {
     }
 }
 
-pub(crate) fn scheduling_proof(cx: &Context<'_>, one: &Pod) -> Vec<Evidence> {
-    cx.events("Pod", one)
+pub(crate) fn scheduling_evidence(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
+    cx.events("Pod", pod)
         .into_iter()
         .rev()
         .filter(|event| &*event.reason == "FailedScheduling")
@@ -212,7 +212,7 @@ fn unscheduled_without_pod(cx: &mut Context<'_>, vmi: &Vmi) {
         .created
         .time()
         .is_some_and(|created| cx.age(created) > START_GRACE);
-    if let Some(condition) = condition.filter(|one| &*one.reason == "Unschedulable")
+    if let Some(condition) = condition.filter(|condition| &*condition.reason == "Unschedulable")
         && is_old
         && workloads::launcher_pods(cx, vmi).is_empty()
     {
@@ -226,18 +226,18 @@ fn unscheduled_without_pod(cx: &mut Context<'_>, vmi: &Vmi) {
     }
 }
 
-fn unschedulable(cx: &mut Context<'_>, vmi: &Vmi, one: &Pod) {
-    let evidence = scheduling_proof(cx, one);
+fn unschedulable(cx: &mut Context<'_>, vmi: &Vmi, pod: &Pod) {
+    let evidence = scheduling_evidence(cx, pod);
     cx.report(
         "unschedulable",
-        &one.reference(),
+        &pod.reference(),
         0.7,
         evidence,
         &[("vm", &vmi.meta.key.name)],
     );
-    if cx.blames("kvm-unavailable") {
+    if cx.has_cause("kvm-unavailable") {
         let relevant = |line: &str| line.contains("/dev/kvm");
-        let mentions = log_evidence::written_by(cx, HANDLER, relevant);
+        let mentions = log_evidence::find_controller_line(cx, HANDLER, relevant);
         cx.support("kvm-unavailable", mentions.as_slice());
     }
 }
@@ -258,7 +258,9 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<
         .inventory()
         .daemon_sets
         .iter()
-        .filter(|one| &*one.meta.key.name == HANDLER && one.ready < one.desired.max(1))
+        .filter(|daemon_set| {
+            &*daemon_set.meta.key.name == HANDLER && daemon_set.ready < daemon_set.desired.max(1)
+        })
         .cloned()
         .collect();
     let mut evidence = scheduling;
@@ -269,23 +271,23 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<
             "kubevirt.io/schedulable=false",
         )
     }));
-    for one in &down {
-        let reference = one.reference();
-        evidence.push(workloads::counts(one));
-        let selector: Vec<String> = (one.template.node_selector.iter())
+    for daemon_set in &down {
+        let reference = daemon_set.reference();
+        evidence.push(workloads::counts(daemon_set));
+        let selector: Vec<String> = (daemon_set.template.node_selector.iter())
             .map(|(label, value)| format!("{label}={value}"))
             .collect();
-        if one.desired == 0 && !selector.is_empty() {
+        if daemon_set.desired == 0 && !selector.is_empty() {
             let path = "spec.template.spec.nodeSelector";
             evidence.push(field(&reference, path, selector.join(", ")));
         }
         cx.descend(&reference, |cx| {
-            workload::examine(cx, one);
+            workload::examine(cx, daemon_set);
         });
     }
     let target = down
         .first()
-        .map_or_else(|| object.clone(), |one| one.reference());
+        .map_or_else(|| object.clone(), |daemon_set| daemon_set.reference());
     let all = unschedulable_nodes.len() == cx.inventory().nodes.len();
     let confidence = match (down.is_empty(), all) {
         (false, _) => 0.95,
@@ -323,7 +325,14 @@ fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
         .condition("AgentConnected")
         .map_or_else(
             || "no AgentConnected condition".to_owned(),
-            |one| format!("{} {} {}", one.kind, one.status.as_str(), one.message),
+            |condition| {
+                format!(
+                    "{} {} {}",
+                    condition.kind,
+                    condition.status.as_str(),
+                    condition.message
+                )
+            },
         );
     let mut evidence = vec![
         Signal::field(
@@ -334,9 +343,9 @@ fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
         )
         .evidence(),
     ];
-    for one in workloads::launcher_pods(cx, vmi) {
+    for launcher in workloads::launcher_pods(cx, vmi) {
         let warning = cx
-            .events("Pod", &*one)
+            .events("Pod", &*launcher)
             .into_iter()
             .rfind(|event| event.warning && event.message.to_lowercase().contains("guest agent"));
         evidence.extend(warning.map(|event| Signal::event(event).evidence()));

@@ -22,7 +22,7 @@ use crate::{
 
 /// Checks the addresses that a pod uses. Returns whether a required one is unreachable.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
-    let addresses = addresses::of(&pod.spec);
+    let addresses = addresses::in_spec(&pod.spec);
     if addresses.is_empty() || !cx.readable(Kind::Service) {
         return false;
     }
@@ -54,15 +54,15 @@ fn is_local(cx: &Context<'_>, pod: &Pod, address: &Address) -> bool {
 }
 
 /// Returns the newest error line of a container that matches the predicate.
-pub(crate) fn complaint(
+pub(crate) fn logged_error(
     cx: &mut Context<'_>,
     pod: &Pod,
     container: &Text,
-    tells: impl Fn(&str) -> bool,
+    is_relevant: impl Fn(&str) -> bool,
 ) -> Option<Evidence> {
     cx.request_log(pod, container);
     log_tail::digests(cx, pod, container).find_map(|(key, digest)| {
-        let entry = digest.errors().rfind(|entry| tells(&entry.text))?;
+        let entry = digest.errors().rfind(|entry| is_relevant(&entry.text))?;
         Some(Signal::entry("log:app", &key, entry, None).evidence())
     })
 }
@@ -70,28 +70,31 @@ pub(crate) fn complaint(
 fn wrong_port(cx: &mut Context<'_>, pod: &Pod, address: &Address, service: &Service) -> bool {
     // A headless Service resolves to its pods, which can be reached on any port.
     let is_proxied = service.cluster_ip != "None" && service.kind != "ExternalName";
-    let Some(port) = address
-        .port
-        .filter(|port| is_proxied && !service.ports.iter().any(|one| one.port == *port))
-    else {
+    let Some(port) = address.port.filter(|port| {
+        is_proxied
+            && !service
+                .ports
+                .iter()
+                .any(|service_port| service_port.port == *port)
+    }) else {
         return false;
     };
-    let names_it = |line: &str| {
+    let mentions_address = |line: &str| {
         line.contains(&port.to_string())
             && (line.contains(&address.host) || line.contains(&*service.cluster_ip))
     };
-    let complaint = complaint(cx, pod, &address.container, names_it);
-    let (object, ports) = (pod.reference(), ports::of_service(service));
-    let confidence = if complaint.is_some() || !workloads::is_ready(pod) {
+    let error_line = logged_error(cx, pod, &address.container, mentions_address);
+    let (object, ports) = (pod.reference(), ports::format_service_ports(service));
+    let confidence = if error_line.is_some() || !workloads::is_ready(pod) {
         0.95
     } else {
         0.85
     };
     let mut evidence = vec![
-        field(&object, &address.path(), address.written()),
+        field(&object, &address.path(), address.host_and_port()),
         field(&service.reference(), "spec.ports[].port", ports.clone()),
     ];
-    evidence.extend(complaint);
+    evidence.extend(error_line);
     cx.fail(
         format!("Service {} has no port {port}", service.meta.key),
         address.setting.clone(),
@@ -119,25 +122,30 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
     let unresolved = |line: &str| {
         !workloads::is_ready(pod)
             && hostnames::is_unresolved(line)
-            && hostnames::lost_name(line).is_none()
+            && hostnames::unresolved_name(line).is_none()
     };
-    let complaint = complaint(cx, pod, &address.container, |line| {
-        hostnames::says(line, &address.host) || unresolved(line)
+    let error_line = logged_error(cx, pod, &address.container, |line| {
+        hostnames::contains_host(line, &address.host) || unresolved(line)
     });
-    let meant = meant_service(cx, pod, address, key);
-    if complaint.is_none() && meant.is_none() && cx.is_dump() && !cx.knows_namespace(&key.namespace)
+    let intended = intended_service(cx, pod, address, key);
+    if error_line.is_none()
+        && intended.is_none()
+        && cx.is_dump()
+        && !cx.knows_namespace(&key.namespace)
     {
         return false;
     }
     let object = pod.reference();
-    let confidence = match (&complaint, &meant) {
+    let confidence = match (&error_line, &intended) {
         (Some(_), _) => 0.95,
         (None, Some(_)) => 0.8,
         (None, None) => 0.0,
     };
-    let mut evidence = vec![field(&object, &address.path(), address.written())];
-    evidence.extend(complaint);
-    let hint = meant.map_or_else(String::new, |meant| format!("; did you mean {meant}?"));
+    let mut evidence = vec![field(&object, &address.path(), address.host_and_port())];
+    evidence.extend(error_line);
+    let hint = intended.map_or_else(String::new, |intended| {
+        format!("; did you mean {intended}?")
+    });
     let facts = [
         ("setting", &*address.setting),
         ("host", &*address.host),
@@ -162,7 +170,7 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
         .index(&key.namespace)
         .all_workloads()
         .iter()
-        .any(|one| one.meta.key == *key);
+        .any(|workload| workload.meta.key == *key);
     fault | ((fault || has_backend) && missing_for_workload(cx, key, has_backend, &evidence))
 }
 
@@ -180,10 +188,10 @@ fn missing_for_workload(
     let backend = index
         .all_workloads()
         .iter()
-        .find(|one| has_backend && one.meta.key == *key);
-    let Some(backend) = backend
-        .filter(|one| one.desired > 0 && index.services(&one.template_labels).next().is_none())
-    else {
+        .find(|workload| has_backend && workload.meta.key == *key);
+    let Some(backend) = backend.filter(|workload| {
+        workload.desired > 0 && index.services(&workload.template_labels).next().is_none()
+    }) else {
         return false;
     };
     cx.cap_confidence("address-unknown-service", 0.6);
@@ -199,16 +207,19 @@ fn missing_for_workload(
 
 /// Returns the existing Service that an address most likely means: one that has its port, and a
 /// similar name or the name spelled out in the setting.
-fn meant_service(cx: &Context<'_>, pod: &Pod, address: &Address, key: &Key) -> Option<String> {
+fn intended_service(cx: &Context<'_>, pod: &Pod, address: &Address, key: &Key) -> Option<String> {
     let has_port = |service: &Service| {
-        address
-            .port
-            .is_none_or(|port| service.ports.iter().any(|one| one.port == port))
+        address.port.is_none_or(|port| {
+            service
+                .ports
+                .iter()
+                .any(|service_port| service_port.port == port)
+        })
     };
     let setting = similar::letters(&address.setting);
-    let others = addresses::of(&pod.spec);
-    let mut beside = cx.inventory().services.in_namespace(pod.meta.namespace());
-    let found = beside.find(|service| {
+    let others = addresses::in_spec(&pod.spec);
+    let mut services = cx.inventory().services.in_namespace(pod.meta.namespace());
+    let found = services.find(|service| {
         let name = service.meta.name();
         let stem = similar::letters(name.split('-').next().unwrap_or(name));
         let spelled = address.port.is_some() && stem.len() > 3 && setting.starts_with(&stem);

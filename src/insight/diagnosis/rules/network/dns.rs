@@ -25,16 +25,22 @@ fn setting(cx: &Context<'_>, pod: &Pod) -> Option<(Evidence, String)> {
         "None" if servers.iter().any(|server| is_cluster_dns(cx, server)) => None,
         "None" => {
             let servers = servers.join(", ");
-            let words = format!("dnsPolicy None and dnsConfig.nameservers {servers}");
-            Some((field(&object, "spec.dnsConfig.nameservers", servers), words))
+            let description = format!("dnsPolicy None and dnsConfig.nameservers {servers}");
+            Some((
+                field(&object, "spec.dnsConfig.nameservers", servers),
+                description,
+            ))
         }
         "Default" => Some((
             field(&object, "spec.dnsPolicy", "Default"),
             "dnsPolicy Default".into(),
         )),
         "ClusterFirst" if pod.spec.host_network => {
-            let words = "hostNetwork without dnsPolicy ClusterFirstWithHostNet";
-            Some((field(&object, "spec.hostNetwork", "true"), words.into()))
+            let description = "hostNetwork without dnsPolicy ClusterFirstWithHostNet";
+            Some((
+                field(&object, "spec.hostNetwork", "true"),
+                description.into(),
+            ))
         }
         _ => None,
     }
@@ -48,28 +54,31 @@ fn is_cluster_dns(cx: &Context<'_>, server: &str) -> bool {
 /// Reports a pod that refers to a Service by name but does not use cluster DNS. Its name server may
 /// forward to cluster DNS, so without a failed lookup this cause is only likely.
 pub(crate) fn by_settings(cx: &mut Context<'_>, pod: &Pod, address: &Address) -> bool {
-    let Some((setting, words)) = setting(cx, pod) else {
+    let Some((setting, description)) = setting(cx, pod) else {
         return false;
     };
-    let complaint = client::complaint(cx, pod, &address.container, |line| {
+    let error_line = client::logged_error(cx, pod, &address.container, |line| {
         hostnames::is_unresolved(line)
             || line.contains("name resolver error")
-            || hostnames::says(line, &address.host)
+            || hostnames::contains_host(line, &address.host)
     });
-    let confidence = if complaint.is_some() { 0.95 } else { 0.7 };
+    let confidence = if error_line.is_some() { 0.95 } else { 0.7 };
     let object = pod.reference();
-    let mut evidence = vec![setting, field(&object, &address.path(), address.written())];
-    evidence.extend(complaint);
+    let mut evidence = vec![
+        setting,
+        field(&object, &address.path(), address.host_and_port()),
+    ];
+    evidence.extend(error_line);
     cx.fail(
         format!("Pod {} does not use cluster DNS", pod.meta.key),
-        words.clone(),
+        description.clone(),
     );
     cx.report(
         "pod-dns-settings",
         &object,
         confidence,
         evidence,
-        &[("settings", &words), ("host", &address.host)],
+        &[("settings", &description), ("host", &address.host)],
     );
     true
 }
@@ -81,16 +90,16 @@ pub(crate) fn failed_lookup(
     signal: &Signal,
     service: Option<&Service>,
 ) -> bool {
-    let host = hostnames::lost_name(&signal.text).unwrap_or_default();
+    let host = hostnames::unresolved_name(&signal.text).unwrap_or_default();
     let is_outside = service.is_none() && host.contains('.') && !host.contains(".svc");
     let own_servers = pod.dns_policy() == "None";
-    if let Some((setting, words)) = setting(cx, pod).filter(|_| own_servers || !is_outside) {
+    if let Some((setting, description)) = setting(cx, pod).filter(|_| own_servers || !is_outside) {
         cx.fail(
             format!("Pod {} does not use cluster DNS", pod.meta.key),
-            words.clone(),
+            description.clone(),
         );
         let confidence = if service.is_some() { 0.96 } else { 0.85 };
-        let facts = [("settings", &*words), ("host", &*host)];
+        let facts = [("settings", &*description), ("host", &*host)];
         cx.report(
             "pod-dns-settings",
             &pod.reference(),
@@ -111,13 +120,13 @@ pub(crate) fn failed_lookup(
     }
     // A headless Service has records only for its ready pods.
     let Some(service) =
-        service.filter(|one| one.cluster_ip != "None" && one.kind != "ExternalName")
+        service.filter(|service| service.cluster_ip != "None" && service.kind != "ExternalName")
     else {
         return false;
     };
     let in_reach = host.contains('.') || service.meta.namespace() == pod.meta.namespace();
     let mut pods = workloads::pods_behind(cx, &service.meta.key).into_iter();
-    if !in_reach || !pods.any(|one| workloads::is_ready(&one)) {
+    if !in_reach || !pods.any(|backend| workloads::is_ready(&backend)) {
         return false;
     }
     let evidence = vec![
@@ -140,7 +149,11 @@ fn cluster_dns_is_down(cx: &mut Context<'_>, signal: &Signal) -> bool {
         inventory.deployments.find("kube-system", "coredns"),
         inventory.daemon_sets.find("openshift-dns", "dns-default"),
     ];
-    let Some(server) = servers.into_iter().flatten().find(|one| one.ready == 0) else {
+    let Some(server) = servers
+        .into_iter()
+        .flatten()
+        .find(|workload| workload.ready == 0)
+    else {
         return false;
     };
     let before = cx.findings.len();

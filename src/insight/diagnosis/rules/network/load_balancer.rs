@@ -70,20 +70,20 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
 
 /// MetalLB gives two Services one address only if they have the same sharing key and different ports, and
 /// either both have the Cluster traffic policy or both select the same pods.
-fn shared_address(cx: &mut Context<'_>, service: &Service, known: &[Evidence]) -> bool {
-    let annotated = |one: &Service, name: &str| {
-        let mut annotations = one.meta.annotations.iter();
+fn shared_address(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evidence]) -> bool {
+    let annotated = |service: &Service, name: &str| {
+        let mut annotations = service.meta.annotations.iter();
         let found = annotations.find(|(key, _)| key.starts_with("metallb.") && key.ends_with(name));
         found.map(|(_, value)| value.to_string())
     };
     let wanted = annotated(service, "/loadBalancerIPs")
         .or_else(|| service.requested_address().map(str::to_owned));
     let Some((address, holder)) =
-        wanted.and_then(|address| cx.service_at(&address).map(|one| (address, one)))
+        wanted.and_then(|address| cx.service_at(&address).map(|holder| (address, holder)))
     else {
         return false;
     };
-    let keys = [service, &*holder].map(|one| annotated(one, "/allow-shared-ip"));
+    let keys = [service, &*holder].map(|service| annotated(service, "/allow-shared-ip"));
     let clash = service.ports.iter().find(|own| {
         holder
             .ports
@@ -100,7 +100,7 @@ fn shared_address(cx: &mut Context<'_>, service: &Service, known: &[Evidence]) -
     } else {
         return false;
     };
-    let mut evidence = known.to_vec();
+    let mut evidence = prior_evidence.to_vec();
     evidence.push(field(
         &holder.reference(),
         "status.loadBalancer.ingress",
@@ -129,17 +129,18 @@ fn is_unannounced(cx: &mut Context<'_>, service: &Service) -> bool {
         inventory
             .nodes
             .iter()
-            .all(|one| one.meta.labels.has(EXCLUDED))
+            .all(|node| node.meta.labels.has(EXCLUDED))
     }) else {
         return false;
     };
     let containers = inventory
         .daemon_sets
         .iter()
-        .flat_map(|one| &one.template.containers);
-    let mut speakers = containers.filter(|one| one.image.contains("metallb/speaker"));
-    if !speakers.any(|one| {
-        !one.args
+        .flat_map(|daemon_set| &daemon_set.template.containers);
+    let mut speakers = containers.filter(|container| container.image.contains("metallb/speaker"));
+    if !speakers.any(|speaker| {
+        !speaker
+            .args
             .iter()
             .any(|flag| flag.starts_with("--ignore-exclude-lb"))
     }) {

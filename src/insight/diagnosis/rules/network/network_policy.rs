@@ -36,12 +36,17 @@ pub(crate) fn between(
     let Some((policy, inbound, port)) = blocking(cx, client, service, address.port) else {
         return false;
     };
-    let names_it =
-        |line: &str| hostnames::says(line, &address.host) || line.contains(&*service.cluster_ip);
-    let complaint = client::complaint(cx, client, &address.container, names_it);
-    let confidence = if complaint.is_some() { 0.95 } else { 0.75 };
-    let setting = field(&client.reference(), &address.path(), address.written());
-    let evidence = complaint.into_iter().chain([setting]).collect();
+    let mentions_address = |line: &str| {
+        hostnames::contains_host(line, &address.host) || line.contains(&*service.cluster_ip)
+    };
+    let error_line = client::logged_error(cx, client, &address.container, mentions_address);
+    let confidence = if error_line.is_some() { 0.95 } else { 0.75 };
+    let setting = field(
+        &client.reference(),
+        &address.path(),
+        address.host_and_port(),
+    );
+    let evidence = error_line.into_iter().chain([setting]).collect();
     report(
         cx,
         &policy,
@@ -65,7 +70,7 @@ pub(crate) fn behind_error(
     let named = service
         .ports
         .iter()
-        .map(|one| one.port)
+        .map(|service_port| service_port.port)
         .find(|port| signal.text.contains(&port.to_string()));
     let Some((policy, inbound, port)) = blocking(cx, client, service, named) else {
         return false;
@@ -91,13 +96,13 @@ pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bo
             .iter()
             .filter(|rule| !rule.inbound)
             .any(|rule| {
-                let leaves = rule.peers.is_empty()
+                let leaves_namespace = rule.peers.is_empty()
                     || rule
                         .peers
                         .iter()
                         .any(|peer| peer.namespaces.present || !peer.cidr.is_empty());
                 // OpenShift's DNS pods listen on 5353.
-                leaves
+                leaves_namespace
                     && [53, 5353]
                         .into_iter()
                         .any(|port| has_port(rule, port, "UDP", &["dns"]))
@@ -144,7 +149,7 @@ fn blocking(
     let port = service
         .ports
         .iter()
-        .find(|one| Some(one.port) == port)
+        .find(|service_port| Some(service_port.port) == port)
         .or(only)?;
     let target = ports::target(port);
     let connection = Connection {
@@ -153,7 +158,7 @@ fn blocking(
         port: to
             .spec
             .all_containers()
-            .find_map(|one| ports::number(one, &target))?,
+            .find_map(|container| ports::number(container, &target))?,
         protocol: ports::protocol(&port.protocol),
     };
     [true, false].into_iter().find_map(|inbound| {
@@ -177,13 +182,13 @@ fn isolating(cx: &Context<'_>, pod: &Pod, inbound: bool) -> Vec<Arc<NetworkPolic
         .inventory()
         .network_policies
         .in_namespace(pod.meta.namespace());
-    let selects = |one: &NetworkPolicy| {
-        !pod.spec.host_network && (!one.pods.present || one.pods.matches(&pod.meta.labels))
+    let selects = |policy: &NetworkPolicy| {
+        !pod.spec.host_network && (!policy.pods.present || policy.pods.matches(&pod.meta.labels))
     };
-    let directed = |one: &NetworkPolicy| {
-        one.types.iter().any(|kind| kind == direction) || inbound && one.types.is_empty()
+    let directed = |policy: &NetworkPolicy| {
+        policy.types.iter().any(|kind| kind == direction) || inbound && policy.types.is_empty()
     };
-    own.filter(|one| selects(one) && directed(one))
+    own.filter(|policy| selects(policy) && directed(policy))
         .cloned()
         .collect()
 }
@@ -203,15 +208,15 @@ fn allows(
         .to
         .spec
         .all_containers()
-        .flat_map(|one| &one.ports);
+        .flat_map(|container| &container.ports);
     let names: Vec<&str> = declared
-        .filter(|one| one.container == connection.port)
-        .map(|one| &*one.name)
+        .filter(|port| port.container == connection.port)
+        .map(|port| &*port.name)
         .collect();
     let is_peer = |peer: &Peer| {
         let in_namespace = if peer.namespaces.present {
             let namespace = cx.inventory().namespaces.find("", other.meta.namespace());
-            namespace.is_none_or(|one| peer.namespaces.matches(&one.meta.labels))
+            namespace.is_none_or(|namespace| peer.namespaces.matches(&namespace.meta.labels))
         } else {
             other.meta.namespace() == policy.meta.namespace()
         };
@@ -230,12 +235,12 @@ fn allows(
 
 fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) -> bool {
     rule.ports.is_empty()
-        || rule.ports.iter().any(|one| {
-            let in_range = |first: i32| (first..=one.end.unwrap_or(first)).contains(&port);
-            ports::protocol(one.protocol) == protocol
-                && (one.port.is_empty()
-                    || names.contains(&one.port)
-                    || one.port.parse().is_ok_and(in_range))
+        || rule.ports.iter().any(|rule_port| {
+            let in_range = |first: i32| (first..=rule_port.end.unwrap_or(first)).contains(&port);
+            ports::protocol(rule_port.protocol) == protocol
+                && (rule_port.port.is_empty()
+                    || names.contains(&rule_port.port)
+                    || rule_port.port.parse().is_ok_and(in_range))
         })
 }
 

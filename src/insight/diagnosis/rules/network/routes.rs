@@ -116,11 +116,11 @@ fn of_custom(object: &Custom) -> Vec<Target> {
             targets.collect()
         }
         kind if kind.ends_with("WebhookConfiguration") => {
-            let closed = object
+            let fail_closed = object
                 .list("webhooks")
                 .iter()
                 .filter(|hook| hook["failurePolicy"] != "Ignore");
-            let services = closed.map(|hook| &hook["clientConfig"]["service"]);
+            let services = fail_closed.map(|hook| &hook["clientConfig"]["service"]);
             services
                 .filter_map(|service| {
                     target(service, &service["port"], "webhooks[].clientConfig.service")
@@ -133,7 +133,9 @@ fn of_custom(object: &Custom) -> Vec<Target> {
                 .iter()
                 .flat_map(|rule| items(&rule["backendRefs"]));
             backends
-                .filter_map(|one| target(&one, &one["port"], "spec.rules[].backendRefs"))
+                .filter_map(|backend| {
+                    target(&backend, &backend["port"], "spec.rules[].backendRefs")
+                })
                 .collect()
         }
     }
@@ -143,13 +145,16 @@ fn of_custom(object: &Custom) -> Vec<Target> {
 pub(crate) fn leading_to(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let (inventory, namespace) = (cx.inventory(), service.meta.namespace());
     let ingresses = inventory.ingresses.in_namespace(namespace);
-    let ingresses = ingresses.map(|one| (Kind::Ingress.at(&one.meta.key), of_ingress(one)));
+    let ingresses =
+        ingresses.map(|ingress| (Kind::Ingress.at(&ingress.meta.key), of_ingress(ingress)));
     let tables = KINDS.iter().filter_map(|kind| inventory.custom(kind));
     let others =
         tables.flat_map(|table| table.in_namespace(namespace).chain(table.in_namespace("")));
-    let mut all = ingresses.chain(others.map(|one| (one.reference(), of_custom(one))));
+    let mut all = ingresses.chain(others.map(|route| (route.reference(), of_custom(route))));
     all.find_map(|(object, targets)| {
-        let target = targets.iter().find(|one| one.service == service.meta.key)?;
+        let target = targets
+            .iter()
+            .find(|target| target.service == service.meta.key)?;
         Some(field(&object, &target.path, &**service.meta.name()))
     })
 }
@@ -194,7 +199,7 @@ fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[Target]) -> bool
                     &target.path,
                     format!("{}:{}", target.service.name, target.port),
                 ),
-                field(&found.reference(), "spec.ports", described(found)),
+                field(&found.reference(), "spec.ports", describe_ports(found)),
             ];
             cx.fail(
                 format!("Service {} has no port {}", target.service, target.port),
@@ -203,7 +208,7 @@ fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[Target]) -> bool
             let facts = [
                 ("service", &*target.service.name),
                 ("port", &*target.port),
-                ("ports", &*described(found)),
+                ("ports", &*describe_ports(found)),
             ];
             cx.report("backend-port-missing", object, 0.94, evidence, &facts);
             failing = true;
@@ -220,14 +225,14 @@ fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[Target]) -> bool
     failing
 }
 
-fn described(service: &Service) -> String {
-    let ports = service.ports.iter().map(|one| {
-        let name = if one.name.is_empty() {
+fn describe_ports(service: &Service) -> String {
+    let ports = service.ports.iter().map(|port| {
+        let name = if port.name.is_empty() {
             String::new()
         } else {
-            format!("{} ", one.name)
+            format!("{} ", port.name)
         };
-        format!("{name}{}→{}", one.port, ports::target(one))
+        format!("{name}{}→{}", port.port, ports::target(port))
     });
     ports.collect::<Vec<_>>().join(", ")
 }
@@ -238,11 +243,11 @@ fn has_port(cx: &Context<'_>, service: &Service, port: &str, of_endpoints: bool)
     if port.is_empty() || service.kind == "ExternalName" {
         return true;
     }
-    service.ports.iter().any(|one| {
-        if *one.name == *port || !of_endpoints {
-            return *one.name == *port || one.port.to_string() == port;
+    service.ports.iter().any(|service_port| {
+        if *service_port.name == *port || !of_endpoints {
+            return *service_port.name == *port || service_port.port.to_string() == port;
         }
-        let target = ports::target(one);
+        let target = ports::target(service_port);
         if target.parse::<i32>().is_ok() || port.parse::<i32>().is_err() {
             return target == port;
         }
@@ -268,7 +273,7 @@ fn missing_service(cx: &mut Context<'_>, object: &ObjectRef, target: &Target) ->
         .inventory()
         .services
         .in_namespace(namespace)
-        .map(|one| one.meta.name().to_string());
+        .map(|service| service.meta.name().to_string());
     let near = similar::nearest(name, names).unwrap_or_default();
     cx.fail(format!("Service {} does not exist", target.service), "");
     let cause = match &*object.kind {
@@ -330,9 +335,10 @@ fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) ->
     else {
         return false;
     };
-    let names: Vec<&str> = classes.iter().map(|one| &**one.meta.name()).collect();
-    let is_default = |one: &Arc<Custom>| {
-        one.meta
+    let names: Vec<&str> = classes.iter().map(|class| &**class.meta.name()).collect();
+    let is_default = |class: &Arc<Custom>| {
+        class
+            .meta
             .annotations
             .is("ingressclass.kubernetes.io/is-default-class", "true")
     };

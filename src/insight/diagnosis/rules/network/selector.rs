@@ -33,7 +33,7 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let selected = workloads::selected_by(cx, service.meta.namespace(), &service.selector);
     if selected
         .iter()
-        .any(|one| one.desired > 0 || one.kind == WorkloadKind::DaemonSet)
+        .any(|workload| workload.desired > 0 || workload.kind == WorkloadKind::DaemonSet)
     {
         return false;
     }
@@ -47,7 +47,7 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
         );
         return false;
     }
-    let selector = service::written(&service.selector);
+    let selector = service::format_selector(&service.selector);
     cx.fail(
         format!("Service {} selects no pod", service.meta.key),
         selector.clone(),
@@ -55,8 +55,8 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let usage = usage::of(cx, service);
     let (object, used) = (service.reference(), usage.is_used());
     let mut evidence = vec![field(&object, "spec.selector", selector.clone())];
-    let Some(meant) = meant_workload(cx, service) else {
-        let needed = usage.complaint.is_some() || usage.route.is_some();
+    let Some(intended) = intended_workload(cx, service) else {
+        let needed = usage.error_line.is_some() || usage.route.is_some();
         evidence.extend(usage.evidence());
         return cx.report_or_note(
             needed,
@@ -70,11 +70,11 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let differing = service
         .selector
         .iter()
-        .filter(|(key, value)| !meant.template_labels.is(key, value));
+        .filter(|(key, value)| !intended.template_labels.is(key, value));
     let differing: Vec<_> = differing.collect();
-    let labels = service::written(&meant.template_labels);
+    let labels = service::format_selector(&intended.template_labels);
     evidence.push(field(
-        &meant.reference(),
+        &intended.reference(),
         "spec.template.metadata.labels",
         labels,
     ));
@@ -86,7 +86,7 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let actual: Vec<String> = differing
         .iter()
         .map(|(key, _)| {
-            meant.template_labels.get(key).map_or_else(
+            intended.template_labels.get(key).map_or_else(
                 || format!("no {key} label"),
                 |value| format!("{key}={value}"),
             )
@@ -95,7 +95,7 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let (wanted, actual, backend) = (
         wanted.join(","),
         actual.join(","),
-        meant.reference().short(),
+        intended.reference().short(),
     );
     let facts = [
         ("selector", &*selector),
@@ -104,7 +104,7 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
         ("backend", &*backend),
     ];
     let at_runtime = |(key, _): &(&Text, &Text)| {
-        !meant.template_labels.has(key)
+        !intended.template_labels.has(key)
             && RUNTIME_LABELS
                 .iter()
                 .any(|word| key.to_lowercase().contains(word))
@@ -114,29 +114,29 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
             .iter()
             .any(|(_, value)| PRIMARY.contains(&value.as_str()));
         let before = cx.findings.len();
-        cx.descend(&meant.reference(), |cx| {
-            workload::examine(cx, &meant);
+        cx.descend(&intended.reference(), |cx| {
+            workload::examine(cx, &intended);
         });
-        let fault = primary && meant.desired > 0 && !workload::is_on_its_way(cx, &meant);
+        let fault = primary && intended.desired > 0 && !workload::is_starting(cx, &intended);
         cx.report_or_note(fault, "service-role-vacant", &object, 0.7, evidence, &facts);
         cx.demote_if_deeper("service-role-vacant", before);
         return fault;
     }
-    let namesake = meant.meta.name() == service.meta.name();
+    let same_name = intended.meta.name() == service.meta.name();
     let index = cx.index(service.meta.namespace());
-    let unserved = index.services(&meant.template_labels).next().is_none();
+    let unserved = index.services(&intended.template_labels).next().is_none();
     let mistyped = differing.iter().all(|(key, value)| {
-        meant
+        intended
             .template_labels
             .get(key)
             .is_some_and(|own| similar::is_typo(own, value))
     });
-    let confidence = if namesake || used && unserved {
+    let confidence = if same_name || used && unserved {
         0.94
     } else {
         0.8
     };
-    let fault = meant.desired > 0 && (namesake || used || unserved || mistyped);
+    let fault = intended.desired > 0 && (same_name || used || unserved || mistyped);
     cx.report_or_note(
         fault,
         "service-selector-mismatch",
@@ -162,11 +162,11 @@ fn is_for_vm_or_job(cx: &Context<'_>, service: &Service) -> bool {
 
 /// Returns the workload that a selector was most likely written for: the one with the Service's
 /// name, otherwise the one whose labels differ least.
-fn meant_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload>> {
+fn intended_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload>> {
     let index = cx.index(service.meta.namespace());
     let name = service.meta.name();
-    let scored = index.all_workloads().iter().filter_map(|one| {
-        let labels = &one.template_labels;
+    let scored = index.all_workloads().iter().filter_map(|workload| {
+        let labels = &workload.template_labels;
         let equal = service
             .selector
             .iter()
@@ -182,17 +182,17 @@ fn meant_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload>> 
             )
         });
         let (near, all) = (near.count(), service.selector.iter().count());
-        let namesake = one.meta.name() == name;
-        let related = similar::extends(name, one.meta.name());
+        let same_name = workload.meta.name() == name;
+        let related = similar::extends(name, workload.meta.name());
         let close = equal + near == all || equal > 0 && equal + 1 == all;
-        let fits = namesake
-            || close && (related || serves(one, service))
-            || related && equal > 0 && serves(one, service);
-        fits.then_some(((namesake, equal + near, related), one))
+        let fits = same_name
+            || close && (related || serves(workload, service))
+            || related && equal > 0 && serves(workload, service);
+        fits.then_some(((same_name, equal + near, related), workload))
     });
     scored
         .max_by_key(|(score, _)| *score)
-        .map(|(_, one)| one.clone())
+        .map(|(_, workload)| workload.clone())
 }
 
 /// Whether a workload declares a port that a Service forwards to.
@@ -200,7 +200,7 @@ fn serves(workload: &Workload, service: &Service) -> bool {
     let mut declared = workload
         .template
         .all_containers()
-        .flat_map(|one| &one.ports);
+        .flat_map(|container| &container.ports);
     declared.any(|port| {
         let mut targets = service.ports.iter().map(ports::target);
         targets.any(|target| *port.name == *target || port.container.to_string() == target)
@@ -220,7 +220,7 @@ fn scaled_to_zero(cx: &mut Context<'_>, service: &Service, stopped: &Workload) -
     let usage = usage::of(cx, service);
     let managed = cx.inventory().apps_managing(&object.kind, &stopped.meta);
     let as_in_git = managed.iter().any(|app| app.sync == SyncStatus::Synced);
-    let confidence = match (&usage.complaint, &usage.client) {
+    let confidence = match (&usage.error_line, &usage.client) {
         (Some(_), _) => 0.93,
         (None, Some(_)) if !as_in_git => 0.75,
         _ if usage.is_used() || was_just_scaled(cx, stopped) => 0.0,
@@ -282,5 +282,7 @@ fn starts_on_demand(cx: &Context<'_>, stopped: &Workload) -> bool {
         .into_iter()
         .filter_map(|kind| cx.inventory().custom(kind));
     let mut scalers = scalers.flat_map(|table| table.in_namespace(stopped.meta.namespace()));
-    marked || scalers.any(|one| one.text("spec.scaleTargetRef.name") == Some(stopped.meta.name()))
+    marked
+        || scalers
+            .any(|scaler| scaler.text("spec.scaleTargetRef.name") == Some(stopped.meta.name()))
 }

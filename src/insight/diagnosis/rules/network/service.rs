@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Maximum number of pods to examine per Service.
-const MOST_PODS: usize = 4;
+const MAX_PODS: usize = 4;
 /// Seconds that the EndpointSlice controller is given to list a ready pod.
 const SLICE_DELAY: i64 = 120;
 
@@ -27,14 +27,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
     let mut failing = false;
     // One ready pod keeps a Service up. The others are left to the rules for their workload.
     if !pods.iter().any(|pod| workloads::is_ready(pod)) {
-        for one in pods.iter().take(MOST_PODS) {
-            cx.descend(&one.reference(), |cx| failing |= pod::examine(cx, one));
+        for backend in pods.iter().take(MAX_PODS) {
+            cx.descend(&backend.reference(), |cx| {
+                failing |= pod::examine(cx, backend)
+            });
         }
     }
     if pods.is_empty() {
-        for one in workloads::selected_by(cx, service.meta.namespace(), &service.selector) {
-            cx.descend(&one.reference(), |cx| {
-                failing |= workload::examine(cx, &one)
+        for backend in workloads::selected_by(cx, service.meta.namespace(), &service.selector) {
+            cx.descend(&backend.reference(), |cx| {
+                failing |= workload::examine(cx, &backend)
             });
         }
     }
@@ -46,10 +48,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
 pub(crate) fn in_front_of(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let index = cx.index(workload.meta.namespace());
     let named = cx.inventory().services.get(&workload.meta.key);
-    let named = named.filter(|one| index.pods(&one.selector).next().is_none());
+    let named = named.filter(|service| index.pods(&service.selector).next().is_none());
     let mut failing = false;
-    for one in index.services(&workload.template_labels).chain(named) {
-        cx.descend(&one.reference(), |cx| failing |= configuration(cx, one));
+    for service in index.services(&workload.template_labels).chain(named) {
+        cx.descend(&service.reference(), |cx| {
+            failing |= configuration(cx, service)
+        });
     }
     failing
 }
@@ -104,7 +108,7 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
     let slices = index.slices(service.meta.name());
     let Some(slice) = slices
         .first()
-        .filter(|_| slices.iter().all(|one| one.endpoints.is_empty()))
+        .filter(|_| slices.iter().all(|slice| slice.endpoints.is_empty()))
     else {
         return false;
     };
@@ -114,7 +118,7 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
             .conditions
             .as_slice()
             .condition("Ready")
-            .and_then(|one| one.since.time());
+            .and_then(|condition| condition.since.time());
         workloads::is_ready(pod) && !pod.ip.is_empty() && settled(since)
     });
     let Some(ready) = ready.filter(|_| settled(service.meta.created.time())) else {
@@ -143,7 +147,7 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
 }
 
 /// Formats a selector as `oc get -l` accepts it.
-pub(crate) fn written(labels: &Labels) -> String {
+pub(crate) fn format_selector(labels: &Labels) -> String {
     let pairs: Vec<String> = labels
         .iter()
         .map(|(key, value)| format!("{key}={value}"))

@@ -32,10 +32,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
                 continue;
             };
             let variable = variable_of(service.meta.name());
-            if container.env.iter().any(|one| *one.name == *variable) {
+            if container.env.iter().any(|var| *var.name == *variable) {
                 continue;
             }
-            let port = service.ports.first().map_or(0, |one| one.port);
+            let port = service.ports.first().map_or(0, |port| port.port);
             let value = format!("{variable}=tcp://{}:{port}", service.cluster_ip);
             let evidence = vec![
                 Signal::entry("log:app", &key, entry, None).evidence(),

@@ -45,15 +45,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]
 /// Returns the declared ports of a pod that have this name or number.
 fn declared<'p>(pod: &'p Pod, target: &'p str) -> impl Iterator<Item = &'p Port> {
     let number = target.parse::<i32>().ok();
-    let all = pod.spec.all_containers().flat_map(|one| &one.ports);
-    all.filter(move |one| *one.name == *target || Some(one.container) == number)
+    let all = pod
+        .spec
+        .all_containers()
+        .flat_map(|container| &container.ports);
+    all.filter(move |port| *port.name == *target || Some(port.container) == number)
 }
 
 fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, pod: &Pod) -> bool {
     let (target, wanted) = (ports::target(port), ports::protocol(&port.protocol));
     let Some(actual) = declared(pod, &target)
         .next()
-        .map(|one| ports::protocol(&one.protocol))
+        .map(|container_port| ports::protocol(&container_port.protocol))
     else {
         return false;
     };
@@ -61,9 +64,10 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
     let mut siblings = service
         .ports
         .iter()
-        .filter(|one| ports::target(one) == target);
-    if declared(pod, &target).any(|one| ports::protocol(&one.protocol) == wanted)
-        || siblings.any(|one| ports::protocol(&one.protocol) == actual)
+        .filter(|sibling| ports::target(sibling) == target);
+    if declared(pod, &target)
+        .any(|container_port| ports::protocol(&container_port.protocol) == wanted)
+        || siblings.any(|sibling| ports::protocol(&sibling.protocol) == actual)
     {
         return false;
     }
@@ -82,19 +86,22 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
     ];
     let usage = usage::of(cx, service);
     // TCP is also the default for a port that is declared without a protocol.
-    let number = declared(pod, &target).next().map(|one| one.container);
+    let number = declared(pod, &target)
+        .next()
+        .map(|container_port| container_port.container);
     let probed = pod.spec.all_containers().any(|container| {
-        ports::probes(container).any(|(_, probe)| ports::of_probe(container, probe) == number)
+        ports::probes(container)
+            .any(|(_, probe)| ports::probe_port_number(container, probe) == number)
     });
     let index = cx.index(service.meta.namespace());
-    let twin = index
+    let has_matching_port = index
         .services(&pod.meta.labels)
-        .flat_map(|one| &one.ports)
-        .any(|one| ports::target(one) == target && ports::protocol(&one.protocol) == actual);
+        .flat_map(|other| &other.ports)
+        .any(|other| ports::target(other) == target && ports::protocol(&other.protocol) == actual);
     let is_named_for_tcp = wanted != "TCP" && ["http", "grpc", "tcp"].contains(&&*port.name);
-    let sure = usage.complaint.is_some()
+    let sure = usage.error_line.is_some()
         || is_named_for_tcp
-        || !twin && (probed || actual != "TCP" || usage.is_used());
+        || !has_matching_port && (probed || actual != "TCP" || usage.is_used());
     evidence.extend(usage.evidence());
     cx.fail(
         format!(
@@ -109,7 +116,7 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
         ("actual", actual),
     ];
     cx.report_or_note(
-        sure || !twin,
+        sure || !has_matching_port,
         "service-protocol-mismatch",
         &object,
         if sure { 0.93 } else { 0.65 },
@@ -133,25 +140,25 @@ fn undeclared(
     if target.parse::<i32>().is_err() && slices.any(|slice| slice.has_port(&port.name)) {
         return false;
     }
-    let own: Vec<&Container> = pod
+    let containers: Vec<&Container> = pod
         .spec
         .containers
         .iter()
-        .map(|one| &**one)
-        .filter(|one| !PROXIES.contains(&&*one.name))
+        .map(|container| &**container)
+        .filter(|container| !PROXIES.contains(&&*container.name))
         .collect();
-    let listening = listening(cx, pod, &own);
+    let listening = listening(cx, pod, &containers);
     let number = target.parse::<i32>().ok();
     if let Some(number) = number {
-        let uses = |one: &&Container| {
-            ports::declared_or_probed(one).any(|port| port == number)
-                || ports::is_configured(one, number)
+        let uses = |container: &&Container| {
+            ports::declared_or_probed(container).any(|port| port == number)
+                || ports::is_configured(container, number)
         };
-        if own.iter().any(uses) || listening.iter().any(|(port, _)| *port == number) {
+        if containers.iter().any(uses) || listening.iter().any(|(port, _)| *port == number) {
             return false;
         }
     }
-    let served = served_instead(cx, service, port, pod, &own, &listening);
+    let served = served_instead(cx, service, port, pod, &containers, &listening);
     let title = format!("targetPort {target} of Service {}", service.meta.key);
     if number.is_some() && served.is_none() || ports::is_auxiliary(&port.name) && others_served {
         cx.unknown(
@@ -162,12 +169,12 @@ fn undeclared(
     }
     let usage = usage::of(cx, service);
     let refused = usage
-        .complaint
+        .error_line
         .as_ref()
         .is_some_and(|line| line.quote.contains(&format!(":{}", port.port)));
-    let shown = served.as_ref().is_some_and(|served| served.is_shown);
+    let confirmed = served.as_ref().is_some_and(|served| served.is_confirmed);
     let fault = refused
-        || !others_served && (shown || number.is_none() && !ports::is_auxiliary(&port.name));
+        || !others_served && (confirmed || number.is_none() && !ports::is_auxiliary(&port.name));
     let object = service.reference();
     let mut evidence = vec![field(
         &object,
@@ -203,11 +210,11 @@ fn undeclared(
 }
 
 /// The port that a pod serves instead of the one that a Service forwards to.
-struct Served {
+struct ServedPort {
     port: i32,
     evidence: Vec<Evidence>,
     /// Whether something besides its declaration shows that it is the application's port.
-    is_shown: bool,
+    is_confirmed: bool,
 }
 
 fn served_instead(
@@ -215,49 +222,63 @@ fn served_instead(
     service: &Service,
     port: &ServicePort,
     pod: &Pod,
-    own: &[&Container],
+    containers: &[&Container],
     listening: &[(i32, Evidence)],
-) -> Option<Served> {
+) -> Option<ServedPort> {
     let is_taken = |declared: &Port| {
         let mut targets = service.ports.iter().map(ports::target);
         targets.any(|target| *declared.name == *target || declared.container.to_string() == target)
     };
     let index = cx.index(service.meta.namespace());
-    let all = own
-        .iter()
-        .flat_map(|container| container.ports.iter().map(move |one| (*container, one)));
-    let free = all.filter(|(container, one)| {
-        !ports::is_auxiliary(&one.name)
+    let all = containers.iter().flat_map(|container| {
+        container
+            .ports
+            .iter()
+            .map(move |container_port| (*container, container_port))
+    });
+    let free = all.filter(|(container, container_port)| {
+        !ports::is_auxiliary(&container_port.name)
             && !ports::is_auxiliary(&container.name)
             && !container.name.contains("exporter")
-            && !is_taken(one)
+            && !is_taken(container_port)
     });
-    let candidates = free.map(|(container, one)| {
+    let candidates = free.map(|(container, container_port)| {
         let path = format!("spec.containers[{}].ports[].containerPort", container.name);
-        let mut evidence = vec![field(&pod.reference(), &path, one.container.to_string())];
-        let logged = listening.iter().find(|(port, _)| *port == one.container);
+        let mut evidence = vec![field(
+            &pod.reference(),
+            &path,
+            container_port.container.to_string(),
+        )];
+        let logged = listening
+            .iter()
+            .find(|(port, _)| *port == container_port.container);
         evidence.extend(logged.map(|(_, line)| line.clone()));
-        let probed = ports::probes(container)
-            .any(|(_, probe)| ports::of_probe(container, probe) == Some(one.container));
-        let same_role = one.container == port.port || !one.name.is_empty() && one.name == port.name;
+        let probed = ports::probes(container).any(|(_, probe)| {
+            ports::probe_port_number(container, probe) == Some(container_port.container)
+        });
+        let same_role = container_port.container == port.port
+            || !container_port.name.is_empty() && container_port.name == port.name;
         // A second Service for the same pods usually exists for a second port.
         let mut others = index
             .services(&pod.meta.labels)
             .filter(|other| other.meta.key != service.meta.key);
         let has_own_service = others.any(|other| {
-            other.ports.iter().any(|at| {
-                (at.port, &at.name) != (port.port, &port.name)
-                    && ports::number(container, &ports::target(at)) == Some(one.container)
+            other.ports.iter().any(|other_port| {
+                (other_port.port, &other_port.name) != (port.port, &port.name)
+                    && ports::number(container, &ports::target(other_port))
+                        == Some(container_port.container)
             })
         });
-        let shown = logged.is_some() || probed || ports::is_configured(container, one.container);
-        Served {
-            port: one.container,
+        let confirmed =
+            logged.is_some() || probed || ports::is_configured(container, container_port.container);
+        ServedPort {
+            port: container_port.container,
             evidence,
-            is_shown: !has_own_service && (same_role || shown && !ports::is_auxiliary(&port.name)),
+            is_confirmed: !has_own_service
+                && (same_role || confirmed && !ports::is_auxiliary(&port.name)),
         }
     });
-    candidates.max_by_key(|served| served.is_shown)
+    candidates.max_by_key(|served| served.is_confirmed)
 }
 
 /// Returns the ports that these containers listen on, according to the logs fetched so far.

@@ -18,13 +18,13 @@ use crate::{
 };
 
 /// Maximum number of clients whose logs are requested.
-const MOST_CLIENTS: usize = 2;
+const MAX_CLIENTS: usize = 2;
 
 /// Evidence that a Service is needed.
 #[derive(Debug, Default)]
 pub(crate) struct Usage {
     /// An error line in another pod's log that names the Service.
-    pub complaint: Option<Evidence>,
+    pub error_line: Option<Evidence>,
     /// The setting of a running client that contains the Service's address.
     pub client: Option<Evidence>,
     /// An Ingress, Route, webhook or APIService that forwards to the Service.
@@ -34,12 +34,12 @@ pub(crate) struct Usage {
 impl Usage {
     /// Whether anything needs the Service.
     pub(crate) const fn is_used(&self) -> bool {
-        self.complaint.is_some() || self.client.is_some() || self.route.is_some()
+        self.error_line.is_some() || self.client.is_some() || self.route.is_some()
     }
 
     /// Returns all the evidence, strongest first.
     pub(crate) fn evidence(self) -> impl Iterator<Item = Evidence> {
-        [self.complaint, self.client, self.route]
+        [self.error_line, self.client, self.route]
             .into_iter()
             .flatten()
     }
@@ -49,41 +49,46 @@ impl Usage {
 pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
     let index = cx.index(service.meta.namespace());
     let clients = index.clients(service.meta.name()).iter();
-    let running =
-        clients.filter(|one| one.desired > 0 && !one.template_labels.contains(&service.selector));
+    let running = clients.filter(|workload| {
+        workload.desired > 0 && !workload.template_labels.contains(&service.selector)
+    });
     let mut client = None;
-    for one in running.take(MOST_CLIENTS) {
-        let mut all = addresses::of(&one.template).into_iter();
-        let leads_here = |address: &Address| {
+    for workload in running.take(MAX_CLIENTS) {
+        let mut all = addresses::in_spec(&workload.template).into_iter();
+        let targets_service = |address: &Address| {
             address
-                .service(cx.inventory(), one.meta.namespace())
+                .service(cx.inventory(), workload.meta.namespace())
                 .as_ref()
                 == Some(&service.meta.key)
         };
-        let Some(address) = all.find(leads_here) else {
+        let Some(address) = all.find(targets_service) else {
             continue;
         };
-        if let Some(pod) = workloads::pods_of(cx, one).first() {
+        if let Some(pod) = workloads::pods_of(cx, workload).first() {
             cx.request_log(pod, &address.container);
         }
-        client = Some(field(&one.reference(), &address.path(), address.written()));
+        client = Some(field(
+            &workload.reference(),
+            &address.path(),
+            address.host_and_port(),
+        ));
     }
     Usage {
-        complaint: complaint(cx, service),
+        error_line: client_error_line(cx, service),
         client,
         route: routes::leading_to(cx, service),
     }
 }
 
 /// Returns the newest error line in which a pod that is not behind the Service fails to reach it.
-fn complaint(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
+fn client_error_line(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let (namespace, name) = (service.meta.namespace(), service.meta.name());
     let mentions = cx.mentions();
-    let by_name = mentions.of(name).filter(|(key, entry)| {
+    let by_name = mentions.lines_with(name).filter(|(key, entry)| {
         (key.namespace == *namespace || entry.text.contains(&**namespace)) && fails_to_reach(entry)
     });
     let by_address = mentions
-        .of(&service.cluster_ip)
+        .lines_with(&service.cluster_ip)
         .filter(|_| service.cluster_ip != "None");
     let is_outsider = |key: &LogKey| {
         let pod = cx.inventory().pods.find(&key.namespace, &key.pod);

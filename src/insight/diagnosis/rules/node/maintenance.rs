@@ -65,21 +65,22 @@ fn cordon(cx: &mut Context<'_>, node: &Node) -> bool {
 fn drain(cx: &mut Context<'_>, node: &Node) -> bool {
     let name = node.meta.name();
     let vmis = cx.inventory().vmis.iter();
-    let vmis: Vec<_> = vmis.filter(|one| one.node == *name).cloned().collect();
+    let vmis: Vec<_> = vmis.filter(|vmi| vmi.node == *name).cloned().collect();
     let pods = cx.inventory().pods_on(name);
     let pods: Vec<&Arc<Pod>> = pods
-        .filter(|one| !one.is_finished() && !one.stays_with_node())
+        .filter(|pod| !pod.is_finished() && !pod.stays_with_node())
         .collect();
     if vmis.is_empty() && pods.is_empty() {
         // A later drain completed.
         return false;
     }
-    let names_one = |line: &str| pods.iter().any(|one| line.contains(&**one.meta.name()));
-    let relevant = |line: &str| line.contains("error when evicting") && names_one(line);
+    let names_pod = |line: &str| pods.iter().any(|pod| line.contains(&**pod.meta.name()));
+    let relevant = |line: &str| line.contains("error when evicting") && names_pod(line);
     let mut drainers = DRAINERS.into_iter();
-    let log_line = drainers.find_map(|one| log_evidence::written_by(cx, one, relevant));
+    let log_line =
+        drainers.find_map(|drainer| log_evidence::find_controller_line(cx, drainer, relevant));
     // Jobs and scripts drain nodes too.
-    let log_line = log_line.or_else(|| controller_logs::line(cx, relevant));
+    let log_line = log_line.or_else(|| controller_logs::find_line(cx, relevant));
     let drain_failure = drain_failure(cx, node);
     let evidence: Vec<Evidence> = drain_failure.clone().into_iter().chain(log_line).collect();
     let Some(first) = evidence
@@ -90,15 +91,15 @@ fn drain(cx: &mut Context<'_>, node: &Node) -> bool {
     };
     cx.fail("the drain is blocked", first.quote.to_string());
     let before = cx.findings.len();
-    for one in vmis {
-        let object = one.reference();
+    for vmi in vmis {
+        let object = vmi.reference();
         cx.descend(&object, |cx| {
-            migration::migratable(cx, &one, &object);
+            migration::migratable(cx, &vmi, &object);
         });
     }
     let blockers: Vec<Text> = cx.findings[before..]
         .iter()
-        .map(|found| found.cause.clone())
+        .map(|finding| finding.cause.clone())
         .collect();
     for cause in &blockers {
         cx.support(cause, &evidence);
@@ -122,8 +123,8 @@ fn drain_failure(cx: &Context<'_>, node: &Node) -> Option<Evidence> {
 /// Whether the node has been cordoned for longer than a normal drain takes.
 fn is_long(cx: &Context<'_>, node: &Node) -> bool {
     let mut taints = node.taints.iter();
-    let cordon = taints.find(|one| &*one.key == "node.kubernetes.io/unschedulable");
-    let since = cordon.and_then(|one| one.since);
+    let cordon = taints.find(|taint| &*taint.key == "node.kubernetes.io/unschedulable");
+    let since = cordon.and_then(|taint| taint.since);
     since.is_some_and(|since| cx.age(since) > LONG_DRAIN)
 }
 
@@ -137,11 +138,11 @@ fn eviction_blocked(
     let blocks = |pdb: &DisruptionBudget| {
         let mut own = pods
             .iter()
-            .filter(|one| one.meta.namespace() == pdb.meta.namespace());
-        pdb.allowed == 0 && own.any(|one| pdb.selector.matches(&one.meta.labels))
+            .filter(|pod| pod.meta.namespace() == pdb.meta.namespace());
+        pdb.allowed == 0 && own.any(|pod| pdb.selector.matches(&pod.meta.labels))
     };
     let mut budgets = cx.inventory().budgets.iter();
-    let pdb = budgets.find(|one| blocks(one)).map(|one| &one.meta.key);
+    let pdb = budgets.find(|pdb| blocks(pdb)).map(|pdb| &pdb.meta.key);
     if let Some(key) = pdb {
         let object = Kind::DisruptionBudget.at(key);
         evidence.push(field(&object, "status.disruptionsAllowed", "0"));
@@ -156,18 +157,18 @@ fn virt_handler(cx: &mut Context<'_>, node: &Node) -> bool {
     if !node.meta.labels.is("kubevirt.io/schedulable", "false") {
         return false;
     }
-    let runs = |one: &&Arc<Pod>| {
-        let mut owners = one.meta.owners.iter();
+    let is_handler = |pod: &&Arc<Pod>| {
+        let mut owners = pod.meta.owners.iter();
         owners.any(|owner| &*owner.name == vm::HANDLER)
     };
-    let Some(handler) = cx.inventory().pods_on(node.meta.name()).find(runs) else {
+    let Some(handler) = cx.inventory().pods_on(node.meta.name()).find(is_handler) else {
         return false;
     };
     let handler = handler.clone();
     let heartbeat = node.meta.annotations.get("kubevirt.io/heartbeat");
     let last: Option<Time> = heartbeat.and_then(|time| time.parse().ok());
     let hung = last.is_some_and(|last| cx.age(last) > HEARTBEAT)
-        || pod_stage::stage(cx, &handler) != Stage::Well;
+        || pod_stage::stage(cx, &handler) != Stage::Healthy;
     cx.expect(
         !hung,
         "virt-handler responds on the node",

@@ -6,7 +6,7 @@ pub(crate) mod overcommit;
 use std::sync::Arc;
 
 use crate::{
-    domain::{Condition, Conditions, Custom, Kind, Node, Pod, Truth, counted},
+    domain::{Condition, ConditionStatus, Conditions, Custom, Kind, Node, Pod, counted},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -145,12 +145,12 @@ pub(crate) fn in_state(cx: &Context<'_>, cause: &str, evidence: &mut Vec<Evidenc
             }
             "node-disk-pressure" => conditions
                 .condition("DiskPressure")
-                .filter(|one| one.status == Truth::True)
-                .map(|one| condition_evidence(node, one)),
+                .filter(|condition| condition.status == ConditionStatus::True)
+                .map(|condition| condition_evidence(node, condition)),
             "node-not-ready" | "cni-not-ready" => conditions
                 .condition("Ready")
-                .filter(|one| one.status != Truth::True)
-                .map(|one| condition_evidence(node, one)),
+                .filter(|condition| condition.status != ConditionStatus::True)
+                .map(|condition| condition_evidence(node, condition)),
             _ => None,
         };
         if let Some(found) = found {
@@ -166,49 +166,49 @@ pub(crate) fn in_state(cx: &Context<'_>, cause: &str, evidence: &mut Vec<Evidenc
 /// Messages of the pods that the node evicted or rejected under this pressure.
 fn evicted(cx: &Context<'_>, node: &Node, phrases: &[&str]) -> impl Iterator<Item = Evidence> {
     let pods = cx.inventory().pods_on(node.meta.name());
-    let out = pods.filter(|one| &*one.reason == "Evicted");
-    let out = out.filter(|one| phrases.iter().any(|word| one.message.contains(word)));
-    out.map(|one| field(&one.reference(), "status.message", &*one.message))
+    let out = pods.filter(|pod| &*pod.reason == "Evicted");
+    let out = out.filter(|pod| phrases.iter().any(|word| pod.message.contains(word)));
+    out.map(|pod| field(&pod.reference(), "status.message", &*pod.message))
 }
 
 /// Evidence that an unresponsive node is rejected for its certificate or clock, from the logs of
 /// its pods or of the API server.
 fn certificate_rejected(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
     let relevant = |line: &str| line.contains("certificate has expired or is not yet valid");
-    let in_pod_logs = cx.inventory().pods_on(node.meta.name()).find_map(|one| {
-        let mut logs = cx.case.logs.of_pod(one.meta.namespace(), one.meta.name());
+    let in_pod_logs = cx.inventory().pods_on(node.meta.name()).find_map(|pod| {
+        let mut logs = cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name());
         logs.find_map(|(key, text)| {
             let line = log_tail::tail(text).filter(|line| relevant(line)).last()?;
-            Some(Signal::line(&one.reference(), "log:app", key, line, None).evidence())
+            Some(Signal::line(&pod.reference(), "log:app", key, line, None).evidence())
         })
     });
     // A kubelet that cannot start logs this to the node's journal, which a collector may forward.
     let collected = || {
-        let ended = |line: &str| line.contains("certificate") && line.contains("expired");
-        controller_logs::line_about(cx, &node.reference(), ended)
+        let expired = |line: &str| line.contains("certificate") && line.contains("expired");
+        controller_logs::line_about(cx, &node.reference(), expired)
     };
     let found = in_pod_logs.or_else(collected);
-    found.or_else(|| log_evidence::written_by(cx, "kube-apiserver", relevant))
+    found.or_else(|| log_evidence::find_controller_line(cx, "kube-apiserver", relevant))
 }
 
 /// Reports pending kubelet CSRs: a node whose certificate expired while it was off waits for
 /// approval.
 fn pending_csrs(cx: &mut Context<'_>, node: &Node) {
     let own = format!("system:node:{}", node.meta.name());
-    let of_kubelet = |one: &&Arc<Custom>| {
-        let user = one.text("spec.username").unwrap_or_default();
-        let signer = one.text("spec.signerName").unwrap_or_default();
+    let of_kubelet = |csr: &&Arc<Custom>| {
+        let user = csr.text("spec.username").unwrap_or_default();
+        let signer = csr.text("spec.signerName").unwrap_or_default();
         signer.ends_with("client-kubelet") && (user == own || user.ends_with(":node-bootstrapper"))
     };
     let all = cx.inventory().custom(Kind::SigningRequest.as_str());
     let waiting = all.into_iter().flat_map(Table::iter);
     // An approved or denied CSR has a condition.
-    let waiting = waiting.filter(|one| one.conditions.is_empty() && of_kubelet(one));
+    let waiting = waiting.filter(|csr| csr.conditions.is_empty() && of_kubelet(csr));
     let waiting: Vec<Arc<Custom>> = waiting.cloned().collect();
     let Some(last) = waiting.last() else { return };
     let user = last.text("spec.username").unwrap_or_default();
     let evidence = vec![field(&last.reference(), "spec.username", user)];
-    let names: Vec<&str> = waiting.iter().map(|one| &**one.meta.name()).collect();
+    let names: Vec<&str> = waiting.iter().map(|csr| &**csr.meta.name()).collect();
     let facts = [
         ("node", &**node.meta.name()),
         ("count", &*counted(names.len(), "signing request")),
@@ -231,12 +231,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let mut fault = false;
     if let Some(ready) = conditions
         .condition("Ready")
-        .filter(|one| one.status != Truth::True)
+        .filter(|condition| condition.status != ConditionStatus::True)
     {
         fault = true;
         let mut evidence = vec![condition_evidence(node, ready)];
         // A node that reports Ready=False can still reach the API server.
-        if ready.status == Truth::Unknown {
+        if ready.status == ConditionStatus::Unknown {
             evidence.extend(certificate_rejected(cx, node));
             pending_csrs(cx, node);
         }
@@ -251,7 +251,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     for (kind, cause, phrases) in CAUSES {
         let Some(condition) = conditions
             .condition(kind)
-            .filter(|one| one.status == Truth::True)
+            .filter(|condition| condition.status == ConditionStatus::True)
         else {
             cx.pass(format!("no {kind}"), "");
             continue;
@@ -275,11 +275,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
         cx.report(cause, &object, 0.93, evidence, &[("node", &name)]);
     }
     let others = node.ailments();
-    for one in others.filter(|one| !CAUSES.iter().any(|(kind, ..)| *one.kind == **kind)) {
+    for condition in
+        others.filter(|condition| !CAUSES.iter().any(|(kind, ..)| *condition.kind == **kind))
+    {
         fault = true;
         cx.fail(
-            format!("the node reports {}", one.kind),
-            one.message.to_string(),
+            format!("the node reports {}", condition.kind),
+            condition.message.to_string(),
         );
     }
     fault |= maintenance::examine(cx, node);
@@ -293,8 +295,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
 mod tests {
     use super::*;
     use crate::{
-        domain::{Container, Key, Object, PodSpec, Said, Taint},
-        insight::diagnosis::among,
+        domain::{ConditionData, Container, Key, Object, PodSpec, Taint},
+        insight::diagnosis::with_objects,
     };
 
     #[test]
@@ -307,7 +309,7 @@ mod tests {
             message: "The node was low on resource: memory.".into(),
             ..Pod::default()
         };
-        among(vec![Object::Pod(pod.into())], |cx| {
+        with_objects(vec![Object::Pod(pod.into())], |cx| {
             let counts = CAUSES.map(|(.., phrases)| evicted(cx, &node, phrases).count());
             assert_eq!(counts, [0, 1, 0, 0]);
         });
@@ -327,21 +329,21 @@ mod tests {
             ..Pod::default()
         };
         pod.meta.key = Key::new("kube-system", "kube-apiserver-m0");
-        for (status, logs) in [(Truth::Unknown, 1), (Truth::False, 0)] {
-            let said = Said {
+        for (status, logs) in [(ConditionStatus::Unknown, 1), (ConditionStatus::False, 0)] {
+            let data = ConditionData {
                 kind: "Ready".into(),
                 status,
-                ..Said::default()
+                ..ConditionData::default()
             };
             let ready = Condition {
-                said: said.into(),
+                said: data.into(),
                 ..Condition::default()
             };
             let node = Node {
                 conditions: vec![ready].into(),
                 ..Node::default()
             };
-            among(vec![Object::Pod(pod.clone().into())], |cx| {
+            with_objects(vec![Object::Pod(pod.clone().into())], |cx| {
                 assert!(examine(cx, &node));
                 assert_eq!(cx.wanted.len(), logs, "{status:?}");
             });
@@ -363,7 +365,7 @@ mod tests {
                 ..Node::default()
             };
             let causes = ["cni-not-ready", "csi-node-plugin-not-running"];
-            let counts = among(vec![Object::Node(node.into())], |cx| {
+            let counts = with_objects(vec![Object::Node(node.into())], |cx| {
                 causes.map(|cause| in_state(cx, cause, &mut Vec::new()).len())
             });
             assert_eq!(counts, found, "{key}");

@@ -6,13 +6,13 @@ use crate::{
     domain::{Node, ObjectRef, Pod, Quantity, bytes},
     insight::{
         Level,
-        capacity::{self, Blade},
+        capacity::{self, NodeCapacity},
         diagnosis::{
             Evidence,
             engine::{context::Context, signal::field},
         },
     },
-    inventory::Asked,
+    inventory::RequestTotals,
 };
 
 /// Maximum number of pods to name.
@@ -39,11 +39,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     let evidence = pods
         .iter()
         .take(MAX_NAMED)
-        .map(|one| request_evidence(cx, one))
+        .map(|pod| request_evidence(cx, pod))
         .collect();
     let first = pods
         .first()
-        .map_or_else(String::new, |one| display_name(cx, one));
+        .map_or_else(String::new, |pod| display_name(cx, pod));
     let enough = pods_to_move(cx, &pods, &load, threshold);
     let mut facts = vec![
         ("node", &*load.node),
@@ -57,18 +57,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
 }
 
 /// The larger of a pod's CPU and memory requests, as a share of the node.
-fn share(requests: &Asked, load: &Blade) -> f64 {
+fn share(requests: &RequestTotals, load: &NodeCapacity) -> f64 {
     let cpu = requests.cpu.share_of(load.cpu.allocatable);
     let memory = requests.memory.share_of(load.memory.allocatable);
     cpu.unwrap_or_default().max(memory.unwrap_or_default())
 }
 
 /// The pods of a node, largest requests first.
-fn by_requests(cx: &Context<'_>, load: &Blade) -> Vec<Arc<Pod>> {
+fn by_requests(cx: &Context<'_>, load: &NodeCapacity) -> Vec<Arc<Pod>> {
     let pods = cx.inventory().pods_on(&load.node);
-    let mut pods: Vec<_> = pods.filter(|one| !one.is_finished()).cloned().collect();
+    let mut pods: Vec<_> = pods.filter(|pod| !pod.is_finished()).cloned().collect();
     pods.sort_by(|a, b| {
-        let weight = |one: &Pod| share(&Asked::of(one), load);
+        let weight = |pod: &Pod| share(&RequestTotals::of(pod), load);
         let heavier = weight(b).total_cmp(&weight(a));
         heavier.then_with(|| a.meta.key.cmp(&b.meta.key))
     });
@@ -76,9 +76,9 @@ fn by_requests(cx: &Context<'_>, load: &Blade) -> Vec<Arc<Pod>> {
 }
 
 /// A pod's requests and usage, as evidence.
-fn request_evidence(cx: &Context<'_>, one: &Pod) -> Evidence {
-    let requests = Asked::of(one);
-    let used = cx.inventory().usage_of(&one.meta.key).map(|usage| {
+fn request_evidence(cx: &Context<'_>, pod: &Pod) -> Evidence {
+    let requests = RequestTotals::of(pod);
+    let used = cx.inventory().usage_of(&pod.meta.key).map(|usage| {
         let usage = amounts(usage.cpu(), usage.memory());
         format!("; uses {usage}")
     });
@@ -88,7 +88,7 @@ fn request_evidence(cx: &Context<'_>, one: &Pod) -> Evidence {
         used.unwrap_or_default()
     );
     let path = "spec.containers[].resources.requests";
-    field(&one.reference(), path, text)
+    field(&pod.reference(), path, text)
 }
 
 fn amounts(cpu: Quantity, memory: Quantity) -> String {
@@ -97,35 +97,35 @@ fn amounts(cpu: Quantity, memory: Quantity) -> String {
 }
 
 /// The name of a pod's VM or workload, else its own.
-fn display_name(cx: &Context<'_>, one: &Pod) -> String {
-    let names = cx.names(&one.reference());
-    let known = names.get("vm").or_else(|| names.get("workload"));
-    known.map_or_else(|| one.meta.name().to_string(), String::clone)
+fn display_name(cx: &Context<'_>, pod: &Pod) -> String {
+    let names = cx.names(&pod.reference());
+    let owner_name = names.get("vm").or_else(|| names.get("workload"));
+    owner_name.map_or_else(|| pod.meta.name().to_string(), String::clone)
 }
 
 /// Whether a pod can move to another node. Per-node pods and non-migratable VMs cannot.
-fn is_movable(cx: &Context<'_>, one: &Pod) -> bool {
-    let vm = cx.inventory().machine_of(one);
-    !one.stays_with_node() && vm.is_none_or(|vmi| vmi.immobile().is_empty())
+fn is_movable(cx: &Context<'_>, pod: &Pod) -> bool {
+    let vm = cx.inventory().machine_of(pod);
+    !pod.stays_with_node() && vm.is_none_or(|vmi| vmi.immobile().is_empty())
 }
 
 /// Names of a few pods whose removal brings the node below its threshold.
 fn pods_to_move(
     cx: &Context<'_>,
     pods: &[Arc<Pod>],
-    load: &Blade,
+    load: &NodeCapacity,
     threshold: f64,
 ) -> Option<String> {
     let mut rest = (load.cpu.requested, load.memory.requested);
     let mut names: Vec<String> = Vec::new();
-    for one in pods
+    for pod in pods
         .iter()
-        .filter(|one| is_movable(cx, one))
+        .filter(|pod| is_movable(cx, pod))
         .take(MAX_NAMED)
     {
-        let requests = Asked::of(one);
+        let requests = RequestTotals::of(pod);
         rest = (rest.0.minus(requests.cpu), rest.1.minus(requests.memory));
-        names.push(display_name(cx, one));
+        names.push(display_name(cx, pod));
         let shares = [
             rest.0.share_of(load.cpu.allocatable),
             rest.1.share_of(load.memory.allocatable),

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// A reference to a Secret or ConfigMap: its kind, name, key (may be empty) and path in the pod.
-struct Wanted {
+struct ConfigRef {
     kind: Kind,
     name: String,
     key: String,
@@ -25,46 +25,46 @@ struct Wanted {
 
 /// Follows the Secrets and ConfigMaps that the findings report as missing, and looks for missing
 /// ones that no event has reported yet.
-pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
     let missing: Vec<(Kind, String)> = cx
         .findings
         .iter()
-        .filter_map(|found| match &*found.cause {
-            "missing-secret" => Some((Kind::Secret, found.facts.get("secret")?.clone())),
-            "missing-configmap" => Some((Kind::ConfigMap, found.facts.get("configmap")?.clone())),
+        .filter_map(|finding| match &*finding.cause {
+            "missing-secret" => Some((Kind::Secret, finding.facts.get("secret")?.clone())),
+            "missing-configmap" => Some((Kind::ConfigMap, finding.facts.get("configmap")?.clone())),
             _ => None,
         })
         .collect();
     for (kind, name) in &missing {
-        maker(cx, one, *kind, name);
+        secret_producer(cx, pod, *kind, name);
     }
-    if cx.knows(0.8) || !missing.is_empty() {
+    if cx.has_root_cause(0.8) || !missing.is_empty() {
         return;
     }
-    for wanted in wanted(one) {
-        lookup(cx, one, &wanted);
+    for config_ref in config_refs(pod) {
+        lookup(cx, pod, &config_ref);
     }
 }
 
 /// Examines whatever should have created a Secret. A failed ExternalSecret, SealedSecret or
 /// Certificate is the deeper cause.
-fn maker(cx: &mut Context<'_>, one: &Pod, kind: Kind, name: &str) {
+fn secret_producer(cx: &mut Context<'_>, pod: &Pod, kind: Kind, name: &str) {
     if kind != Kind::Secret {
         return;
     }
-    if let Some(told) = controller_logs::forbidden(cx, one.meta.namespace(), "secrets") {
+    if let Some(forbidden) = controller_logs::forbidden(cx, pod.meta.namespace(), "secrets") {
         let before = cx.findings.len();
-        cx.match_runbooks(&told);
+        cx.match_runbooks(&forbidden);
         cx.demote_if_deeper("missing-secret", before);
     }
     let before = cx.findings.len();
-    for object in named_alike(cx, one.meta.namespace(), name) {
-        controller_logs::operator_of(cx, &object);
+    for object in same_name_objects(cx, pod.meta.namespace(), name) {
+        controller_logs::match_operator_errors(cx, &object);
     }
     cx.demote_if_deeper("missing-secret", before);
-    for maker in ["ExternalSecret", "SealedSecret", "Certificate"] {
-        let found = cx.inventory().custom(maker).and_then(|table| {
-            table.in_namespace(&one.meta.key.namespace).find(|object| {
+    for producer_kind in ["ExternalSecret", "SealedSecret", "Certificate"] {
+        let found = cx.inventory().custom(producer_kind).and_then(|table| {
+            table.in_namespace(&pod.meta.key.namespace).find(|object| {
                 let target = object
                     .text("spec.target.name")
                     .or_else(|| object.text("spec.template.metadata.name"))
@@ -76,22 +76,25 @@ fn maker(cx: &mut Context<'_>, one: &Pod, kind: Kind, name: &str) {
             let reference = object.reference();
             let mut broken = false;
             if cx.has_seen(&reference) {
-                broken = cx.findings.iter().any(|found| found.object == reference);
+                broken = cx
+                    .findings
+                    .iter()
+                    .any(|finding| finding.object == reference);
             } else {
                 cx.descend(&reference, |cx| {
                     broken = custom_resource::examine(cx, &object)
                 });
             }
             // If its producer is failing, the missing Secret is only a symptom.
-            for found in cx.findings.iter_mut().filter(|found| {
+            for finding in cx.findings.iter_mut().filter(|finding| {
                 broken
-                    && &*found.cause == "missing-secret"
-                    && found
+                    && &*finding.cause == "missing-secret"
+                    && finding
                         .facts
                         .get("secret")
                         .is_some_and(|secret| secret == name)
             }) {
-                found.symptom = true;
+                finding.symptom = true;
             }
         }
     }
@@ -99,7 +102,7 @@ fn maker(cx: &mut Context<'_>, one: &Pod, kind: Kind, name: &str) {
 
 /// Returns objects of other kinds that have the Secret's name. Usually an operator creates the
 /// Secret from such an object.
-fn named_alike(cx: &Context<'_>, namespace: &str, name: &str) -> Vec<Arc<Custom>> {
+fn same_name_objects(cx: &Context<'_>, namespace: &str, name: &str) -> Vec<Arc<Custom>> {
     let tables = cx.inventory().customs.values();
     tables
         .filter_map(|table| table.find(namespace, name))
@@ -109,63 +112,63 @@ fn named_alike(cx: &Context<'_>, namespace: &str, name: &str) -> Vec<Arc<Custom>
 
 /// Looks up a reference that no event has reported. It can be called missing only if its kind was
 /// read.
-fn lookup(cx: &mut Context<'_>, one: &Pod, wanted: &Wanted) {
+fn lookup(cx: &mut Context<'_>, pod: &Pod, config_ref: &ConfigRef) {
     let inventory = cx.inventory();
     let key = Key {
-        namespace: one.meta.key.namespace.clone(),
-        name: wanted.name.as_str().into(),
+        namespace: pod.meta.key.namespace.clone(),
+        name: config_ref.name.as_str().into(),
     };
-    let (table, cause, word) = match wanted.kind {
+    let (table, cause, fact) = match config_ref.kind {
         Kind::Secret => (&inventory.secrets, "missing-secret", "secret"),
         _ => (&inventory.config_maps, "missing-configmap", "configmap"),
     };
-    if table.is_empty() || !cx.readable(wanted.kind) {
+    if table.is_empty() || !cx.readable(config_ref.kind) {
         return;
     }
-    let object = one.reference();
-    let missing = if wanted.key.is_empty() {
-        &wanted.name
+    let object = pod.reference();
+    let missing = if config_ref.key.is_empty() {
+        &config_ref.name
     } else {
-        &wanted.key
+        &config_ref.key
     };
-    let proof = vec![field(&object, &wanted.path, &**missing)];
+    let evidence = vec![field(&object, &config_ref.path, &**missing)];
     match table.get(&key) {
-        None => cx.report(cause, &object, 0.55, proof, &[(word, &wanted.name)]),
-        Some(held) if lacks(held, &wanted.key) => {
+        None => cx.report(cause, &object, 0.55, evidence, &[(fact, &config_ref.name)]),
+        Some(existing) if lacks(existing, &config_ref.key) => {
             cx.report(
                 "missing-config-key",
                 &object,
                 0.6,
-                proof,
-                &[("key", &wanted.key), ("in", &wanted.name)],
+                evidence,
+                &[("key", &config_ref.key), ("in", &config_ref.name)],
             );
         }
         Some(_) => {}
     }
 }
 
-fn lacks(held: &ConfigObject, key: &str) -> bool {
+fn lacks(object: &ConfigObject, key: &str) -> bool {
     !key.is_empty()
-        && held
+        && object
             .keys
             .as_ref()
-            .is_some_and(|keys| !keys.iter().any(|one| **one == *key))
+            .is_some_and(|keys| !keys.iter().any(|existing| **existing == *key))
 }
 
-fn wanted(one: &Pod) -> Vec<Wanted> {
+fn config_refs(pod: &Pod) -> Vec<ConfigRef> {
     let mut out = Vec::new();
     let mut add = |kind, name: &str, key: &str, path: String| {
-        out.push(Wanted {
+        out.push(ConfigRef {
             kind,
             name: name.into(),
             key: key.into(),
             path,
         });
     };
-    for container in one.spec.all_containers() {
-        let at = format!("spec.containers[{}]", container.name);
+    for container in pod.spec.all_containers() {
+        let container_path = format!("spec.containers[{}]", container.name);
         for variable in &container.env {
-            let path = format!("{at}.env[{}].valueFrom", variable.name);
+            let path = format!("{container_path}.env[{}].valueFrom", variable.name);
             match &variable.value {
                 EnvValue::Secret(name, key, false) => add(Kind::Secret, name, key, path),
                 EnvValue::ConfigMap(name, key, false) => add(Kind::ConfigMap, name, key, path),
@@ -175,18 +178,21 @@ fn wanted(one: &Pod) -> Vec<Wanted> {
         for source in &container.env_from {
             match source {
                 EnvFrom::Secret(name, false) => {
-                    add(Kind::Secret, name, "", format!("{at}.envFrom"))
+                    add(Kind::Secret, name, "", format!("{container_path}.envFrom"))
                 }
-                EnvFrom::ConfigMap(name, false) => {
-                    add(Kind::ConfigMap, name, "", format!("{at}.envFrom"))
-                }
+                EnvFrom::ConfigMap(name, false) => add(
+                    Kind::ConfigMap,
+                    name,
+                    "",
+                    format!("{container_path}.envFrom"),
+                ),
                 _ => {}
             }
         }
     }
-    for volume in &one.spec.volumes {
+    for volume in &pod.spec.volumes {
         let path = format!("spec.volumes[{}]", volume.name);
-        let mut of = |kind, reference: &RefVolume| {
+        let mut add_volume = |kind, reference: &RefVolume| {
             if reference.optional
                 || matches!(
                     &*reference.name,
@@ -201,13 +207,15 @@ fn wanted(one: &Pod) -> Vec<Wanted> {
             }
         };
         match &volume.source {
-            VolumeSource::Secret(reference) => of(Kind::Secret, reference),
-            VolumeSource::ConfigMap(reference) => of(Kind::ConfigMap, reference),
+            VolumeSource::Secret(reference) => add_volume(Kind::Secret, reference),
+            VolumeSource::ConfigMap(reference) => add_volume(Kind::ConfigMap, reference),
             VolumeSource::Projected(sources) => {
                 for source in sources {
                     match source {
-                        ProjectedSource::Secret(reference) => of(Kind::Secret, reference),
-                        ProjectedSource::ConfigMap(reference) => of(Kind::ConfigMap, reference),
+                        ProjectedSource::Secret(reference) => add_volume(Kind::Secret, reference),
+                        ProjectedSource::ConfigMap(reference) => {
+                            add_volume(Kind::ConfigMap, reference)
+                        }
                     }
                 }
             }

@@ -15,7 +15,7 @@ use crate::{
 
 /// The program is assumed to have survived an error that is more than this many lines before the
 /// fatal one.
-const NEAR_THE_END: usize = 12;
+const MAX_LINES_BEFORE_FATAL: usize = 12;
 
 /// Reads the logs of a container, and requests those that are not fetched yet.
 pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, exit: Option<i32>) {
@@ -25,7 +25,7 @@ pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, ex
         .iter()
         .filter(|key| logs.at(key).is_none() && has_log(status, key.previous));
     // Request one log at a time: the other is needed only if the first has no error.
-    if log_tail::of_failure(cx, pod, status).is_none_or(|(_, digest)| digest.fatal.is_none()) {
+    if log_tail::failure_log(cx, pod, status).is_none_or(|(_, digest)| digest.fatal.is_none()) {
         let just_ended = matches!(status.state, ContainerState::Terminated(_));
         cx.wanted.extend(
             unfetched
@@ -37,7 +37,7 @@ pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, ex
     if digests.is_empty() {
         cx.unknown(
             format!("The log of {} was not checked", status.name),
-            why_none(cx, pod, status),
+            no_quote_reason(cx, pod, status),
         );
     }
     let topic = log_tail::log_topic(pod, &status.name);
@@ -53,8 +53,11 @@ pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, ex
             .chain(others)
             .filter(|entry| entry.matches || entry.is_error)
         {
-            let mut signal =
-                containers::named(Signal::entry(topic, &key, entry, exit), pod, status);
+            let mut signal = containers::with_container_facts(
+                Signal::entry(topic, &key, entry, exit),
+                pod,
+                status,
+            );
             signal.weight = weight(entry, fatal);
             if entry.matches {
                 cx.match_runbooks(&signal);
@@ -70,7 +73,9 @@ pub(crate) fn read(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, ex
 /// Follows an INFO line to a Service that is down. The state of that Service is the evidence, not the line.
 fn follow_retry(cx: &mut Context<'_>, pod: &Pod, line: &Signal) {
     let service = hostnames::service_in(cx, pod.meta.namespace(), &line.text);
-    let Some(service) = service.filter(|one| service_dependency::is_silent_to(cx, pod, one)) else {
+    let Some(service) =
+        service.filter(|service| service_dependency::is_unavailable_to(cx, pod, service))
+    else {
         return;
     };
     let signal = Signal::field(&service.reference(), "field", "endpoints", "no ready pod");
@@ -90,7 +95,7 @@ fn weight(entry: &Entry, fatal: Option<&Entry>) -> f64 {
             0.3
         }
         _ if entry.role == Role::Warning => 0.7,
-        Some(fatal) if entry.distance > fatal.distance + NEAR_THE_END => 0.6,
+        Some(fatal) if entry.distance > fatal.distance + MAX_LINES_BEFORE_FATAL => 0.6,
         Some(_) => 0.98,
         None => 1.0,
     }
@@ -106,21 +111,21 @@ const fn has_log(status: &ContainerStatus, previous: bool) -> bool {
 }
 
 /// Explains why no line of a container's log can be quoted.
-fn why_none(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> String {
+fn no_quote_reason(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> String {
     let logs = [false, true].map(|previous| {
         cx.case
             .logs
             .at(&LogKey::of(&pod.meta.key, &status.name, previous))
     });
-    let mut known = logs.into_iter().flatten();
-    match known
+    let mut fetched = logs.into_iter().flatten();
+    match fetched
         .clone()
         .find_map(Result::ok)
-        .ok_or_else(|| known.find_map(Result::err))
+        .ok_or_else(|| fetched.find_map(Result::err))
     {
         Ok(text) if text.trim().is_empty() => "its log is empty".into(),
         Ok(_) => "its log shows no error".into(),
-        Err(Some(why)) => format!("its log could not be read: {why}"),
+        Err(Some(err)) => format!("its log could not be read: {err}"),
         Err(None) if cx.is_dump() => "its log is not in the dump".into(),
         Err(None) => "its log has not been fetched".into(),
     }
@@ -133,14 +138,14 @@ pub(crate) fn add_fatal_error(
     status: &ContainerStatus,
     before: usize,
 ) {
-    let found = cx
+    let finding = cx
         .findings
         .iter()
         .skip(before)
-        .filter(|found| found.object == pod.reference());
-    let likeliest = found
+        .filter(|finding| finding.object == pod.reference());
+    let likeliest = finding
         .max_by(|a, b| a.confidence.total_cmp(&b.confidence))
-        .map(|found| found.cause.clone());
+        .map(|finding| finding.cause.clone());
     let fatal = log_tail::last_errors(cx, pod, status).into_iter().next();
     if let Some((fatal, cause)) = fatal.zip(likeliest) {
         cx.support(&cause, &[fatal.evidence()]);
@@ -158,7 +163,7 @@ pub(crate) fn unexplained(
         return;
     };
     let object = pod.reference();
-    let line = log_tail::of_failure(cx, pod, status).and_then(|(key, digest)| {
+    let line = log_tail::failure_log(cx, pod, status).and_then(|(key, digest)| {
         let last = digest.entries.last().filter(|entry| entry.distance == 0);
         let entry = digest.fatal.as_ref().or(last)?;
         Some((
@@ -175,7 +180,11 @@ pub(crate) fn unexplained(
         Some((quoted, error, previous)) => (Some(quoted), error, previous),
         None => (None, String::new(), status.restarts > 0),
     };
-    let (cause, confidence) = match pod.init_statuses.iter().any(|one| one.name == status.name) {
+    let (cause, confidence) = match pod
+        .init_statuses
+        .iter()
+        .any(|init| init.name == status.name)
+    {
         true => ("init-container-failing", 0.6),
         false if quoted.is_some() => ("app-error-unknown", 0.35),
         false => ("app-error-unknown", 0.15),
@@ -194,7 +203,7 @@ pub(crate) fn unexplained(
         ("exit", &*code.to_string()),
         ("restarts", &*restarts),
         ("error", &*error),
-        ("known", &*why_none(cx, pod, status)),
+        ("known", &*no_quote_reason(cx, pod, status)),
         ("previous", if previous { " --previous" } else { "" }),
     ];
     cx.report(cause, &object, confidence, evidence, &facts);

@@ -21,7 +21,7 @@ const CONFIG: &str = "app-config-error";
 /// Examines a failing container.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let object = pod.reference();
-    let end = log_tail::ended(status);
+    let end = log_tail::last_termination(status);
     let exit = end.map(|end| end.exit_code);
     if let ContainerState::Waiting { reason, message } = &status.state {
         let text = if message.is_empty() { reason } else { message };
@@ -29,14 +29,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
             "status.containerStatuses[{}].state.waiting.message",
             status.name
         );
-        cx.match_runbooks(&named(
+        cx.match_runbooks(&with_container_facts(
             Signal::field(&object, format!("waiting:{reason}"), &path, &**text),
             pod,
             status,
         ));
     }
     if let Some(end) = end {
-        how_it_ended(cx, pod, status, end);
+        check_termination(cx, pod, status, end);
     }
     cx.read_events("Pod", &pod.meta, |event| {
         (event.warning && !matches!(&*event.reason, "FailedScheduling" | "FailedMount"))
@@ -44,11 +44,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     });
     let before = cx.findings.len();
     container_logs::read(cx, pod, status, exit);
-    let log_told = cx
+    let log_explains = cx
         .findings
         .iter()
         .skip(before)
-        .any(|found| found.confidence >= 0.65);
+        .any(|finding| finding.confidence >= 0.65);
     container_logs::add_fatal_error(cx, pod, status, before);
     service_links::examine(cx, pod, status);
     demote_config_error(cx, before);
@@ -57,14 +57,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     upstream_error::login(cx, pod);
     upstream_error::database(cx, pod);
     full_claim(cx, pod);
-    probes::examine(cx, pod, status, log_told);
-    if !cx.blames("liveness-probe-kill") && !cx.blames("startup-probe-kill") {
+    probes::examine(cx, pod, status, log_explains);
+    if !cx.has_cause("liveness-probe-kill") && !cx.has_cause("startup-probe-kill") {
         clean_exit(cx, pod, status, end);
     }
-    let is_new = |found: &Finding| {
-        !found.symptom
-            && found.confidence >= 0.3
-            && (found.object == object || found.evidence.iter().any(|one| one.object == object))
+    let is_new = |finding: &Finding| {
+        !finding.symptom
+            && finding.confidence >= 0.3
+            && (finding.object == object
+                || finding
+                    .evidence
+                    .iter()
+                    .any(|evidence| evidence.object == object))
     };
     if !cx.findings.iter().any(is_new) {
         container_logs::unexplained(cx, pod, status, exit);
@@ -72,7 +76,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
 }
 
 /// Adds facts about the container to a signal.
-pub(crate) fn named(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Signal {
+pub(crate) fn with_container_facts(signal: Signal, pod: &Pod, status: &ContainerStatus) -> Signal {
     let limit = pod
         .spec
         .container(&status.name)
@@ -100,33 +104,33 @@ fn full_claim(cx: &mut Context<'_>, pod: &Pod) {
         return;
     };
     let claim = crate::domain::ObjectRef::new("PersistentVolumeClaim", pod.meta.namespace(), name);
-    for found in &mut cx.findings {
-        if &*found.cause == "disk-full" && found.object == object {
-            found.object = claim.clone();
+    for finding in &mut cx.findings {
+        if &*finding.cause == "disk-full" && finding.object == object {
+            finding.object = claim.clone();
         }
     }
 }
 
-fn how_it_ended(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: &Terminated) {
+fn check_termination(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: &Terminated) {
     let object = pod.reference();
-    let place = if matches!(status.state, ContainerState::Terminated(_)) {
+    let state_field = if matches!(status.state, ContainerState::Terminated(_)) {
         "state"
     } else {
         "lastState"
     };
     let path = format!(
-        "status.containerStatuses[{}].{place}.terminated",
+        "status.containerStatuses[{}].{state_field}.terminated",
         status.name
     );
     let importer = log_tail::log_topic(pod, &status.name) == "log:importer";
-    let word = if importer { "importer-ended" } else { "ended" };
-    let topic = format!("{word}:{}", end.reason);
+    let prefix = if importer { "importer-ended" } else { "ended" };
+    let topic = format!("{prefix}:{}", end.reason);
     let text = if end.message.is_empty() {
         format!("{} (exit code {})", end.reason, end.exit_code)
     } else {
         end.message.to_string()
     };
-    cx.match_runbooks(&named(
+    cx.match_runbooks(&with_container_facts(
         Signal::field(&object, topic, &path, text).with_exit(end.exit_code),
         pod,
         status,
@@ -149,7 +153,10 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Op
     let Some(end) = end.filter(|end| end.exit_code == 0) else {
         return;
     };
-    let init = pod.init_statuses.iter().any(|one| one.name == status.name);
+    let init = pod
+        .init_statuses
+        .iter()
+        .any(|init| init.name == status.name);
     if init || &*pod.spec.restart_policy != "Always" || status.restarts == 0 {
         return;
     }
@@ -169,14 +176,14 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Op
     let probed = pod
         .spec
         .container(&status.name)
-        .is_some_and(|one| one.liveness.is_some() || one.startup.is_some());
-    let blind = probed && cx.events("Pod", pod).is_empty();
+        .is_some_and(|container| container.liveness.is_some() || container.startup.is_some());
+    let lacks_events = probed && cx.events("Pod", pod).is_empty();
     // Some programs log an error and exit with 0 anyway.
-    let doubtful = blind || cx.knows(0.8);
+    let uncertain = lacks_events || cx.has_root_cause(0.8);
     cx.report(
         "process-exits-cleanly",
         &object,
-        if doubtful { 0.7 } else { 0.85 },
+        if uncertain { 0.7 } else { 0.85 },
         evidence,
         &[("container", &status.name)],
     );
@@ -186,15 +193,18 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: Op
 /// and report any error at that stage as a configuration error.
 fn demote_config_error(cx: &mut Context<'_>, before: usize) {
     let of_log = &mut cx.findings[before..];
-    let surest = of_log
+    let max_confidence = of_log
         .iter()
-        .filter(|found| !found.symptom && &*found.cause != CONFIG)
-        .map(|found| found.confidence)
+        .filter(|finding| !finding.symptom && &*finding.cause != CONFIG)
+        .map(|finding| finding.confidence)
         .fold(0.0, f64::max);
-    if surest < 0.8 {
+    if max_confidence < 0.8 {
         return;
     }
-    for found in of_log.iter_mut().filter(|found| &*found.cause == CONFIG) {
-        found.confidence = found.confidence.min(surest - 0.1);
+    for finding in of_log
+        .iter_mut()
+        .filter(|finding| &*finding.cause == CONFIG)
+    {
+        finding.confidence = finding.confidence.min(max_confidence - 0.1);
     }
 }

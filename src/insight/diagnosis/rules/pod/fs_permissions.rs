@@ -34,85 +34,94 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
         return;
     };
     let storage = storage_paths(pod, container);
-    let place = pod.reference();
-    let (refused, others): (Vec<Finding>, Vec<Finding>) = std::mem::take(&mut cx.findings)
+    let object = pod.reference();
+    let (denied, others): (Vec<Finding>, Vec<Finding>) = std::mem::take(&mut cx.findings)
         .into_iter()
-        .partition(|found| {
-            let own = found
+        .partition(|finding| {
+            let own = finding
                 .facts
                 .get("container")
                 .is_none_or(|name| *name == *status.name);
-            found.object == place && own && matches!(&*found.cause, IMAGE | VOLUME)
+            finding.object == object && own && matches!(&*finding.cause, IMAGE | VOLUME)
         });
     cx.findings = others;
-    if !refused.is_empty() {
-        lock_is_refused(cx, &place);
+    if !denied.is_empty() {
+        demote_lock_conflict(cx, &object);
     }
-    for mut found in refused {
-        let cause = whose(&found, container, &storage);
-        if *found.cause != *cause {
-            found.cause = cause.into();
-            found.runbook = cause.into();
+    for mut finding in denied {
+        let cause = denied_write_cause(&finding, container, &storage);
+        if *finding.cause != *cause {
+            finding.cause = cause.into();
+            finding.runbook = cause.into();
         }
-        cx.add(found);
+        cx.add(finding);
     }
-    who_wrote(cx, pod, container, &place);
+    add_security_context(cx, pod, container, &object);
 }
 
 /// Lowers the confidence of a lock conflict: a lock file that cannot be written is not held by
 /// another process.
-fn lock_is_refused(cx: &mut Context<'_>, place: &ObjectRef) {
+fn demote_lock_conflict(cx: &mut Context<'_>, object: &ObjectRef) {
     let locks = cx.findings.iter_mut();
-    for found in locks.filter(|found| &*found.cause == LOCK && found.object == *place) {
-        found.confidence = found.confidence.min(0.6);
+    for finding in locks.filter(|finding| &*finding.cause == LOCK && finding.object == *object) {
+        finding.confidence = finding.confidence.min(0.6);
     }
 }
 
 /// Returns the cause of a denied write: the volume, the image or a read-only root file system.
-fn whose(found: &Finding, container: &Container, storage: &[&str]) -> &'static str {
-    let paths: Vec<&str> = found.evidence.iter().flat_map(paths_in).collect();
-    let on_storage = |path: &&str| storage.iter().any(|mount| lies_under(path, mount));
+fn denied_write_cause(finding: &Finding, container: &Container, storage: &[&str]) -> &'static str {
+    let paths: Vec<&str> = finding.evidence.iter().flat_map(paths_in).collect();
+    let on_storage = |path: &&str| storage.iter().any(|mount| is_under(path, mount));
     if paths.iter().any(on_storage) {
         return VOLUME;
     }
-    let said = |one: &Evidence| REFUSED.as_ref().is_some_and(|re| re.is_match(&one.quote));
-    if container.security.read_only_root == Some(true) && !found.evidence.iter().any(said) {
+    let is_denied = |evidence: &Evidence| {
+        REFUSED
+            .as_ref()
+            .is_some_and(|re| re.is_match(&evidence.quote))
+    };
+    if container.security.read_only_root == Some(true) && !finding.evidence.iter().any(is_denied) {
         return READ_ONLY;
     }
     // A socket whose path is not logged is in /run.
-    let socket = |one: &Evidence| one.quote.contains("unix socket");
-    if !paths.is_empty() || storage.is_empty() || found.evidence.iter().any(socket) {
+    let socket = |evidence: &Evidence| evidence.quote.contains("unix socket");
+    if !paths.is_empty() || storage.is_empty() || finding.evidence.iter().any(socket) {
         return IMAGE;
     }
     VOLUME
 }
 
 /// Returns the paths in a log line.
-fn paths_in(one: &Evidence) -> Vec<&str> {
+fn paths_in(evidence: &Evidence) -> Vec<&str> {
     let Some(regex) = PATHS.as_ref() else {
         return Vec::new();
     };
-    let found = regex.captures_iter(&one.quote);
+    let found = regex.captures_iter(&evidence.quote);
     found
         .filter_map(|path| Some(path.get(1)?.as_str()))
         .collect()
 }
 
 /// Adds the user and groups that the container runs as to the evidence.
-fn who_wrote(cx: &mut Context<'_>, pod: &Pod, container: &Container, place: &ObjectRef) {
+fn add_security_context(
+    cx: &mut Context<'_>,
+    pod: &Pod,
+    container: &Container,
+    object: &ObjectRef,
+) {
     let (own, of_pod) = (&container.security, &pod.spec.security);
     let ids = [
         ("runAsUser", own.run_as_user.or(of_pod.run_as_user)),
         ("runAsGroup", own.run_as_group.or(of_pod.run_as_group)),
         ("fsGroup", of_pod.fs_group),
     ];
-    let told: Vec<String> = ids
+    let settings: Vec<String> = ids
         .iter()
         .filter_map(|(name, id)| Some(format!("{name} {}", (*id)?)))
         .collect();
-    if !told.is_empty() {
-        let proof = field(place, "spec.securityContext", told.join(", "));
-        cx.support(VOLUME, &[proof]);
+    if !settings.is_empty() {
+        let evidence = field(object, "spec.securityContext", settings.join(", "));
+        cx.support(VOLUME, &[evidence]);
     }
 }
 
@@ -138,7 +147,7 @@ fn storage_paths<'p>(pod: &'p Pod, container: &'p Container) -> Vec<&'p str> {
         .collect()
 }
 
-fn lies_under(path: &str, mount: &str) -> bool {
+fn is_under(path: &str, mount: &str) -> bool {
     let mount = mount.trim_end_matches('/');
     !mount.is_empty()
         && path
@@ -148,13 +157,13 @@ fn lies_under(path: &str, mount: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::lies_under;
+    use super::is_under;
 
     #[test]
-    fn a_path_lies_under_a_mount_by_whole_names() {
-        assert!(lies_under("/data/db", "/data/"));
-        assert!(lies_under("/data", "/data"));
-        assert!(!lies_under("/database", "/data"));
-        assert!(!lies_under("/etc", "/"));
+    fn is_under_compares_whole_path_components() {
+        assert!(is_under("/data/db", "/data/"));
+        assert!(is_under("/data", "/data"));
+        assert!(!is_under("/database", "/data"));
+        assert!(!is_under("/etc", "/"));
     }
 }

@@ -17,47 +17,47 @@ const UNREADY: &str = "app-not-ready";
 /// The default cause for a failing init container.
 const FAILING_INIT: &str = "init-container-failing";
 /// Minimum length of a name part to match on. Shorter ones occur in too many names.
-const SHORTEST: usize = 6;
+const MIN_WORD_LEN: usize = 6;
 
 /// Examines all three kinds of dependency.
-pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
     let before = cx.findings.len();
-    unscheduled_peers(cx, one);
-    silent_services(cx, one);
-    preparing_jobs(cx, one);
+    unscheduled_peers(cx, pod);
+    services_without_ready_pods(cx, pod);
+    awaited_jobs(cx, pod);
     for shallow in [UNREADY, FAILING_INIT] {
         cx.demote_if_deeper(shallow, before);
     }
 }
 
 /// Examines unscheduled StatefulSet peers, which the pod may be waiting for.
-fn unscheduled_peers(cx: &mut Context<'_>, one: &Pod) {
-    let owner = one.meta.controller();
+fn unscheduled_peers(cx: &mut Context<'_>, pod: &Pod) {
+    let owner = pod.meta.controller();
     let Some(owner) = owner.filter(|owner| &*owner.kind == "StatefulSet") else {
         return;
     };
     let members = cx.inventory().pods_owned_by(&owner.uid);
     let unscheduled: Vec<_> = members
-        .filter(|one| stage(cx, one) == Stage::Unscheduled)
+        .filter(|member| stage(cx, member) == Stage::Unscheduled)
         .take(2)
         .cloned()
         .collect();
-    for one in unscheduled {
-        cx.descend(&one.reference(), |cx| scheduling::examine(cx, &one));
+    for peer in unscheduled {
+        cx.descend(&peer.reference(), |cx| scheduling::examine(cx, &peer));
     }
 }
 
 /// Examines the Services in the pod's settings that have no ready pods.
-fn silent_services(cx: &mut Context<'_>, one: &Pod) {
-    let running = stage(cx, one) == Stage::Running;
-    let ready = one.conditions.as_slice().condition("Ready");
+fn services_without_ready_pods(cx: &mut Context<'_>, pod: &Pod) {
+    let running = stage(cx, pod) == Stage::Running;
+    let ready = pod.conditions.as_slice().condition("Ready");
     let Some(ready) = ready.filter(|_| running) else {
         return;
     };
     let path = "status.conditions[Ready]";
-    let signal = Signal::field(&one.reference(), "condition:Ready", path, &*ready.message);
-    for service in service_dependency::silent_by_name(cx, one) {
-        service_dependency::service_down(cx, one, &signal, &service);
+    let signal = Signal::field(&pod.reference(), "condition:Ready", path, &*ready.message);
+    for service in service_dependency::named_unavailable_services(cx, pod) {
+        service_dependency::service_down(cx, pod, &signal, &service);
         // Nothing confirms that this is the Service the pod is waiting for.
         cx.cap_confidence("dependency-refused", 0.7);
     }
@@ -65,17 +65,17 @@ fn silent_services(cx: &mut Context<'_>, one: &Pod) {
 
 /// Examines the Jobs that the pod may be waiting for. An init container that waits for a Job
 /// usually has a similar name, and a program that lacks its schema mentions a migration.
-fn preparing_jobs(cx: &mut Context<'_>, one: &Pod) {
-    let waits = one.init_statuses.iter().filter(|status| !status.ready);
-    let mut words: Vec<String> = waits
+fn awaited_jobs(cx: &mut Context<'_>, pod: &Pod) {
+    let waiting = pod.init_statuses.iter().filter(|status| !status.ready);
+    let mut words: Vec<String> = waiting
         .flat_map(|status| status.name.split('-').map(str::to_owned))
-        .filter(|word| word.len() >= SHORTEST)
+        .filter(|word| word.len() >= MIN_WORD_LEN)
         .collect();
-    let mut logs = cx.case.logs.of_pod(one.meta.namespace(), one.meta.name());
+    let mut logs = cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name());
     if logs.any(|(_, text)| log_tail::tail(text).any(|line| line.contains("migration"))) {
         words.push("migrat".into());
     }
-    let jobs = cx.inventory().jobs.in_namespace(one.meta.namespace());
+    let jobs = cx.inventory().jobs.in_namespace(pod.meta.namespace());
     let named = |name: &str| {
         words
             .iter()

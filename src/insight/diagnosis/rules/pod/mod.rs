@@ -32,16 +32,16 @@ use crate::{
 };
 
 /// Seconds after which a starting pod with no findings and no warnings counts as failing.
-const SILENT: i64 = 600;
+const START_GRACE: i64 = 600;
 
 /// Examines a pod. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let stage = stage(cx, pod);
     let state = match stage {
-        Stage::Well if pod.is_finished() => "has ended",
-        Stage::Well if pod.meta.deleting.is_some() => "is being deleted",
-        Stage::Well => "is running and ready",
-        Stage::Young => "is still starting",
+        Stage::Healthy if pod.is_finished() => "has ended",
+        Stage::Healthy if pod.meta.deleting.is_some() => "is being deleted",
+        Stage::Healthy => "is running and ready",
+        Stage::WithinGrace => "is still starting",
         Stage::Unscheduled => "is not scheduled",
         Stage::Starting => "does not start",
         Stage::Running if workloads::is_ready(pod) => "keeps being restarted",
@@ -51,12 +51,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     };
     cx.check(
         format!("Pod {} {state}", pod.meta.key),
-        stage == Stage::Well,
+        stage == Stage::Healthy,
         pod.status_word(),
     );
     let before = cx.findings.len();
     match stage {
-        Stage::Well | Stage::Young => return false,
+        Stage::Healthy | Stage::WithinGrace => return false,
         Stage::Unscheduled => {
             cx.depends_on_cluster();
             scheduling::examine(cx, pod);
@@ -70,24 +70,24 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     if stage == Stage::Starting && cx.findings.len() == before {
         fallback::pod(cx, pod);
     }
-    let silent = stage == Stage::Starting
+    let unexplained = stage == Stage::Starting
         && cx.findings.len() == before
         && !cx
             .inventory()
             .events_about("Pod", &pod.meta)
             .iter()
             .any(|event| event.warning);
-    !silent
+    !unexplained
         || pod
             .meta
             .created
             .time()
-            .is_none_or(|made| cx.age(made) > SILENT)
+            .is_none_or(|created| cx.age(created) > START_GRACE)
 }
 
 /// Examines the scheduling of a pod that has no node yet and is too new to count as failing.
 pub(crate) fn waits_for(cx: &mut Context<'_>, pod: &Pod) {
-    if stage(cx, pod) == Stage::Young && pod.node.is_none() {
+    if stage(cx, pod) == Stage::WithinGrace && pod.node.is_none() {
         scheduling::examine(cx, pod);
     }
 }
@@ -117,7 +117,7 @@ fn starting(cx: &mut Context<'_>, pod: &Pod) {
         event.warning && &*event.reason != "FailedScheduling"
     });
     initializing(cx, pod);
-    if cx.blames("init-container-failing") {
+    if cx.has_cause("init-container-failing") {
         implicit_dependency::examine(cx, pod);
     }
     config_refs::examine(cx, pod);
@@ -142,20 +142,20 @@ fn initializing(cx: &mut Context<'_>, pod: &Pod) {
 fn running(cx: &mut Context<'_>, pod: &Pod) {
     node::under(cx, pod);
     for status in pod.all_statuses() {
-        let ended_well = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0)
+        let succeeded = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0)
             && !is_main(pod, &status.name);
         let crashed = flaps(cx, pod, status);
-        if !ended_well && (!status.ready || crashed) {
+        if !succeeded && (!status.ready || crashed) {
             containers::examine(cx, pod, status);
         }
     }
     config_refs::examine(cx, pod);
-    if !cx.findings.iter().any(|found| {
-        found.confirmed && found.confidence >= 0.9 && found.cause != "service-not-found"
+    if !cx.findings.iter().any(|finding| {
+        finding.confirmed && finding.confidence >= 0.9 && finding.cause != "service-not-found"
     }) {
         client::examine(cx, pod);
     }
-    if !cx.knows(0.5) {
+    if !cx.has_root_cause(0.5) {
         implicit_dependency::examine(cx, pod);
     }
 }
@@ -190,14 +190,19 @@ fn stuck(cx: &mut Context<'_>, pod: &Pod) {
     node::under(cx, pod);
     cx.read_events("Pod", &pod.meta, |event| event.warning);
     if !pod.meta.finalizers.is_empty() {
-        let list: Vec<&str> = pod.meta.finalizers.iter().map(|one| &**one).collect();
-        let list = list.join(", ");
+        let finalizers: Vec<&str> = pod
+            .meta
+            .finalizers
+            .iter()
+            .map(|finalizer| &**finalizer)
+            .collect();
+        let finalizers = finalizers.join(", ");
         cx.report(
             "finalizer-stuck",
             &object,
             0.7,
-            vec![field(&object, "metadata.finalizers", list.clone())],
-            &[("finalizer", &list)],
+            vec![field(&object, "metadata.finalizers", finalizers.clone())],
+            &[("finalizer", &finalizers)],
         );
     }
 }

@@ -38,7 +38,7 @@ const WRONG_PROTOCOL: [&str; 9] = [
 const ISTIO_PROBES: i32 = 15020;
 
 /// A probe of a container and the events of its failures.
-struct Failing<'a> {
+struct FailingProbe<'a> {
     /// `liveness`, `readiness` or `startup`.
     name: &'static str,
     container: &'a Container,
@@ -50,7 +50,7 @@ struct Failing<'a> {
 }
 
 /// A probe misconfiguration, with its evidence and facts. `kind` is the suffix of the runbook id.
-struct Mistake {
+struct ProbeMisconfiguration {
     kind: &'static str,
     confidence: f64,
     evidence: Vec<Evidence>,
@@ -62,7 +62,7 @@ fn failing<'a>(
     pod: &'a Pod,
     status: &ContainerStatus,
     name: &'static str,
-) -> Option<Failing<'a>> {
+) -> Option<FailingProbe<'a>> {
     let container = pod.spec.container(&status.name)?;
     let events = cx.inventory().events_about("Pod", &pod.meta);
     let is_own = |event: &Event| {
@@ -95,7 +95,7 @@ fn failing<'a>(
         .map(|(_, probe)| probe);
     // An event without a field path may be about the probe of another container.
     let is_others = probe.is_none() && pod.spec.containers.len() > 1;
-    (unhealthy.or(killed).is_some() && !is_others).then(|| Failing {
+    (unhealthy.or(killed).is_some() && !is_others).then(|| FailingProbe {
         name,
         container,
         probe,
@@ -105,33 +105,34 @@ fn failing<'a>(
     })
 }
 
-fn has_any(event: &Event, words: &[&str]) -> bool {
-    words.iter().any(|word| event.message.contains(word))
+fn has_any(event: &Event, phrases: &[&str]) -> bool {
+    phrases.iter().any(|word| event.message.contains(word))
 }
 
 /// Whether a probe failed recently in a way that waiting will not fix, or has just caused its
 /// container to be killed.
-pub(crate) fn fail_for_good(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
+pub(crate) fn fail_permanently(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
     let names = ["liveness", "startup", "readiness"].into_iter();
-    let open = names.filter(|name| *name == "liveness" || !status.ready);
-    open.filter_map(|name| failing(cx, pod, status, name))
-        .any(|one| {
+    let relevant = names.filter(|name| *name == "liveness" || !status.ready);
+    relevant
+        .filter_map(|name| failing(cx, pod, status, name))
+        .any(|failure| {
             let within = |event: Option<&Event>, seconds: i64| {
                 event
                     .and_then(|event| event.last)
                     .is_some_and(|at| cx.age(at) < seconds)
             };
-            let kills = one.name != "readiness"
+            let kills = failure.name != "readiness"
                 && status.restarts > 0
-                && (one.killed.is_some()
-                    || one
+                && (failure.killed.is_some()
+                    || failure
                         .probe
-                        .is_some_and(|probe| one.count >= probe.failures.max(2)));
-            let lately = within(one.unhealthy, 120) || within(one.killed, 120);
-            lately
+                        .is_some_and(|probe| failure.count >= probe.failures.max(2)));
+            let recently = within(failure.unhealthy, 120) || within(failure.killed, 120);
+            recently
                 && (kills
-                    || one.count >= 2
-                        && mistake(cx, pod, status, &one)
+                    || failure.count >= 2
+                        && misconfiguration(cx, pod, status, &failure)
                             .is_some_and(|found| found.confidence >= 0.9))
         })
 }
@@ -144,21 +145,22 @@ pub(crate) fn examine(
     status: &ContainerStatus,
     log_explains: bool,
 ) {
-    let end = log_tail::ended(status);
+    let end = log_tail::last_termination(status);
     if end.is_some_and(|end| end.reason == "OOMKilled") {
         return;
     }
     for name in ["liveness", "startup", "readiness"] {
-        let Some(one) = failing(cx, pod, status, name) else {
+        let Some(failure) = failing(cx, pod, status, name) else {
             continue;
         };
         let running = matches!(status.state, ContainerState::Running(_));
-        let mistake = mistake(cx, pod, status, &one);
+        let mistake = misconfiguration(cx, pod, status, &failure);
         let is_definite = mistake
             .as_ref()
             .is_some_and(|found| found.confidence >= 0.9);
         if name == "readiness"
-            && (status.ready || !is_definite && (!running || end.is_some() && cx.knows(0.5)))
+            && (status.ready
+                || !is_definite && (!running || end.is_some() && cx.has_root_cause(0.5)))
             || name != "readiness" && end.is_none() && !is_definite
         {
             continue;
@@ -167,7 +169,7 @@ pub(crate) fn examine(
         // handles it.
         let by_signal = end.is_some_and(|end| matches!(end.exit_code, 0 | 137 | 143));
         // A container that crashes on its own also fails its probes in the process.
-        let by_events = match (name, one.killed.is_some(), by_signal, log_explains) {
+        let by_events = match (name, failure.killed.is_some(), by_signal, log_explains) {
             ("readiness", ..) => 0.4,
             (_, true, true, _) => 0.88,
             (_, true, false, false) | (_, false, true, false) => 0.8,
@@ -175,26 +177,29 @@ pub(crate) fn examine(
             _ => 0.35,
         };
         let object = pod.reference();
-        let written = one.probe.map(in_words).unwrap_or_default();
-        let mut evidence: Vec<Evidence> = one
+        let description = failure.probe.map(describe_probe).unwrap_or_default();
+        let mut evidence: Vec<Evidence> = failure
             .unhealthy
             .iter()
-            .chain(&one.killed)
+            .chain(&failure.killed)
             .map(|event| Signal::event(event).evidence())
             .collect();
-        evidence.extend(one.probe.map(|_| {
+        evidence.extend(failure.probe.map(|_| {
             field(
                 &object,
                 &format!("spec.containers[{}].{name}Probe", status.name),
-                written.clone(),
+                description.clone(),
             )
         }));
-        let message = one.unhealthy.map_or("", |event| &event.message);
+        let message = failure.unhealthy.map_or("", |event| &event.message);
         cx.fail(
             format!("The {name} probe of {} fails", status.name),
             message,
         );
-        let port = one.probe.and_then(ports::written).unwrap_or_default();
+        let port = failure
+            .probe
+            .and_then(ports::probe_port)
+            .unwrap_or_default();
         let mistake = mistake.filter(|found| {
             found.confidence >= 0.9 || !log_explains && (name == "readiness" || by_events >= 0.6)
         });
@@ -214,7 +219,7 @@ pub(crate) fn examine(
         };
         let facts = [
             ("container", &*status.name),
-            ("probe", &*written),
+            ("probe", &*description),
             ("port", &*port),
             ("actual", &*actual),
         ];
@@ -222,22 +227,22 @@ pub(crate) fn examine(
     }
 }
 
-fn mistake(
+fn misconfiguration(
     cx: &Context<'_>,
     pod: &Pod,
     status: &ContainerStatus,
-    one: &Failing<'_>,
-) -> Option<Mistake> {
-    let (probe, event) = one.probe.zip(one.unhealthy)?;
+    failure: &FailingProbe<'_>,
+) -> Option<ProbeMisconfiguration> {
+    let (probe, event) = failure.probe.zip(failure.unhealthy)?;
     let plain = |kind, confidence, actual: &str| {
-        Some(Mistake {
+        Some(ProbeMisconfiguration {
             kind,
             confidence,
             evidence: Vec::new(),
             actual: actual.into(),
         })
     };
-    let port = ports::of_probe(one.container, probe);
+    let port = ports::probe_port_number(failure.container, probe);
     if has_any(event, &WRONG_PROTOCOL) {
         return plain("protocol", 0.95, "");
     }
@@ -247,7 +252,7 @@ fn mistake(
     {
         return plain(
             "path",
-            if code == "404" && one.count >= probe.failures {
+            if code == "404" && failure.count >= probe.failures {
                 0.9
             } else {
                 0.8
@@ -258,9 +263,9 @@ fn mistake(
     let unreachable = has_any(event, &NOT_LISTENING) || event.message.contains("strconv.Atoi");
     if unreachable
         && port != Some(ISTIO_PROBES)
-        && ports::written(probe).is_some()
+        && ports::probe_port(probe).is_some()
         && (port.is_some() || event.message.contains("strconv.Atoi"))
-        && let Some(found) = wrong_port(cx, pod, status, one, port)
+        && let Some(found) = wrong_port(cx, pod, status, failure, port)
     {
         return Some(found);
     }
@@ -268,7 +273,7 @@ fn mistake(
     // wrong protocol.
     let hangs_up = event.message.ends_with("EOF") || event.message.contains("connection reset");
     let differs = |other: &HealthProbe| {
-        ports::of_probe(one.container, other) == port
+        ports::probe_port_number(failure.container, other) == port
             && match (&probe.action, &other.action) {
                 (ProbeAction::Http(..), ProbeAction::Grpc(_))
                 | (ProbeAction::Grpc(_), ProbeAction::Http(..)) => true,
@@ -276,13 +281,15 @@ fn mistake(
                 _ => false,
             }
     };
-    if passing_probes(cx, pod, status, one).any(differs) && one.count >= probe.failures.max(3) {
+    if passing_probes(cx, pod, status, failure).any(differs)
+        && failure.count >= probe.failures.max(3)
+    {
         return plain("protocol", 0.9, "");
     }
-    if one.name == "liveness" && unreachable {
-        return too_early(status, one, probe);
+    if failure.name == "liveness" && unreachable {
+        return too_early(status, failure, probe);
     }
-    (one.name != "startup"
+    (failure.name != "startup"
         && has_any(event, &["Client.Timeout", "timed out after"])
         && probe.timeout <= 1)
         .then(|| plain("timeout", 0.6, ""))
@@ -294,18 +301,18 @@ fn passing_probes<'a>(
     cx: &'a Context<'_>,
     pod: &'a Pod,
     status: &'a ContainerStatus,
-    one: &'a Failing<'_>,
+    failure: &'a FailingProbe<'_>,
 ) -> impl Iterator<Item = &'a HealthProbe> {
-    let others = ports::probes(one.container).filter(|(name, _)| *name != one.name);
+    let others = ports::probes(failure.container).filter(|(name, _)| *name != failure.name);
     let passes = move |name| {
         let failures = failing(cx, pod, status, name).map_or(0, |other| other.count);
         // A liveness probe that really failed would have restarted the container.
-        let survives = name == "liveness" && status.restarts == 0 && failures < one.count;
-        name == "readiness" && status.ready || survives || failures * 2 < one.count
+        let survives = name == "liveness" && status.restarts == 0 && failures < failure.count;
+        name == "readiness" && status.ready || survives || failures * 2 < failure.count
     };
     // No other probe runs until the startup probe passes.
     others
-        .filter(move |(name, _)| one.name != "startup" && passes(name))
+        .filter(move |(name, _)| failure.name != "startup" && passes(name))
         .map(|(_, probe)| probe)
 }
 
@@ -315,29 +322,37 @@ fn wrong_port(
     cx: &Context<'_>,
     pod: &Pod,
     status: &ContainerStatus,
-    one: &Failing<'_>,
+    failure: &FailingProbe<'_>,
     port: Option<i32>,
-) -> Option<Mistake> {
-    let listening = target_port::listening(cx, pod, &[one.container]);
+) -> Option<ProbeMisconfiguration> {
+    let listening = target_port::listening(cx, pod, &[failure.container]);
     let declared = |port: i32| {
         pod.spec
             .all_containers()
-            .flat_map(|one| &one.ports)
-            .any(|one| one.container == port)
+            .flat_map(|container| &container.ports)
+            .any(|other| other.container == port)
     };
-    if port.is_some_and(|port| listening.iter().any(|(heard, _)| *heard == port)) {
+    if port.is_some_and(|port| {
+        listening
+            .iter()
+            .any(|(listen_port, _)| *listen_port == port)
+    }) {
         return None;
     }
     let is_known =
-        port.is_some_and(|port| declared(port) || ports::is_configured(one.container, port));
-    let mut passing = passing_probes(cx, pod, status, one)
-        .filter_map(|other| ports::of_probe(one.container, other));
+        port.is_some_and(|port| declared(port) || ports::is_configured(failure.container, port));
+    let mut passing = passing_probes(cx, pod, status, failure)
+        .filter_map(|other| ports::probe_port_number(failure.container, other));
     let answered = passing.find(|other| Some(*other) != port);
-    let first = one.container.ports.first().map(|one| one.container);
+    let first = failure
+        .container
+        .ports
+        .first()
+        .map(|container_port| container_port.container);
     let (actual, confidence) = match (listening.first(), answered, is_known) {
-        (Some((heard, _)), _, false) => (*heard, 0.96),
+        (Some((listen_port, _)), _, false) => (*listen_port, 0.96),
         (None, Some(other), false) => (other, 0.93),
-        (Some((heard, _)), _, true) if !declared(*heard) => (*heard, 0.85),
+        (Some((listen_port, _)), _, true) if !declared(*listen_port) => (*listen_port, 0.85),
         (None, None, false) => (first?, if port.is_none() { 0.95 } else { 0.8 }),
         _ => return None,
     };
@@ -348,7 +363,7 @@ fn wrong_port(
         .map(|(_, line)| line)
         .collect();
     evidence.extend(declared(actual).then(|| field(&pod.reference(), &path, actual.to_string())));
-    Some(Mistake {
+    Some(ProbeMisconfiguration {
         kind: "port",
         confidence,
         evidence,
@@ -358,12 +373,16 @@ fn wrong_port(
 
 /// Detects a liveness probe that killed the container as early as possible, with no startup probe
 /// to delay it.
-fn too_early(status: &ContainerStatus, one: &Failing<'_>, probe: &HealthProbe) -> Option<Mistake> {
-    let end = log_tail::ended(status).filter(|_| one.container.startup.is_none())?;
+fn too_early(
+    status: &ContainerStatus,
+    failure: &FailingProbe<'_>,
+    probe: &HealthProbe,
+) -> Option<ProbeMisconfiguration> {
+    let end = log_tail::last_termination(status).filter(|_| failure.container.startup.is_none())?;
     let lived = end.finished?.duration_since(end.started?).as_secs();
     let allowed = i64::from(probe.delay) + i64::from(probe.period) * i64::from(probe.failures);
     // The kubelet waits up to 30 s after it sends the signal.
-    (lived <= allowed + i64::from(probe.period) + 30).then(|| Mistake {
+    (lived <= allowed + i64::from(probe.period) + 30).then(|| ProbeMisconfiguration {
         kind: "timing",
         confidence: 0.8,
         evidence: Vec::new(),
@@ -371,7 +390,7 @@ fn too_early(status: &ContainerStatus, one: &Failing<'_>, probe: &HealthProbe) -
     })
 }
 
-fn in_words(probe: &HealthProbe) -> String {
+fn describe_probe(probe: &HealthProbe) -> String {
     let action = match &probe.action {
         ProbeAction::Http(path, port, _) => format!("GET :{port}{path}"),
         ProbeAction::Tcp(port) => format!("tcp :{port}"),

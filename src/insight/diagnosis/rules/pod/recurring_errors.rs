@@ -17,11 +17,11 @@ use crate::{
 };
 
 /// Minimum number of occurrences. An error that occurs less often may have been part of startup.
-const REPEATED: usize = 3;
+const MIN_OCCURRENCES: usize = 3;
 /// Minimum number of occurrences of an error that no runbook matches.
-const OFTEN: usize = 10;
+const MIN_UNKNOWN_OCCURRENCES: usize = 10;
 /// Prefixes of the causes that stop a running program from doing its work.
-const CRIPPLING: [&str; 6] = [
+const SEVERE_CAUSES: [&str; 6] = [
     "db-",
     "disk-full",
     "readonly-filesystem",
@@ -40,15 +40,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         };
         // An error is ongoing if its next occurrence is not overdue.
         let is_current = |entry: &&Entry| {
-            entry.count >= REPEATED
+            entry.count >= MIN_OCCURRENCES
                 && (entry.role >= Role::Warning || entry.distance == 0)
                 && entry.distance * entry.count <= 3 * digest.length.saturating_sub(entry.distance)
         };
         let current: Vec<&Entry> = digest.errors().filter(is_current).collect();
         let before = cx.findings.len();
         for entry in &current {
-            let signal =
-                containers::named(Signal::entry("log:app", &key, entry, None), pod, status);
+            let signal = containers::with_container_facts(
+                Signal::entry("log:app", &key, entry, None),
+                pod,
+                status,
+            );
             if entry.matches {
                 cx.match_runbooks(&Signal {
                     weight: 0.85,
@@ -58,13 +61,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
             service_dependency::examine(cx, pod, &signal);
         }
         let own = pod.reference();
-        let counts = |found: &Finding| {
-            found.confirmed && found.confidence >= 0.9 && found.cause != "service-not-found"
-                || found.object != own && found.cause != "dependency-refused"
-                || CRIPPLING.iter().any(|cause| found.cause.starts_with(cause))
+        let is_relevant = |finding: &Finding| {
+            finding.confirmed && finding.confidence >= 0.9 && finding.cause != "service-not-found"
+                || finding.object != own && finding.cause != "dependency-refused"
+                || SEVERE_CAUSES
+                    .iter()
+                    .any(|cause| finding.cause.starts_with(cause))
         };
         cx.findings
-            .extract_if(before.., |found| !counts(found))
+            .extract_if(before.., |finding| !is_relevant(finding))
             .for_each(drop);
         if cx.findings.len() > before {
             upstream_error::database(cx, pod);
@@ -99,9 +104,9 @@ fn unexplained(
         .services(&pod.meta.labels)
         .next()
         .is_some();
-    let is_frequent = worst.count >= OFTEN && worst.count * 20 >= digest.length;
-    let is_all_it_says = worst.distance == 0 && worst.count * 2 >= digest.length;
-    let fault = !is_platform && serves && (is_frequent || is_all_it_says);
+    let is_frequent = worst.count >= MIN_UNKNOWN_OCCURRENCES && worst.count * 20 >= digest.length;
+    let dominates_log = worst.distance == 0 && worst.count * 2 >= digest.length;
+    let fault = !is_platform && serves && (is_frequent || dominates_log);
     // If the log has an exception, its root cause is more informative than the line that announces
     // it.
     let root = digest

@@ -26,18 +26,18 @@ use crate::{
 };
 
 /// The cause to report if all that is known is that a dependency does not respond.
-const REFUSED_BY: &str = "dependency-refused";
+const DEPENDENCY_REFUSED: &str = "dependency-refused";
 /// Confidence that an error which names no Service is about the only one without ready pods.
-const GUESSED: f64 = 0.75;
+const GUESS_CONFIDENCE: f64 = 0.75;
 /// Maximum number of pods to examine per Service.
-const MOST_PODS: usize = 6;
+const MAX_PODS: usize = 6;
 
 /// Matches errors about a failed connection.
 static REFUSED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i)connection refused|connection to [^\n]{1,80} refused|ECONNREFUSED|connect: no route to host|EHOSTUNREACH|could not connect to server|can.?t connect to (mysql|server)|no servers available|endpoints were reachable|(can.?t|can ?not|could not|unable to) reach|connection to server at|error connecting to|dial tcp [^ ]+: (connect|i/o)|ECONNRESET|failed to connect|no endpoints available|Connection timed out|ETIMEDOUT").ok()
 });
 /// Matches any error or wait. It counts only if the line names a Service that has no ready pods.
-static COMPLAINS: LazyLock<Option<Regex>> = LazyLock::new(|| {
+static ERROR_OR_WAIT: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i)\b(error|fail(ed|ure|s)?|fatal|unable|can ?not|can.?t|could ?n.?o?t|time[ds]? ?out|timeout|unreachable|not (be )?(reachable|reached|available|established)|unavailable|waiting|retry(ing)?|refused|no [\w ]{0,30}available)\b").ok()
 });
 /// Matches an IPv4 address and the port after it.
@@ -48,63 +48,64 @@ static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
 /// Checks whether a log line names an unavailable dependency, and examines that dependency.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let (text, namespace) = (&*signal.text, &pod.meta.key.namespace);
-    let (refused, no_name) = (hits(&REFUSED, text), hostnames::is_unresolved(text));
-    if no_name && lookup_failed(cx, pod, signal) {
+    let (refused, unresolved) = (is_match(&REFUSED, text), hostnames::is_unresolved(text));
+    if unresolved && lookup_failed(cx, pod, signal) {
         return;
     }
-    if !refused && !no_name {
-        if hits(&COMPLAINS, text)
-            && let Some(service) = hostnames::addressed(cx, namespace, text)
+    if !refused && !unresolved {
+        if is_match(&ERROR_OR_WAIT, text)
+            && let Some(service) = hostnames::destination_service(cx, namespace, text)
         {
-            if is_silent_to(cx, pod, &service) {
+            if is_unavailable_to(cx, pod, &service) {
                 service_down(cx, pod, signal, &service);
             } else if !is_own_name(pod, &service, text) {
                 network_policy::behind_error(cx, pod, &service, signal);
             }
         }
-    } else if let Some(service) =
-        hostnames::service_in(cx, namespace, text).filter(|one| !is_own_name(pod, one, text))
+    } else if let Some(service) = hostnames::service_in(cx, namespace, text)
+        .filter(|service| !is_own_name(pod, service, text))
     {
         service_down(cx, pod, signal, &service);
-    } else if no_name && let Some(host) = hostnames::lost_name(text) {
+    } else if unresolved && let Some(host) = hostnames::unresolved_name(text) {
         name_missing(cx, pod, signal, &host);
-    } else if no_name && !refused {
+    } else if unresolved && !refused {
         let evidence = vec![signal.evidence()];
         let object = pod.reference();
         cx.report("service-not-found", &object, 0.6, evidence, &[("hint", "")]);
     } else if let Some(service) = service_at_port(cx, pod, text) {
         service_down(cx, pod, signal, &service);
-    } else if !hostnames::names_place(text) {
-        somebody_refused(cx, pod, signal);
+    } else if !hostnames::names_destination(text) {
+        unnamed_refusal(cx, pod, signal);
     }
 }
 
-fn hits(words: &LazyLock<Option<Regex>>, text: &str) -> bool {
-    words.as_ref().is_some_and(|one| one.is_match(text))
+fn is_match(pattern: &LazyLock<Option<Regex>>, text: &str) -> bool {
+    pattern.as_ref().is_some_and(|regex| regex.is_match(text))
 }
 
 /// Whether a Service has a selector but no ready pods.
-fn is_silent(cx: &Context<'_>, service: &Service) -> bool {
-    !service.selector.is_empty() && !answers(cx, &service.meta.key)
+fn has_no_ready_pods(cx: &Context<'_>, service: &Service) -> bool {
+    !service.selector.is_empty() && !has_ready_pod(cx, &service.meta.key)
 }
 
 /// Whether a Service other than the pod's own has no ready pods.
-pub(crate) fn is_silent_to(cx: &Context<'_>, pod: &Pod, service: &Service) -> bool {
-    !pod.meta.labels.contains(&service.selector) && is_silent(cx, service)
+pub(crate) fn is_unavailable_to(cx: &Context<'_>, pod: &Pod, service: &Service) -> bool {
+    !pod.meta.labels.contains(&service.selector) && has_no_ready_pods(cx, service)
 }
 
 /// Examines the pods of a Service that an event or a condition reports as unreachable. Returns
 /// whether it has pods and none is ready.
-pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool {
-    if !hits(&REFUSED, text) {
+pub(crate) fn examine_backends(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool {
+    if !is_match(&REFUSED, text) {
         return false;
     }
-    let service = hostnames::service_in(cx, namespace, text).filter(|one| is_silent(cx, one));
+    let service =
+        hostnames::service_in(cx, namespace, text).filter(|service| has_no_ready_pods(cx, service));
     let Some(service) = service else { return false };
     let pods = workloads::pods_behind(cx, &service.meta.key);
-    for one in &pods {
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, one);
+    for backend in &pods {
+        cx.descend(&backend.reference(), |cx| {
+            pod::examine(cx, backend);
         });
     }
     !pods.is_empty()
@@ -115,15 +116,20 @@ pub(crate) fn behind(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool 
 pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
     let object = pod.reference();
     let (namespace, name) = (&pod.meta.key.namespace, &pod.meta.key.name);
-    let book = cx.case.logs;
-    let line = book.of_pod(namespace, name).find_map(|(key, text)| {
+    let logs = cx.case.logs;
+    let line = logs.of_pod(namespace, name).find_map(|(key, text)| {
         let last = log_tail::tail(text).last()?;
         (*key.container == *container)
             .then(|| Signal::line(&object, "log:app", key, last, None))
             .filter(|signal| hostnames::service_in(cx, namespace, &signal.text).is_some())
     });
-    let command = pod.spec.container(container).map(|one| {
-        let words: Vec<&str> = one.command.iter().chain(&one.args).map(|w| &**w).collect();
+    let command = pod.spec.container(container).map(|spec| {
+        let words: Vec<&str> = spec
+            .command
+            .iter()
+            .chain(&spec.args)
+            .map(|w| &**w)
+            .collect();
         let path = format!("spec.initContainers[{container}].command");
         Signal::field(&object, "field", &path, words.join(" "))
     });
@@ -131,7 +137,7 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
         let Some(service) = hostnames::service_in(cx, namespace, &signal.text) else {
             continue;
         };
-        if !answers(cx, &service.meta.key) {
+        if !has_ready_pod(cx, &service.meta.key) {
             service_down(cx, pod, &signal, &service);
             return;
         }
@@ -139,12 +145,12 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
 }
 
 /// Whether a pod behind a Service is ready.
-fn answers(cx: &Context<'_>, service: &Key) -> bool {
+fn has_ready_pod(cx: &Context<'_>, service: &Key) -> bool {
     let index = cx.index(&service.namespace);
     let found = cx.inventory().services.get(service);
-    found.is_some_and(|one| {
+    found.is_some_and(|service| {
         index
-            .pods(&one.selector)
+            .pods(&service.selector)
             .any(|pod| workloads::is_ready(pod))
     })
 }
@@ -152,47 +158,59 @@ fn answers(cx: &Context<'_>, service: &Key) -> bool {
 /// Identifies the Service behind a bare IP address by its port. It must be the only one with that
 /// port that the pod's settings or log name, or the only one without ready pods.
 fn service_at_port(cx: &Context<'_>, pod: &Pod, text: &str) -> Option<Arc<Service>> {
-    let place = PORT.as_ref()?.captures(text)?;
-    let port: i32 = place[2].parse().ok()?;
-    let inside = place[1]
+    let captures = PORT.as_ref()?.captures(text)?;
+    let port: i32 = captures[2].parse().ok()?;
+    let is_private = captures[1]
         .parse::<Ipv4Addr>()
         .is_ok_and(|address| address.is_private());
-    let listens = |one: &Service| one.ports.iter().any(|at| at.port == port);
+    let listens = |service: &Service| {
+        service
+            .ports
+            .iter()
+            .any(|service_port| service_port.port == port)
+    };
     let mut named = named_services(cx, pod, listens);
     let named = named.pop().filter(|_| named.is_empty());
-    named.or_else(|| only_silent(cx, pod, |one| inside && listens(one)))
+    named.or_else(|| only_unavailable_service(cx, pod, |service| is_private && listens(service)))
 }
 
 /// Handles a connection error that has neither a name nor an address. It is attributed to the
 /// Services without ready pods that the pod's settings or log name. There may be several, since
 /// they often depend on each other.
-fn somebody_refused(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
-    let named: Vec<_> = silent_by_name(cx, pod)
+fn unnamed_refusal(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
+    let named: Vec<_> = named_unavailable_services(cx, pod)
         .into_iter()
-        .filter(|one| one.meta.name().len() > 2)
+        .filter(|service| service.meta.name().len() > 2)
         .collect();
-    let only = only_silent(cx, pod, |_| true).filter(|_| named.is_empty());
+    let only = only_unavailable_service(cx, pod, |_| true).filter(|_| named.is_empty());
     for service in &named {
         service_down(cx, pod, signal, service);
     }
     // The settings may come from a source that is not visible. In that case, assume the only
     // Service without ready pods.
-    let is_known = |found: &Finding| &*found.cause == REFUSED_BY && &*found.object.kind != "Pod";
+    let is_known =
+        |finding: &Finding| &*finding.cause == DEPENDENCY_REFUSED && &*finding.object.kind != "Pod";
     if !cx.findings.iter().any(is_known)
         && let Some(service) = only
     {
         service_down(cx, pod, signal, &service);
-        cx.cap_confidence(REFUSED_BY, GUESSED);
+        cx.cap_confidence(DEPENDENCY_REFUSED, GUESS_CONFIDENCE);
     }
 }
 
 /// Returns the Services that the pod's settings or log name and that have no ready pods.
-pub(crate) fn silent_by_name(cx: &Context<'_>, pod: &Pod) -> Vec<Arc<Service>> {
-    if cx.index(pod.meta.namespace()).silent_services().is_empty() {
+pub(crate) fn named_unavailable_services(cx: &Context<'_>, pod: &Pod) -> Vec<Arc<Service>> {
+    if cx
+        .index(pod.meta.namespace())
+        .services_without_ready_pods()
+        .is_empty()
+    {
         return Vec::new();
     }
-    let own = |one: &Service| pod.meta.labels.contains(&one.selector);
-    named_services(cx, pod, |one| is_silent(cx, one) && !own(one))
+    let own = |service: &Service| pod.meta.labels.contains(&service.selector);
+    named_services(cx, pod, |service| {
+        has_no_ready_pods(cx, service) && !own(service)
+    })
 }
 
 /// Examines a Service that exists but does not respond.
@@ -203,26 +221,26 @@ pub(crate) fn service_down(
     service: &Arc<Service>,
 ) {
     let object = service.reference();
-    let mut behind = workloads::pods_behind(cx, &service.meta.key);
-    behind.retain(|one| one.meta.key != pod.meta.key);
-    let well = behind
+    let mut backends = workloads::pods_behind(cx, &service.meta.key);
+    backends.retain(|backend| backend.meta.key != pod.meta.key);
+    let has_ready = backends
         .iter()
-        .any(|one| one.conditions.as_slice().holds("Ready"));
+        .any(|backend| backend.conditions.as_slice().holds("Ready"));
     let name = service.meta.key.name.to_string();
     cx.expect(
-        well,
+        has_ready,
         format!("Service {} has a ready pod", service.meta.key),
         format!("Service {} has no ready pod", service.meta.key),
-        format!("{} behind it", counted(behind.len(), "pod")),
+        format!("{} behind it", counted(backends.len(), "pod")),
     );
-    if recovered::is_back(pod, signal, &behind) {
-        return recovered::tell(cx, pod, signal, &name);
+    if recovered::has_recovered(pod, signal, &backends) {
+        return recovered::report(cx, pod, signal, &name);
     }
     if is_cut_off(cx, pod, signal, service) {
-        return cx.cap_confidence_at(&pod.reference(), REFUSED_BY, 0.6);
+        return cx.cap_confidence_at(&pod.reference(), DEPENDENCY_REFUSED, 0.6);
     }
     let mut evidence = vec![signal.evidence()];
-    if behind.is_empty() {
+    if backends.is_empty() {
         let labels: Vec<String> = service
             .selector
             .iter()
@@ -231,33 +249,33 @@ pub(crate) fn service_down(
         evidence.push(field(&object, "spec.selector", labels.join(",")));
     }
     let before = cx.findings.len();
-    for one in behind.iter().take(MOST_PODS) {
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, one);
+    for backend in backends.iter().take(MAX_PODS) {
+        cx.descend(&backend.reference(), |cx| {
+            pod::examine(cx, backend);
         });
     }
-    if behind.is_empty() {
-        for one in workloads::behind(cx, service) {
-            if one.desired == 0 {
-                scaled_down(cx, service, &one, evidence);
+    if backends.is_empty() {
+        for backend in workloads::backing_workloads(cx, service) {
+            if backend.desired == 0 {
+                scaled_down(cx, service, &backend, evidence);
                 return;
             }
-            cx.descend(&one.reference(), |cx| {
-                workload::examine(cx, &one);
+            cx.descend(&backend.reference(), |cx| {
+                workload::examine(cx, &backend);
             });
         }
     }
-    let deeper = has_cause(cx, signal, &behind, before);
-    if well && !deeper && behind.iter().all(|one| workloads::is_ready(one)) {
+    let deeper = has_cause(cx, signal, &backends, before);
+    if has_ready && !deeper && backends.iter().all(|backend| workloads::is_ready(backend)) {
         return reachable(cx, pod, signal, service);
     }
-    let confidence = match (deeper, well) {
+    let confidence = match (deeper, has_ready) {
         (true, _) => 0.5,
         (false, true) => 0.7,
         (false, false) => 0.9,
     };
     cx.report(
-        REFUSED_BY,
+        DEPENDENCY_REFUSED,
         &object,
         confidence,
         evidence,
@@ -267,27 +285,37 @@ pub(crate) fn service_down(
 
 /// Whether a cause is known for the Service's pods not responding. If so, the line is added to its
 /// evidence.
-fn has_cause(cx: &mut Context<'_>, signal: &Signal, behind: &[Arc<Pod>], before: usize) -> bool {
+fn has_cause(cx: &mut Context<'_>, signal: &Signal, backends: &[Arc<Pod>], before: usize) -> bool {
     // An earlier line may have led to the same pods.
-    let theirs = |found: &Finding| {
-        let of = |object: &ObjectRef| behind.iter().any(|one| one.reference() == *object);
-        of(&found.object) || found.evidence.iter().any(|one| of(&one.object))
+    let concerns_backends = |finding: &Finding| {
+        let is_backend = |object: &ObjectRef| {
+            backends
+                .iter()
+                .any(|backend| backend.reference() == *object)
+        };
+        is_backend(&finding.object)
+            || finding
+                .evidence
+                .iter()
+                .any(|evidence| is_backend(&evidence.object))
     };
     // Even if the reason is unknown, the failing backends are what must be fixed, and their error
     // is the most informative.
-    for found in cx.findings.iter_mut().filter(|found| {
-        found.cause == "app-error-unknown" && found.confidence >= 0.3 && theirs(found)
+    for finding in cx.findings.iter_mut().filter(|finding| {
+        finding.cause == "app-error-unknown"
+            && finding.confidence >= 0.3
+            && concerns_backends(finding)
     }) {
-        found.confidence = 0.62;
+        finding.confidence = 0.62;
     }
     let causes: Vec<_> = cx
         .findings
         .iter()
         .enumerate()
-        .filter(|(nth, found)| *nth >= before || theirs(found))
-        .filter(|(_, found)| !found.symptom && found.confidence > 0.5 && !found.is_note)
-        .map(|(_, found)| found.cause.clone())
-        .filter(|cause| &**cause != REFUSED_BY)
+        .filter(|(nth, finding)| *nth >= before || concerns_backends(finding))
+        .filter(|(_, finding)| !finding.symptom && finding.confidence > 0.5 && !finding.is_note)
+        .map(|(_, finding)| finding.cause.clone())
+        .filter(|cause| &**cause != DEPENDENCY_REFUSED)
         .collect();
     for cause in &causes {
         cx.support(cause, &[signal.evidence()]);
@@ -323,11 +351,13 @@ fn scaled_down(
 /// Reports a host name that does not resolve.
 fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
     let namespace = pod.meta.key.namespace.clone();
-    let inside = !host.contains('.') || host.ends_with(".svc") || host.contains(".svc.");
+    let is_internal = !host.contains('.') || host.ends_with(".svc") || host.contains(".svc.");
     let readable = cx.readable(crate::domain::Kind::Service);
     // A lookup that got no response says nothing about whether the name exists.
     if hostnames::is_unanswered(&signal.text)
-        && !addresses::of(&pod.spec).iter().any(|one| one.host == host)
+        && !addresses::in_spec(&pod.spec)
+            .iter()
+            .any(|address| address.host == host)
     {
         return cx.report(
             "dns-lookup-unanswered",
@@ -337,20 +367,20 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
             &[("host", host)],
         );
     }
-    if inside && readable {
+    if is_internal && readable {
         let first = host.split('.').next().unwrap_or(host);
         let near = similar::nearest(
             first,
             cx.inventory()
                 .services
                 .in_namespace(&namespace)
-                .map(|one| one.meta.key.name.to_string()),
+                .map(|service| service.meta.key.name.to_string()),
         );
         let other = cx
             .inventory()
             .services
             .in_namespace(&namespace)
-            .map(|one| one.meta.key.name.to_string())
+            .map(|service| service.meta.key.name.to_string())
             .find(|name| first.starts_with(name.as_str()) || name.starts_with(first));
         let hint = near
             .or(other)
@@ -380,7 +410,7 @@ fn name_missing(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, host: &str) {
 /// Checks whether an unresolved name should have resolved, in which case the fault is between the
 /// pod and cluster DNS.
 fn lookup_failed(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
-    let host = hostnames::lost_name(&signal.text);
+    let host = hostnames::unresolved_name(&signal.text);
     // Cluster DNS does not resolve the host of a Route, and a text about a failed lookup does not
     // match such a host.
     let service = host.and_then(|host| {
@@ -401,10 +431,14 @@ fn is_cut_off(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, target: &Service
     cx.descend(&object, |cx| {
         service::configuration(cx, target);
     });
-    let of_service = cx.findings.iter().enumerate().filter(|(nth, found)| {
-        !found.is_note && found.cause != REFUSED_BY && (*nth >= before || found.object == object)
+    let of_service = cx.findings.iter().enumerate().filter(|(nth, finding)| {
+        !finding.is_note
+            && finding.cause != DEPENDENCY_REFUSED
+            && (*nth >= before || finding.object == object)
     });
-    let causes: Vec<Text> = of_service.map(|(_, found)| found.cause.clone()).collect();
+    let causes: Vec<Text> = of_service
+        .map(|(_, finding)| finding.cause.clone())
+        .collect();
     for cause in &causes {
         cx.support(cause, &[signal.evidence()]);
     }
@@ -413,22 +447,24 @@ fn is_cut_off(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, target: &Service
 
 /// Returns the only Service in a pod's namespace that matches `fits`, has no ready pod and is not
 /// the pod's own.
-fn only_silent(
+fn only_unavailable_service(
     cx: &Context<'_>,
     pod: &Pod,
     fits: impl Fn(&Service) -> bool,
 ) -> Option<Arc<Service>> {
     let index = cx.index(pod.meta.namespace());
     // A Service that never had a workload is a leftover, not a dependency that went down.
-    let is_down = |one: &Service| {
-        index.pods(&one.selector).next().is_some()
-            || index.workloads(&one.selector).next().is_some()
+    let is_down = |service: &Service| {
+        index.pods(&service.selector).next().is_some()
+            || index.workloads(&service.selector).next().is_some()
             || index.all_workloads().is_empty()
     };
     let mut fitting = index
-        .silent_services()
+        .services_without_ready_pods()
         .iter()
-        .filter(|one| !pod.meta.labels.contains(&one.selector) && fits(one) && is_down(one));
+        .filter(|service| {
+            !pod.meta.labels.contains(&service.selector) && fits(service) && is_down(service)
+        });
     let first = fitting.next().cloned();
     first.filter(|_| fitting.next().is_none())
 }
@@ -440,14 +476,17 @@ fn named_services(
     pod: &Pod,
     fits: impl Fn(&Service) -> bool,
 ) -> Vec<Arc<Service>> {
-    let settings = pod.spec.all_containers().flat_map(|one| {
-        let values = one.env.iter().filter_map(|variable| match &variable.value {
-            EnvValue::Literal(text) => Some(text),
-            _ => None,
-        });
+    let settings = pod.spec.all_containers().flat_map(|container| {
+        let values = container
+            .env
+            .iter()
+            .filter_map(|variable| match &variable.value {
+                EnvValue::Literal(text) => Some(text),
+                _ => None,
+            });
         values
-            .chain(&one.args)
-            .chain(&one.command)
+            .chain(&container.args)
+            .chain(&container.command)
             .map(|text| &**text)
     });
     let logs = cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name());
@@ -462,13 +501,13 @@ fn named_services(
     let services = names
         .into_iter()
         .filter_map(|name| cx.inventory().services.find(pod.meta.namespace(), name));
-    services.filter(|one| fits(one)).cloned().collect()
+    services.filter(|service| fits(service)).cloned().collect()
 }
 
 /// Reports a client that cannot reach a Service although all its pods are ready. The client's
 /// address is the suspect.
 fn reachable(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, service: &Service) {
-    let (name, ports) = (service.meta.name(), ports::of_service(service));
+    let (name, ports) = (service.meta.name(), ports::format_service_ports(service));
     let port_after = |host: &str| {
         let (_, rest) = signal.text.split_once(&format!("{host}:"))?;
         rest.split(|c: char| !c.is_ascii_digit())
@@ -478,7 +517,11 @@ fn reachable(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, service: &Service
     };
     let used = port_after(name).or_else(|| port_after(&service.cluster_ip));
     let unserved = used.filter(|port| {
-        service.cluster_ip != "None" && service.ports.iter().all(|one| one.port != *port)
+        service.cluster_ip != "None"
+            && service
+                .ports
+                .iter()
+                .all(|service_port| service_port.port != *port)
     });
     let evidence = vec![
         signal.evidence(),

@@ -27,9 +27,9 @@ const SERVERS: [(&str, &str); 4] = [
 const READ_ONLY: &str = "read-only file system";
 /// The compiled patterns of `SERVERS`.
 static MATCHERS: LazyLock<Vec<(Regex, Regex)>> = LazyLock::new(|| {
-    let both = SERVERS.iter().map(|(words, image)| {
+    let both = SERVERS.iter().map(|(error, image)| {
         let image = Regex::new(image).ok()?;
-        Some((Regex::new(words).ok()?, image))
+        Some((Regex::new(error).ok()?, image))
     });
     both.flatten().collect()
 });
@@ -37,7 +37,7 @@ static MATCHERS: LazyLock<Vec<(Regex, Regex)>> = LazyLock::new(|| {
 /// Adds the server's log line to a failed login. The client usually logs only that it was refused,
 /// while the server logs which user.
 pub(crate) fn login(cx: &mut Context<'_>, client: &Pod) {
-    if !cx.blames("db-auth-failed") {
+    if !cx.has_cause("db-auth-failed") {
         return;
     }
     let refused = [
@@ -45,48 +45,50 @@ pub(crate) fn login(cx: &mut Context<'_>, client: &Pod) {
         "Access denied for user",
         "WRONGPASS",
     ];
-    let tells = |line: &str| refused.iter().any(|words| line.contains(words));
-    let told = controller_logs::error_beside(cx, client, tells);
-    cx.support("db-auth-failed", told.as_slice());
+    let is_refusal = |line: &str| refused.iter().any(|phrase| line.contains(phrase));
+    let server_line = controller_logs::find_error_in_namespace(cx, client, is_refusal);
+    cx.support("db-auth-failed", server_line.as_slice());
 }
 
 /// Attributes a full disk that a server reported to its client to that server.
 pub(crate) fn full_disk(cx: &mut Context<'_>, client: &Pod) {
-    let told = |text: &str| MATCHERS.iter().find(|(words, _)| words.is_match(text));
-    let itself = client.reference();
+    let find_matcher = |text: &str| MATCHERS.iter().find(|(error, _)| error.is_match(text));
+    let client_ref = client.reference();
     let of_client = cx
         .findings
         .iter()
-        .position(|found| &*found.cause == "disk-full" && found.object == itself);
-    let Some(at) = of_client else { return };
-    let lines = cx.findings[at].evidence.iter();
-    let mut lines = lines.filter(|one| one.log.is_some());
-    let Some((_, image)) = lines.find_map(|one| told(&one.quote)) else {
+        .position(|finding| &*finding.cause == "disk-full" && finding.object == client_ref);
+    let Some(index) = of_client else { return };
+    let lines = cx.findings[index].evidence.iter();
+    let mut lines = lines.filter(|evidence| evidence.log.is_some());
+    let Some((_, image)) = lines.find_map(|evidence| find_matcher(&evidence.quote)) else {
         return;
     };
-    let runs = |one: &Pod| {
-        let mut all = one.spec.containers.iter();
-        all.any(|container| image.is_match(&container.image))
+    let runs_server = |pod: &Pod| {
+        let mut containers = pod.spec.containers.iter();
+        containers.any(|container| image.is_match(&container.image))
     };
-    if runs(client) {
+    if runs_server(client) {
         return;
     }
-    let beside = cx.inventory().pods.in_namespace(client.meta.namespace());
-    let server: Option<Arc<Pod>> = beside
-        .filter(|one| one.meta.key != client.meta.key && runs(one))
-        .min_by_key(|one| &one.meta.key)
+    let namespace_pods = cx.inventory().pods.in_namespace(client.meta.namespace());
+    let server: Option<Arc<Pod>> = namespace_pods
+        .filter(|pod| pod.meta.key != client.meta.key && runs_server(pod))
+        .min_by_key(|pod| &pod.meta.key)
         .cloned();
     let Some(server) = server else { return };
     let statuses = server.all_statuses();
-    let words: Vec<Signal> = statuses
+    let server_lines: Vec<Signal> = statuses
         .flat_map(|status| log_tail::last_lines(cx, &server, status))
         .filter(|line| {
             let lower = line.text.to_lowercase();
-            lower.contains("space") || lower.contains(READ_ONLY) || told(&line.text).is_some()
+            lower.contains("space")
+                || lower.contains(READ_ONLY)
+                || find_matcher(&line.text).is_some()
         })
         .take(2)
         .collect();
-    let read_only = words
+    let read_only = server_lines
         .iter()
         .any(|line| line.text.to_lowercase().contains(READ_ONLY));
     let mut claims = server.spec.claims();
@@ -95,18 +97,20 @@ pub(crate) fn full_disk(cx: &mut Context<'_>, client: &Pod) {
         None => server.reference(),
     };
     let names = cx.names(&object);
-    let found = &mut cx.findings[at];
+    let finding = &mut cx.findings[index];
     if read_only {
-        found.cause = "readonly-filesystem".into();
-        found.runbook = found.cause.clone();
+        finding.cause = "readonly-filesystem".into();
+        finding.runbook = finding.cause.clone();
     }
-    found.object = object;
-    found.facts.extend(names);
-    found.evidence.extend(words.iter().map(Signal::evidence));
+    finding.object = object;
+    finding.facts.extend(names);
+    finding
+        .evidence
+        .extend(server_lines.iter().map(Signal::evidence));
 }
 
 /// Causes that appear in a client's log but are fixed at the database server.
-const AT_THE_SERVER: [&str; 2] = ["db-connections-exhausted", "db-read-only"];
+const SERVER_CAUSES: [&str; 2] = ["db-connections-exhausted", "db-read-only"];
 /// Substrings of the image names of database servers.
 const ENGINES: [&str; 8] = [
     "mysql", "mariadb", "percona", "postgres", "spilo", "redis", "valkey", "mongo",
@@ -123,14 +127,14 @@ fn engine_of(pod: &Pod) -> Option<&'static str> {
 /// Attributes a database error in a client's log to the server: the one that reports the same
 /// error, otherwise the one whose address the client has, otherwise the only one in the namespace.
 pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
-    let itself = client.reference();
-    let of_client = |found: &Finding| {
-        found.object == itself
-            && AT_THE_SERVER
+    let client_ref = client.reference();
+    let of_client = |finding: &Finding| {
+        finding.object == client_ref
+            && SERVER_CAUSES
                 .iter()
-                .any(|cause| found.cause.starts_with(cause))
+                .any(|cause| finding.cause.starts_with(cause))
     };
-    let Some(at) = cx
+    let Some(index) = cx
         .findings
         .iter()
         .position(of_client)
@@ -138,13 +142,13 @@ pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
     else {
         return;
     };
-    let cause = cx.findings[at].cause.clone();
-    let beside = cx.inventory().pods.in_namespace(client.meta.namespace());
-    let mut servers: Vec<Arc<Pod>> = beside
+    let cause = cx.findings[index].cause.clone();
+    let namespace_pods = cx.inventory().pods.in_namespace(client.meta.namespace());
+    let mut servers: Vec<Arc<Pod>> = namespace_pods
         .filter(|pod| engine_of(pod).is_some() && !pod.is_finished())
         .cloned()
         .collect();
-    let addressed = addresses::of(&client.spec)
+    let addressed = addresses::in_spec(&client.spec)
         .into_iter()
         .filter_map(|address| address.service(cx.inventory(), client.meta.namespace()));
     let mut addressed: Vec<Arc<Pod>> = addressed
@@ -172,12 +176,12 @@ pub(crate) fn database(cx: &mut Context<'_>, client: &Pod) {
         None => (guessed, None),
     };
     let Some(server) = server else { return };
-    let mut found = cx.findings.remove(at);
-    found.object = server.reference();
-    found.facts.extend(cx.names(&found.object));
-    found.confirmed = evidence.is_some();
-    found.evidence.extend(evidence);
-    cx.add(found);
+    let mut finding = cx.findings.remove(index);
+    finding.object = server.reference();
+    finding.facts.extend(cx.names(&finding.object));
+    finding.confirmed = evidence.is_some();
+    finding.evidence.extend(evidence);
+    cx.add(finding);
 }
 
 /// Returns the event or log line in which the server itself shows the cause.

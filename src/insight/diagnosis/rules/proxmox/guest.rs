@@ -8,13 +8,13 @@ use crate::{
         PveTask, task_words,
     },
     insight::diagnosis::{
-        Case, Diagnosis, Evidence,
+        Diagnosis, DiagnosisInput, Evidence,
         engine::{
             context::{Context, span},
             rank,
             signal::field,
         },
-        rules::proxmox::host::{fill_words, host, offline, storage},
+        rules::proxmox::host::{describe_usage, host, offline, storage},
     },
 };
 
@@ -22,20 +22,23 @@ use crate::{
 const STALE_LOCK: i64 = 3600;
 
 /// Diagnoses a guest, storage, host or task; `None` for any other subject.
-pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
+pub(crate) fn diagnose(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     let state = case.inventory.proxmox.get(&subject.key.namespace)?;
     let mut cx = Context::new(*case, &Arc::default());
     let (text, fault) = match &*subject.kind {
         "lxc" | "qemu" => guest(&mut cx, subject, state)?,
         "storage" => {
-            let named = |one: &&PveStorage| one.name == subject.key.name;
-            let one = state.storages.iter().find(named)?;
-            (fill_words(one), storage(&mut cx, subject, one))
+            let named = |storage: &&PveStorage| storage.name == subject.key.name;
+            let pve_storage = state.storages.iter().find(named)?;
+            (
+                describe_usage(pve_storage),
+                storage(&mut cx, subject, pve_storage),
+            )
         }
         "pve-node" => {
-            let named = |one: &&PveNode| one.name == subject.key.name;
-            let one = state.nodes.iter().find(named)?;
-            (one.status.to_string(), host(&mut cx, subject, state, one))
+            let named = |node: &&PveNode| node.name == subject.key.name;
+            let node = state.nodes.iter().find(named)?;
+            (node.status.to_string(), host(&mut cx, subject, state, node))
         }
         "task" => task(&mut cx, subject, state)?,
         _ => return None,
@@ -60,7 +63,7 @@ pub(crate) fn diagnose(case: &Case<'_>, subject: &ObjectRef) -> Option<Diagnosis
 fn guest(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(String, bool)> {
     let guest = cx.inventory().guest(subject)?.clone();
     let text = Guest::standing(guest.status_label(), guest.task_lock().unwrap_or_default());
-    let node = state.nodes.iter().find(|one| one.name == guest.node);
+    let node = state.nodes.iter().find(|node| node.name == guest.node);
     if let Some(node) = node {
         let online = &*node.status == "online";
         cx.expect(
@@ -130,7 +133,7 @@ fn names(guest: &Guest) -> Vec<(&'static str, String)> {
     ]
 }
 
-pub(crate) fn blame(
+pub(crate) fn report_cause(
     cx: &mut Context<'_>,
     cause: &str,
     object: &ObjectRef,
@@ -158,35 +161,35 @@ fn tasks_of<'s>(guest: &Guest, state: &'s PveState) -> impl Iterator<Item = &'s 
 /// Returns a task's state text and whether it failed.
 fn task(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(String, bool)> {
     let mut tasks = state.tasks.iter();
-    let one = tasks.find(|one| one.upid == subject.key.name)?;
-    let what = format!("{} {}", task_words(&one.kind), one.about);
+    let task = tasks.find(|task| task.upid == subject.key.name)?;
+    let what = format!("{} {}", task_words(&task.kind), task.about);
     let what = what.trim_end();
-    if one.ended.is_none() {
+    if task.ended.is_none() {
         cx.pass("the task is still running", "");
-        return Some((format!("{what} by {}, running", one.user), false));
+        return Some((format!("{what} by {}, running", task.user), false));
     }
-    let failed = one.failed();
+    let failed = task.failed();
     cx.expect(
         !failed,
         "the task succeeded",
         "the task failed",
-        &*one.status,
+        &*task.status,
     );
     if failed {
         let names = [
             ("what", what.to_owned()),
-            ("reason", one.status.to_string()),
-            ("node", one.node.to_string()),
-            ("upid", one.upid.to_string()),
+            ("reason", task.status.to_string()),
+            ("node", task.node.to_string()),
+            ("upid", task.upid.to_string()),
         ];
-        let evidence = vec![field(subject, "status", &*one.status)];
-        blame(cx, "pve-task-failed", subject, 0.9, evidence, &names);
+        let evidence = vec![field(subject, "status", &*task.status)];
+        report_cause(cx, "pve-task-failed", subject, 0.9, evidence, &names);
     }
     let state = if failed { "failed" } else { "done" };
-    Some((format!("{what} by {}, {state}", one.user), failed))
+    Some((format!("{what} by {}, {state}", task.user), failed))
 }
 
-pub(crate) fn task_proof(task: &PveTask) -> Evidence {
+pub(crate) fn task_evidence(task: &PveTask) -> Evidence {
     let object = ObjectRef::new("task", &task.host, &task.upid);
     let text = format!("{} by {}: {}", task.kind, task.user, task.status);
     field(&object, "status", text)
@@ -207,7 +210,7 @@ fn down(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
         }
         _ => return stopped(cx, subject, guest, state),
     };
-    blame(cx, cause, subject, confidence, evidence, &names(guest));
+    report_cause(cx, cause, subject, confidence, evidence, &names(guest));
 }
 
 /// The guest's newest start task, if it failed.
@@ -226,8 +229,8 @@ fn stopped(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &Pve
     ];
     if let Some(task) = failed_start(guest, state) {
         names.push(("reason", task.status.to_string()));
-        evidence.insert(0, task_proof(task));
-        return blame(cx, "guest-start-failed", subject, 0.92, evidence, &names);
+        evidence.insert(0, task_evidence(task));
+        return report_cause(cx, "guest-start-failed", subject, 0.92, evidence, &names);
     }
     match &guest.last_change {
         Some(change) if change.task.ends_with("stop") || change.task.ends_with("shutdown") => {
@@ -237,9 +240,9 @@ fn stopped(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &Pve
             let text = format!("{} by {}{when}", change.task, change.user);
             evidence.insert(0, field(subject, "last task", text));
             names.push(("user", change.user.to_string()));
-            blame(cx, "guest-stopped", subject, 0.95, evidence, &names);
+            report_cause(cx, "guest-stopped", subject, 0.95, evidence, &names);
         }
-        _ => blame(cx, "guest-down", subject, 0.7, evidence, &names),
+        _ => report_cause(cx, "guest-down", subject, 0.7, evidence, &names),
     }
 }
 
@@ -264,21 +267,21 @@ fn lock(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
         return false;
     }
     let evidence = vec![field(subject, "lock", &*guest.lock)];
-    blame(cx, "guest-locked", subject, 0.85, evidence, &names(guest));
+    report_cause(cx, "guest-locked", subject, 0.85, evidence, &names(guest));
     true
 }
 
 /// Checks the storages in a guest's configuration: `rootfs: truenas-nfs:213/vm-213-disk-0.raw,…`.
 fn storages_of(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
-    for one in &state.storages {
+    for pve_storage in &state.storages {
         let named = guest.config.iter().any(|(_, value)| {
             value
                 .split_once(':')
-                .is_some_and(|(storage, _)| *storage == *one.name)
+                .is_some_and(|(storage, _)| *storage == *pve_storage.name)
         });
         if named {
-            let object = ObjectRef::new("storage", &guest.host, &one.name);
-            storage(cx, &object, one);
+            let object = ObjectRef::new("storage", &guest.host, &pve_storage.name);
+            storage(cx, &object, pve_storage);
         }
     }
 }
@@ -362,7 +365,7 @@ pub(crate) mod tests {
     ) -> Diagnosis {
         let mut inventory = Inventory::new();
         inventory.apply(Update::Proxmox("pve".into(), Arc::new(state)));
-        let case = Case {
+        let case = DiagnosisInput {
             inventory: &inventory,
             logs: &LogBook::new(),
             runbooks: &Runbooks::new(bundled_runbooks().unwrap()),
@@ -377,7 +380,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_guest_that_runs_is_no_fault() {
+    fn running_guest_is_not_a_fault() {
         let found = diagnosed(state(container("running")), "lxc", "101");
         assert!(!found.fault && found.causes.is_empty());
     }
@@ -397,14 +400,14 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_stopped_guest_without_onboot_is_no_fault() {
+    fn stopped_guest_without_onboot_is_not_a_fault() {
         let mut guest = container("stopped");
         guest.onboot = Some(false);
         assert!(!diagnosed(state(guest), "lxc", "101").fault);
     }
 
     #[test]
-    fn the_error_of_its_last_start_comes_before_everything() {
+    fn failed_start_is_the_top_cause() {
         let mut state = state(container("stopped"));
         let text = "startup for container '101' failed";
         state.tasks = vec![task("vzstart", "101", text)];

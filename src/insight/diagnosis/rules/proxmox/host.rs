@@ -6,41 +6,44 @@ use crate::{
         Level,
         diagnosis::{
             engine::{context::Context, signal::field},
-            rules::proxmox::guest::{blame, task_proof},
+            rules::proxmox::guest::{report_cause, task_evidence},
         },
     },
 };
 
 #[allow(clippy::cast_precision_loss)] // a share, for thresholds
-fn share(one: &PveStorage) -> Option<f64> {
-    let (used, total) = one.used.zip(one.total).filter(|(_, total)| *total > 0)?;
+fn share(storage: &PveStorage) -> Option<f64> {
+    let (used, total) = storage
+        .used
+        .zip(storage.total)
+        .filter(|(_, total)| *total > 0)?;
     Some(used as f64 / total as f64)
 }
 
 /// Describes how full a storage is.
-pub(crate) fn fill_words(one: &PveStorage) -> String {
-    share(one).map_or_else(
+pub(crate) fn describe_usage(storage: &PveStorage) -> String {
+    share(storage).map_or_else(
         || "usage unknown".to_owned(),
         |share| format!("{:.0} % full", share * 100.0),
     )
 }
 
 /// Examines a storage. Returns whether it has a fault.
-pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage) -> bool {
+pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, storage: &PveStorage) -> bool {
     let thresholds = &cx.case.profile.thresholds;
     let (warning, critical) = (thresholds.storage_warning, thresholds.storage_critical);
     let names = |percent: String| {
         vec![
-            ("storage", one.name.to_string()),
-            ("host", one.host.to_string()),
-            ("node", one.node.to_string()),
+            ("storage", storage.name.to_string()),
+            ("host", storage.host.to_string()),
+            ("node", storage.node.to_string()),
             ("percent", percent),
         ]
     };
-    if one.active == Some(false) {
-        cx.fail(format!("storage {} is not active", one.name), "");
+    if storage.active == Some(false) {
+        cx.fail(format!("storage {} is not active", storage.name), "");
         let evidence = vec![field(object, "active", "0")];
-        blame(
+        report_cause(
             cx,
             "pve-storage-offline",
             object,
@@ -50,25 +53,30 @@ pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage
         );
         return true;
     }
-    let level = Level::of(share(one), warning, critical);
+    let level = Level::of(share(storage), warning, critical);
     cx.expect(
         level == Level::Ok,
-        format!("storage {} is active", one.name),
-        format!("storage {} is low on space", one.name),
-        fill_words(one),
+        format!("storage {} is active", storage.name),
+        format!("storage {} is low on space", storage.name),
+        describe_usage(storage),
     );
     if level == Level::Ok {
         return false;
     }
-    let percent = share(one).unwrap_or_default() * 100.0;
-    let used = one.used.unwrap_or_default();
-    let total = one.total.unwrap_or_default();
+    let percent = share(storage).unwrap_or_default() * 100.0;
+    let used = storage.used.unwrap_or_default();
+    let total = storage.total.unwrap_or_default();
     let evidence = vec![field(
         object,
         "used",
-        format!("{}: {} of {}", fill_words(one), bytes(used), bytes(total)),
+        format!(
+            "{}: {} of {}",
+            describe_usage(storage),
+            bytes(used),
+            bytes(total)
+        ),
     )];
-    blame(
+    report_cause(
         cx,
         "pve-storage-full",
         object,
@@ -83,7 +91,7 @@ pub(crate) fn storage(cx: &mut Context<'_>, object: &ObjectRef, one: &PveStorage
 pub(crate) fn offline(cx: &mut Context<'_>, object: &ObjectRef, node: &PveNode) {
     let evidence = vec![field(object, "status", &*node.status)];
     let names = [("node", node.name.to_string())];
-    blame(cx, "pve-node-offline", object, 0.96, evidence, &names);
+    report_cause(cx, "pve-node-offline", object, 0.96, evidence, &names);
 }
 
 /// Examines a host. Returns whether it has a fault.
@@ -107,25 +115,29 @@ pub(crate) fn host(
     let mut own = state
         .guests
         .iter()
-        .filter(|one| one.node == node.name)
+        .filter(|guest| guest.node == node.name)
         .peekable();
-    let silent = own.peek().is_some() && own.all(|one| &*one.status == "unknown");
+    let no_status = own.peek().is_some() && own.all(|guest| &*guest.status == "unknown");
     cx.expect(
-        !silent,
+        !no_status,
         "the host reports its guests' status",
         "the host reports no status for its guests",
         "",
     );
-    if silent {
-        let storages: Vec<&str> = state.storages.iter().map(|one| &*one.name).collect();
+    if no_status {
+        let storages: Vec<&str> = state
+            .storages
+            .iter()
+            .map(|storage| &*storage.name)
+            .collect();
         let names = [
             ("node", node.name.to_string()),
             ("storages", storages.join(", ")),
         ];
         let evidence = vec![field(object, "guests[].status", "unknown")];
-        blame(cx, "pve-silent", object, 0.85, evidence, &names);
+        report_cause(cx, "pve-silent", object, 0.85, evidence, &names);
     }
-    silent | last_backup(cx, object, state, node)
+    no_status | last_backup(cx, object, state, node)
 }
 
 /// Reports the host's newest unresolved backup failure.
@@ -148,12 +160,12 @@ fn last_backup(cx: &mut Context<'_>, object: &ObjectRef, state: &PveState, node:
         &*task.status,
     );
     if task.failed() {
-        let mut evidence = vec![task_proof(task)];
+        let mut evidence = vec![task_evidence(task)];
         let mut reason = &*task.status;
         if !task.error.is_empty() {
             // `Backup of VM 213 failed - no such volume`: the evidence keeps the whole line.
-            let why = task.error.split_once(" failed - ");
-            reason = why.map_or(&*task.error, |(_, why)| why);
+            let parts = task.error.split_once(" failed - ");
+            reason = parts.map_or(&*task.error, |(_, detail)| detail);
             let reference = ObjectRef::new("task", &task.host, &task.upid);
             evidence.insert(0, field(&reference, "log", &*task.error));
         }
@@ -161,7 +173,7 @@ fn last_backup(cx: &mut Context<'_>, object: &ObjectRef, state: &PveState, node:
             ("node", node.name.to_string()),
             ("reason", reason.to_owned()),
         ];
-        blame(cx, "pve-backup-failed", object, 0.95, evidence, &names);
+        report_cause(cx, "pve-backup-failed", object, 0.95, evidence, &names);
     }
     task.failed()
 }

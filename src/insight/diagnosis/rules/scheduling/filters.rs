@@ -31,7 +31,10 @@ fn taint<'a>(pod: &Pod, node: &'a Node) -> Option<&'a Taint> {
 }
 
 /// Nodes that pass the cordon, taint and selector filters.
-pub(crate) fn open<'a>(inventory: &'a Inventory, pod: &Pod) -> impl Iterator<Item = &'a Node> {
+pub(crate) fn eligible_nodes<'a>(
+    inventory: &'a Inventory,
+    pod: &Pod,
+) -> impl Iterator<Item = &'a Node> {
     let nodes = inventory.nodes.iter().map(|node| &**node);
     nodes.filter(|node| {
         !is_cordoned(pod, node) && taint(pod, node).is_none() && pod.spec.selects(node)
@@ -56,19 +59,21 @@ pub(crate) fn free(inventory: &Inventory, node: &Node, resource: &str) -> Quanti
 
 /// Replaces the unnamed-taint clause with one clause per taint found on the nodes.
 pub(crate) fn with_taints(inventory: &Inventory, pod: &Pod, mut parts: Vec<Clause>) -> Vec<Clause> {
-    let Some(at) = parts.iter().position(|part| part.why == NAMELESS_TAINT) else {
+    let Some(at) = parts.iter().position(|part| part.reason == NAMELESS_TAINT) else {
         return parts;
     };
     let mut counts: BTreeMap<String, u32> = BTreeMap::new();
     for taint in inventory.nodes.iter().filter_map(|node| taint(pod, node)) {
-        let why = format!(
+        let reason = format!(
             "node(s) had untolerated taint {{{}: {}}}",
             taint.key, taint.value
         );
-        *counts.entry(why).or_default() += 1;
+        *counts.entry(reason).or_default() += 1;
     }
     if !counts.is_empty() {
-        let named = counts.into_iter().map(|(why, nodes)| Clause { nodes, why });
+        let named = counts
+            .into_iter()
+            .map(|(reason, nodes)| Clause { nodes, reason });
         parts.splice(at..=at, named);
     }
     parts
@@ -78,9 +83,9 @@ pub(crate) fn with_taints(inventory: &Inventory, pod: &Pod, mut parts: Vec<Claus
 pub(crate) fn of<'a>(inventory: &'a Inventory, pod: &Pod, part: &Clause) -> Vec<&'a Node> {
     let all = inventory.nodes.iter().map(|node| &**node);
     let lacks = |node: &Node, resource| free(inventory, node, resource) < pod.request(resource);
-    let cause = meaning(&part.why).map(|(cause, _)| cause);
-    let nodes: Vec<&Node> = if part.why.contains("taint") {
-        let is_meant = |taint: &Taint| part.why.contains(&format!("{{{}:", taint.key));
+    let cause = meaning(&part.reason).map(|(cause, _)| cause);
+    let nodes: Vec<&Node> = if part.reason.contains("taint") {
+        let is_meant = |taint: &Taint| part.reason.contains(&format!("{{{}:", taint.key));
         all.filter(|node| taint(pod, node).is_some_and(is_meant))
             .collect()
     } else if cause == Some("node-cordoned") {
@@ -88,12 +93,12 @@ pub(crate) fn of<'a>(inventory: &'a Inventory, pod: &Pod, part: &Clause) -> Vec<
     } else if cause == Some("node-selector-mismatch") {
         let reached = all.filter(|node| !is_cordoned(pod, node) && taint(pod, node).is_none());
         reached.filter(|node| !pod.spec.selects(node)).collect()
-    } else if let Some(resource) = part.why.strip_prefix("Insufficient ") {
-        open(inventory, pod)
+    } else if let Some(resource) = part.reason.strip_prefix("Insufficient ") {
+        eligible_nodes(inventory, pod)
             .filter(|node| lacks(node, resource))
             .collect()
     } else {
-        open(inventory, pod).collect()
+        eligible_nodes(inventory, pod).collect()
     };
     if u32::try_from(nodes.len()) == Ok(part.nodes) {
         nodes

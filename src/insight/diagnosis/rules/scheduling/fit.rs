@@ -15,32 +15,32 @@ use crate::{
 /// Returns the facts for a clause and appends its evidence.
 pub(crate) fn clause_facts(
     cx: &Context<'_>,
-    one: &Pod,
+    pod: &Pod,
     cause: &str,
-    why: &str,
+    reason: &str,
     evidence: &mut Vec<Evidence>,
 ) -> Vec<(&'static str, String)> {
-    let object = one.reference();
+    let object = pod.reference();
     let mut facts: Vec<(&'static str, String)> = Vec::new();
     match cause {
         "insufficient-cpu" | "insufficient-memory" | "insufficient-ephemeral-storage" => {
             let resource = cause.trim_start_matches("insufficient-");
-            facts.extend(resource_facts(cx, one, resource, evidence));
+            facts.extend(resource_facts(cx, pod, resource, evidence));
         }
         "insufficient-extended-resource" | "kvm-unavailable" => {
-            let resource = why.trim_start_matches("Insufficient ").to_owned();
-            facts.extend(resource_facts(cx, one, &resource, evidence));
+            let resource = reason.trim_start_matches("Insufficient ").to_owned();
+            facts.extend(resource_facts(cx, pod, &resource, evidence));
             facts.push(("resource", resource));
         }
         "node-selector-mismatch" | "node-cpu-model-incompatible" => {
-            let wanted = wanted_labels(one);
+            let wanted = wanted_labels(pod);
             if !wanted.is_empty() {
                 evidence.push(field(&object, "spec.nodeSelector", wanted.clone()));
             }
             facts.push(("selector", wanted));
         }
         "untolerated-taint" => {
-            let taint = why
+            let taint = reason
                 .split_once('{')
                 .and_then(|(_, rest)| rest.split_once('}'))
                 .map(|(inside, _)| inside.trim_end_matches([' ', ':']));
@@ -61,23 +61,23 @@ pub(crate) fn clause_facts(
             }
         }
         "topology-spread-conflict" | "affinity-conflict" => {
-            let (path, text) = placement_terms(one, cause);
-            if cause == "affinity-conflict" && !why.contains("anti-affinity") {
+            let (path, text) = placement_terms(pod, cause);
+            if cause == "affinity-conflict" && !reason.contains("anti-affinity") {
                 facts.push(("company", text.clone()));
             }
             if !text.is_empty() {
                 evidence.push(field(&object, path, text));
             }
         }
-        "pv-node-affinity-conflict" => facts.extend(pinned_volumes(cx, one, evidence)),
+        "pv-node-affinity-conflict" => facts.extend(pinned_volumes(cx, pod, evidence)),
         "pvc-missing" | "pv-lost" => {
-            if let Some(name) = why.split('"').nth(1) {
+            if let Some(name) = reason.split('"').nth(1) {
                 facts.push(("claim", name.to_owned()));
             }
         }
-        "rwop-in-use" => facts.extend(holder(cx, one, evidence)),
+        "rwop-in-use" => facts.extend(holder(cx, pod, evidence)),
         "host-port-conflict" => {
-            let ports = host_ports(one);
+            let ports = host_ports(pod);
             let path = "spec.containers[].ports[].hostPort";
             evidence.push(field(&object, path, ports.clone()));
             facts.push(("port", ports));
@@ -89,14 +89,14 @@ pub(crate) fn clause_facts(
 
 fn resource_facts(
     cx: &Context<'_>,
-    one: &Pod,
+    pod: &Pod,
     resource: &str,
     evidence: &mut Vec<Evidence>,
 ) -> Vec<(&'static str, String)> {
-    let wanted = one.request(resource);
+    let wanted = pod.request(resource);
     let is_bytes =
         matches!(resource, "memory" | "ephemeral-storage") || resource.starts_with("hugepages-");
-    let object = one.reference();
+    let object = pod.reference();
     evidence.push(field(
         &object,
         &format!("spec.containers[].resources.requests.{resource}"),
@@ -107,12 +107,12 @@ fn resource_facts(
         },
     ));
     let inventory = cx.inventory();
-    let best = filters::open(inventory, one)
+    let best = filters::eligible_nodes(inventory, pod)
         .map(|node| (filters::free(inventory, node, resource), node.meta.name()))
         // A node with enough room rejects the pod for another reason.
         .filter(|(free, _)| *free < wanted)
         .max();
-    let words = |amount: Quantity| {
+    let format_amount = |amount: Quantity| {
         if resource == "cpu" {
             // Not rounded: a request based on a rounded-up value would still not fit.
             amount.as_f64().to_string()
@@ -120,7 +120,7 @@ fn resource_facts(
             amount.in_manifest()
         }
     };
-    let mut facts = vec![("request", words(wanted))];
+    let mut facts = vec![("request", format_amount(wanted))];
     if let Some((free, node)) = best {
         // Nodes report Ki; round down to Mi for readability.
         let free = if is_bytes {
@@ -128,49 +128,49 @@ fn resource_facts(
         } else {
             free
         };
-        facts.push(("free", words(free)));
+        facts.push(("free", format_amount(free)));
         facts.push(("best", node.to_string()));
-        facts.push(("lacking", words(wanted - free)));
+        facts.push(("lacking", format_amount(wanted - free)));
         if free > Quantity::ZERO {
-            facts.push(("most", words(free)));
+            facts.push(("most", format_amount(free)));
         }
     }
     facts
 }
 
 /// Labels and required affinity of a pod in one line.
-fn wanted_labels(one: &Pod) -> String {
-    let mut words: Vec<String> = one
+fn wanted_labels(pod: &Pod) -> String {
+    let mut terms: Vec<String> = pod
         .spec
         .node_selector
         .iter()
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
-    for term in &one.spec.affinity.node_required {
+    for term in &pod.spec.affinity.node_required {
         for want in term.labels.iter().chain(&term.fields) {
             let values: Vec<&str> = want.values.iter().map(|value| &**value).collect();
-            words.push(
+            terms.push(
                 format!("{} {} {}", want.key, want.operator, values.join("|"))
                     .trim_end()
                     .to_owned(),
             );
         }
     }
-    words.join(", ")
+    terms.join(", ")
 }
 
 /// The host ports of a pod.
-fn host_ports(one: &Pod) -> String {
-    let ports = one.spec.host_ports();
+fn host_ports(pod: &Pod) -> String {
+    let ports = pod.spec.host_ports();
     let ports: Vec<String> = ports.map(|port| port.host.to_string()).collect();
     ports.join(", ")
 }
 
 /// The pod's spread or pod affinity constraints: the field, and its terms on one line.
-fn placement_terms(one: &Pod, cause: &str) -> (&'static str, String) {
-    let affinity = &one.spec.affinity;
+fn placement_terms(pod: &Pod, cause: &str) -> (&'static str, String) {
+    let affinity = &pod.spec.affinity;
     if cause == "topology-spread-conflict" {
-        let terms = one
+        let terms = pod
             .spec
             .spread
             .iter()
@@ -179,25 +179,25 @@ fn placement_terms(one: &Pod, cause: &str) -> (&'static str, String) {
         return ("spec.topologySpreadConstraints", text);
     }
     let terms = affinity.anti_required.iter().chain(&affinity.pod_required);
-    let words = terms.map(|term| {
+    let descriptions = terms.map(|term| {
         let labels = term.selector.labels.iter();
         let labels: Vec<_> = labels
             .map(|(key, value)| format!("{key}={value}"))
             .collect();
         format!("{} {}", term.topology_key, labels.join(","))
     });
-    ("spec.affinity", words.collect::<Vec<_>>().join("; "))
+    ("spec.affinity", descriptions.collect::<Vec<_>>().join("; "))
 }
 
 /// Volumes of the pod that are pinned to nodes.
 fn pinned_volumes(
     cx: &Context<'_>,
-    one: &Pod,
+    pod: &Pod,
     evidence: &mut Vec<Evidence>,
 ) -> Vec<(&'static str, String)> {
     let mut facts = Vec::new();
-    for name in one.spec.claims() {
-        let Some(claim) = cx.inventory().claims.find(&one.meta.key.namespace, name) else {
+    for name in pod.spec.claims() {
+        let Some(claim) = cx.inventory().claims.find(&pod.meta.key.namespace, name) else {
             continue;
         };
         let Some(volume) = cx.inventory().volumes.find("", &claim.volume) else {
@@ -216,7 +216,7 @@ fn pinned_volumes(
             facts.push(("pinned", values.join(", ")));
         }
     }
-    if let Some(node) = unavailable_volume_node(cx, one) {
+    if let Some(node) = unavailable_volume_node(cx, pod) {
         let name = node.meta.name().to_string();
         facts.extend(node.unschedulable.then(|| ("cordoned", name.clone())));
         facts.push(("closed", name));
@@ -225,9 +225,9 @@ fn pinned_volumes(
 }
 
 /// The only node that one of the pod's volumes allows, if it is cordoned or not ready.
-pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Node> {
+pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, pod: &Pod) -> Option<&'a Node> {
     let inventory = cx.inventory();
-    let claims = one.claims().filter_map(|key| inventory.claims.get(&key));
+    let claims = pod.claims().filter_map(|key| inventory.claims.get(&key));
     let mut volumes = claims.filter_map(|claim| inventory.volumes.find("", &claim.volume));
     volumes.find_map(|volume| {
         let terms = &volume.node_affinity;
@@ -243,16 +243,16 @@ pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, one: &Pod) -> Option
 /// The other pod that is using a ReadWriteOncePod PVC.
 fn holder(
     cx: &Context<'_>,
-    one: &Pod,
+    pod: &Pod,
     evidence: &mut Vec<Evidence>,
 ) -> Vec<(&'static str, String)> {
-    for name in one.spec.claims() {
+    for name in pod.spec.claims() {
         let key = crate::domain::Key {
-            namespace: one.meta.key.namespace.clone(),
+            namespace: pod.meta.key.namespace.clone(),
             name: name.clone(),
         };
         let other = cx.inventory().pods_of_claim(&key).find(|other| {
-            other.meta.key != one.meta.key && other.node.is_some() && !other.is_finished()
+            other.meta.key != pod.meta.key && other.node.is_some() && !other.is_finished()
         });
         if let Some(other) = other {
             evidence.push(uses(other, name));

@@ -6,7 +6,7 @@ pub(crate) struct Clause {
     /// Number of nodes; 0 if the clause is about the pod as a whole.
     pub nodes: u32,
     /// The scheduler's reason.
-    pub why: String,
+    pub reason: String,
 }
 
 /// Splits the message into the total number of nodes and its clauses.
@@ -27,12 +27,12 @@ pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
         for part in split_clauses(sentence.trim_end_matches('.')) {
             let part = part.trim();
             let digits = part.bytes().take_while(u8::is_ascii_digit).count();
-            let (nodes, why) = part.split_at(digits);
-            let why = why.trim();
-            if !why.is_empty() && !why.starts_with("no new claims") {
+            let (nodes, reason) = part.split_at(digits);
+            let reason = reason.trim();
+            if !reason.is_empty() && !reason.starts_with("no new claims") {
                 out.push(Clause {
                     nodes: nodes.parse().unwrap_or(0),
-                    why: why.into(),
+                    reason: reason.into(),
                 });
             }
         }
@@ -45,8 +45,8 @@ pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
 #[must_use]
 pub fn unplaced(message: &str) -> String {
     let reasons = clauses(message).1.into_iter().map(|part| match part.nodes {
-        0 => part.why,
-        nodes => format!("{nodes} {}", part.why),
+        0 => part.reason,
+        nodes => format!("{nodes} {}", part.reason),
     });
     reasons.collect::<Vec<_>>().join(", ")
 }
@@ -71,16 +71,16 @@ fn split_clauses(text: &str) -> Vec<&str> {
 }
 
 /// The cause id of a clause, and its weight.
-pub(crate) fn meaning(why: &str) -> Option<(&'static str, f64)> {
-    let taint = |key: &str| why.contains("taint") && why.contains(key);
-    Some(match why {
+pub(crate) fn meaning(reason: &str) -> Option<(&'static str, f64)> {
+    let taint = |key: &str| reason.contains("taint") && reason.contains(key);
+    Some(match reason {
         _ if taint("node.kubernetes.io/disk-pressure") => ("node-disk-pressure", 1.0),
         _ if taint("node.kubernetes.io/not-ready") || taint("node.kubernetes.io/unreachable") => {
             ("node-not-ready", 1.0)
         }
         _ if taint("node.kubernetes.io/network-unavailable") => ("cni-not-ready", 1.0),
         // An agent removes this taint once it is ready.
-        _ if taint("agent-not-ready") && why.contains("csi") => {
+        _ if taint("agent-not-ready") && reason.contains("csi") => {
             ("csi-node-plugin-not-running", 1.0)
         }
         _ if taint("agent-not-ready") => ("cni-not-ready", 1.0),
@@ -90,57 +90,59 @@ pub(crate) fn meaning(why: &str) -> Option<(&'static str, f64)> {
         {
             ("untolerated-taint", 0.55)
         }
-        _ if why.contains("taint") => ("untolerated-taint", 1.0),
-        _ if why.contains("were unschedulable") => ("node-cordoned", 0.95),
-        _ if why.contains("were not ready") => ("node-not-ready", 1.0),
-        _ if why.contains("Insufficient devices.kubevirt.io/kvm") => ("kvm-unavailable", 1.0),
-        _ if why.contains("Insufficient cpu") => ("insufficient-cpu", 1.0),
-        _ if why.contains("Insufficient memory") => ("insufficient-memory", 1.0),
-        _ if why.contains("Insufficient ephemeral-storage") => {
+        _ if reason.contains("taint") => ("untolerated-taint", 1.0),
+        _ if reason.contains("were unschedulable") => ("node-cordoned", 0.95),
+        _ if reason.contains("were not ready") => ("node-not-ready", 1.0),
+        _ if reason.contains("Insufficient devices.kubevirt.io/kvm") => ("kvm-unavailable", 1.0),
+        _ if reason.contains("Insufficient cpu") => ("insufficient-cpu", 1.0),
+        _ if reason.contains("Insufficient memory") => ("insufficient-memory", 1.0),
+        _ if reason.contains("Insufficient ephemeral-storage") => {
             ("insufficient-ephemeral-storage", 1.0)
         }
-        _ if why.contains("Too many pods") || why.contains("Insufficient pods") => {
+        _ if reason.contains("Too many pods") || reason.contains("Insufficient pods") => {
             ("too-many-pods", 1.0)
         }
-        _ if why.contains("Insufficient ") => ("insufficient-extended-resource", 1.0),
-        _ if why.contains("PersistentVolume's node affinity")
-            || why.contains("volume node affinity conflict") =>
+        _ if reason.contains("Insufficient ") => ("insufficient-extended-resource", 1.0),
+        _ if reason.contains("PersistentVolume's node affinity")
+            || reason.contains("volume node affinity conflict") =>
         {
             ("pv-node-affinity-conflict", 1.0)
         }
-        _ if why.contains("node affinity/selector")
-            || why.contains("node selector")
-            || why.contains("didn't match Pod's node affinity") =>
+        _ if reason.contains("node affinity/selector")
+            || reason.contains("node selector")
+            || reason.contains("didn't match Pod's node affinity") =>
         {
             ("node-selector-mismatch", 0.98)
         }
-        _ if why.contains("topology spread") => ("topology-spread-conflict", 1.0),
-        _ if why.contains("affinity rules") || why.contains("anti-affinity") => {
+        _ if reason.contains("topology spread") => ("topology-spread-conflict", 1.0),
+        _ if reason.contains("affinity rules") || reason.contains("anti-affinity") => {
             ("affinity-conflict", 1.0)
         }
-        _ if why.contains("free ports") => ("host-port-conflict", 1.0),
-        _ if why.contains("max volume count") => ("max-volume-count", 1.0),
-        _ if why.contains("enough free storage") => ("backend-out-of-space", 1.0),
-        _ if why.contains("persistent volumes to bind") => ("no-matching-static-pv", 0.9),
-        _ if why.contains("ReadWriteOncePod") => ("rwop-in-use", 1.0),
-        _ if why.contains("non-existent persistentvolume") || why.contains("non-existent pv") => {
+        _ if reason.contains("free ports") => ("host-port-conflict", 1.0),
+        _ if reason.contains("max volume count") => ("max-volume-count", 1.0),
+        _ if reason.contains("enough free storage") => ("backend-out-of-space", 1.0),
+        _ if reason.contains("persistent volumes to bind") => ("no-matching-static-pv", 0.9),
+        _ if reason.contains("ReadWriteOncePod") => ("rwop-in-use", 1.0),
+        _ if reason.contains("non-existent persistentvolume")
+            || reason.contains("non-existent pv") =>
+        {
             ("pv-lost", 1.0)
         }
-        _ if why.contains("no available volume zone") => ("pv-node-affinity-conflict", 1.0),
-        _ if why.contains("no available disk") => ("volume-in-use-multi-attach", 0.95),
-        _ if why.contains("requested node name") => ("node-selector-mismatch", 0.98),
-        _ if why.contains("cannot allocate all claims")
-            || why.contains("resourceclaim")
-            || why.contains("device class") =>
+        _ if reason.contains("no available volume zone") => ("pv-node-affinity-conflict", 1.0),
+        _ if reason.contains("no available disk") => ("volume-in-use-multi-attach", 0.95),
+        _ if reason.contains("requested node name") => ("node-selector-mismatch", 0.98),
+        _ if reason.contains("cannot allocate all claims")
+            || reason.contains("resourceclaim")
+            || reason.contains("device class") =>
         {
             ("insufficient-extended-resource", 0.95)
         }
-        _ if why.contains("persistentvolumeclaim") && why.contains("not found") => {
+        _ if reason.contains("persistentvolumeclaim") && reason.contains("not found") => {
             ("pvc-missing", 1.0)
         }
-        _ if why.contains("unbound immediate PersistentVolumeClaims") => ("unbound-pvc", 1.0),
-        _ if why.contains("ephemeral volume controller") => ("unbound-pvc", 0.8),
-        _ if why.contains("persistentvolumeclaim") && why.contains("is being deleted") => {
+        _ if reason.contains("unbound immediate PersistentVolumeClaims") => ("unbound-pvc", 1.0),
+        _ if reason.contains("ephemeral volume controller") => ("unbound-pvc", 0.8),
+        _ if reason.contains("persistentvolumeclaim") && reason.contains("is being deleted") => {
             ("pvc-protection-in-use", 0.8)
         }
         _ => return None,
@@ -159,20 +161,20 @@ mod tests {
         assert_eq!(total, 6);
         let counts: Vec<u32> = parts.iter().map(|part| part.nodes).collect();
         assert_eq!(counts, [1, 2, 3]);
-        assert!(parts[0].why.contains("gpu, x"));
+        assert!(parts[0].reason.contains("gpu, x"));
         let (_, parts) = clauses("0/3 nodes are available: persistentvolumeclaim \"x\" not found.");
         assert_eq!(
             parts,
             [Clause {
                 nodes: 0,
-                why: "persistentvolumeclaim \"x\" not found".into()
+                reason: "persistentvolumeclaim \"x\" not found".into()
             }]
         );
     }
 
     #[test]
     fn every_known_clause_has_a_meaning() {
-        for (why, cause) in [
+        for (reason, cause) in [
             (
                 "node(s) had untolerated taint {node.kubernetes.io/unreachable: }",
                 "node-not-ready",
@@ -204,7 +206,11 @@ mod tests {
                 "pv-lost",
             ),
         ] {
-            assert_eq!(meaning(why).map(|(cause, _)| cause), Some(cause), "{why}");
+            assert_eq!(
+                meaning(reason).map(|(cause, _)| cause),
+                Some(cause),
+                "{reason}"
+            );
         }
     }
 }

@@ -5,7 +5,7 @@ pub(crate) mod fit;
 pub(crate) mod message;
 
 use crate::{
-    domain::{Conditions, ObjectRef, Pod, Truth, told},
+    domain::{ConditionStatus, Conditions, ObjectRef, Pod, join_truncated},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -24,18 +24,18 @@ use message::{Clause, clauses, meaning};
 const MAX_NAMED: usize = 3;
 
 /// The scheduler's message: the last `FailedScheduling` event, else the `PodScheduled` condition.
-pub(crate) fn sentence(cx: &Context<'_>, one: &Pod) -> Option<Signal> {
-    let object = one.reference();
+pub(crate) fn scheduler_message(cx: &Context<'_>, pod: &Pod) -> Option<Signal> {
+    let object = pod.reference();
     let event = cx
         .inventory()
-        .events_about("Pod", &one.meta)
+        .events_about("Pod", &pod.meta)
         .into_iter()
         .rfind(|event| &*event.reason == "FailedScheduling");
     if let Some(event) = event {
         return Some(Signal::event(event));
     }
-    let condition = one.conditions.as_slice().condition("PodScheduled")?;
-    (condition.status == Truth::False && !condition.message.is_empty()).then(|| {
+    let condition = pod.conditions.as_slice().condition("PodScheduled")?;
+    (condition.status == ConditionStatus::False && !condition.message.is_empty()).then(|| {
         Signal::field(
             &object,
             "condition:PodScheduled",
@@ -47,49 +47,49 @@ pub(crate) fn sentence(cx: &Context<'_>, one: &Pod) -> Option<Signal> {
 
 /// Whether any pod is unschedulable because nodes are cordoned.
 pub(crate) fn waits_for_cordoned(cx: &Context<'_>) -> bool {
-    cx.inventory().pods.iter().any(|one| {
-        pod_stage::stage(cx, one) == Stage::Unscheduled
-            && sentence(cx, one).is_some_and(|signal| {
+    cx.inventory().pods.iter().any(|pod| {
+        pod_stage::stage(cx, pod) == Stage::Unscheduled
+            && scheduler_message(cx, pod).is_some_and(|signal| {
                 clauses(&signal.text).1.iter().any(|part| {
-                    meaning(&part.why).is_some_and(|(cause, _)| cause == "node-cordoned")
+                    meaning(&part.reason).is_some_and(|(cause, _)| cause == "node-cordoned")
                 })
             })
     })
 }
 
 /// Examines an unscheduled pod.
-pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod) {
-    let object = one.reference();
-    if !one.spec.gates.is_empty() {
-        gated(cx, one, &object);
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
+    let object = pod.reference();
+    if !pod.spec.gates.is_empty() {
+        gated(cx, pod, &object);
         return;
     }
-    cx.read_events("Pod", &one.meta, |event| {
+    cx.read_events("Pod", &pod.meta, |event| {
         event.warning && &*event.reason != "FailedScheduling"
     });
-    pod::claims(cx, one);
-    if one.spec.node_selector.is("kubevirt.io/schedulable", "true") {
-        let evidence = vm::scheduling_proof(cx, one);
+    pod::claims(cx, pod);
+    if pod.spec.node_selector.is("kubevirt.io/schedulable", "true") {
+        let evidence = vm::scheduling_evidence(cx, pod);
         vm::handler(cx, &object, evidence);
     }
     let before = cx.findings.len();
-    match sentence(cx, one) {
-        Some(signal) => read_message(cx, one, &signal),
-        None => no_scheduler(cx, one, &object),
+    match scheduler_message(cx, pod) {
+        Some(signal) => read_message(cx, pod, &signal),
+        None => no_scheduler(cx, pod, &object),
     }
     if cx.inventory().nodes.is_empty() {
         // The nodes' status might show a deeper cause.
         cx.unknown("nodes were not checked", "no node could be read");
-        for found in cx.findings.iter_mut().skip(before) {
-            found.confidence = found.confidence.min(0.7);
+        for finding in cx.findings.iter_mut().skip(before) {
+            finding.confidence = finding.confidence.min(0.7);
         }
     }
 }
 
-fn gated(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
-    let gates: Vec<&str> = one.spec.gates.iter().map(|gate| &**gate).collect();
+fn gated(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
+    let gates: Vec<&str> = pod.spec.gates.iter().map(|gate| &**gate).collect();
     let mut evidence = vec![field(object, "spec.schedulingGates", gates.join(", "))];
-    if let Some(condition) = one.conditions.as_slice().condition("PodScheduled") {
+    if let Some(condition) = pod.conditions.as_slice().condition("PodScheduled") {
         evidence.push(
             Signal::field(
                 object,
@@ -110,11 +110,11 @@ fn gated(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
 }
 
 /// There is no condition and no event, so no scheduler has processed the pod.
-fn no_scheduler(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
-    let name = if one.spec.scheduler.is_empty() {
+fn no_scheduler(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
+    let name = if pod.spec.scheduler.is_empty() {
         "default-scheduler"
     } else {
-        &one.spec.scheduler
+        &pod.spec.scheduler
     };
     let runs = cx.inventory().pods.iter().any(|other| {
         other
@@ -144,75 +144,78 @@ fn no_scheduler(cx: &mut Context<'_>, one: &Pod, object: &ObjectRef) {
     }
 }
 
-fn read_message(cx: &mut Context<'_>, one: &Pod, signal: &Signal) {
+fn read_message(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let (total, parts) = clauses(&signal.text);
-    let parts = filters::with_taints(cx.inventory(), one, parts);
+    let parts = filters::with_taints(cx.inventory(), pod, parts);
     let missing = missing_on_its_node(&parts);
-    let chosen = chosen_nodes(cx, one);
-    if parts.iter().all(|part| meaning(&part.why).is_none()) {
+    let chosen = chosen_nodes(cx, pod);
+    if parts.iter().all(|part| meaning(&part.reason).is_none()) {
         cx.match_runbooks(signal);
     }
     for part in &parts {
-        let Some((cause, weight)) = meaning(&part.why) else {
+        let Some((cause, weight)) = meaning(&part.reason) else {
             continue;
         };
-        if cause == "pvc-protection-in-use" && cx.blames(cause) {
+        if cause == "pvc-protection-in-use" && cx.has_cause(cause) {
             // The pod that uses the PVC is already known, which is more specific.
             cx.support(cause, &[signal.evidence()]);
             continue;
         }
-        let of = if chosen == 0 { total } else { chosen };
-        let share = if of == 0 || part.nodes == 0 {
+        let candidates = if chosen == 0 { total } else { chosen };
+        let share = if candidates == 0 || part.nodes == 0 {
             1.0
         } else {
-            (f64::from(part.nodes) / f64::from(of)).min(1.0)
+            (f64::from(part.nodes) / f64::from(candidates)).min(1.0)
         };
         let weight = if chosen == 0 { weight } else { 1.0 };
-        let cause = deeper(cx, one, cause);
-        let blocked = cause == "backend-out-of-space" && cx.blames("lvm-");
+        let cause = refine_cause(cx, pod, cause);
+        let blocked = cause == "backend-out-of-space" && cx.has_cause("lvm-");
         // The volume's node lacks something else; its node affinity is not the fault.
         let blocked = blocked || cause == "pv-node-affinity-conflict" && missing;
         let blocked = blocked || cause == "node-selector-mismatch" && chosen > 0;
-        let nodes = filters::of(cx.inventory(), one, part);
+        let nodes = filters::of(cx.inventory(), pod, part);
         // Nodes that the pod does not select anyway do not block it.
-        let unwanted = !nodes.is_empty() && !nodes.iter().any(|node| one.spec.selects(node));
+        let unwanted = !nodes.is_empty() && !nodes.iter().any(|node| pod.spec.selects(node));
         let blocked = blocked || unwanted && chosen > 0;
         let confidence = (0.58 + 0.36 * share) * if blocked { 0.6 } else { weight };
         let names: Vec<&str> = nodes.iter().map(|node| &**node.meta.name()).collect();
-        let which = match part.nodes {
+        let node_list = match part.nodes {
             0 => String::new(),
             count if names.is_empty() => format!("{count} of {total} nodes"),
-            _ => told(&names, MAX_NAMED),
+            _ => join_truncated(&names, MAX_NAMED),
         };
-        cx.fail(format!("cannot be scheduled: {}", part.why), which.clone());
+        cx.fail(
+            format!("cannot be scheduled: {}", part.reason),
+            node_list.clone(),
+        );
         let mut evidence = vec![quoted(signal, part)];
         evidence.extend(
             nodes
                 .first()
-                .and_then(|node| filters::taint_evidence(one, node)),
+                .and_then(|node| filters::taint_evidence(pod, node)),
         );
-        let facts = clause_facts(cx, one, cause, &part.why, &mut evidence);
-        let mut all = vec![("nodes", which.as_str()), ("why", part.why.as_str())];
-        all.extend(facts.iter().map(|(name, value)| (*name, value.as_str())));
-        let object = object_of(cx, one, cause, &part.why);
-        cx.report(cause, &object, confidence, evidence, &all);
+        let facts = clause_facts(cx, pod, cause, &part.reason, &mut evidence);
+        let mut all_facts = vec![("nodes", node_list.as_str()), ("why", part.reason.as_str())];
+        all_facts.extend(facts.iter().map(|(name, value)| (*name, value.as_str())));
+        let object = object_of(cx, pod, cause, &part.reason);
+        cx.report(cause, &object, confidence, evidence, &all_facts);
     }
 }
 
 /// The scheduler's message as evidence, with one clause highlighted.
 fn quoted(signal: &Signal, part: &Clause) -> Evidence {
-    let place = |words: &str| signal.text.find(words).map(|at| (at, at + words.len()));
+    let find_span = |needle: &str| signal.text.find(needle).map(|at| (at, at + needle.len()));
     Evidence {
-        telling: place(&part.why).or_else(|| place(filters::NAMELESS_TAINT)),
+        telling: find_span(&part.reason).or_else(|| find_span(filters::NAMELESS_TAINT)),
         ..signal.evidence()
     }
 }
 
 /// How many nodes the pod selects by selector or affinity, or 0 if it selects all. The cause is
 /// what blocks it on these nodes, not that the others do not match.
-fn chosen_nodes(cx: &Context<'_>, one: &Pod) -> u32 {
+fn chosen_nodes(cx: &Context<'_>, pod: &Pod) -> u32 {
     let nodes = &cx.inventory().nodes;
-    let fit = nodes.iter().filter(|node| one.spec.selects(node)).count();
+    let fit = nodes.iter().filter(|node| pod.spec.selects(node)).count();
     if fit == nodes.iter().count() {
         return 0;
     }
@@ -222,7 +225,7 @@ fn chosen_nodes(cx: &Context<'_>, one: &Pod) -> u32 {
 /// Whether the nodes that a volume allows lack something that the pod needs.
 fn missing_on_its_node(parts: &[Clause]) -> bool {
     parts.iter().any(|part| {
-        meaning(&part.why).is_some_and(|(cause, _)| {
+        meaning(&part.reason).is_some_and(|(cause, _)| {
             cause.starts_with("insufficient-")
                 || matches!(
                     cause,
@@ -234,12 +237,12 @@ fn missing_on_its_node(parts: &[Clause]) -> bool {
 
 /// Refines a clause's cause: a node that is not ready for lack of a CNI, or a volume group without
 /// space because it was never created.
-fn deeper(cx: &mut Context<'_>, one: &Pod, cause: &'static str) -> &'static str {
+fn refine_cause(cx: &mut Context<'_>, pod: &Pod, cause: &'static str) -> &'static str {
     match cause {
         "node-not-ready" => node::common_cause(cx),
-        "node-selector-mismatch" if needs_missing_cpu(cx, one) => "node-cpu-model-incompatible",
+        "node-selector-mismatch" if needs_missing_cpu(cx, pod) => "node-cpu-model-incompatible",
         "backend-out-of-space" => {
-            let drivers: Vec<_> = one
+            let drivers: Vec<_> = pod
                 .claims()
                 .filter_map(|key| cx.inventory().claims.get(&key))
                 .filter_map(|claim| {
@@ -262,8 +265,8 @@ fn deeper(cx: &mut Context<'_>, one: &Pod, cause: &'static str) -> &'static str 
 }
 
 /// Whether a VM's pod selects a CPU model or feature that no node has.
-fn needs_missing_cpu(cx: &Context<'_>, one: &Pod) -> bool {
-    one.spec.node_selector.iter().any(|(key, value)| {
+fn needs_missing_cpu(cx: &Context<'_>, pod: &Pod) -> bool {
+    pod.spec.node_selector.iter().any(|(key, value)| {
         let of_cpu = [
             "cpu-model.node.kubevirt.io/",
             "cpu-feature.node.kubevirt.io/",
@@ -278,7 +281,7 @@ fn needs_missing_cpu(cx: &Context<'_>, one: &Pod) -> bool {
 }
 
 /// The object to change for a clause: usually the pod, sometimes a node or PVC.
-fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
+fn object_of(cx: &Context<'_>, pod: &Pod, cause: &str, reason: &str) -> ObjectRef {
     let nodes = cx.inventory().nodes.iter().filter(|node| match cause {
         "node-cordoned" => node.unschedulable,
         "node-not-ready" | "cni-not-ready" => !node.conditions.as_slice().holds("Ready"),
@@ -294,7 +297,7 @@ fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
             .iter()
             .rfind(|event| event.reason == "NodeNotSchedulable");
         (
-            one.spec.selects(node),
+            pod.spec.selects(node),
             is_worker,
             cordoned.and_then(|event| event.last),
         )
@@ -303,12 +306,12 @@ fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
         return node.reference();
     }
     if cause == "pv-node-affinity-conflict"
-        && let Some(node) = unavailable_volume_node(cx, one)
+        && let Some(node) = unavailable_volume_node(cx, pod)
     {
         return node.reference();
     }
     if cause == "backend-out-of-space" {
-        let claims = one
+        let claims = pod
             .claims()
             .filter_map(|key| cx.inventory().claims.get(&key));
         let mut waiting = claims.filter(|claim| &*claim.phase == "Pending");
@@ -317,12 +320,12 @@ fn object_of(cx: &Context<'_>, one: &Pod, cause: &str, why: &str) -> ObjectRef {
         }
     }
     if cause == "pvc-missing"
-        && let Some(name) = why.split('"').nth(1)
+        && let Some(name) = reason.split('"').nth(1)
     {
-        return match cx.inventory().claims.find(&one.meta.key.namespace, name) {
+        return match cx.inventory().claims.find(&pod.meta.key.namespace, name) {
             Some(claim) => claim.reference(),
-            None => one.reference(),
+            None => pod.reference(),
         };
     }
-    one.reference()
+    pod.reference()
 }

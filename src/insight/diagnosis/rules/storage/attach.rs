@@ -10,7 +10,7 @@ use crate::{
     insight::diagnosis::{
         Evidence,
         engine::{
-            context::{Context, is_ended},
+            context::{Context, is_resolved},
             signal::{Signal, field},
         },
         lookup::{conditions, csi_drivers, log_tail, workloads},
@@ -23,12 +23,12 @@ use crate::{
 const MULTI_ATTACH: &str = "volume-in-use-multi-attach";
 
 /// Examines why a scheduled pod cannot attach or mount a bound PVC.
-pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
-    let Some(node) = one.node.clone() else { return };
+pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, claim: &Claim) {
+    let Some(node) = pod.node.clone() else { return };
     let Some(volume) = cx.inventory().volumes.find("", &claim.volume).cloned() else {
         return;
     };
-    attached_elsewhere(cx, one, claim, &node);
+    attached_elsewhere(cx, pod, claim, &node);
     backend_errors(cx, &volume);
     let Backend::Csi { driver, .. } = &volume.backend else {
         return;
@@ -47,14 +47,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
         return;
     }
     let mut evidence: Vec<_> = cx
-        .events("Pod", one)
+        .events("Pod", pod)
         .into_iter()
         .filter(|event| event.warning && event.message.contains(&**driver))
         .map(|event| Signal::event(event).evidence())
         .collect();
     let has_event = !evidence.is_empty();
     // A driver that responds on this node is present, whatever the CSINode lists.
-    let answered = !has_event && cx.knows(0.8);
+    let answered = !has_event && cx.has_root_cause(0.8);
     let object = csi_node.reference();
     let list: Vec<&str> = csi_node.drivers.iter().map(|(name, _)| &**name).collect();
     let list = if list.is_empty() {
@@ -75,8 +75,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
         });
         let registrars = plugin
             .all_statuses()
-            .filter(|one| one.name.contains("registrar"));
-        let lines = registrars.flat_map(|one| log_tail::last_lines(cx, plugin, one));
+            .filter(|status| status.name.contains("registrar"));
+        let lines = registrars.flat_map(|status| log_tail::last_lines(cx, plugin, status));
         evidence.extend(lines.take(2).map(|signal| signal.evidence()));
         // A plugin that cannot reach its backend from this node counts as not running.
         cx.cap_confidence_at(&target, "provisioner-unreachable-backend", 0.6);
@@ -111,11 +111,11 @@ fn backend_errors(cx: &mut Context<'_>, volume: &Volume) {
     let name = volume.meta.name();
     let same: Vec<_> = customs
         .flat_map(Table::iter)
-        .filter(|one| one.meta.name() == name)
+        .filter(|custom| custom.meta.name() == name)
         .cloned()
         .collect();
-    for one in same {
-        conditions::read_bad(cx, &one);
+    for custom in same {
+        conditions::match_bad_conditions(cx, &custom);
     }
     // Logs mention the PV's name, not the PVC's.
     cx.visit(&volume.reference());
@@ -132,16 +132,16 @@ fn backend_errors(cx: &mut Context<'_>, volume: &Volume) {
 fn missing_plugin(cx: &mut Context<'_>, driver: &str) -> Vec<Evidence> {
     let sets = cx.inventory().daemon_sets.iter();
     let sets: Vec<_> = sets
-        .filter(|one| serves(&one.template, &one.meta.key, driver))
+        .filter(|daemon_set| serves(&daemon_set.template, &daemon_set.meta.key, driver))
         .cloned()
         .collect();
     let mut counts = Vec::new();
-    for one in sets {
-        let object = one.reference();
-        counts.push(workloads::counts(&one));
-        if one.ready < one.desired.max(1) {
+    for daemon_set in sets {
+        let object = daemon_set.reference();
+        counts.push(workloads::counts(&daemon_set));
+        if daemon_set.ready < daemon_set.desired.max(1) {
             cx.descend(&object, |cx| {
-                workload::creation(cx, &one);
+                workload::creation(cx, &daemon_set);
             });
         }
     }
@@ -151,7 +151,7 @@ fn missing_plugin(cx: &mut Context<'_>, driver: &str) -> Vec<Evidence> {
 /// Whether a pod spec is a CSI plugin that mentions the driver or is named after it.
 fn serves(spec: &PodSpec, key: &Key, driver: &str) -> bool {
     let stem = csi_drivers::stem(driver);
-    (csi_drivers::is_driver(spec) || csi_drivers::bears(&key.name, "csi"))
+    (csi_drivers::is_driver(spec) || csi_drivers::contains_word(&key.name, "csi"))
         && (csi_drivers::mentions(spec, driver)
             || key.name.contains(stem)
             || key.namespace.contains(stem))
@@ -172,22 +172,22 @@ fn plugin_on(cx: &Context<'_>, driver: &str, node: &str) -> Option<Arc<Pod>> {
 }
 
 /// The newest multi-attach event of the pod, unless a successful attach followed.
-fn multi_attach_event<'a>(cx: &Context<'a>, one: &Pod) -> Option<&'a Arc<Event>> {
+fn multi_attach_event<'a>(cx: &Context<'a>, pod: &Pod) -> Option<&'a Arc<Event>> {
     let elsewhere = [
         "Multi-Attach",
         "attached to different node",
         "already attached",
     ];
-    let events = cx.events("Pod", one);
+    let events = cx.events("Pod", pod);
     events
         .iter()
         .copied()
         .rfind(|event| elsewhere.iter().any(|word| event.message.contains(word)))
-        .filter(|event| !is_ended(event, &events))
+        .filter(|event| !is_resolved(event, &events))
 }
 
 /// Reports a single-node volume that a pod on another node still uses.
-fn attached_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str) {
+fn attached_elsewhere(cx: &mut Context<'_>, pod: &Pod, claim: &Claim, node: &str) {
     if claim
         .modes
         .iter()
@@ -195,14 +195,17 @@ fn attached_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str
     {
         return;
     }
-    let multi_attach = multi_attach_event(cx, one);
+    let multi_attach = multi_attach_event(cx, pod);
     let holder = cx
         .inventory()
         .pods_of_claim(&claim.meta.key)
         .find(|other| {
-            other.meta.key != one.meta.key
+            other.meta.key != pod.meta.key
                 && !other.is_finished()
-                && other.node.as_deref().is_some_and(|at| at != node)
+                && other
+                    .node
+                    .as_deref()
+                    .is_some_and(|other_node| other_node != node)
         })
         .cloned();
     let attached = cx
@@ -217,7 +220,7 @@ fn attached_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str
         return;
     }
     let evidence = multi_attach_evidence(multi_attach, holder.as_deref(), attached.as_deref());
-    let strategy = cx.inventory().top_owner(&one.meta).and_then(|owner| {
+    let strategy = cx.inventory().top_owner(&pod.meta).and_then(|owner| {
         cx.inventory()
             .workloads(WorkloadKind::Deployment)
             .get(&owner.key)
@@ -232,9 +235,10 @@ fn attached_elsewhere(cx: &mut Context<'_>, one: &Pod, claim: &Claim, node: &str
         .map_or_else(|| claim.reference(), |holder| holder.reference());
     let confidence = if multi_attach.is_some() { 0.95 } else { 0.6 };
     let before = cx.findings.len();
-    let place = holder.as_deref().and_then(|one| one.node.as_deref());
-    let place = place.or_else(|| attached.as_deref().map(|one| &*one.node));
-    let dead = attached_node_is_down(cx, node, multi_attach, place);
+    let attached_node = holder.as_deref().and_then(|pod| pod.node.as_deref());
+    let attached_node =
+        attached_node.or_else(|| attached.as_deref().map(|attachment| &*attachment.node));
+    let dead = attached_node_is_down(cx, node, multi_attach, attached_node);
     cx.report(
         MULTI_ATTACH,
         &object,
@@ -261,14 +265,14 @@ fn multi_attach_evidence(
     attached: Option<&VolumeAttachment>,
 ) -> Vec<Evidence> {
     let on = |object: ObjectRef, node: &str| field(&object, "spec.nodeName", node);
-    let holder = holder.map(|one| on(one.reference(), one.node.as_deref().unwrap_or_default()));
+    let holder = holder.map(|pod| on(pod.reference(), pod.node.as_deref().unwrap_or_default()));
     let event = multi_attach.map(|event| Signal::event(event).evidence());
-    let detach_error = attached.filter(|one| !one.detach_error.is_empty());
-    let detach_error = detach_error.map(|one| {
+    let detach_error = attached.filter(|attachment| !attachment.detach_error.is_empty());
+    let detach_error = detach_error.map(|attachment| {
         let path = "status.detachError.message";
-        field(&one.reference(), path, &*one.detach_error)
+        field(&attachment.reference(), path, &*attachment.detach_error)
     });
-    let attached = attached.map(|one| on(one.reference(), &one.node));
+    let attached = attached.map(|attachment| on(attachment.reference(), &attachment.node));
     [event, holder, detach_error, attached]
         .into_iter()
         .flatten()
@@ -285,12 +289,12 @@ fn attached_node_is_down(
 ) -> bool {
     let is_named = |name: &str| {
         holder == Some(name)
-            || multi_attach.is_some_and(|event| csi_drivers::bears(&event.message, name))
+            || multi_attach.is_some_and(|event| csi_drivers::contains_word(&event.message, name))
     };
     let nodes = cx.inventory().nodes.iter();
     let dead = nodes
-        .filter(|one| &*one.meta.key.name != own && is_named(&one.meta.key.name))
-        .find(|one| !one.conditions.as_slice().holds("Ready"))
+        .filter(|node| &*node.meta.key.name != own && is_named(&node.meta.key.name))
+        .find(|node| !node.conditions.as_slice().holds("Ready"))
         .cloned();
     if let Some(dead) = &dead {
         node::examine(cx, dead);

@@ -27,18 +27,21 @@ pub(crate) fn probes(cx: &mut Context<'_>, class: &StorageClass) {
             .rsplit_once(':')
             .map_or(&*probe.target, |(host, _)| host);
         let Some(last) = probe.last() else { continue };
-        if !named.iter().any(|text| hostnames::says(text, host)) {
+        if !named
+            .iter()
+            .any(|text| hostnames::contains_host(text, host))
+        {
             continue;
         }
-        let good = matches!(last.outcome, ProbeOutcome::Open(_));
+        let reachable = matches!(last.outcome, ProbeOutcome::Open(_));
         let name = format!("probe {} ({})", probe.name, probe.target);
         cx.expect(
-            good,
+            reachable,
             format!("{name} succeeds"),
             format!("{name} fails"),
             last.outcome.to_string(),
         );
-        if !good {
+        if !reachable {
             let object = ObjectRef::new("Probe", "", &probe.name);
             let signal = Signal::field(&object, "probe", &probe.target, last.outcome.to_string());
             let evidence = Evidence {
@@ -53,9 +56,10 @@ pub(crate) fn probes(cx: &mut Context<'_>, class: &StorageClass) {
 /// Adds the health details of an unhealthy CephCluster as evidence.
 pub(crate) fn ceph(cx: &mut Context<'_>, namespaces: &BTreeSet<Text>) {
     let clusters = cx.inventory().custom("CephCluster").into_iter();
-    let unhealthy = clusters.flat_map(Table::iter).find(|one| {
-        let health = one.text("status.ceph.health");
-        namespaces.contains(one.meta.namespace()) && health.is_some_and(|word| word != "HEALTH_OK")
+    let unhealthy = clusters.flat_map(Table::iter).find(|cluster| {
+        let health = cluster.text("status.ceph.health");
+        namespaces.contains(cluster.meta.namespace())
+            && health.is_some_and(|word| word != "HEALTH_OK")
     });
     let Some(unhealthy) = unhealthy else { return };
     let reference = unhealthy.reference();
@@ -73,10 +77,13 @@ pub(crate) fn ceph(cx: &mut Context<'_>, namespaces: &BTreeSet<Text>) {
 fn backend_mentions(cx: &Context<'_>, class: &StorageClass) -> Vec<String> {
     let facts = cx.case.profile.storage.get(&*class.meta.key.name);
     let parameters = class.parameters.iter().map(|(_, value)| value.to_string());
-    let unreachable = cx.findings.iter().filter(|one| &*one.cause == UNREACHABLE);
+    let unreachable = cx
+        .findings
+        .iter()
+        .filter(|finding| &*finding.cause == UNREACHABLE);
     let quotes = unreachable
-        .flat_map(|one| &one.evidence)
-        .map(|one| one.quote.clone());
+        .flat_map(|finding| &finding.evidence)
+        .map(|evidence| evidence.quote.clone());
     let server = facts.map(|facts| facts.server.clone());
     server.into_iter().chain(parameters).chain(quotes).collect()
 }

@@ -30,7 +30,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
                 .find(&namespace, &source.name)
                 .is_some();
             let source_pvc = cx.inventory().claims.find(&namespace, &source.name);
-            if let Some(source_pvc) = source_pvc.filter(|one| &*one.phase == "Pending").cloned() {
+            if let Some(source_pvc) = source_pvc.filter(|pvc| &*pvc.phase == "Pending").cloned() {
                 cx.descend(&source_pvc.reference(), |cx| {
                     pending(cx, &source_pvc);
                 });
@@ -66,13 +66,15 @@ pub(crate) fn unfinished_snapshots(cx: &mut Context<'_>, claim: &Claim) -> Vec<E
     let name = claim.meta.name();
     let snapshots = cx.inventory().custom("VolumeSnapshot").into_iter();
     let in_namespace = snapshots.flat_map(|table| table.in_namespace(claim.meta.namespace()));
-    let unready = in_namespace.filter(|one| one.text(path) == Some(name) && !is_ready(one));
+    let unready =
+        in_namespace.filter(|snapshot| snapshot.text(path) == Some(name) && !is_ready(snapshot));
     let mut evidence: Vec<_> = unready
-        .map(|one| field(&one.reference(), path, &**name))
+        .map(|snapshot| field(&snapshot.reference(), path, &**name))
         .collect();
     if !evidence.is_empty() {
-        let relevant = |line: &str| csi_drivers::bears(line, name) && line.contains("snapshot");
-        evidence.extend(log_evidence::written_by(
+        let relevant =
+            |line: &str| csi_drivers::contains_word(line, name) && line.contains("snapshot");
+        evidence.extend(log_evidence::find_controller_line(
             cx,
             "snapshot-controller",
             relevant,
@@ -97,7 +99,9 @@ fn snapshot(
     let found = table.and_then(|table| table.find(&claim.meta.key.namespace, name).cloned());
     let Some(found) = found else {
         let warnings = failures(cx, claim);
-        let not_found = warnings.iter().any(|one| one.quote.contains("not found"));
+        let not_found = warnings
+            .iter()
+            .any(|warning| warning.quote.contains("not found"));
         if not_found || table.is_some() {
             let mut evidence = vec![source_field];
             evidence.extend(warnings);

@@ -16,7 +16,7 @@ use crate::{
 pub(crate) fn any(cx: &Context<'_>, claim: &Claim) -> bool {
     cx.inventory()
         .pods_of_claim(&claim.meta.key)
-        .any(|one| !one.is_finished())
+        .any(|pod| !pod.is_finished())
 }
 
 /// Examines the consumers of a PVC that waits for its first one. Returns whether that is a fault.
@@ -24,7 +24,7 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
     let pods: Vec<_> = cx
         .inventory()
         .pods_of_claim(&claim.meta.key)
-        .filter(|one| !one.is_finished())
+        .filter(|pod| !pod.is_finished())
         .cloned()
         .collect();
     cx.expect(
@@ -47,13 +47,13 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
         cx.report("wait-for-first-consumer", object, 0.9, evidence, &[]);
         return false;
     }
-    if let Some(bypass) = pods.iter().find(|one| one.node.is_some()) {
+    if let Some(bypass) = pods.iter().find(|pod| pod.node.is_some()) {
         scheduler_bypassed(cx, claim, bypass);
         return true;
     }
     let waiting = pods
         .iter()
-        .find(|one| pod_stage::stage(cx, one) == Stage::Unscheduled);
+        .find(|pod| pod_stage::stage(cx, pod) == Stage::Unscheduled);
     let Some(waiting) = waiting else { return false };
     unschedulable(cx, claim, object, waiting);
     true
@@ -62,25 +62,25 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
 /// Whether a StatefulSet would use the PVC but cannot create its pod.
 fn pod_creation_fails(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let (namespace, name) = (&claim.meta.key.namespace, &claim.meta.key.name);
-    let wants = |one: &Workload| {
-        let mut templates = one.claim_templates.iter();
-        let own = format!("-{}-", one.meta.key.name);
-        one.ready < one.desired
+    let wants = |workload: &Workload| {
+        let mut templates = workload.claim_templates.iter();
+        let own = format!("-{}-", workload.meta.key.name);
+        workload.ready < workload.desired
             && templates.any(|(template, _)| name.starts_with(&format!("{template}{own}")))
     };
     let mut sets = cx.inventory().stateful_sets.in_namespace(namespace);
-    let Some(stateful_set) = sets.find(|one| wants(one)).cloned() else {
+    let Some(stateful_set) = sets.find(|workload| wants(workload)).cloned() else {
         return false;
     };
     cx.descend(&stateful_set.reference(), |cx| {
         workload::creation(cx, &stateful_set);
-    }) && cx.knows(0.5)
+    }) && cx.has_root_cause(0.5)
 }
 
 /// The pod has a node although the PVC was never bound: `nodeName` bypassed the scheduler.
-fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, one: &Pod) {
-    let node = one.node.as_deref().unwrap_or_default();
-    let consumer = one.reference();
+fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, pod: &Pod) {
+    let node = pod.node.as_deref().unwrap_or_default();
+    let consumer = pod.reference();
     let mut evidence = vec![field(&consumer, "spec.nodeName", node)];
     evidence.extend(
         cx.events("PersistentVolumeClaim", claim)
@@ -89,7 +89,7 @@ fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, one: &Pod) {
             .take(2),
     );
     evidence.extend(
-        cx.events("Pod", one)
+        cx.events("Pod", pod)
             .iter()
             .filter(|event| event.warning)
             .map(|event| Signal::event(event).evidence())
@@ -101,26 +101,26 @@ fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, one: &Pod) {
         0.93,
         evidence,
         &[
-            ("pod", &one.meta.key.name),
+            ("pod", &pod.meta.key.name),
             ("node", node),
             ("claim", &claim.meta.key.name),
         ],
     );
 }
 
-fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &Pod) {
-    let consumer = one.reference();
+fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, pod: &Pod) {
+    let consumer = pod.reference();
     if cx.has_seen(&consumer) {
         // The diagnosis started at the pod; the PVC only waits for it.
         return;
     }
-    let already = cx.findings.len();
+    let before = cx.findings.len();
     cx.visit(object);
     cx.descend(&consumer, |cx| {
-        pod::examine(cx, one);
+        pod::examine(cx, pod);
     });
     let mut evidence: Vec<_> = cx
-        .events("Pod", one)
+        .events("Pod", pod)
         .iter()
         .rev()
         .filter(|event| &*event.reason == "FailedScheduling")
@@ -128,7 +128,7 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &
         .map(|event| Signal::event(event).evidence())
         .collect();
     if evidence.is_empty()
-        && let Some(condition) = one.conditions.as_slice().condition("PodScheduled")
+        && let Some(condition) = pod.conditions.as_slice().condition("PodScheduled")
     {
         evidence.push(
             Signal::field(
@@ -149,23 +149,25 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &
             .map(|event| Signal::event(event).evidence()),
     );
     // A backend that rejected the volume shows up as an unschedulable pod.
-    let backend = cx.findings[..already]
+    let backend = cx.findings[..before]
         .iter()
-        .any(|found| !found.symptom && found.confidence > 0.5);
+        .any(|finding| !finding.symptom && finding.confidence > 0.5);
     // The pod is unschedulable because its volume cannot be provisioned: a storage fault.
-    let storage = cx.findings[already..]
+    let storage = cx.findings[before..]
         .iter()
-        .any(|found| found.confidence > 0.5 && is_storage(&found.cause));
+        .any(|finding| finding.confidence > 0.5 && is_storage(&finding.cause));
     // Keep the scheduling causes, ranked below their effect on the PVC.
-    for found in cx.findings.iter_mut().skip(already) {
-        if let Some(first) = found.evidence.first()
+    for finding in cx.findings.iter_mut().skip(before) {
+        if let Some(first) = finding.evidence.first()
             && evidence.len() < 5
-            && !evidence.iter().any(|one| one.quote == first.quote)
+            && !evidence
+                .iter()
+                .any(|existing| existing.quote == first.quote)
         {
             evidence.push(first.clone());
         }
-        if found.depth > 0 && !storage {
-            found.confidence = found.confidence.min(0.9);
+        if finding.depth > 0 && !storage {
+            finding.confidence = finding.confidence.min(0.9);
         }
     }
     let confidence = if backend || storage { 0.5 } else { 0.93 };
@@ -174,7 +176,7 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, one: &
         &consumer,
         confidence,
         evidence,
-        &[("pod", &one.meta.key.name), ("claim", &claim.meta.key.name)],
+        &[("pod", &pod.meta.key.name), ("claim", &claim.meta.key.name)],
     );
 }
 

@@ -26,22 +26,22 @@ pub(crate) fn examine(cx: &mut Context<'_>, driver: &str) {
     let managers: Vec<_> = inventory
         .pods
         .iter()
-        .filter(|one| {
-            one.meta.key.name.starts_with("vg-manager") || one.meta.key.name.starts_with("lvms-")
+        .filter(|pod| {
+            pod.meta.key.name.starts_with("vg-manager") || pod.meta.key.name.starts_with("lvms-")
         })
         .cloned()
         .collect();
-    for one in managers {
-        let object = one.reference();
+    for manager in managers {
+        let object = manager.reference();
         for (key, text) in cx
             .case
             .logs
-            .of_pod(&one.meta.key.namespace, &one.meta.key.name)
+            .of_pod(&manager.meta.key.namespace, &manager.meta.key.name)
         {
             for line in log_tail::tail(text) {
                 cx.match_runbooks(
                     &Signal::line(&object, "log:driver", key, line, None)
-                        .with("node", one.node.as_deref().unwrap_or_default()),
+                        .with("node", manager.node.as_deref().unwrap_or_default()),
                 );
             }
         }
@@ -59,9 +59,9 @@ pub(crate) fn objects(cx: &mut Context<'_>) {
             .flat_map(|table| table.iter())
             .cloned()
             .collect();
-        for object in objects.iter().filter(|one| !is_ready(one)) {
+        for object in objects.iter().filter(|object| !is_ready(object)) {
             cx.read_events(kind, &object.meta, |event| event.warning);
-            conditions::read_texts(cx, object);
+            conditions::match_status(cx, object);
         }
     }
     add_volume_facts(cx);
@@ -70,7 +70,7 @@ pub(crate) fn objects(cx: &mut Context<'_>) {
 /// Whether all volume groups of a node are ready. Excluded disks are then not an error.
 fn is_ready(object: &Custom) -> bool {
     let groups = object.at("spec.nodeStatus").and_then(Value::as_array);
-    groups.is_some_and(|all| all.iter().all(|one| one["status"] == "Ready"))
+    groups.is_some_and(|groups| groups.iter().all(|group| group["status"] == "Ready"))
 }
 
 /// Tells the `lvm-*` runbooks what removing the volume group would destroy: `volumes_at_risk` lists
@@ -78,35 +78,35 @@ fn is_ready(object: &Custom) -> bool {
 /// With neither fact, the runbook withholds its destructive advice.
 fn add_volume_facts(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
-    let is_lvm = |found: &Finding| found.cause.starts_with("lvm-");
-    let lvm_findings = cx.findings.iter().filter(|found| is_lvm(found));
+    let is_lvm = |finding: &Finding| finding.cause.starts_with("lvm-");
+    let lvm_findings = cx.findings.iter().filter(|finding| is_lvm(finding));
     let affected: BTreeSet<String> = lvm_findings.filter_map(node_of).collect();
     // Findings about several nodes are merged later, so this must hold for all of them.
     let no_volumes = inventory.freshness(Kind::Volume).is_complete()
         && volumes_on(inventory, &affected).next().is_none();
-    for found in cx.findings.iter_mut().filter(|found| is_lvm(found)) {
-        let nodes = node_of(found).map_or_else(|| affected.clone(), |node| [node].into());
+    for finding in cx.findings.iter_mut().filter(|finding| is_lvm(finding)) {
+        let nodes = node_of(finding).map_or_else(|| affected.clone(), |node| [node].into());
         let bound = volumes_on(inventory, &nodes).filter(|volume| &*volume.phase == "Bound");
         let pvcs = bound.filter_map(|volume| volume.claim.as_ref());
         let mut pvcs: Vec<String> = pvcs.map(|(key, _)| key.to_string()).collect();
         pvcs.sort();
-        found.facts.remove("no_volumes");
+        finding.facts.remove("no_volumes");
         if !pvcs.is_empty() {
-            found
+            finding
                 .facts
                 .insert("volumes_at_risk".into(), pvcs.join(", "));
         } else if no_volumes {
-            found.facts.insert("no_volumes".into(), String::new());
+            finding.facts.insert("no_volumes".into(), String::new());
         }
     }
 }
 
 /// The node that a finding is about, if it names one.
-fn node_of(found: &Finding) -> Option<String> {
-    if *found.object.kind == *Kind::LvmNodeStatus.as_str() {
-        return Some(found.object.key.name.to_string());
+fn node_of(finding: &Finding) -> Option<String> {
+    if *finding.object.kind == *Kind::LvmNodeStatus.as_str() {
+        return Some(finding.object.key.name.to_string());
     }
-    found
+    finding
         .facts
         .get("node")
         .filter(|node| !node.is_empty())
@@ -123,7 +123,7 @@ fn volumes_on<'a>(
             .labels
             .iter()
             .chain(&term.fields)
-            .flat_map(|one| one.values.iter());
+            .flat_map(|requirement| requirement.values.iter());
         values.any(|value| **value == *name)
             || inventory
                 .nodes
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::{Freshness, Key, LogBook, Object, ObjectRef, Profile, Requirement, Time},
-        insight::diagnosis::{Case, Runbooks},
+        insight::diagnosis::{DiagnosisInput, Runbooks},
         inventory::Update,
     };
 
@@ -196,7 +196,7 @@ mod tests {
             Profile::default(),
         );
         let mut cx = Context::new(
-            Case {
+            DiagnosisInput {
                 inventory: &inventory,
                 logs: &logs,
                 runbooks: &runbooks,

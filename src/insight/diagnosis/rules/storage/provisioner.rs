@@ -14,7 +14,9 @@ use crate::{
             signal::{Signal, field},
         },
         lookup::{
-            csi_drivers::{PROVISIONER_NAME, kin, makers, mentions, plugin_on},
+            csi_drivers::{
+                PROVISIONER_NAME, mentions, node_plugin_pods, provisioners, related_pods,
+            },
             log_tail,
             pod_stage::{self, Stage},
             workloads::{counts, pods_of},
@@ -43,7 +45,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
     let failed = events
         .iter()
         .any(|event| &*event.reason == "ProvisioningFailed");
-    let found = makers(cx, &driver);
+    let controllers = provisioners(cx, &driver);
     let registered = cx.inventory().csi_drivers.find("", &driver).is_some();
     let mut evidence: Vec<_> = waiting
         .map(|event| Signal::event(event).evidence())
@@ -58,24 +60,28 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
             "",
         );
     }
-    if found.is_empty() {
+    if controllers.is_empty() {
         no_provisioner(cx, claim, class, registered, failed, evidence.clone());
     }
-    for controller in &found {
+    for controller in &controllers {
         health(cx, controller, &driver, failed, &evidence);
     }
-    let serves = |one: &Arc<Workload>| mentions(&one.template, &driver);
-    if !registered && !found.is_empty() && !found.iter().any(serves) && !cx.knows(0.5) {
+    let serves = |controller: &Arc<Workload>| mentions(&controller.template, &driver);
+    if !registered
+        && !controllers.is_empty()
+        && !controllers.iter().any(serves)
+        && !cx.has_root_cause(0.5)
+    {
         // A provisioner with a similar name runs, but does not mention this driver.
         no_provisioner(cx, claim, class, registered, failed, evidence.clone());
     }
     let wanted = cx.wanted.len();
-    for controller in &found {
-        for one in pods_of(cx, controller) {
-            read_log(cx, &one, claim);
+    for controller in &controllers {
+        for pod in pods_of(cx, controller) {
+            read_log(cx, &pod, claim);
         }
     }
-    if cx.wanted.len() > wanted && !cx.knows(EXPLICIT) {
+    if cx.wanted.len() > wanted && !cx.has_root_cause(EXPLICIT) {
         cx.unknown(
             "the provisioner's logs were not checked",
             "not all of them were fetched",
@@ -84,20 +90,20 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
     if let Some(failure) = events
         .iter()
         .rfind(|event| &*event.reason == "ProvisioningFailed")
-        .filter(|_| !cx.knows(0.5))
+        .filter(|_| !cx.has_root_cause(0.5))
     {
         // If the controller only relays an error from a node, that node's plugin has the details.
-        for one in plugin_on(cx, &driver, &failure.message) {
-            read_log(cx, &one, claim);
+        for plugin in node_plugin_pods(cx, &driver, &failure.message) {
+            read_log(cx, &plugin, claim);
         }
     }
-    if !cx.knows(EXPLICIT) {
+    if !cx.has_root_cause(EXPLICIT) {
         // The driver's error is generic: its helper pods may have the reason.
-        helper_pods(cx, claim, &driver, &found, failed);
+        helper_pods(cx, claim, &driver, &controllers, failed);
     }
     lvms::examine(cx, &driver);
     backend::probes(cx, class);
-    if !cx.knows(0.5) && !failed {
+    if !cx.has_root_cause(0.5) && !failed {
         no_response(
             cx,
             claim,
@@ -126,25 +132,25 @@ fn no_provisioner(
         .iter()
         .any(|node| node.drivers.iter().any(|(name, _)| **name == *driver));
     let others = provisioner_names(cx);
-    let known: Vec<String> = cx
+    let known_drivers: Vec<String> = cx
         .inventory()
         .csi_drivers
         .iter()
-        .map(|one| one.meta.key.name.to_string())
-        .chain(others.iter().map(|one| one.quote.to_string()))
+        .map(|driver| driver.meta.key.name.to_string())
+        .chain(others.iter().map(|evidence| evidence.quote.to_string()))
         .collect();
     let facts = [
         ("driver", driver.as_str()),
         ("class", &*class.meta.key.name),
-        ("drivers", &known.join(", ")),
+        ("drivers", &known_drivers.join(", ")),
         ("claim", &*claim.meta.key.name),
         ("provisioner", driver.as_str()),
     ];
     // Without an `ExternalProvisioning` event, the driver may just not be visible to us.
     let confidence = if evidence.len() > 1 { 0.9 } else { 0.75 };
-    let unhealthy = kin(cx, &driver, &[])
+    let unhealthy = related_pods(cx, &driver, &[])
         .into_iter()
-        .find(|one| pod_stage::stage(cx, one) == Stage::Running);
+        .find(|pod| pod_stage::stage(cx, pod) == Stage::Running);
     if let Some(unhealthy) = &unhealthy {
         let state = field(
             &unhealthy.reference(),
@@ -152,9 +158,9 @@ fn no_provisioner(
             unhealthy.status_word(),
         );
         evidence.push(state);
-        let lines = unhealthy.all_statuses().filter(|one| !one.ready);
-        let lines = lines.flat_map(|one| log_tail::last_lines(cx, unhealthy, one));
-        evidence.extend(lines.take(2).map(|one| one.evidence()));
+        let lines = unhealthy.all_statuses().filter(|status| !status.ready);
+        let lines = lines.flat_map(|status| log_tail::last_lines(cx, unhealthy, status));
+        evidence.extend(lines.take(2).map(|signal| signal.evidence()));
     }
     if registered || nodes || unhealthy.is_some() {
         cx.report(
@@ -183,28 +189,36 @@ fn helper_pods(
     cx: &mut Context<'_>,
     claim: &Claim,
     driver: &str,
-    makers: &[Arc<Workload>],
+    controllers: &[Arc<Workload>],
     failed: bool,
 ) {
-    let own = |one: &&Arc<Pod>| {
-        !claim.meta.uid.is_empty() && one.meta.key.name.contains(&*claim.meta.uid)
+    let is_for_claim = |pod: &&Arc<Pod>| {
+        !claim.meta.uid.is_empty() && pod.meta.key.name.contains(&*claim.meta.uid)
     };
-    let namespaces: BTreeSet<_> = makers
+    let namespaces: BTreeSet<_> = controllers
         .iter()
-        .map(|one| one.meta.key.namespace.clone())
+        .map(|controller| controller.meta.key.namespace.clone())
         .collect();
     let pods = &cx.inventory().pods;
     let created = namespaces
         .iter()
-        .flat_map(|namespace| pods.in_namespace(namespace).filter(own));
+        .flat_map(|namespace| pods.in_namespace(namespace).filter(is_for_claim));
     let created: Vec<_> = created.cloned().collect();
-    for one in created.into_iter().chain(kin(cx, driver, makers)) {
-        if own(&&one) || !matches!(pod_stage::stage(cx, &one), Stage::Well | Stage::Young) {
-            cx.descend(&one.reference(), |cx| {
-                pod::examine(cx, &one);
+    for helper in created
+        .into_iter()
+        .chain(related_pods(cx, driver, controllers))
+    {
+        if is_for_claim(&&helper)
+            || !matches!(
+                pod_stage::stage(cx, &helper),
+                Stage::Healthy | Stage::WithinGrace
+            )
+        {
+            cx.descend(&helper.reference(), |cx| {
+                pod::examine(cx, &helper);
             });
         } else if failed {
-            read_log(cx, &one, claim);
+            read_log(cx, &helper, claim);
         }
     }
     backend::ceph(cx, &namespaces);
@@ -217,7 +231,10 @@ fn similar_drivers(cx: &Context<'_>, driver: &str) -> Vec<Evidence> {
         end.take_while(|(a, b)| a == b).count()
     };
     let drivers = &cx.inventory().csi_drivers;
-    let mut names: Vec<_> = drivers.iter().map(|one| &one.meta.key).collect();
+    let mut names: Vec<_> = drivers
+        .iter()
+        .map(|csi_driver| &csi_driver.meta.key)
+        .collect();
     names.sort_by_key(|key| std::cmp::Reverse(shared(&key.name)));
     let closest = names.into_iter().take(2).map(|key| {
         let object = Kind::CsiDriver.at(key);
@@ -229,14 +246,18 @@ fn similar_drivers(cx: &Context<'_>, driver: &str) -> Vec<Evidence> {
 /// The `PROVISIONER_NAME` values of non-CSI provisioners.
 fn provisioner_names(cx: &Context<'_>) -> Vec<Evidence> {
     let deployments = cx.inventory().deployments.iter();
-    let named = deployments.filter_map(|one| {
-        let mut variables = one.template.containers.iter().flat_map(|one| &one.env);
+    let named = deployments.filter_map(|deployment| {
+        let mut variables = deployment
+            .template
+            .containers
+            .iter()
+            .flat_map(|container| &container.env);
         let variable = variables.find(|variable| &*variable.name == PROVISIONER_NAME)?;
         let EnvValue::Literal(name) = &variable.value else {
             return None;
         };
         let path = "spec.template.spec.containers[].env[PROVISIONER_NAME]";
-        let object = one.reference();
+        let object = deployment.reference();
         Some(field(&object, path, &**name))
     });
     named.collect()
@@ -248,7 +269,7 @@ pub(crate) fn health(
     controller: &Arc<Workload>,
     driver: &str,
     failed: bool,
-    known: &[Evidence],
+    prior_evidence: &[Evidence],
 ) {
     let object = controller.reference();
     let name = controller.meta.key.name.to_string();
@@ -262,19 +283,19 @@ pub(crate) fn health(
     if running {
         return;
     }
-    let mut evidence = known.to_vec();
+    let mut evidence = prior_evidence.to_vec();
     evidence.push(counts(controller));
     let before = cx.findings.len();
-    for one in pods_of(cx, controller) {
-        cx.descend(&one.reference(), |cx| {
-            pod::examine(cx, &one);
+    for replica in pods_of(cx, controller) {
+        cx.descend(&replica.reference(), |cx| {
+            pod::examine(cx, &replica);
         });
     }
     if cx.findings.len() == before {
         workload::creation(cx, controller);
     }
-    let deeper = cx.findings[before..].iter().any(|found| {
-        !found.symptom && found.confidence >= 0.5 && &*found.cause != "app-error-unknown"
+    let deeper = cx.findings[before..].iter().any(|finding| {
+        !finding.symptom && finding.confidence >= 0.5 && &*finding.cause != "app-error-unknown"
     });
     let confidence = match (deeper, failed) {
         (true, _) => 0.6,
@@ -295,14 +316,14 @@ pub(crate) fn health(
 }
 
 /// Matches the log of a ready driver pod, which often has more detail than the event.
-fn read_log(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
-    if !one.conditions.as_slice().holds("Ready") {
+fn read_log(cx: &mut Context<'_>, pod: &Pod, claim: &Claim) {
+    if !pod.conditions.as_slice().holds("Ready") {
         return;
     }
     let logs = cx.case.logs;
-    let object = one.reference();
-    for container in &one.spec.containers {
-        let key = LogKey::of(&one.meta.key, &container.name, false);
+    let object = pod.reference();
+    for container in &pod.spec.containers {
+        let key = LogKey::of(&pod.meta.key, &container.name, false);
         match logs.at(&key) {
             Some(Ok(text)) => {
                 let mut errors = 0;
@@ -319,9 +340,9 @@ fn read_log(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
                     );
                 }
             }
-            Some(Err(why)) => cx.unknown(
+            Some(Err(err)) => cx.unknown(
                 format!("the log of {} was not checked", container.name),
-                why.to_owned(),
+                err.to_owned(),
             ),
             None => cx.wanted.push(key),
         }
@@ -329,18 +350,20 @@ fn read_log(cx: &mut Context<'_>, one: &Pod, claim: &Claim) {
 }
 
 /// The last errors about a PVC's volume in the fetched logs of its driver's pods.
-pub(crate) fn last_words(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
+pub(crate) fn last_errors(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     let classes = &cx.inventory().classes;
     let class = claim.class_name().and_then(|name| classes.find("", name));
     let Some(class) = class.filter(|_| !claim.meta.uid.is_empty()) else {
         return Vec::new();
     };
-    let makers = makers(cx, &class.provisioner);
-    let pods = makers.iter().flat_map(|one| pods_of(cx, one));
+    let controllers = provisioners(cx, &class.provisioner);
+    let pods = controllers
+        .iter()
+        .flat_map(|controller| pods_of(cx, controller));
     let mut lines = Vec::new();
-    for one in pods.chain(kin(cx, &class.provisioner, &makers)) {
-        let object = one.reference();
-        let key = &one.meta.key;
+    for pod in pods.chain(related_pods(cx, &class.provisioner, &controllers)) {
+        let object = pod.reference();
+        let key = &pod.meta.key;
         for (key, text) in cx.case.logs.of_pod(&key.namespace, &key.name) {
             let is_error = |line: &&str| {
                 let line = line.to_lowercase();

@@ -61,7 +61,7 @@ pub(crate) fn pending(cx: &mut Context<'_>, claim: &Claim) -> bool {
     }
     let before = cx.findings.len();
     data_source::examine(cx, claim, &object);
-    if data_volume::keeps_waiting(cx, claim) {
+    if data_volume::waits_for_failing_import(cx, claim) {
         return true;
     }
     prime(cx, claim);
@@ -85,7 +85,7 @@ pub(crate) fn pending(cx: &mut Context<'_>, claim: &Claim) -> bool {
     // A provisioning error counts even while the PVC waits for a consumer.
     let refused = cx.findings[before..]
         .iter()
-        .any(|found| !found.symptom && found.confidence >= 0.7);
+        .any(|finding| !finding.symptom && finding.confidence >= 0.7);
     if class.waits_for_consumer() && claim.selected_node().is_none() {
         let fault = first_consumer::consumers(cx, claim, &object) || refused;
         if cx.findings.len() == before || !fault {
@@ -116,9 +116,9 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     let mut evidence = failures(cx, claim);
     evidence.push(field(object, "status.phase", "Lost"));
     evidence.push(field(object, "spec.volumeName", &*claim.volume));
-    let gone = cx.inventory().volumes.find("", &claim.volume).is_none();
+    let missing = cx.inventory().volumes.find("", &claim.volume).is_none();
     cx.expect(
-        !gone,
+        !missing,
         format!("PV {} exists", claim.volume),
         format!("PV {} does not exist", claim.volume),
         "",
@@ -168,12 +168,16 @@ fn class_of(
         None => {
             let class = cx.inventory().default_class().cloned();
             let events = cx.events("PersistentVolumeClaim", claim);
-            let failures = events.iter().filter(|one| &*one.reason == "FailedBinding");
-            let mut evidence: Vec<_> = failures.map(|one| Signal::event(one).evidence()).collect();
+            let failures = events
+                .iter()
+                .filter(|event| &*event.reason == "FailedBinding");
+            let mut evidence: Vec<_> = failures
+                .map(|event| Signal::event(event).evidence())
+                .collect();
             // A default that was set later is not applied to every pending PVC.
             let unset = evidence
                 .iter()
-                .any(|one| one.quote.contains("no storage class is set"));
+                .any(|item| item.quote.contains("no storage class is set"));
             if (class.is_none() || unset) && cx.readable(Kind::StorageClass) {
                 evidence.push(field(object, "spec.storageClassName", "(not set)"));
                 cx.fail(
@@ -198,7 +202,7 @@ fn class_of(
                     .inventory()
                     .volumes
                     .iter()
-                    .any(|one| one.phase == "Available" && one.class.is_empty())
+                    .any(|volume| volume.phase == "Available" && volume.class.is_empty())
                 {
                     let before = cx.findings.len();
                     static_binding::examine(cx, claim, None);
@@ -256,10 +260,15 @@ fn terminating(cx: &mut Context<'_>, claim: &Claim) {
     let users: Vec<_> = cx
         .inventory()
         .pods_of_claim(&claim.meta.key)
-        .filter(|one| one.node.is_some())
+        .filter(|pod| pod.node.is_some())
         .cloned()
         .collect();
-    let finalizers: Vec<&str> = claim.meta.finalizers.iter().map(|one| &**one).collect();
+    let finalizers: Vec<&str> = claim
+        .meta
+        .finalizers
+        .iter()
+        .map(|finalizer| &**finalizer)
+        .collect();
     let mut evidence = vec![field(&object, "metadata.finalizers", finalizers.join(", "))];
     if let Some(since) = claim.meta.deleting.time() {
         evidence.push(field(
@@ -276,9 +285,9 @@ fn terminating(cx: &mut Context<'_>, claim: &Claim) {
     );
     let names: Vec<String> = users
         .iter()
-        .map(|one| one.meta.key.name.to_string())
+        .map(|pod| pod.meta.key.name.to_string())
         .collect();
-    evidence.extend(users.iter().map(|one| uses(one, claim.meta.name())));
+    evidence.extend(users.iter().map(|pod| uses(pod, claim.meta.name())));
     if users.is_empty() {
         evidence.extend(data_source::unfinished_snapshots(cx, claim));
         cx.report(
@@ -341,21 +350,21 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
 /// Whether no scheduled pod is waiting for the PVC, and which pod to diagnose next.
 fn mounts(cx: &Context<'_>, claim: &Claim) -> (bool, String) {
     let users = cx.inventory().pods_of_claim(&claim.meta.key);
-    let unfinished = users.filter(|one| !one.is_finished());
+    let unfinished = users.filter(|pod| !pod.is_finished());
     let users: Vec<_> = unfinished
-        .map(|one| (pod_stage::stage(cx, one), one))
+        .map(|pod| (pod_stage::stage(cx, pod), pod))
         .collect();
     let in_stage = |stage| users.iter().find(|(current, _)| *current == stage);
-    if let Some((_, one)) = in_stage(Stage::Starting) {
-        let name = one.meta.name();
+    if let Some((_, pod)) = in_stage(Stage::Starting) {
+        let name = pod.meta.name();
         return (false, format!("diagnose pod {name}"));
     }
     let crashing = in_stage(Stage::Running);
-    let detail = crashing.map_or_else(String::new, |(_, one)| {
+    let detail = crashing.map_or_else(String::new, |(_, pod)| {
         format!(
             "mounted by {}, which is in {}",
-            one.meta.name(),
-            one.status_word()
+            pod.meta.name(),
+            pod.status_word()
         )
     });
     (true, detail)
@@ -368,7 +377,7 @@ mod tests {
         domain::{
             ContainerState, ContainerStatus, Key, Object, Pod, PodSpec, PodVolume, VolumeSource,
         },
-        insight::diagnosis::among,
+        insight::diagnosis::with_objects,
     };
 
     /// A pod that uses the PVC and has a waiting container.
@@ -414,8 +423,8 @@ mod tests {
             (vec![unscheduled, crashing.clone()], true, "mounted by a-1"),
             (vec![crashing, starting], false, "diagnose pod a-2"),
         ] {
-            let (good, actual) = among(pods, |cx| mounts(cx, &claim));
-            assert_eq!(good, mounted, "{actual}");
+            let (is_mounted, actual) = with_objects(pods, |cx| mounts(cx, &claim));
+            assert_eq!(is_mounted, mounted, "{actual}");
             assert!(
                 actual.starts_with(detail) && actual.is_empty() == detail.is_empty(),
                 "{actual}"

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Claim, Condition, Conditions, Container, ObjectRef, Truth, bytes},
+    domain::{Claim, Condition, ConditionStatus, Conditions, Container, ObjectRef, bytes},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -66,7 +66,7 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     );
     if let Some(waiting) = conditions
         .condition("FileSystemResizePending")
-        .filter(|one| one.status == Truth::True)
+        .filter(|condition| condition.status == ConditionStatus::True)
     {
         file_system_pending(cx, claim, object, waiting, size, &facts);
         return;
@@ -86,7 +86,7 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         .into_iter()
         .rfind(|event| &*event.reason == "ExternalExpanding");
     let before = cx.findings.len();
-    controller_logs::of_controller(cx, object, "resizer");
+    controller_logs::match_controller_errors(cx, object, "resizer");
     if cx.findings.len() > before {
         cx.support("resize-failed", &[size]);
         return;
@@ -117,11 +117,14 @@ fn has_just_started(cx: &Context<'_>, claim: &Claim) -> bool {
 /// Replica counts of the resizer Deployments that have no ready pod.
 fn stopped_resizers(cx: &Context<'_>) -> Vec<Evidence> {
     let deployments = cx.inventory().deployments.iter();
-    let resizes =
-        |one: &Arc<Container>| one.name.contains("resizer") || one.image.contains("resizer");
+    let resizes = |container: &Arc<Container>| {
+        container.name.contains("resizer") || container.image.contains("resizer")
+    };
     let stopped = deployments
-        .filter(|one| one.ready == 0 && one.template.containers.iter().any(resizes))
-        .map(|one| counts(one));
+        .filter(|deployment| {
+            deployment.ready == 0 && deployment.template.containers.iter().any(resizes)
+        })
+        .map(|deployment| counts(deployment));
     stopped.collect()
 }
 

@@ -52,10 +52,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&Storag
         .filter_map(|volume| candidate(claim, volume, wanted, has_available))
         .collect();
     near.sort_by(|a, b| b.weight.total_cmp(&a.weight));
-    for one in near.iter().take(4) {
-        cx.fail("no PV matches the PVC", one.detail.clone());
+    for candidate in near.iter().take(4) {
+        cx.fail("no PV matches the PVC", candidate.detail.clone());
     }
-    if let Some(taken) = near.iter().position(|one| one.taken) {
+    if let Some(taken) = near.iter().position(|candidate| candidate.taken) {
         already_claimed(cx, claim, near.swap_remove(taken));
         return;
     }
@@ -166,16 +166,16 @@ fn no_match(
         evidence.push(field(object, "spec.volumeName", &*claim.volume));
     }
     evidence.push(field(object, "spec.storageClassName", class));
-    let nearest = near.first().map_or_else(String::new, |one| {
-        let path = one
+    let nearest = near.first().map_or_else(String::new, |candidate| {
+        let path = candidate
             .evidence
             .reference
             .rsplit(' ')
             .next()
             .unwrap_or_default();
-        format!("{} ({path})", one.detail)
+        format!("{} ({path})", candidate.detail)
     });
-    evidence.extend(near.into_iter().take(3).map(|one| one.evidence));
+    evidence.extend(near.into_iter().take(3).map(|candidate| candidate.evidence));
     cx.fail("no PV matches the PVC", "");
     cx.report(
         "no-matching-static-pv",

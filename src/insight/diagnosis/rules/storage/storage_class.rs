@@ -21,21 +21,30 @@ pub(crate) fn examine(cx: &mut Context<'_>, class: &StorageClass) -> bool {
     let is_default = cx
         .inventory()
         .default_class()
-        .is_some_and(|one| one.meta.key.name == *name);
-    let own = |one: &&Arc<Claim>| {
-        &*one.phase != "Bound" && one.class_name().map_or(is_default, |wanted| wanted == name)
+        .is_some_and(|default_class| default_class.meta.key.name == *name);
+    let is_waiting = |claim: &&Arc<Claim>| {
+        &*claim.phase != "Bound"
+            && claim
+                .class_name()
+                .map_or(is_default, |wanted| wanted == name)
     };
-    let waiting: Vec<_> = cx.inventory().claims.iter().filter(own).cloned().collect();
+    let waiting: Vec<_> = cx
+        .inventory()
+        .claims
+        .iter()
+        .filter(is_waiting)
+        .cloned()
+        .collect();
     let mut stuck = Vec::new();
-    for one in &waiting {
+    for claim in &waiting {
         if stuck.len() == MAX_NAMED {
             break;
         }
-        let reference = one.reference();
+        let reference = claim.reference();
         let mut fault = false;
-        cx.descend(&reference, |cx| fault = pvc::examine(cx, one));
+        cx.descend(&reference, |cx| fault = pvc::examine(cx, claim));
         if fault {
-            stuck.push(one.meta.key.to_string());
+            stuck.push(claim.meta.key.to_string());
         }
     }
     if waiting.is_empty() {
@@ -60,10 +69,10 @@ fn provisioner_is_down(cx: &mut Context<'_>, class: &StorageClass) -> bool {
         return false;
     }
     let before = cx.checks.len();
-    for controller in csi_drivers::makers(cx, &driver) {
+    for controller in csi_drivers::provisioners(cx, &driver) {
         provisioner::health(cx, &controller, &driver, false, &[]);
     }
-    let failed = |one: &Check| one.result == CheckResult::Fail;
+    let failed = |check: &Check| check.result == CheckResult::Fail;
     cx.checks[before..].iter().any(failed)
 }
 
@@ -72,7 +81,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::{Key, Object},
-        insight::diagnosis::among,
+        insight::diagnosis::with_objects,
     };
 
     #[test]
@@ -99,10 +108,14 @@ mod tests {
                 claim.meta.key = Key::new("a", &format!("data-{nth}"));
                 objects.push(Object::Claim(claim.into()));
             }
-            among(objects, |cx| {
+            with_objects(objects, |cx| {
                 assert_eq!(examine(cx, &class), last == "Lost");
                 let mut checks = cx.checks.iter();
-                assert!(checks.any(|one| one.detail == detail), "{:?}", cx.checks);
+                assert!(
+                    checks.any(|check| check.detail == detail),
+                    "{:?}",
+                    cx.checks
+                );
             });
         }
     }

@@ -3,7 +3,7 @@
 use crate::redbutton::command::{
     Word,
     catalog::catalog,
-    verdict::{Part, allowed, asked, destructive},
+    verdict::{Part, allowed, destructive, needs_confirmation},
     words::texts,
 };
 
@@ -13,16 +13,16 @@ pub fn mongo(arguments: &[Word], command: &str) -> Part {
         .collect::<Vec<_>>()
         .join(" ")
         .to_lowercase();
-    let known = &catalog().mongo;
+    let methods = &catalog().mongo;
     let calls = calls(&text);
-    let destroys = |name: &&&str| known.destroys.iter().any(|start| name.starts_with(start));
+    let destroys = |name: &&&str| methods.destroys.iter().any(|start| name.starts_with(start));
     if let Some(call) = calls.iter().find(destroys) {
         return destructive(command, call);
     }
     // `runCommand({drop: …})`, `db["drop"]()`
     let indirect = text.contains("command(") || text.contains(['[', '`']);
     if indirect
-        && let Some(verb) = known
+        && let Some(verb) = methods
             .destroys
             .iter()
             .find(|verb| text.contains(verb.as_str()))
@@ -33,7 +33,7 @@ pub fn mongo(arguments: &[Word], command: &str) -> Part {
     let file = |word: &str| word.ends_with(".js") || matches!(word, "-f" | "--file");
     let reads = calls
         .iter()
-        .all(|name| known.reads.iter().any(|item| item == name));
+        .all(|name| methods.reads.iter().any(|item| item == name));
     let writes = ["[", "$where", "$function", "$out", "$merge", "`"];
     if evaluates
         && reads
@@ -42,7 +42,7 @@ pub fn mongo(arguments: &[Word], command: &str) -> Part {
     {
         allowed(command, "--eval")
     } else {
-        asked(command, "opens a database", "")
+        needs_confirmation(command, "opens a database", "")
     }
 }
 

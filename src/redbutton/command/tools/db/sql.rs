@@ -6,7 +6,7 @@ use crate::redbutton::{
         Word,
         catalog::catalog,
         classify::embedded_shell_line,
-        verdict::{Part, allowed, asked, destructive},
+        verdict::{Part, allowed, destructive, needs_confirmation},
         words::texts,
     },
 };
@@ -18,22 +18,22 @@ pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
         _ => statements(name, arguments),
     };
     if let Some(flag) = given.file {
-        return asked(command, "reads or writes an SQL file", flag);
+        return needs_confirmation(command, "reads or writes an SQL file", flag);
     }
     if given.texts.is_empty() {
         let lists = ["-l", "--list", "--version", "--help", "-V"];
         return match texts(arguments).find(|word| lists.contains(word)) {
             Some(flag) => allowed(command, flag),
-            None => asked(command, "opens a database", ""),
+            None => needs_confirmation(command, "opens a database", ""),
         };
     }
     let parts = given
         .texts
         .iter()
-        .map(|text| statement(name, text, command));
+        .map(|text| classify_statements(name, text, command));
     parts
         .max_by_key(|part| (part.verdict, part.tier))
-        .unwrap_or_else(|| asked(command, "opens a database", ""))
+        .unwrap_or_else(|| needs_confirmation(command, "opens a database", ""))
 }
 
 /// The SQL statements passed to a client.
@@ -47,7 +47,7 @@ struct SqlInput<'w> {
 /// Reads `-c TEXT`, `-Atc TEXT`, `--command=TEXT`, and any argument that contains a space.
 fn statements<'w>(name: &str, arguments: &'w [Word]) -> SqlInput<'w> {
     // the flags that take a statement, and those that take another value
-    let (own, values) = match name {
+    let (statement_flags, value_flags) = match name {
         "mysql" | "mariadb" => ("e", "uhPDSp"),
         "psql" => ("c", "dhpUvFPRTfoL"),
         _ => ("eqQc", "dhuSPU"),
@@ -71,12 +71,13 @@ fn statements<'w>(name: &str, arguments: &'w [Word]) -> SqlInput<'w> {
         } else if files.contains(&flag) {
             given.file = Some(text);
         } else if let Some(letters) = text.strip_prefix('-').filter(|rest| !rest.starts_with('-')) {
-            let Some(at) = letters.find(|c| own.contains(c) || values.contains(c)) else {
+            let Some(at) = letters.find(|c| statement_flags.contains(c) || value_flags.contains(c))
+            else {
                 continue;
             };
             let (letter, attached) = letters[at..].split_at(1);
             let value = Some(attached).filter(|text| !text.is_empty());
-            if own.contains(letter) {
+            if statement_flags.contains(letter) {
                 given.texts.extend(value.or_else(|| rest.next()));
             } else if "foL".contains(letter) {
                 given.file = Some(text);
@@ -111,13 +112,13 @@ fn sqlite(arguments: &[Word]) -> SqlInput<'_> {
 }
 
 /// Classifies each statement in a text and returns the most severe verdict.
-fn statement(name: &str, text: &str, command: &str) -> Part {
-    let undollared = matches!(name, "psql" | "cockroach").then(|| without_dollars(text));
-    let read = undollared.flatten();
-    let worst = bare_sql(read.as_deref().unwrap_or(text))
+fn classify_statements(name: &str, text: &str, command: &str) -> Part {
+    let without_literals = matches!(name, "psql" | "cockroach").then(|| without_dollars(text));
+    let stripped = without_literals.flatten();
+    let worst = strip_sql(stripped.as_deref().unwrap_or(text))
         .split(';')
         .filter(|item| !item.trim().is_empty())
-        .map(|item| one_statement(item, command))
+        .map(|item| classify_statement(item, command))
         .max_by_key(|part| (part.verdict, part.tier));
     let found = worst.unwrap_or_else(|| allowed(command, "select"));
     // the client runs what follows `\!` in a shell
@@ -127,15 +128,15 @@ fn statement(name: &str, text: &str, command: &str) -> Part {
     }
 }
 
-fn one_statement(statement: &str, command: &str) -> Part {
-    let known = &catalog().sql;
+fn classify_statement(statement: &str, command: &str) -> Part {
+    let keywords = &catalog().sql;
     let is_listed = |list: &[String], token: &str| list.iter().any(|item| item == token);
     let tokens: Vec<&str> = statement
         .split(|c: char| !(c.is_alphanumeric() || matches!(c, '_' | '\\' | '.')))
         .filter(|token| !token.is_empty())
         .collect();
     let first = tokens.first().copied().unwrap_or_default();
-    let shows = (is_listed(&known.shows, first) && !statement.contains('=')) || read_only(first);
+    let shows = (is_listed(&keywords.shows, first) && !statement.contains('=')) || read_only(first);
     if shows && !calls_client(statement) {
         return allowed(command, first);
     }
@@ -146,12 +147,12 @@ fn one_statement(statement: &str, command: &str) -> Part {
     if first == "explain" && !runs && !calls_client(statement) {
         return allowed(command, first);
     }
-    if let Some(function) = called(statement).find(|name| is_destructive_function(name)) {
+    if let Some(function) = called_functions(statement).find(|name| is_destructive_function(name)) {
         return destructive(command, function);
     }
     if let Some(verb) = tokens
         .iter()
-        .find(|token| is_listed(&known.destroys, token))
+        .find(|token| is_listed(&keywords.destroys, token))
     {
         let tier = if *verb == "delete" {
             Tier::Destroy
@@ -164,23 +165,23 @@ fn one_statement(statement: &str, command: &str) -> Part {
         };
     }
     let writes = |token: &&&str| {
-        is_listed(&known.writes, token)
-            || known
+        is_listed(&keywords.writes, token)
+            || keywords
                 .write_starts
                 .iter()
                 .any(|start| token.starts_with(start))
     };
     let session = first == "set" && !statement.contains("global") && !statement.contains("persist");
-    let reads = is_listed(&known.queries, first) && !tokens.iter().any(|token| writes(&token));
+    let reads = is_listed(&keywords.queries, first) && !tokens.iter().any(|token| writes(&token));
     if (reads || (session && tokens.get(1) != Some(&"password"))) && !calls_client(statement) {
         allowed(command, first)
     } else {
-        asked(command, "changes the database", first)
+        needs_confirmation(command, "changes the database", first)
     }
 }
 
 /// The names of the functions that a statement calls.
-fn called(statement: &str) -> impl Iterator<Item = &str> {
+fn called_functions(statement: &str) -> impl Iterator<Item = &str> {
     let heads = statement.split('(').map(str::trim_end);
     heads.filter_map(|head| {
         head.rsplit(|c: char| !(c.is_alphanumeric() || matches!(c, '_' | '.')))
@@ -218,33 +219,33 @@ fn calls_client(statement: &str) -> bool {
 /// quote.
 fn without_dollars(text: &str) -> Option<String> {
     let first = text.split_whitespace().next()?.to_lowercase();
-    let hides = ["--", "/*", "\\", "'", "\""]
+    let may_hide_quote = ["--", "/*", "\\", "'", "\""]
         .iter()
         .any(|item| text.contains(item));
     let pieces: Vec<&str> = text.split("$$").collect();
     let outside = || pieces.iter().step_by(2);
     let is_single = outside().all(|piece| !piece.trim_end().trim_end_matches(';').contains(';'));
-    let plain = pieces.len() > 1 && pieces.len() % 2 == 1 && is_single && !hides;
+    let plain = pieces.len() > 1 && pieces.len() % 2 == 1 && is_single && !may_hide_quote;
     (plain && first == "select").then(|| outside().copied().collect::<Vec<_>>().join(" '' "))
 }
 
 /// Removes string literals, quoted names and comments, so that their words are not read as
 /// keywords. Servers differ in whether a backslash escapes a quote and whether `--` needs a space
 /// after it, so the result contains every reading.
-fn bare_sql(text: &str) -> String {
+fn strip_sql(text: &str) -> String {
     let readings = [(false, false), (true, false), (false, true), (true, true)];
-    let read = readings.map(|(backslash, dashes)| bare(text, backslash, dashes));
-    read.join("\n;")
+    let stripped = readings.map(|(backslash, dashes)| strip_for_dialect(text, backslash, dashes));
+    stripped.join("\n;")
 }
 
-fn bare(text: &str, backslash: bool, dashes: bool) -> String {
+fn strip_for_dialect(text: &str, backslash: bool, dashes: bool) -> String {
     let chars: Vec<char> = text.chars().collect();
     let mut out = String::new();
     let mut at = 0;
     while let Some(c) = chars.get(at).copied() {
         let next = chars.get(at + 1).copied();
         match c {
-            '\'' | '"' | '`' => match closing(&chars, at, backslash && c != '`') {
+            '\'' | '"' | '`' => match closing_quote(&chars, at, backslash && c != '`') {
                 Some(end) => {
                     out.push(' ');
                     at = end;
@@ -272,7 +273,7 @@ fn bare(text: &str, backslash: bool, dashes: bool) -> String {
     out
 }
 
-fn closing(chars: &[char], start: usize, backslash: bool) -> Option<usize> {
+fn closing_quote(chars: &[char], start: usize, backslash: bool) -> Option<usize> {
     let mut at = start + 1;
     while let Some(c) = chars.get(at) {
         if backslash && *c == '\\' {

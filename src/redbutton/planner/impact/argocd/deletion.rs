@@ -4,8 +4,8 @@ use super::deploy::Deploy;
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus},
     redbutton::{
-        Plan, Tier, Unsaved, Weight,
-        model::app_preview::{Preview, SYNC_OPTIONS, lists},
+        DataAtRisk, ImpactLevel, Plan, Tier,
+        model::app_preview::{Preview, SYNC_OPTIONS, lists_option},
         planner::{
             argocd::names,
             impact::{
@@ -35,12 +35,12 @@ pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &A
     let operation = app.operation.as_ref();
     if operation.is_some_and(|operation| operation.revision != app.revision) {
         let text = "which resources are pruned: the waiting sync is for a different revision than the one Argo CD compared";
-        plan.fact(Weight::Unknown, text);
+        plan.add_impact(ImpactLevel::Unknown, text);
         return of_possible(plan, MAY_BE_PRUNED, |plan| {
             of_resources(plan, cx, app, deploy.without_hooks());
         });
     }
-    let deleted: Vec<&AppResource> = deploy.extra(cx).collect();
+    let deleted: Vec<&AppResource> = deploy.to_prune(cx).collect();
     of_listed(plan, cx, app, &deleted);
 }
 
@@ -51,7 +51,7 @@ fn of_listed(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, deleted: &[&App
         1 => format!("Argo CD deletes {names}"),
         count => format!("Argo CD deletes {count} resources: {names}"),
     };
-    plan.fact(Weight::Loss, text);
+    plan.add_impact(ImpactLevel::Loss, text);
     of_resources(plan, cx, app, deleted.iter().copied());
     of_unlisted(plan, app);
 }
@@ -59,12 +59,12 @@ fn of_listed(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, deleted: &[&App
 /// An application that cannot be compared may list nothing, while Argo CD still deletes what it tracks.
 fn of_unlisted(plan: &mut Plan, app: &App) {
     if app.resources.is_empty() && app.sync == SyncStatus::Unknown && !app.history.is_empty() {
-        plan.require_override(Unsaved::Lost);
+        plan.require_override(DataAtRisk::Lost);
         let name = &app.meta.key.name;
         let text = format!(
             "application {name} has no resource list: the data that is deleted with it is not known"
         );
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
     }
 }
 
@@ -74,7 +74,7 @@ fn deleted_with<'a>(cx: &ImpactContext<'_>, app: &'a App) -> impl Iterator<Item 
         let policy = annotation(cx, app, resource, "helm.sh/resource-policy");
         &*resource.kind != CRD
             && !has_option(cx, app, resource, "Delete=false")
-            && !lists(&policy, "keep")
+            && !lists_option(&policy, "keep")
     })
 }
 
@@ -117,37 +117,40 @@ fn of_contents(
 ) {
     let (kind, name) = (&resource.kind, &resource.name);
     if matches!(&**kind, "Namespace" | CRD) {
-        plan.at_least(Tier::Catastrophe);
+        plan.raise_tier(Tier::Catastrophe);
         let text = format!("{kind} {name}: all of its objects are deleted too");
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
     } else if let Some(Object::App(child)) = object
         && deletes_resources(&child.meta)
     {
         let names = names(deleted_with(cx, child));
         let text = format!("application {name} is deleted with its resources: {names}");
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
         of_unlisted(plan, child);
     }
 }
 
 /// Adds deletions that are possible but not certain, and their `reason`, if they would reach any data.
 pub(super) fn of_possible(plan: &mut Plan, reason: &str, add_deletions: impl FnOnce(&mut Plan)) {
-    let (tier, known) = (plan.tier, plan.impact.len());
+    let (tier, existing_lines) = (plan.tier, plan.impact.len());
     let pvcs = plan.deleted_pvcs().count();
     add_deletions(plan);
     let reaches_pvcs = plan.deleted_pvcs().count() > pvcs;
-    let mut added = plan.impact.split_off(known);
+    let mut added = plan.impact.split_off(existing_lines);
     plan.tier = tier;
-    if !reaches_pvcs && added.iter().all(|line| line.weight != Weight::Loss) {
+    if !reaches_pvcs && added.iter().all(|line| line.weight != ImpactLevel::Loss) {
         return;
     }
     added.retain(|line| !plan.impact.contains(line));
-    for line in added.iter_mut().filter(|line| line.weight == Weight::Loss) {
+    for line in added
+        .iter_mut()
+        .filter(|line| line.weight == ImpactLevel::Loss)
+    {
         line.text.insert_str(0, "at risk: ");
     }
     plan.impact.append(&mut added);
-    plan.fact(Weight::Caution, format!("data is at risk: {reason}"));
-    plan.at_least(Tier::Destroy);
+    plan.add_impact(ImpactLevel::Caution, format!("data is at risk: {reason}"));
+    plan.raise_tier(Tier::Destroy);
 }
 
 /// Whether deleting a resource can delete a volume. Any custom resource may own a PVC.
@@ -170,10 +173,10 @@ fn may_hold_data(resource: &AppResource) -> bool {
 
 /// Data that cannot be inspected has no proven backup.
 pub(super) fn of_uninspectable(plan: &mut Plan, resource: &AppResource) {
-    plan.require_override(Unsaved::Lost);
+    plan.require_override(DataAtRisk::Lost);
     let (kind, name) = (&resource.kind, &resource.name);
     let text = format!("{kind} {name}: its data and backups cannot be checked from here");
-    plan.fact(Weight::Loss, text);
+    plan.add_impact(ImpactLevel::Loss, text);
 }
 
 /// A resource's object, if it is in this cluster.
@@ -198,5 +201,5 @@ pub(super) fn has_option(
     resource: &AppResource,
     option: &str,
 ) -> bool {
-    lists(&annotation(cx, app, resource, SYNC_OPTIONS), option)
+    lists_option(&annotation(cx, app, resource, SYNC_OPTIONS), option)
 }

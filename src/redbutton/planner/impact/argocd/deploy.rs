@@ -7,7 +7,7 @@ use super::deletion::{self, has_option};
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload},
     redbutton::{
-        Plan, Tier, Weight,
+        ImpactLevel, Plan, Tier,
         model::app_preview::{Effect, FORCE, Manifests, Preview, REPLACE},
         planner::{
             argocd::names,
@@ -41,7 +41,9 @@ fn has_failed_comparison(app: &App) -> bool {
 }
 
 fn has_sync_option(app: &App, option: &str) -> bool {
-    app.sync_options.iter().any(|own| **own == *option)
+    app.sync_options
+        .iter()
+        .any(|set_option| **set_option == *option)
 }
 
 /// Argo CD updates these in place even with Replace, because all their contents would be deleted.
@@ -69,8 +71,8 @@ impl<'a> Deploy<'a> {
     }
 
     pub fn without_hooks(&self) -> impl Iterator<Item = &'a AppResource> {
-        let all = self.resources.iter().copied();
-        all.filter(|resource| !resource.hook)
+        let resources = self.resources.iter().copied();
+        resources.filter(|resource| !resource.hook)
     }
 
     /// The resources that may have a manifest.
@@ -85,7 +87,7 @@ impl<'a> Deploy<'a> {
     }
 
     /// The resources that are no longer in Git and that a prune deletes.
-    pub fn extra(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
+    pub fn to_prune(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
         self.prunable(cx).filter(|resource| resource.prune)
     }
 
@@ -98,15 +100,15 @@ impl<'a> Deploy<'a> {
             Manifests::Hazards(hazards) => hazards.as_slice(),
             Manifests::Plain | Manifests::Unknown(_) => &[],
         };
-        let own = hazards.iter().filter(|hazard| hazard.is_about(resource));
-        own.map(|hazard| hazard.effect)
+        let matching = hazards.iter().filter(|hazard| hazard.applies_to(resource));
+        matching.map(|hazard| hazard.effect)
     }
 
     /// Whether a resource is applied with force, and whether with replace.
     fn options(&self, cx: &ImpactContext<'_>, resource: &AppResource) -> (bool, bool) {
         let has = |option: &str, effect: Effect| {
             has_option(cx, self.app, resource, option)
-                || self.effects(resource).any(|own| own == effect)
+                || self.effects(resource).any(|found| found == effect)
         };
         (
             self.force || has(FORCE, Effect::Force),
@@ -133,11 +135,11 @@ impl<'a> Deploy<'a> {
     pub fn add_deletions(&self, plan: &mut Plan, cx: &ImpactContext<'_>) {
         let app = self.app;
         if self.prune && self.is_compared {
-            deletion::of_resources(plan, cx, app, self.extra(cx));
+            deletion::of_resources(plan, cx, app, self.to_prune(cx));
         } else if self.prune {
-            plan.at_least(Tier::Destroy);
+            plan.raise_tier(Tier::Destroy);
             let text = "which resources are pruned: no comparison with these manifests exists";
-            plan.fact(Weight::Unknown, text);
+            plan.add_impact(ImpactLevel::Unknown, text);
             deletion::of_possible(plan, deletion::MAY_BE_PRUNED, |plan| {
                 deletion::of_resources(plan, cx, app, self.prunable(cx));
             });
@@ -161,7 +163,7 @@ impl<'a> Deploy<'a> {
         if !recreated.is_empty() {
             let names = names(recreated.iter().copied());
             let text = format!("deleted and recreated, because of Force with Replace: {names}");
-            plan.fact(Weight::Loss, text);
+            plan.add_impact(ImpactLevel::Loss, text);
             deletion::of_resources(plan, cx, app, recreated.into_iter());
         }
         let reason = "with force, a resource is deleted and recreated if its patch fails";
@@ -183,7 +185,11 @@ impl<'a> Deploy<'a> {
             });
         }
         if self.runs_hooks {
-            let hooks = self.resources.iter().copied().filter(|one| one.hook);
+            let hooks = self
+                .resources
+                .iter()
+                .copied()
+                .filter(|resource| resource.hook);
             deletion::of_possible(plan, "hooks are deleted before they run again", |plan| {
                 deletion::of_resources(plan, cx, app, hooks);
             });
@@ -220,7 +226,7 @@ impl<'a> Deploy<'a> {
                 let (name, replicas) = (&resource.name, end - start);
                 let text =
                     format!("StatefulSet {name} is scaled to {replicas} with whenScaled: Delete");
-                plan.fact(Weight::Loss, text);
+                plan.add_impact(ImpactLevel::Loss, text);
                 cascade::of_deleted(plan, cx, &pvcs);
             }
         }

@@ -8,56 +8,61 @@ use super::ImpactContext;
 use crate::{
     domain::{App, AppResource, AppVia, Deployed, short_revision},
     redbutton::{
-        Fact, Plan, Tier, Verb, Weight, model::app_preview::Preview, planner::argocd::names,
+        Action, ImpactLevel, ImpactLine, Plan, Tier, model::app_preview::Preview,
+        planner::argocd::names,
     },
 };
 use deploy::{Deploy, differs};
 
 /// Adds the impact of a plan on an application, which is the last of its targets so far.
 pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
-    let shown = plan.apps.shown.last();
-    let preview = shown.map_or_else(Preview::default, |shown| shown.standing.preview.clone());
+    let snapshot = plan.apps.shown.last();
+    let preview = snapshot.map_or_else(Preview::default, |snapshot| {
+        snapshot.standing.preview.clone()
+    });
     match plan.verb {
-        Verb::Refresh | Verb::HardRefresh => of_refresh(plan, app),
-        Verb::Sync(options) => sync::of(plan, cx, app, &preview, options),
-        Verb::Terminate => of_termination(plan, app),
-        Verb::Rollback(id) => of_rollback(plan, cx, app, &preview, id),
-        Verb::AutoSync(true) => of_auto_sync_on(plan, cx, app, &preview),
-        Verb::AutoSync(false) => of_auto_sync_off(plan, app, &preview),
-        Verb::ApproveDeletion if app.meta.deleting.is_none() => {
+        Action::Refresh | Action::HardRefresh => of_refresh(plan, app),
+        Action::Sync(options) => sync::of(plan, cx, app, &preview, options),
+        Action::Terminate => of_termination(plan, app),
+        Action::Rollback(id) => of_rollback(plan, cx, app, &preview, id),
+        Action::AutoSync(true) => of_auto_sync_on(plan, cx, app, &preview),
+        Action::AutoSync(false) => of_auto_sync_off(plan, app, &preview),
+        Action::ApproveDeletion if app.meta.deleting.is_none() => {
             deletion::of_approved_prune(plan, cx, app);
         }
-        Verb::ApproveDeletion | Verb::Delete { alone: false } => deletion::of_app(plan, cx, app),
-        Verb::Delete { alone: true } => {
+        Action::ApproveDeletion | Action::Delete { alone: false } => {
+            deletion::of_app(plan, cx, app)
+        }
+        Action::Delete { alone: true } => {
             let text =
                 "only the Application is deleted: its resources stay, and nothing syncs them";
-            plan.fact(Weight::Caution, text);
+            plan.add_impact(ImpactLevel::Caution, text);
         }
         _ => return,
     }
     if let Some(error) = app.error() {
         let text = format!("{}: {}", error.kind, error.message);
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
-    let is_operation = matches!(plan.verb, Verb::Sync(_) | Verb::Rollback(_));
+    let is_operation = matches!(plan.verb, Action::Sync(_) | Action::Rollback(_));
     if app.via == AppVia::Kubernetes && is_operation {
         let text = "without Argo CD's API, its RBAC and sync windows are not checked";
-        plan.fact(Weight::Unknown, text);
+        plan.add_impact(ImpactLevel::Unknown, text);
     }
     // a PVC can be reached in several ways
     plan.sort();
 }
 
 fn of_refresh(plan: &mut Plan, app: &App) {
-    let fact = Fact::new(Weight::Plain, "Argo CD compares it with Git again");
+    let fact = ImpactLine::new(ImpactLevel::Plain, "Argo CD compares it with Git again");
     plan.impact
-        .push(fact.of_several("are compared with Git again"));
+        .push(fact.with_plural("are compared with Git again"));
     match app.auto_sync {
-        Some(auto) if auto.prune => plan.fact(
-            Weight::Caution,
+        Some(auto) if auto.prune => plan.add_impact(
+            ImpactLevel::Caution,
             "auto-sync then deploys any new commit and prunes the resources that it removes",
         ),
-        Some(_) => plan.fact(Weight::Plain, "auto-sync then deploys any new commit"),
+        Some(_) => plan.add_impact(ImpactLevel::Plain, "auto-sync then deploys any new commit"),
         None => {}
     }
 }
@@ -73,11 +78,14 @@ fn of_termination(plan: &mut Plan, app: &App) {
             )
         },
     );
-    plan.fact(Weight::Plain, state);
+    plan.add_impact(ImpactLevel::Plain, state);
     let text = "changes applied so far are kept; running hooks are deleted";
-    plan.fact(Weight::Caution, text);
+    plan.add_impact(ImpactLevel::Caution, text);
     if app.auto_sync.is_some() {
-        plan.fact(Weight::Caution, "auto-sync is on and may start it again");
+        plan.add_impact(
+            ImpactLevel::Caution,
+            "auto-sync is on and may start it again",
+        );
     }
 }
 
@@ -91,27 +99,30 @@ fn of_rollback(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Pre
         .at
         .map_or_else(String::new, |at| format!(" of {}", at.strftime("%F %R")));
     let text = format!("revision {}{when} is applied again", short(entry));
-    plan.fact(Weight::Caution, text);
+    plan.add_impact(ImpactLevel::Caution, text);
     let since: Vec<String> = app.history[index + 1..].iter().map(short).collect();
     if !since.is_empty() {
         let text = format!("deployed since, and undone: {}", since.join(", "));
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
     }
     let paths = app.sources.iter().map(|source| &*source.path);
     let paths = paths.filter(|path| !path.is_empty());
     let paths = paths.collect::<Vec<_>>().join(", ");
     if !entry.path.is_empty() && !paths.is_empty() && *entry.path != *paths {
-        let text = format!("its source path was {} then, and is {paths} now", entry.path);
-        plan.fact(Weight::Caution, text);
+        let text = format!(
+            "its source path was {} then, and is {paths} now",
+            entry.path
+        );
+        plan.add_impact(ImpactLevel::Caution, text);
     }
     if !preview.typed.prune {
         let text = "nothing is pruned: resources that were added since then are kept";
-        plan.fact(Weight::Plain, text);
+        plan.add_impact(ImpactLevel::Plain, text);
     }
     let text = "the app is out of sync with Git afterwards: revert there too, or the next sync undoes the rollback";
-    plan.fact(Weight::Caution, text);
+    plan.add_impact(ImpactLevel::Caution, text);
     let text = "changes that newer versions made to their data are not undone";
-    plan.fact(Weight::Unknown, text);
+    plan.add_impact(ImpactLevel::Unknown, text);
     Deploy {
         prune: preview.typed.prune,
         is_compared: false,
@@ -121,7 +132,10 @@ fn of_rollback(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Pre
 }
 
 fn of_auto_sync_off(plan: &mut Plan, app: &App, preview: &Preview) {
-    plan.fact(Weight::Caution, "commits and drift wait for a manual sync");
+    plan.add_impact(
+        ImpactLevel::Caution,
+        "commits and drift wait for a manual sync",
+    );
     let auto = app.auto_sync.unwrap_or_default();
     let (settings, stay) = match (auto.prune, auto.self_heal) {
         (true, true) => ("prune and self-heal", "stay"),
@@ -131,10 +145,10 @@ fn of_auto_sync_off(plan: &mut Plan, app: &App, preview: &Preview) {
     };
     if preview.typed.drops_settings {
         let text = format!("this command also turns off {settings}");
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     } else {
         let text = format!("{settings} {stay} set for when auto-sync is turned on again");
-        plan.fact(Weight::Plain, text);
+        plan.add_impact(ImpactLevel::Plain, text);
     }
 }
 
@@ -146,24 +160,28 @@ fn of_auto_sync_on(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: 
         runs_hooks: true,
         ..Deploy::new(app, preview)
     };
-    let differing: Vec<&AppResource> = deploy.applied().filter(|one| differs(one)).collect();
+    let differing: Vec<&AppResource> = deploy
+        .applied()
+        .filter(|resource| differs(resource))
+        .collect();
     if !differing.is_empty() {
         let names = names(differing.into_iter());
         let text = format!("resources that differ from Git are applied immediately: {names}");
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
     if auto.self_heal {
         let text = "self-heal is set: it reverts changes made in the cluster";
-        plan.fact(Weight::Plain, text);
+        plan.add_impact(ImpactLevel::Plain, text);
     }
-    if deploy.prune && deploy.extra(cx).next().is_some() {
-        plan.at_least(Tier::Destroy);
-        let names = names(deploy.extra(cx));
-        let text = format!("prune is set: resources no longer in Git are deleted immediately: {names}");
-        plan.fact(Weight::Loss, text);
+    if deploy.prune && deploy.to_prune(cx).next().is_some() {
+        plan.raise_tier(Tier::Destroy);
+        let names = names(deploy.to_prune(cx));
+        let text =
+            format!("prune is set: resources no longer in Git are deleted immediately: {names}");
+        plan.add_impact(ImpactLevel::Loss, text);
     } else if deploy.prune {
         let text = "prune is set: whatever is removed from Git is deleted";
-        plan.fact(Weight::Plain, text);
+        plan.add_impact(ImpactLevel::Plain, text);
     }
     deploy.add_deletions(plan, cx);
 }

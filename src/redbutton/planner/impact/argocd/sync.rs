@@ -4,7 +4,7 @@ use super::deploy::{Deploy, differs};
 use crate::{
     domain::{App, AppResource},
     redbutton::{
-        Plan, SyncOptions, Tier, Weight,
+        ImpactLevel, Plan, SyncOptions, Tier,
         model::app_preview::{FORCE, Preview, REPLACE},
         planner::{
             argocd::{is_selected, names},
@@ -30,15 +30,18 @@ pub(super) fn of(
     deploy.replace |= options.replace;
     deploy.runs_hooks = is_whole;
     if deploy.is_compared {
-        plan.fact(Weight::Plain, applied(&deploy));
+        plan.add_impact(ImpactLevel::Plain, describe_applied(&deploy));
         of_pruning(plan, cx, &deploy, options.dry_run);
     }
     let hooks = || app.resources.iter().filter(|resource| resource.hook);
     if !is_whole {
         let text = "a sync of selected resources runs no hooks and adds no history entry";
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     } else if hooks().next().is_some() && !options.dry_run {
-        plan.fact(Weight::Caution, format!("hooks run: {}", names(hooks())));
+        plan.add_impact(
+            ImpactLevel::Caution,
+            format!("hooks run: {}", names(hooks())),
+        );
     }
     if options.dry_run {
         return of_dry_run(plan, app);
@@ -48,75 +51,81 @@ pub(super) fn of(
 }
 
 fn of_dry_run(plan: &mut Plan, app: &App) {
-    plan.fact(Weight::Plain, "a dry run: no resource is changed");
+    plan.add_impact(ImpactLevel::Plain, "a dry run: no resource is changed");
     let text = "it replaces the last operation in the Application's status";
-    plan.fact(Weight::Caution, text);
+    plan.add_impact(ImpactLevel::Caution, text);
     if app.auto_sync.is_some() {
         let text = "auto-sync counts it as an attempt, and without self-heal skips this revision";
-        plan.fact(Weight::Caution, text);
+        plan.add_impact(ImpactLevel::Caution, text);
     }
 }
 
 fn of_options(plan: &mut Plan, app: &App, options: SyncOptions) {
     if options.force {
-        let text =
-            "force: resources that cannot be patched are deleted and recreated, and their pods stop meanwhile";
-        plan.fact(Weight::Loss, text);
+        let text = "force: resources that cannot be patched are deleted and recreated, and their pods stop meanwhile";
+        plan.add_impact(ImpactLevel::Loss, text);
     }
     if options.replace {
         let text = "objects are replaced: fields that were set only in the cluster are lost";
-        plan.fact(Weight::Loss, text);
+        plan.add_impact(ImpactLevel::Loss, text);
     }
-    let own = app.sync_options.iter().map(|option| &**option);
-    let own: Vec<&str> = own
+    let app_options = app.sync_options.iter().map(|option| &**option);
+    let app_options: Vec<&str> = app_options
         .filter(|option| [FORCE, REPLACE].contains(option))
         .collect();
-    if !own.is_empty() {
-        let text = format!("the application itself sets {}", own.join(", "));
-        plan.fact(Weight::Caution, text);
-        plan.at_least(Tier::Destroy);
+    if !app_options.is_empty() {
+        let text = format!("the application itself sets {}", app_options.join(", "));
+        plan.add_impact(ImpactLevel::Caution, text);
+        plan.raise_tier(Tier::Destroy);
     }
 }
 
-fn applied(deploy: &Deploy<'_>) -> String {
-    let differing: Vec<&AppResource> = deploy.applied().filter(|one| differs(one)).collect();
+fn describe_applied(deploy: &Deploy<'_>) -> String {
+    let differing: Vec<&AppResource> = deploy
+        .applied()
+        .filter(|resource| differs(resource))
+        .collect();
     let only_differing = deploy.applies_only_differing();
     match (differing.len(), deploy.applied().count()) {
-        (0, all) if all == 0 || only_differing => {
+        (0, total) if total == 0 || only_differing => {
             "nothing differs from Git, so nothing is applied".to_owned()
         }
         (0, 1) => "it does not differ from Git, and is applied again".to_owned(),
-        (0, all) => format!("none of {all} differs from Git; all {all} are applied again"),
-        (count, all) => {
-            let applied = match all {
+        (0, total) => format!("none of {total} differs from Git; all {total} are applied again"),
+        (count, total) => {
+            let applied = match total {
                 1 => "it is applied".to_owned(),
                 _ if only_differing => "only what differs is applied".to_owned(),
-                all => format!("all {all} are applied"),
+                total => format!("all {total} are applied"),
             };
             let differ = if count == 1 { "differs" } else { "differ" };
             let names = names(differing.into_iter());
-            format!("{count} of {all} {differ} from Git: {names}; {applied}")
+            format!("{count} of {total} {differ} from Git: {names}; {applied}")
         }
     }
 }
 
 fn of_pruning(plan: &mut Plan, cx: &ImpactContext<'_>, deploy: &Deploy<'_>, is_dry_run: bool) {
-    let count = deploy.extra(cx).count();
+    let count = deploy.to_prune(cx).count();
     let is = if count == 1 { "is" } else { "are" };
-    let extra = format!("no longer in Git: {}", names(deploy.extra(cx)));
+    let extra = format!("no longer in Git: {}", names(deploy.to_prune(cx)));
     let prunes_itself = deploy.app.auto_sync.is_some_and(|auto| auto.prune);
     let (weight, text) = match (deploy.prune, count) {
-        (true, 0) => (Weight::Plain, "there is nothing to prune".to_owned()),
+        (true, 0) => (ImpactLevel::Plain, "there is nothing to prune".to_owned()),
         (false, 0) => return,
         (true, _) if is_dry_run => (
-            Weight::Caution,
+            ImpactLevel::Caution,
             format!("{count} would be deleted, {extra}"),
         ),
-        (true, _) => (Weight::Loss, format!("{count} {is} deleted, {extra}")),
-        (false, _) if prunes_itself => {
-            (Weight::Caution, format!("auto-sync prunes what is {extra}"))
-        }
-        (false, _) => (Weight::Plain, format!("{count} {is} kept, though {extra}")),
+        (true, _) => (ImpactLevel::Loss, format!("{count} {is} deleted, {extra}")),
+        (false, _) if prunes_itself => (
+            ImpactLevel::Caution,
+            format!("auto-sync prunes what is {extra}"),
+        ),
+        (false, _) => (
+            ImpactLevel::Plain,
+            format!("{count} {is} kept, though {extra}"),
+        ),
     };
-    plan.fact(weight, text);
+    plan.add_impact(weight, text);
 }

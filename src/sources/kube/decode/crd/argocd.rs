@@ -3,8 +3,8 @@
 use super::Json;
 use crate::{
     domain::{
-        App, AppResource, AppSource, AppVia, AutoSync, Condition, Deployed, Health, Operation,
-        Phase, SyncResult, SyncStatus, Text, Truth,
+        App, AppResource, AppSource, AppVia, AutoSync, Condition, ConditionStatus, Deployed,
+        Health, Operation, Phase, SyncResult, SyncStatus, Text,
     },
     sources::kube::translate::Translator,
 };
@@ -16,7 +16,7 @@ impl Translator {
         let status = object.at("status");
         let automated = spec.at("syncPolicy.automated");
         // `enabled: false` turns auto-sync off but keeps its options.
-        let on = automated.0.is_object() && automated.at("enabled").0.as_bool() != Some(false);
+        let enabled = automated.0.is_object() && automated.at("enabled").0.as_bool() != Some(false);
         let auto = AutoSync {
             prune: automated.flag("prune"),
             self_heal: automated.flag("selfHeal"),
@@ -33,8 +33,8 @@ impl Translator {
                 spec.text("destination.server")
             }),
             namespace: self.text(spec.text("destination.namespace")),
-            auto_sync: on.then_some(auto),
-            resting_sync: (automated.0.is_object() && !on).then_some(auto),
+            auto_sync: enabled.then_some(auto),
+            resting_sync: (automated.0.is_object() && !enabled).then_some(auto),
             home: self.text(status.text("controllerNamespace")),
             sync_options: spec
                 .texts("syncPolicy.syncOptions")
@@ -47,11 +47,11 @@ impl Translator {
             health_since: status.time("health.lastTransitionTime"),
             resources: status
                 .list("resources")
-                .map(|one| self.app_resource(one))
+                .map(|resource| self.app_resource(resource))
                 .collect(),
             conditions: status
                 .list("conditions")
-                .map(|one| self.app_condition(one))
+                .map(|condition| self.app_condition(condition))
                 .collect(),
             operation: status
                 .has("operationState")
@@ -60,7 +60,7 @@ impl Translator {
             operation_filed: object.has("operation"),
             history: status
                 .list("history")
-                .map(|one| self.deployed(one))
+                .map(|entry| self.deployed(entry))
                 .collect(),
             reconciled: status.time("reconciledAt"),
             urls: status
@@ -75,8 +75,9 @@ impl Translator {
     }
 
     fn app_sources(&mut self, spec: Json<'_>) -> Vec<AppSource> {
-        let one = spec.has("source").then(|| spec.at("source"));
-        one.into_iter()
+        let single = spec.has("source").then(|| spec.at("source"));
+        single
+            .into_iter()
             .chain(spec.list("sources"))
             .map(|source| AppSource {
                 repo: self.text(source.text("repoURL")),
@@ -87,49 +88,49 @@ impl Translator {
             .collect()
     }
 
-    fn revision_of(&mut self, at: Json<'_>) -> Text {
-        let one = at.text("revision");
-        if one.is_empty() {
-            let several: Vec<&str> = at.texts("revisions").collect();
+    fn revision_of(&mut self, object: Json<'_>) -> Text {
+        let single = object.text("revision");
+        if single.is_empty() {
+            let several: Vec<&str> = object.texts("revisions").collect();
             return self.text(&several.join(","));
         }
-        self.text(one)
+        self.text(single)
     }
 
-    fn app_resource(&mut self, one: Json<'_>) -> AppResource {
+    fn app_resource(&mut self, resource: Json<'_>) -> AppResource {
         AppResource {
-            group: self.text(one.text("group")),
-            kind: self.text(one.text("kind")),
-            namespace: self.text(one.text("namespace")),
-            name: self.text(one.text("name")),
-            sync: SyncStatus::parse(one.text("status")),
-            health: one
+            group: self.text(resource.text("group")),
+            kind: self.text(resource.text("kind")),
+            namespace: self.text(resource.text("namespace")),
+            name: self.text(resource.text("name")),
+            sync: SyncStatus::parse(resource.text("status")),
+            health: resource
                 .has("health.status")
-                .then(|| Health::parse(one.text("health.status"))),
-            health_message: self.text(one.text("health.message")),
-            hook: one.flag("hook"),
-            prune: one.flag("requiresPruning"),
+                .then(|| Health::parse(resource.text("health.status"))),
+            health_message: self.text(resource.text("health.message")),
+            hook: resource.flag("hook"),
+            prune: resource.flag("requiresPruning"),
         }
     }
 
-    fn app_condition(&mut self, one: Json<'_>) -> Condition {
+    fn app_condition(&mut self, condition: Json<'_>) -> Condition {
         Condition {
-            since: one.time("lastTransitionTime").into(),
+            since: condition.time("lastTransitionTime").into(),
             ..self.condition(
-                one.text("type"),
-                Truth::True.as_str(),
+                condition.text("type"),
+                ConditionStatus::True.as_str(),
                 "",
-                one.text("message"),
+                condition.text("message"),
                 None,
             )
         }
     }
 
     fn operation(&mut self, state: Json<'_>) -> Operation {
-        let asked = state.at("operation");
-        let heals = asked
+        let request = state.at("operation");
+        let heals = request
             .int("sync.selfHealAttemptsCount")
-            .max(asked.int("sync.autoHealAttemptsCount"));
+            .max(request.int("sync.autoHealAttemptsCount"));
         Operation {
             phase: Phase::parse(state.text("phase")),
             message: self.text(state.text("message")),
@@ -141,41 +142,43 @@ impl Translator {
             revision: self.revision_of(if state.has("syncResult") {
                 state.at("syncResult")
             } else {
-                asked.at("sync")
+                request.at("sync")
             }),
-            by: self.text(asked.text("initiatedBy.username")),
-            automated: asked.flag("initiatedBy.automated"),
-            dry_run: asked.flag("sync.dryRun"),
+            by: self.text(request.text("initiatedBy.username")),
+            automated: request.flag("initiatedBy.automated"),
+            dry_run: request.flag("sync.dryRun"),
             results: state
                 .list("syncResult.resources")
-                .map(|one| self.sync_result(one))
+                .map(|result| self.sync_result(result))
                 .collect(),
         }
     }
 
-    fn sync_result(&mut self, one: Json<'_>) -> SyncResult {
+    fn sync_result(&mut self, result: Json<'_>) -> SyncResult {
         SyncResult {
-            group: self.text(one.text("group")),
-            kind: self.text(one.text("kind")),
-            namespace: self.text(one.text("namespace")),
-            name: self.text(one.text("name")),
-            status: self.text(one.text("status")),
-            message: self.text(one.text("message")),
-            hook: self.text(one.text("hookType")),
-            hook_phase: self.text(one.text("hookPhase")),
+            group: self.text(result.text("group")),
+            kind: self.text(result.text("kind")),
+            namespace: self.text(result.text("namespace")),
+            name: self.text(result.text("name")),
+            status: self.text(result.text("status")),
+            message: self.text(result.text("message")),
+            hook: self.text(result.text("hookType")),
+            hook_phase: self.text(result.text("hookPhase")),
         }
     }
 
-    fn deployed(&mut self, one: Json<'_>) -> Deployed {
-        let sources = [one.at("source")].into_iter().chain(one.list("sources"));
+    fn deployed(&mut self, entry: Json<'_>) -> Deployed {
+        let sources = [entry.at("source")]
+            .into_iter()
+            .chain(entry.list("sources"));
         let paths = sources.map(|source| source.text("path"));
         let paths: Vec<&str> = paths.filter(|path| !path.is_empty()).collect();
         Deployed {
-            id: one.int("id"),
-            revision: self.revision_of(one),
-            at: one.time("deployedAt"),
-            by: self.text(one.text("initiatedBy.username")),
-            automated: one.flag("initiatedBy.automated"),
+            id: entry.int("id"),
+            revision: self.revision_of(entry),
+            at: entry.time("deployedAt"),
+            by: self.text(entry.text("initiatedBy.username")),
+            automated: entry.flag("initiatedBy.automated"),
             path: self.text(&paths.join(", ")),
         }
     }

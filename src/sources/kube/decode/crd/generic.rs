@@ -28,13 +28,13 @@ impl Translator {
     pub(crate) fn json_conditions(&mut self, object: Json<'_>, path: &str) -> List<Condition> {
         object
             .list(path)
-            .map(|one| Condition {
-                since: one.time("lastTransitionTime").into(),
+            .map(|condition| Condition {
+                since: condition.time("lastTransitionTime").into(),
                 ..self.condition(
-                    one.text("type"),
-                    one.text("status"),
-                    one.text("reason"),
-                    one.text("message"),
+                    condition.text("type"),
+                    condition.text("status"),
+                    condition.text("reason"),
+                    condition.text("message"),
                     None,
                 )
             })
@@ -48,8 +48,8 @@ impl Translator {
         let api_version = self.text(Json(&object).text("apiVersion"));
         let kind = self.text(Json(&object).text("kind"));
         if let Some(fields) = object.as_object_mut() {
-            for known in ["metadata", "apiVersion", "kind"] {
-                fields.remove(known);
+            for field in ["metadata", "apiVersion", "kind"] {
+                fields.remove(field);
             }
         }
         Custom {

@@ -8,7 +8,7 @@ use crate::domain::Time;
 #[derive(Clone, Copy)]
 pub(crate) struct Json<'a>(pub &'a Value);
 
-const NOTHING: &Value = &Value::Null;
+const NULL: &Value = &Value::Null;
 
 impl<'a> Json<'a> {
     /// Returns the value at a dot-separated path. Field names must not contain dots.
@@ -16,7 +16,7 @@ impl<'a> Json<'a> {
         Self(
             path.split('.')
                 .try_fold(self.0, |value, step| value.get(step))
-                .unwrap_or(NOTHING),
+                .unwrap_or(NULL),
         )
     }
 
@@ -52,7 +52,7 @@ impl<'a> Json<'a> {
 
     /// Iterates over the strings in the array at `path`.
     pub fn texts(self, path: &str) -> impl Iterator<Item = &'a str> {
-        self.list(path).filter_map(|one| one.0.as_str())
+        self.list(path).filter_map(|item| item.0.as_str())
     }
 
     /// Whether there is a non-null value at `path`.

@@ -9,16 +9,16 @@ use crate::{
     sources::kube::translate::Translator,
 };
 
-fn amount(at: Json<'_>) -> Quantity {
-    match at.0 {
+fn amount(value: Json<'_>) -> Quantity {
+    match value.0 {
         serde_json::Value::String(text) => text.parse().unwrap_or_default(),
         serde_json::Value::Number(number) => number.to_string().parse().unwrap_or_default(),
         _ => Quantity::ZERO,
     }
 }
 
-fn count(at: Json<'_>, path: &str) -> u32 {
-    u32::try_from(at.int(path)).unwrap_or_default()
+fn count(object: Json<'_>, path: &str) -> u32 {
+    u32::try_from(object.int(path)).unwrap_or_default()
 }
 
 impl Translator {
@@ -51,7 +51,7 @@ impl Translator {
             conditions: self.json_conditions(object, "status.conditions"),
             data_volumes: spec
                 .list("dataVolumeTemplates")
-                .map(|one| self.text(one.text("metadata.name")))
+                .map(|template| self.text(template.text("metadata.name")))
                 .collect(),
             instance_type: (
                 self.text(spec.text("instancetype.name")),
@@ -59,7 +59,7 @@ impl Translator {
             ),
             pending: status
                 .list("stateChangeRequests")
-                .map(|one| self.text(one.text("action")))
+                .map(|request| self.text(request.text("action")))
                 .collect(),
         }
     }
@@ -100,12 +100,12 @@ impl Translator {
                 .collect(),
             interfaces: devices
                 .list("interfaces")
-                .map(|one| self.interface(one, &networks))
+                .map(|interface| self.interface(interface, &networks))
                 .collect(),
             host_devices: devices
                 .list("hostDevices")
                 .chain(devices.list("gpus"))
-                .map(|one| self.text(one.text("name")))
+                .map(|device| self.text(device.text("name")))
                 .collect(),
             node_selector: self.string_map(spec.at("nodeSelector")),
             eviction: self.text(spec.text("evictionStrategy")),
@@ -141,21 +141,21 @@ impl Translator {
         }
     }
 
-    fn interface(&mut self, one: Json<'_>, networks: &[Json<'_>]) -> Interface {
+    fn interface(&mut self, interface: Json<'_>, networks: &[Json<'_>]) -> Interface {
         const BINDINGS: [&str; 6] = ["masquerade", "bridge", "sriov", "slirp", "macvtap", "passt"];
         let binding = BINDINGS
             .into_iter()
-            .find(|binding| one.has(binding))
-            .unwrap_or_else(|| one.text("binding.name"));
+            .find(|binding| interface.has(binding))
+            .unwrap_or_else(|| interface.text("binding.name"));
         let network = networks
             .iter()
-            .find(|network| network.text("name") == one.text("name"));
+            .find(|network| network.text("name") == interface.text("name"));
         let network = match network {
             Some(network) if network.has("multus") => network.text("multus.networkName"),
             _ => "pod",
         };
         Interface {
-            name: self.text(one.text("name")),
+            name: self.text(interface.text("name")),
             binding: self.text(binding),
             network: self.text(network),
         }
@@ -195,8 +195,8 @@ impl Translator {
                 .then(|| self.migration_state(status.at("migrationState"))),
             running_since: status
                 .list("phaseTransitionTimestamps")
-                .filter(|one| one.text("phase") == "Running")
-                .find_map(|one| one.time("phaseTransitionTimestamp")),
+                .filter(|transition| transition.text("phase") == "Running")
+                .find_map(|transition| transition.time("phaseTransitionTimestamp")),
             pods: status
                 .at("activePods")
                 .fields()
@@ -211,7 +211,7 @@ impl Translator {
             for ip in
                 std::iter::once(interface.text("ipAddress")).chain(interface.texts("ipAddresses"))
             {
-                if !ip.is_empty() && !found.iter().any(|known| **known == *ip) {
+                if !ip.is_empty() && !found.iter().any(|existing| **existing == *ip) {
                     found.push(self.text(ip));
                 }
             }
@@ -222,11 +222,11 @@ impl Translator {
     fn claims_of_vmi(&mut self, status: Json<'_>) -> Vec<(Text, Vec<Text>)> {
         status
             .list("volumeStatus")
-            .filter(|one| one.has("persistentVolumeClaimInfo"))
-            .map(|one| {
-                let info = one.at("persistentVolumeClaimInfo");
+            .filter(|volume| volume.has("persistentVolumeClaimInfo"))
+            .map(|volume| {
+                let info = volume.at("persistentVolumeClaimInfo");
                 let name = if info.text("claimName").is_empty() {
-                    one.text("name")
+                    volume.text("name")
                 } else {
                     info.text("claimName")
                 };
@@ -279,11 +279,11 @@ impl Translator {
             .fields()
             .next()
             .map_or(String::new(), |(kind, from)| {
-                let place = [from.text("url"), from.text("name")]
+                let location = [from.text("url"), from.text("name")]
                     .into_iter()
                     .find(|text| !text.is_empty())
                     .unwrap_or_default();
-                format!("{kind} {place}").trim_end().to_owned()
+                format!("{kind} {location}").trim_end().to_owned()
             });
         let meta = self.json_meta(object);
         let claim = object.text("status.claimName");

@@ -18,16 +18,18 @@ pub(super) fn build(world: &World, at: Timestamp, now: Timestamp) {
             tracing::debug!("cannot parse one of the lab's objects; skipping the rest");
             return;
         };
-        date(&mut object, now);
+        resolve_dates(&mut object, now);
         put(world, object, at);
     }
 }
 
 /// Replaces offsets such as `@58d` with timestamps.
-fn date(value: &mut Value, now: Timestamp) {
+fn resolve_dates(value: &mut Value, now: Timestamp) {
     match value {
-        Value::Object(fields) => fields.values_mut().for_each(|one| date(one, now)),
-        Value::Array(items) => items.iter_mut().for_each(|one| date(one, now)),
+        Value::Object(fields) => fields
+            .values_mut()
+            .for_each(|field| resolve_dates(field, now)),
+        Value::Array(items) => items.iter_mut().for_each(|item| resolve_dates(item, now)),
         Value::String(text) => {
             let days = text
                 .strip_prefix('@')
@@ -46,7 +48,7 @@ mod tests {
     use crate::lab::kube::kinds::of_kind;
 
     #[test]
-    fn the_server_has_the_kind_of_every_object() {
+    fn every_object_has_a_served_kind() {
         let mut seen = 0;
         for document in serde_yaml::Deserializer::from_str(OBJECTS) {
             let object = Value::deserialize(document).unwrap();

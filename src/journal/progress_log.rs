@@ -26,13 +26,13 @@ pub enum ScribeError {
 /// An append-only writer for PROGRESS.md. It records the length and hash of the content that it
 /// read.
 #[derive(Clone, Debug)]
-pub struct Scribe {
+pub struct ProgressLog {
     path: PathBuf,
     length: usize,
     hash: Vec<u8>,
 }
 
-impl Scribe {
+impl ProgressLog {
     /// Reads the file. A missing file counts as empty.
     ///
     /// # Errors
@@ -62,20 +62,20 @@ impl Scribe {
         if task.is_empty() || description.is_empty() {
             return Err(ScribeError::Empty);
         }
-        let now = read(&self.path)?;
-        let kept = now
+        let current = read(&self.path)?;
+        let is_intact = current
             .get(..self.length)
             .is_some_and(|head| Sha256::digest(head).to_vec() == self.hash);
-        if !kept {
+        if !is_intact {
             return Err(ScribeError::Lost(self.path.clone()));
         }
         let entry = format!("- [{date}]: {task} - {description}");
-        let start = if now.is_empty() || now.ends_with(b"\n") {
+        let start = if current.is_empty() || current.ends_with(b"\n") {
             ""
         } else {
             "\n"
         };
-        let fail = |why| ScribeError::File(self.path.clone(), why);
+        let fail = |err| ScribeError::File(self.path.clone(), err);
         let mut file = std::fs::OpenOptions::new()
             .create(true)
             .append(true)
@@ -92,19 +92,19 @@ impl Scribe {
 fn read(path: &Path) -> Result<Vec<u8>, ScribeError> {
     match std::fs::read(path) {
         Ok(bytes) => Ok(bytes),
-        Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        Err(why) => Err(ScribeError::File(path.into(), why)),
+        Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        Err(err) => Err(ScribeError::File(path.into(), err)),
     }
 }
 
 /// Minimum length of a search term that also matches as a prefix, so that `oc` does not match
 /// `occurred`.
-const BEGINNING: usize = 4;
+const MIN_PREFIX_LEN: usize = 4;
 
 /// Returns the lines of `text` that contain every word of the query, newest last.
 #[must_use]
-pub fn search<'t>(text: &'t str, wanted: &str) -> Vec<&'t str> {
-    let words: Vec<String> = wanted.split_whitespace().map(str::to_lowercase).collect();
+pub fn search<'t>(text: &'t str, query: &str) -> Vec<&'t str> {
+    let words: Vec<String> = query.split_whitespace().map(str::to_lowercase).collect();
     text.lines()
         .filter(|line| {
             let lower = line.to_lowercase();
@@ -118,8 +118,8 @@ fn has_word(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(at, _)| {
         let before = line[..at].chars().next_back();
         let after = line[at + word.len()..].chars().next();
-        let ends = |side: Option<char>| side.is_none_or(|side| !side.is_alphanumeric());
-        ends(before) && (ends(after) || word.chars().count() >= BEGINNING)
+        let is_boundary = |side: Option<char>| side.is_none_or(|side| !side.is_alphanumeric());
+        is_boundary(before) && (is_boundary(after) || word.chars().count() >= MIN_PREFIX_LEN)
     })
 }
 
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_search_is_for_words() {
+    fn search_matches_words_and_prefixes() {
         let text = "guest 213 is locked\noc delete pod plex-0\nan evicted pod";
         assert_eq!(search(text, "oc"), ["oc delete pod plex-0"]);
         assert_eq!(search(text, "Evict POD"), ["an evicted pod"]);
@@ -141,9 +141,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("PROGRESS.md");
         std::fs::write(&file, "# Progress\n- [2026-01-01]: Old - thing").unwrap();
-        let mut scribe = Scribe::open(&file).unwrap();
-        scribe
-            .append("2026-02-02", "Fixed claim", "image tag of\nthe driver")
+        let mut log = ProgressLog::open(&file).unwrap();
+        log.append("2026-02-02", "Fixed claim", "image tag of\nthe driver")
             .unwrap();
         let text = std::fs::read_to_string(&file).unwrap();
         assert!(
@@ -152,7 +151,7 @@ mod tests {
         );
         std::fs::write(&file, "# Progress\n").unwrap();
         assert!(matches!(
-            scribe.append("2026-02-03", "a", "b"),
+            log.append("2026-02-03", "a", "b"),
             Err(ScribeError::Lost(_))
         ));
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "# Progress\n");

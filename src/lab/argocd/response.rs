@@ -8,7 +8,7 @@ use axum::{
 use serde_json::{Value, json};
 
 /// Converts a list to JSON. This API sends an empty list as null.
-pub fn nothing_is_null(items: Vec<Value>) -> Value {
+pub fn null_if_empty(items: Vec<Value>) -> Value {
     if items.is_empty() {
         Value::Null
     } else {
@@ -16,8 +16,8 @@ pub fn nothing_is_null(items: Vec<Value>) -> Value {
     }
 }
 
-pub fn answer(value: &Value) -> Response {
-    marked(with_type(
+pub fn json_response(value: &Value) -> Response {
+    with_grpc_header(with_type(
         200,
         Body::from(value.to_string()),
         "application/json",
@@ -25,7 +25,7 @@ pub fn answer(value: &Value) -> Response {
 }
 
 /// Adds the header that marks a response as coming from the gRPC server behind the gateway.
-pub fn marked(mut response: Response) -> Response {
+pub fn with_grpc_header(mut response: Response) -> Response {
     response.headers_mut().insert(
         "grpc-metadata-content-type",
         HeaderValue::from_static("application/grpc"),
@@ -34,13 +34,13 @@ pub fn marked(mut response: Response) -> Response {
 }
 
 /// An error response: HTTP status, gRPC code and message.
-pub struct Refusal {
+pub struct ArgoError {
     pub status: u16,
     pub code: u16,
     pub message: String,
 }
 
-impl Refusal {
+impl ArgoError {
     pub fn new(status: u16, code: u16, message: impl Into<String>) -> Self {
         Self {
             status,
@@ -49,7 +49,7 @@ impl Refusal {
         }
     }
 
-    pub fn answer(self) -> Response {
+    pub fn into_response(self) -> Response {
         let body = json!({"error": self.message, "code": self.code, "message": self.message});
         with_type(
             self.status,

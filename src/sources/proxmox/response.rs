@@ -5,7 +5,7 @@ use serde_json::Value;
 
 /// A response that contains no data.
 #[derive(Debug)]
-pub(crate) enum Said {
+pub(crate) enum PveResponseError {
     /// A status of 400 or above, with the full message or else the reason phrase. The phrase
     /// contains the first line of the message, and is all that older servers, rejected logins and
     /// the backend behind the API proxy return.
@@ -13,11 +13,11 @@ pub(crate) enum Said {
     /// The connection broke while the body was read.
     Broken(reqwest::Error),
     /// The body is not complete, valid JSON. Contains the reason.
-    Garbled(String),
+    InvalidJson(String),
 }
 
 /// Returns the `data` field of a response.
-pub(crate) async fn data(response: Response) -> Result<Value, Said> {
+pub(crate) async fn data(response: Response) -> Result<Value, PveResponseError> {
     let status = response.status();
     let phrase = response
         .extensions()
@@ -28,12 +28,12 @@ pub(crate) async fn data(response: Response) -> Result<Value, Said> {
         );
     let body = response.bytes().await;
     if status.is_success() {
-        let mut envelope: Value =
-            serde_json::from_slice(&body.map_err(Said::Broken)?).map_err(|why| {
-                Said::Garbled(if why.is_eof() {
+        let mut envelope: Value = serde_json::from_slice(&body.map_err(PveResponseError::Broken)?)
+            .map_err(|err| {
+                PveResponseError::InvalidJson(if err.is_eof() {
                     "the response is truncated".into()
                 } else {
-                    format!("the response is not valid JSON: {why}")
+                    format!("the response is not valid JSON: {err}")
                 })
             })?;
         return Ok(envelope["data"].take());
@@ -41,7 +41,10 @@ pub(crate) async fn data(response: Response) -> Result<Value, Said> {
     let message = body
         .ok()
         .and_then(|body| serde_json::from_slice::<Value>(&body).ok())
-        .and_then(|said| Some(said["message"].as_str()?.trim().to_owned()))
+        .and_then(|json| Some(json["message"].as_str()?.trim().to_owned()))
         .filter(|message| !message.is_empty());
-    Err(Said::Status(status.as_u16(), message.unwrap_or(phrase)))
+    Err(PveResponseError::Status(
+        status.as_u16(),
+        message.unwrap_or(phrase),
+    ))
 }

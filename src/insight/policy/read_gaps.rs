@@ -28,16 +28,16 @@ const SUBJECTS: [Kind; 14] = [
 
 /// A failure to read a kind, in whole or in part.
 #[derive(Clone, Debug)]
-pub(super) struct Unread {
+pub(super) struct ReadGap {
     /// The reason for the failure.
-    pub why: String,
+    pub reason: String,
     /// The findings that remain reliable.
-    pub left: Left,
+    pub reliable: Reliable,
 }
 
 /// The findings that remain reliable after a read failure.
 #[derive(Clone, Debug)]
-pub(super) enum Left {
+pub(super) enum Reliable {
     /// None: the whole kind is missing.
     Nothing,
     /// Findings in these namespaces.
@@ -47,21 +47,21 @@ pub(super) enum Left {
 }
 
 /// The read failures of one policy check.
-pub(super) struct Rights {
+pub(super) struct ReadGaps {
     /// The read failures that affect each rule, by rule id.
-    lacking: BTreeMap<Text, Vec<Unread>>,
+    by_rule: BTreeMap<Text, Vec<ReadGap>>,
     /// Reasons for other read failures: of the kinds that rules check, and of kinds that no rule
     /// lists in `reads`.
-    besides: Vec<String>,
+    other_reasons: Vec<String>,
     /// Kinds that a dump does not contain.
     pub absent: Vec<Text>,
 }
 
-impl Rights {
+impl ReadGaps {
     pub fn of(inventory: &Inventory, extras: &Extras, catalogue: &Catalogue) -> Self {
         let is_dump = inventory.sources.contains_key(&SourceId::Dump);
         let mut absent = Vec::new();
-        let mut lacking: BTreeMap<Text, Vec<Unread>> = BTreeMap::new();
+        let mut lacking: BTreeMap<Text, Vec<ReadGap>> = BTreeMap::new();
         for (id, rule) in catalogue.iter() {
             for name in &rule.reads {
                 let kind = Kind::parse(name);
@@ -70,7 +70,7 @@ impl Rights {
                     absent.push(name.clone());
                 }
                 let gap = extras.gaps.get(name).cloned();
-                if let Some(gap) = gap.or_else(|| unread(inventory, kind?)) {
+                if let Some(gap) = gap.or_else(|| read_gap(inventory, kind?)) {
                     lacking.entry(id.clone()).or_default().push(gap);
                 }
             }
@@ -78,74 +78,76 @@ impl Rights {
         absent.sort();
         absent.dedup();
         let subjects = SUBJECTS.into_iter();
-        let subjects = subjects.filter_map(|kind| Some(unread(inventory, kind)?.why));
+        let subjects = subjects.filter_map(|kind| Some(read_gap(inventory, kind)?.reason));
         let is_read = |kind: &Text| catalogue.iter().any(|(_, rule)| rule.reads.contains(kind));
         let others = extras.gaps.iter().filter(|(kind, _)| !is_read(kind));
         Self {
-            lacking,
-            besides: subjects
-                .chain(others.map(|(_, gap)| gap.why.clone()))
+            by_rule: lacking,
+            other_reasons: subjects
+                .chain(others.map(|(_, gap)| gap.reason.clone()))
                 .collect(),
             absent,
         }
     }
 
     /// Whether enough could be read for a finding to be reliable.
-    pub fn allow(&self, id: &str, object: &Place) -> bool {
+    pub fn is_reliable(&self, id: &str, object: &Place) -> bool {
         let namespace = if &*object.kind == Kind::Namespace.as_str() {
             &object.name
         } else {
             &object.namespace
         };
-        let unread = self.lacking.get(id).into_iter().flatten();
-        unread.into_iter().all(|one| match &one.left {
-            Left::Nothing => false,
-            Left::In(namespaces) => namespaces.contains(namespace),
-            Left::All => true,
+        let unread = self.by_rule.get(id).into_iter().flatten();
+        unread.into_iter().all(|gap| match &gap.reliable {
+            Reliable::Nothing => false,
+            Reliable::In(namespaces) => namespaces.contains(namespace),
+            Reliable::All => true,
         })
     }
 
     /// Returns the rules that could not be evaluated, grouped by reason. Disabled rules are
     /// omitted.
-    pub fn not_judged(&self, off: &[String]) -> Vec<Unjudged> {
+    pub fn not_checked(&self, off: &[String]) -> Vec<Unjudged> {
         let mut reasons: BTreeMap<&str, Vec<Text>> = BTreeMap::new();
-        for why in &self.besides {
-            reasons.entry(why).or_default();
+        for reason in &self.other_reasons {
+            reasons.entry(reason).or_default();
         }
-        for (id, unread) in &self.lacking {
+        for (id, unread) in &self.by_rule {
             if !off.iter().any(|name| **name == **id) {
-                for one in unread {
-                    reasons.entry(&one.why).or_default().push(id.clone());
+                for gap in unread {
+                    reasons.entry(&gap.reason).or_default().push(id.clone());
                 }
             }
         }
         let reasons = reasons.into_iter();
         reasons
-            .map(|(why, rules)| Unjudged {
-                why: why.into(),
+            .map(|(reason, rules)| Unjudged {
+                why: reason.into(),
                 rules,
             })
             .collect()
     }
 }
 
-fn unread(inventory: &Inventory, kind: Kind) -> Option<Unread> {
+fn read_gap(inventory: &Inventory, kind: Kind) -> Option<ReadGap> {
     let denied = |denial: &Denial| format!("forbidden: cannot {} {}", denial.verb, denial.resource);
-    let whole = |why: String| {
-        Some(Unread {
-            why,
-            left: Left::Nothing,
+    let whole_kind = |reason: String| {
+        Some(ReadGap {
+            reason,
+            reliable: Reliable::Nothing,
         })
     };
     match inventory.freshness(kind) {
-        Freshness::Forbidden(denial) => whole(denied(denial)),
-        Freshness::Partial(namespaces, denial) => Some(Unread {
-            why: format!("{} outside {}", denied(denial), namespaces.join(", ")),
-            left: Left::In(namespaces.clone()),
+        Freshness::Forbidden(denial) => whole_kind(denied(denial)),
+        Freshness::Partial(namespaces, denial) => Some(ReadGap {
+            reason: format!("{} outside {}", denied(denial), namespaces.join(", ")),
+            reliable: Reliable::In(namespaces.clone()),
         }),
-        Freshness::Unreachable { why, .. } => whole(format!("{}: {why}", kind.plural_group())),
+        Freshness::Unreachable { why: reason, .. } => {
+            whole_kind(format!("{}: {reason}", kind.plural_group()))
+        }
         Freshness::Waiting | Freshness::Loading(..) => {
-            whole(format!("{} did not load in time", kind.plural_group()))
+            whole_kind(format!("{} did not load in time", kind.plural_group()))
         }
         Freshness::Live(_)
         | Freshness::Stale { .. }

@@ -4,35 +4,35 @@ use std::{borrow::Cow, collections::BTreeSet, ops::Bound};
 
 use serde_json::Value;
 
-use super::{Change, Held, Place, World};
-use crate::lab::kube::kinds::{Served, of_kind};
+use super::{Change, ObjectKey, StoredObject, World};
+use crate::lab::kube::kinds::{ServedKind, of_kind};
 
 impl World {
     /// Returns all objects of a kind, sorted by key.
     #[must_use]
-    pub fn list(&self, kind: &Served) -> Vec<Value> {
-        self.look(kind, |all| {
-            all.map(|held| held.value().into_owned()).collect()
+    pub fn list(&self, kind: &ServedKind) -> Vec<Value> {
+        self.scan(kind, |all| {
+            all.map(|stored| stored.value().into_owned()).collect()
         })
     }
 
     /// Calls `visit` with all objects of a kind, sorted by key, without copying them.
-    pub fn look<T>(
+    pub fn scan<T>(
         &self,
-        kind: &Served,
-        look: impl FnOnce(&mut dyn Iterator<Item = &Held>) -> T,
+        kind: &ServedKind,
+        visit: impl FnOnce(&mut dyn Iterator<Item = &StoredObject>) -> T,
     ) -> T {
-        self.look_in(kind, "", None, look)
+        self.scan_in(kind, "", None, visit)
     }
 
     /// Like `scan`, but limited to one namespace (unless `namespace` is empty) and to keys after
     /// `after`.
-    pub fn look_in<T>(
+    pub fn scan_in<T>(
         &self,
-        kind: &Served,
+        kind: &ServedKind,
         namespace: &str,
-        after: Option<&Place>,
-        look: impl FnOnce(&mut dyn Iterator<Item = &Held>) -> T,
+        after: Option<&ObjectKey>,
+        visit: impl FnOnce(&mut dyn Iterator<Item = &StoredObject>) -> T,
     ) -> T {
         let from = after.map_or_else(
             || Bound::Included((namespace.to_owned(), String::new())),
@@ -40,24 +40,24 @@ impl World {
         );
         self.with(
             |state| match state.objects.get(&(kind.group, kind.plural)) {
-                Some(table) => look(
+                Some(table) => visit(
                     &mut table
                         .range((from, Bound::Unbounded))
-                        .take_while(|(place, _)| namespace.is_empty() || place.0 == namespace)
-                        .map(|(_, held)| held),
+                        .take_while(|(key, _)| namespace.is_empty() || key.0 == namespace)
+                        .map(|(_, stored)| stored),
                 ),
-                None => look(&mut std::iter::empty()),
+                None => visit(&mut std::iter::empty()),
             },
         )
     }
 
     /// Returns the objects of the named kind that match a predicate.
     #[must_use]
-    pub fn some(&self, kind: &str, wanted: impl Fn(&Value) -> bool) -> Vec<Value> {
+    pub fn matching(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Value> {
         of_kind(kind).map_or_else(Vec::new, |kind| {
-            self.look(kind, |all| {
-                all.map(Held::value)
-                    .filter(|one| wanted(one))
+            self.scan(kind, |all| {
+                all.map(StoredObject::value)
+                    .filter(|object| predicate(object))
                     .map(Cow::into_owned)
                     .collect()
             })
@@ -75,16 +75,15 @@ impl World {
     pub fn on_node(&self, node: &str) -> Vec<Value> {
         self.with(|state| {
             let pods = state.objects.get(&("", "pods"));
-            let places = state.by_node.get(node).into_iter().flatten();
-            places
-                .filter_map(|place| Some(pods?.get(place)?.value().into_owned()))
+            let keys = state.by_node.get(node).into_iter().flatten();
+            keys.filter_map(|key| Some(pods?.get(key)?.value().into_owned()))
                 .collect()
         })
     }
 
     /// Returns the keys of all objects of a kind.
     #[must_use]
-    pub fn places(&self, kind: &Served) -> Vec<Place> {
+    pub fn keys(&self, kind: &ServedKind) -> Vec<ObjectKey> {
         self.with(|state| {
             let table = state.objects.get(&(kind.group, kind.plural));
             table.map_or_else(Vec::new, |table| table.keys().cloned().collect())
@@ -93,13 +92,13 @@ impl World {
 
     /// Returns one object.
     #[must_use]
-    pub fn get(&self, kind: &Served, namespace: &str, name: &str) -> Option<Value> {
+    pub fn get(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
         self.with(|state| {
             state
                 .objects
                 .get(&(kind.group, kind.plural))?
                 .get(&(namespace.to_owned(), name.to_owned()))
-                .map(|held| held.value().into_owned())
+                .map(|stored| stored.value().into_owned())
         })
     }
 
@@ -111,17 +110,19 @@ impl World {
 
     /// Returns the changes to a kind since a version, or `None` if that version was compacted.
     #[must_use]
-    pub fn since(&self, kind: &Served, version: u64) -> Option<Vec<Change>> {
+    pub fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<Change>> {
         self.with(|state| {
             if version < state.compacted {
                 return None;
             }
             // Versions only increase, so older changes can be skipped.
-            let from = state.changes.partition_point(|one| one.version <= version);
+            let from = state
+                .changes
+                .partition_point(|change| change.version <= version);
             let changes = state
                 .changes
                 .range(from..)
-                .filter(|one| one.plural == kind.plural && one.group == kind.group);
+                .filter(|change| change.plural == kind.plural && change.group == kind.group);
             Some(changes.cloned().collect())
         })
     }
@@ -135,7 +136,7 @@ impl World {
     /// Returns the keys of objects that changed since a version, or `None` if that version was
     /// compacted.
     #[must_use]
-    pub fn touched_since(&self, version: u64) -> Option<BTreeSet<Place>> {
+    pub fn touched_since(&self, version: u64) -> Option<BTreeSet<ObjectKey>> {
         self.with(|state| {
             if version < state.compacted {
                 return None;
@@ -145,16 +146,21 @@ impl World {
                 .changes
                 .iter()
                 .rev()
-                .take_while(|one| one.version > version);
-            let word = |one: &Change, field: &str| {
-                one.object["metadata"][field]
+                .take_while(|change| change.version > version);
+            let metadata_field = |change: &Change, field: &str| {
+                change.object["metadata"][field]
                     .as_str()
                     .unwrap_or_default()
                     .to_owned()
             };
             Some(
-                new.map(|one| (word(one, "namespace"), word(one, "name")))
-                    .collect(),
+                new.map(|change| {
+                    (
+                        metadata_field(change, "namespace"),
+                        metadata_field(change, "name"),
+                    )
+                })
+                .collect(),
             )
         })
     }

@@ -12,11 +12,11 @@ use crate::{
 };
 
 /// File format version. It increases when older releases can no longer read new files.
-const FORM: u32 = 1;
+const FORMAT_VERSION: u32 = 1;
 
 /// The file of a capture that contains everything except Kubernetes objects.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Beside {
+pub struct CaptureExtras {
     redbutton_capture: u32,
     /// When the capture was made.
     pub at: Time,
@@ -33,12 +33,12 @@ pub struct Beside {
     pub probes: Vec<ProbeState>,
 }
 
-impl Beside {
+impl CaptureExtras {
     /// Collects the identity, Proxmox VE state and probes of an inventory.
     #[must_use]
     pub fn of(inventory: &Inventory, at: Time) -> Self {
         Self {
-            redbutton_capture: FORM,
+            redbutton_capture: FORMAT_VERSION,
             at,
             identity: (*inventory.identity).clone(),
             argocd: BTreeMap::new(),
@@ -63,21 +63,23 @@ impl Beside {
         let Ok(Head { redbutton_capture }) = serde_json::from_str(text) else {
             return Ok(None);
         };
-        if redbutton_capture > FORM {
+        if redbutton_capture > FORMAT_VERSION {
             return Err(format!(
-                "written by a newer redbutton (format {redbutton_capture}; this version reads format {FORM})"
+                "written by a newer redbutton (format {redbutton_capture}; this version reads format {FORMAT_VERSION})"
             ));
         }
         serde_json::from_str(text)
             .map(Some)
-            .map_err(|why| why.to_string())
+            .map_err(|err| err.to_string())
     }
 
     /// Converts the contents to the updates that live sources would send.
     pub(super) fn updates(self) -> Vec<Update> {
         let mut out = vec![Update::Identity(self.identity)];
         for (name, apps) in self.argocd {
-            let apps = apps.iter().map(|one| Object::App(one.app(&name).into()));
+            let apps = apps
+                .iter()
+                .map(|captured| Object::App(captured.app(&name).into()));
             let changes = apps.map(Change::Put).collect();
             let status = SourceStatus {
                 state: SourceState::Live(self.at),
@@ -103,7 +105,7 @@ mod tests {
     use crate::domain::{Guest, ProbeOutcome, ProbeResult};
 
     #[test]
-    fn what_was_written_comes_back() {
+    fn capture_extras_round_trip() {
         let at: Time = "2026-01-02T03:04:05Z".parse().unwrap();
         let mut inventory = Inventory::new();
         let guest = Guest {
@@ -126,9 +128,9 @@ mod tests {
             }],
             ..ProbeState::default()
         }]));
-        let text = serde_json::to_string(&Beside::of(&inventory, at)).unwrap();
+        let text = serde_json::to_string(&CaptureExtras::of(&inventory, at)).unwrap();
         let mut again = Inventory::new();
-        for update in Beside::read(&text).unwrap().unwrap().updates() {
+        for update in CaptureExtras::read(&text).unwrap().unwrap().updates() {
             again.apply(update);
         }
         assert_eq!(again.proxmox, inventory.proxmox);
@@ -136,9 +138,9 @@ mod tests {
     }
 
     #[test]
-    fn other_files_and_newer_forms_are_told_apart() {
-        assert!(Beside::read(r#"{"kind":"Pod"}"#).unwrap().is_none());
-        assert!(Beside::read(r#"{"redbutton_capture":99}"#).is_err());
-        assert!(Beside::read(r#"{"redbutton_capture":1}"#).is_err());
+    fn other_files_are_ignored_and_newer_formats_rejected() {
+        assert!(CaptureExtras::read(r#"{"kind":"Pod"}"#).unwrap().is_none());
+        assert!(CaptureExtras::read(r#"{"redbutton_capture":99}"#).is_err());
+        assert!(CaptureExtras::read(r#"{"redbutton_capture":1}"#).is_err());
     }
 }

@@ -10,45 +10,45 @@ use crate::{
 
 /// Maximum number of related objects. More would add nothing to the timeline of an application with
 /// a thousand pods.
-const MOST: usize = 2000;
+const MAX_RELATED: usize = 2000;
 
 /// Returns the object, its controllers and Application, the objects they own, its PVCs and PVs, and
 /// its nodes.
-pub(super) fn family(inventory: &Inventory, subject: &ObjectRef) -> BTreeSet<ObjectRef> {
+pub(super) fn related_objects(inventory: &Inventory, subject: &ObjectRef) -> BTreeSet<ObjectRef> {
     let mut out = BTreeSet::from([subject.clone()]);
     let Some(object) = inventory.object(subject) else {
         return out;
     };
-    above(inventory, &subject.kind, object.meta(), &mut out);
+    add_owners(inventory, &subject.kind, object.meta(), &mut out);
     match &object {
-        Object::Pod(pod) => of_pod(inventory, pod, &mut out),
-        Object::Claim(claim) => of_claim(inventory, claim, &mut out),
+        Object::Pod(pod) => add_pod(inventory, pod, &mut out),
+        Object::Claim(claim) => add_claim(inventory, claim, &mut out),
         Object::App(app) => {
-            for one in &app.resources {
-                let resource = one.reference();
-                below(inventory, &resource, &mut out);
+            for managed in &app.resources {
+                let resource = managed.reference();
+                add_dependents(inventory, &resource, &mut out);
                 out.insert(resource);
             }
         }
         Object::Vmi(_) | Object::Vm(_) => {
             let key = &object.meta().key;
             for kind in [Kind::Vm, Kind::Vmi] {
-                let machine = kind.at(key);
-                below(inventory, &machine, &mut out);
-                out.insert(machine);
+                let vm = kind.at(key);
+                add_dependents(inventory, &vm, &mut out);
+                out.insert(vm);
             }
         }
-        _ => below(inventory, subject, &mut out),
+        _ => add_dependents(inventory, subject, &mut out),
     }
     out
 }
 
 /// Adds the controllers of an object and the Application that manages them.
-fn above(inventory: &Inventory, kind: &str, meta: &Meta, out: &mut BTreeSet<ObjectRef>) {
+fn add_owners(inventory: &Inventory, kind: &str, meta: &Meta, out: &mut BTreeSet<ObjectRef>) {
     let mut owner = meta.controller().cloned();
     for _ in 0..4 {
-        let Some(up) = owner else { break };
-        let above = ObjectRef::new(&up.kind, meta.namespace(), &up.name);
+        let Some(parent) = owner else { break };
+        let above = ObjectRef::new(&parent.kind, meta.namespace(), &parent.name);
         owner = inventory
             .object(&above)
             .and_then(|object| object.meta().controller().cloned());
@@ -60,40 +60,43 @@ fn above(inventory: &Inventory, kind: &str, meta: &Meta, out: &mut BTreeSet<Obje
 }
 
 /// Adds the pods under a controller, with their nodes and volumes.
-fn below(inventory: &Inventory, subject: &ObjectRef, out: &mut BTreeSet<ObjectRef>) {
+fn add_dependents(inventory: &Inventory, subject: &ObjectRef, out: &mut BTreeSet<ObjectRef>) {
     let mut owners = vec![subject.clone()];
     while let Some(owner) = owners.pop() {
-        if out.len() >= MOST {
+        if out.len() >= MAX_RELATED {
             return;
         }
         let Some(object) = inventory.object(&owner) else {
             continue;
         };
         if let Object::Claim(claim) = &object {
-            of_claim(inventory, claim, out);
+            add_claim(inventory, claim, out);
             continue;
         }
         let uid = &object.meta().uid;
         for pod in inventory.pods_owned_by(uid) {
-            of_pod(inventory, pod, out);
+            add_pod(inventory, pod, out);
         }
         let namespace = object.meta().namespace();
-        let mine = |meta: &Meta| meta.controller().is_some_and(|up| up.uid == *uid);
+        let is_owned = |meta: &Meta| {
+            meta.controller()
+                .is_some_and(|controller| controller.uid == *uid)
+        };
         let sets = inventory.replica_sets.in_namespace(namespace);
         owners.extend(
-            sets.filter(|one| mine(&one.meta))
-                .map(|one| one.reference()),
+            sets.filter(|set| is_owned(&set.meta))
+                .map(|set| set.reference()),
         );
         let jobs = inventory.jobs.in_namespace(namespace);
         owners.extend(
-            jobs.filter(|one| mine(&one.meta))
-                .map(|one| one.reference()),
+            jobs.filter(|job| is_owned(&job.meta))
+                .map(|job| job.reference()),
         );
         out.insert(owner);
     }
 }
 
-fn of_pod(inventory: &Inventory, pod: &Pod, out: &mut BTreeSet<ObjectRef>) {
+fn add_pod(inventory: &Inventory, pod: &Pod, out: &mut BTreeSet<ObjectRef>) {
     out.insert(pod.reference());
     out.extend(
         pod.node
@@ -103,14 +106,14 @@ fn of_pod(inventory: &Inventory, pod: &Pod, out: &mut BTreeSet<ObjectRef>) {
     for key in pod.claims() {
         let claim = Kind::Claim.at(&key);
         if let Some(Object::Claim(found)) = inventory.object(&claim) {
-            of_claim(inventory, &found, out);
+            add_claim(inventory, &found, out);
         }
         out.insert(claim);
     }
 }
 
 /// Adds a PVC with its PV and the pods that use it.
-fn of_claim(inventory: &Inventory, claim: &Claim, out: &mut BTreeSet<ObjectRef>) {
+fn add_claim(inventory: &Inventory, claim: &Claim, out: &mut BTreeSet<ObjectRef>) {
     let key = &claim.meta.key;
     out.insert(claim.reference());
     if !claim.volume.is_empty() {

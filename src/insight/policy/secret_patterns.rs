@@ -2,19 +2,19 @@
 //! description of its apparent type is returned.
 
 /// Keywords that mark a name as holding a secret.
-const SECRET: &str =
+const SECRET_KEYWORDS: &str =
     "PASSWORD PASSWD PASSPHRASE TOKEN SECRET API_KEY APIKEY PRIVATE_KEY ENCRYPTION_KEY";
 /// Keywords that mark such a name as a setting instead, in any position.
-const SETTING: &str = "MAX MIN ALLOW ALLOWED ENABLE ENABLED DISABLE DISABLED TOKENIZER TOKENIZERS POLICY TTL \
+const SETTING_KEYWORDS: &str = "MAX MIN ALLOW ALLOWED ENABLE ENABLED DISABLE DISABLED TOKENIZER TOKENIZERS POLICY TTL \
     EXISTING";
 /// Keywords that mark such a name as a setting if they follow the secret keyword.
-const ABOUT: &str = "FILE FILES NAME NAMES PATH DIR DIRECTORY URL URI HEADER SECONDS MINUTES HOURS DAYS LENGTH \
+const SETTING_SUFFIXES: &str = "FILE FILES NAME NAMES PATH DIR DIRECTORY URL URI HEADER SECONDS MINUTES HOURS DAYS LENGTH \
     SIZE COUNT LIMIT EXPIRY EXPIRES EXPIRATION LIFETIME TIMEOUT INTERVAL DURATION TYPE KIND \
     FORMAT VERSION MODE ALGORITHM ISSUER AUDIENCE ENDPOINT HOST PORT REF STORE PROVIDER REQUIRED";
 /// Extensions of files that mention secrets without holding any: programs, pages and templates.
-const PROGRAMS: &str = "SH PY JS TS GO LUA SQL HTML CSS MD TPL TMPL";
+const SOURCE_EXTENSIONS: &str = "SH PY JS TS GO LUA SQL HTML CSS MD TPL TMPL";
 /// Token prefixes of well-known services.
-const TOKENS: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- xoxb- xoxp- xoxa- xoxr- xoxs- sk-ant- \
+const TOKEN_PREFIXES: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- xoxb- xoxp- xoxa- xoxr- xoxs- sk-ant- \
     sk-proj- sk_live_ rk_live_ hvs. hvb. dop_v1_ npm_ pypi- glsa_ tskey- shpat_ AIza ya29. \
     AGE-SECRET-KEY-";
 /// Minimum length of a token of a known service.
@@ -22,11 +22,11 @@ const SHORTEST_TOKEN: usize = 20;
 
 /// Whether a space-separated list contains a word.
 pub(super) fn has_word(list: &str, word: &str) -> bool {
-    list.split(' ').any(|one| one == word)
+    list.split(' ').any(|entry| entry == word)
 }
 
 /// Normalizes `apiKey`, `api-key` and `API_KEY` to the same form: upper case, joined by `_`.
-fn words(name: &str) -> String {
+fn normalize(name: &str) -> String {
     let mut out = String::with_capacity(name.len() + 4);
     let mut before = '_';
     for c in name.chars() {
@@ -46,9 +46,9 @@ fn words(name: &str) -> String {
 }
 
 /// Whether a name indicates a secret value, rather than a setting related to a secret.
-pub(super) fn names_secret(name: &str) -> bool {
-    let name = words(name);
-    let ends = SECRET
+pub(super) fn is_secret_name(name: &str) -> bool {
+    let name = normalize(name);
+    let ends = SECRET_KEYWORDS
         .split(' ')
         .filter_map(|word| Some(name.rfind(word)? + word.len()));
     let Some(end) = ends
@@ -57,9 +57,10 @@ pub(super) fn names_secret(name: &str) -> bool {
     else {
         return false;
     };
-    let is_about = |word: &str| has_word(ABOUT, word) || has_word(PROGRAMS, word);
-    !(name[end..].split('_').any(is_about)
-        || name.split('_').any(|word| has_word(SETTING, word))
+    let is_setting_suffix =
+        |word: &str| has_word(SETTING_SUFFIXES, word) || has_word(SOURCE_EXTENSIONS, word);
+    !(name[end..].split('_').any(is_setting_suffix)
+        || name.split('_').any(|word| has_word(SETTING_KEYWORDS, word))
         || name.ends_with("TOKEN_ID"))
 }
 
@@ -69,14 +70,14 @@ pub(super) fn may_be_secret(value: &str) -> bool {
     let value = value.trim();
     let lower = value.to_lowercase();
     let is_reference = value.contains("$(") || (value.starts_with("${") && value.ends_with('}'));
-    let is_truth = ["true", "false", "yes", "no", "on", "off", "null", "none"].contains(&&*lower);
+    let is_boolean = ["true", "false", "yes", "no", "on", "off", "null", "none"].contains(&&*lower);
     let digits = value.trim_end_matches(|c: char| "smhd".contains(c));
     !(value.is_empty()
         || is_reference
-        || is_truth
+        || is_boolean
         || digits.parse::<f64>().is_ok()
         || is_path(value)
-        || is_address(value)
+        || is_url(value)
         || is_public(value))
 }
 
@@ -89,7 +90,7 @@ fn is_path(value: &str) -> bool {
             .all(|c| c.is_alphanumeric() || "/._-@~:".contains(c))
 }
 
-fn is_address(value: &str) -> bool {
+fn is_url(value: &str) -> bool {
     value.split_once("://").is_some_and(|(scheme, rest)| {
         !rest.is_empty()
             && !scheme.is_empty()
@@ -101,9 +102,9 @@ fn is_address(value: &str) -> bool {
 
 /// Whether a value is a certificate or a public key.
 fn is_public(value: &str) -> bool {
-    let of_ssh = ["ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-"];
+    let ssh_prefixes = ["ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-"];
     let is_pem = value.contains("-----BEGIN CERTIFICATE") || value.contains("PUBLIC KEY-----");
-    (is_pem || of_ssh.iter().any(|start| value.starts_with(start))) && !has_private_key(value)
+    (is_pem || ssh_prefixes.iter().any(|start| value.starts_with(start))) && !has_private_key(value)
 }
 
 fn has_private_key(value: &str) -> bool {
@@ -118,7 +119,12 @@ pub(super) fn looks_like(value: &str) -> Option<&'static str> {
     let parts = value.split(|c: char| !(c.is_ascii_alphanumeric() || "._-".contains(c)));
     parts
         .filter(|part| part.len() >= SHORTEST_TOKEN)
-        .any(|part| TOKENS.split(' ').any(|start| part.starts_with(start)) || is_jwt(part))
+        .any(|part| {
+            TOKEN_PREFIXES
+                .split(' ')
+                .any(|start| part.starts_with(start))
+                || is_jwt(part)
+        })
         .then_some("a token")
 }
 
@@ -132,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_say_secret_are_told_from_settings_about_one() {
+    fn secret_names_are_distinguished_from_related_settings() {
         for name in [
             "DB_PASSWORD",
             "TOKEN",
@@ -147,7 +153,7 @@ mod tests {
             "AWS_SECRET_ACCESS_KEY",
             "SECRET_ID",
         ] {
-            assert!(names_secret(name), "{name}");
+            assert!(is_secret_name(name), "{name}");
         }
         for name in [
             "PASSWORD_FILE",
@@ -170,12 +176,12 @@ mod tests {
             "rotate-token.sh",
             "PROXMOX_TOKEN_ID",
         ] {
-            assert!(!names_secret(name), "{name}");
+            assert!(!is_secret_name(name), "{name}");
         }
     }
 
     #[test]
-    fn values_that_are_no_secret_are_let_through() {
+    fn harmless_values_are_not_secrets() {
         for value in [
             "",
             " ",
@@ -200,9 +206,9 @@ mod tests {
     }
 
     #[test]
-    fn keys_and_tokens_are_known_by_their_look() {
+    fn keys_and_tokens_are_recognized_by_format() {
         let token = format!("{}{}", "ghp_", "x".repeat(36));
-        for (value, what) in [
+        for (value, expected) in [
             (
                 "-----BEGIN OPENSSH PRIVATE KEY-----\nx",
                 Some("a private key"),
@@ -213,7 +219,7 @@ mod tests {
             ("-----BEGIN CERTIFICATE-----", None),
             ("log-level: debug", None),
         ] {
-            assert_eq!(looks_like(value), what, "{value}");
+            assert_eq!(looks_like(value), expected, "{value}");
         }
     }
 }

@@ -11,19 +11,25 @@ struct Row {
 
 /// Measurements, their budgets, and whether each is within its budget.
 #[derive(Default)]
-pub struct Sheet {
+pub struct ResultTable {
     rows: Vec<Row>,
 }
 
-impl Sheet {
+impl ResultTable {
     /// Records a duration and its budget in milliseconds, if it has one.
-    pub fn time(&mut self, name: impl Into<String>, took: Duration, most: Option<u32>) {
+    pub fn time(&mut self, name: impl Into<String>, took: Duration, budget: Option<u32>) {
         let milliseconds = took.as_secs_f64() * 1000.0;
-        self.number(name, milliseconds, "ms", most.map(f64::from));
+        self.number(name, milliseconds, "ms", budget.map(f64::from));
     }
 
     /// Records a number, its unit and its budget, if it has one.
-    pub fn number(&mut self, name: impl Into<String>, number: f64, unit: &str, most: Option<f64>) {
+    pub fn number(
+        &mut self,
+        name: impl Into<String>,
+        number: f64,
+        unit: &str,
+        budget: Option<f64>,
+    ) {
         let text = |number: f64| {
             if number < 10.0 {
                 format!("{number:.2} {unit}")
@@ -34,8 +40,8 @@ impl Sheet {
         let row = Row {
             name: name.into(),
             figure: text(number),
-            budget: most.map_or_else(String::new, text),
-            within: most.map(|most| number <= most),
+            budget: budget.map_or_else(String::new, text),
+            within: budget.map(|limit| number <= limit),
         };
         // Print progress, because the whole run takes minutes.
         eprintln!("{:58} {:>12}", row.name, row.figure);
@@ -43,7 +49,7 @@ impl Sheet {
     }
 }
 
-impl fmt::Display for Sheet {
+impl fmt::Display for ResultTable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "| figure | measured | budget | |")?;
         writeln!(f, "|---|---|---|---|")?;

@@ -4,8 +4,8 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
     Extras,
-    load::{Load, loads},
-    wildcard::globs,
+    wildcard::glob_matches,
+    workload::{PolicyWorkload, workloads},
 };
 use crate::{
     domain::{App, Claim, Custom, HasMeta, Profile, Text, Time},
@@ -13,9 +13,9 @@ use crate::{
 };
 
 /// Patterns that match the platform's own namespaces.
-const SYSTEM: [&str; 3] = ["openshift-*", "kube-*", "openshift"];
+const SYSTEM_NAMESPACES: [&str; 3] = ["openshift-*", "kube-*", "openshift"];
 /// Keywords in a StorageClass or provisioner name that indicate node-local volumes.
-const LOCAL: [&str; 6] = [
+const LOCAL_STORAGE_KEYWORDS: [&str; 6] = [
     "lvms",
     "topolvm",
     "local-path",
@@ -25,18 +25,18 @@ const LOCAL: [&str; 6] = [
 ];
 
 /// Everything that a rule can read.
-pub(super) struct Estate<'a> {
+pub(super) struct PolicyContext<'a> {
     pub inventory: &'a Inventory,
     pub extras: &'a Extras,
     pub profile: &'a Profile,
     pub now: Time,
     /// The only namespace to check, if one was specified.
-    pub only: Option<&'a str>,
+    pub only_namespace: Option<&'a str>,
     /// The workloads in scope.
-    pub loads: Vec<Load<'a>>,
+    pub workloads: Vec<PolicyWorkload<'a>>,
 }
 
-impl<'a> Estate<'a> {
+impl<'a> PolicyContext<'a> {
     pub fn new(
         inventory: &'a Inventory,
         extras: &'a Extras,
@@ -44,21 +44,21 @@ impl<'a> Estate<'a> {
         now: Time,
         only: Option<&'a str>,
     ) -> Self {
-        let mut estate = Self {
+        let mut cx = Self {
             inventory,
             extras,
             profile,
             now,
-            only,
-            loads: Vec::new(),
+            only_namespace: only,
+            workloads: Vec::new(),
         };
-        estate.loads = loads(inventory, |namespace| estate.judges(namespace));
-        estate
+        cx.workloads = workloads(inventory, |namespace| cx.in_scope(namespace));
+        cx
     }
 
     /// Whether a namespace is checked: the specified one, or else all but the platform's.
-    pub fn judges(&self, namespace: &str) -> bool {
-        match self.only {
+    pub fn in_scope(&self, namespace: &str) -> bool {
+        match self.only_namespace {
             Some(only) => only == namespace,
             None => !self.is_system(namespace),
         }
@@ -66,18 +66,21 @@ impl<'a> Estate<'a> {
 
     /// Whether a namespace belongs to the platform.
     pub fn is_system(&self, namespace: &str) -> bool {
-        let more = self.profile.policy.system_namespaces.iter();
-        SYSTEM
+        let configured = self.profile.policy.system_namespaces.iter();
+        SYSTEM_NAMESPACES
             .into_iter()
-            .chain(more.map(String::as_str))
-            .any(|pattern| globs(pattern, namespace))
+            .chain(configured.map(String::as_str))
+            .any(|pattern| glob_matches(pattern, namespace))
     }
 
     /// Returns the objects of a table that are in scope.
-    pub fn of<'t, T: HasMeta>(&'t self, table: &'t Table<T>) -> impl Iterator<Item = &'t Arc<T>> {
+    pub fn scoped<'t, T: HasMeta>(
+        &'t self,
+        table: &'t Table<T>,
+    ) -> impl Iterator<Item = &'t Arc<T>> {
         table
             .iter()
-            .filter(|one| self.judges(&one.meta().key.namespace))
+            .filter(|object| self.in_scope(&object.meta().key.namespace))
     }
 
     /// Returns the objects of a custom kind that are in scope.
@@ -85,39 +88,42 @@ impl<'a> Estate<'a> {
         self.inventory
             .custom(kind)
             .into_iter()
-            .flat_map(|table| self.of(table))
+            .flat_map(|table| self.scoped(table))
     }
 
     /// Returns the workloads of a namespace.
-    pub fn loads_in<'t>(&'t self, namespace: &'t str) -> impl Iterator<Item = &'t Load<'a>> {
-        self.loads
+    pub fn workloads_in<'t>(
+        &'t self,
+        namespace: &'t str,
+    ) -> impl Iterator<Item = &'t PolicyWorkload<'a>> {
+        self.workloads
             .iter()
-            .filter(move |load| *load.meta.key.namespace == *namespace)
+            .filter(move |workload| *workload.meta.key.namespace == *namespace)
     }
 
     /// Namespaces with workloads.
-    pub fn busy_namespaces(&self) -> BTreeSet<&Text> {
-        self.loads
+    pub fn workload_namespaces(&self) -> BTreeSet<&Text> {
+        self.workloads
             .iter()
-            .map(|load| &load.meta.key.namespace)
+            .map(|workload| &workload.meta.key.namespace)
             .collect()
     }
 
     /// Returns the Applications in all namespaces, or those that belong to the specified namespace.
     pub fn apps(&self) -> impl Iterator<Item = &Arc<App>> {
         self.inventory.apps.iter().filter(|app| {
-            self.only
+            self.only_namespace
                 .is_none_or(|only| app.namespace_there() == only || *app.namespace == *only)
         })
     }
 
     /// Returns the namespaces of this cluster that an Application deploys to.
     pub fn managed_namespaces(&self) -> BTreeSet<&str> {
-        let here = ["", "https://kubernetes.default.svc", "in-cluster"];
+        let local_servers = ["", "https://kubernetes.default.svc", "in-cluster"];
         self.inventory
             .apps
             .iter()
-            .filter(|app| here.contains(&&*app.server) && !app.namespace.is_empty())
+            .filter(|app| local_servers.contains(&&*app.server) && !app.namespace.is_empty())
             .map(|app| &*app.namespace)
             .collect()
     }
@@ -138,7 +144,11 @@ impl<'a> Estate<'a> {
     pub fn is_local(&self, class: &str) -> bool {
         match self.profile.storage.get(class) {
             Some(facts) => facts.local,
-            None => self.is_called(class, |name| LOCAL.iter().any(|word| name.contains(word))),
+            None => self.provisioner_matches(class, |name| {
+                LOCAL_STORAGE_KEYWORDS
+                    .iter()
+                    .any(|word| name.contains(word))
+            }),
         }
     }
 
@@ -147,14 +157,14 @@ impl<'a> Estate<'a> {
     pub fn is_shared(&self, class: &str) -> bool {
         match self.profile.storage.get(class) {
             Some(facts) => facts.shared,
-            None => self.is_called(class, |name| name.contains("nfs")),
+            None => self.provisioner_matches(class, |name| name.contains("nfs")),
         }
     }
 
-    fn is_called(&self, class: &str, fits: impl Fn(&str) -> bool) -> bool {
+    fn provisioner_matches(&self, class: &str, predicate: impl Fn(&str) -> bool) -> bool {
         match self.inventory.classes.find("", class) {
-            Some(known) => fits(&known.provisioner.to_lowercase()),
-            None => fits(&class.to_lowercase()),
+            Some(storage_class) => predicate(&storage_class.provisioner.to_lowercase()),
+            None => predicate(&class.to_lowercase()),
         }
     }
 

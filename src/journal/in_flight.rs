@@ -12,15 +12,15 @@ use super::{Journal, Record};
 
 /// A change that is in flight until its outcome is appended.
 #[derive(Debug)]
-pub struct UnderWay {
+pub struct InFlight {
     journal: Journal,
     file: PathBuf,
     _lock: File,
 }
 
-impl UnderWay {
-    pub(super) fn hold(journal: Journal, id: &str) -> io::Result<Self> {
-        let file = place(&journal, id);
+impl InFlight {
+    pub(super) fn acquire(journal: Journal, id: &str) -> io::Result<Self> {
+        let file = lock_path(&journal, id);
         if let Some(folder) = file.parent() {
             std::fs::create_dir_all(folder)?;
         }
@@ -33,8 +33,8 @@ impl UnderWay {
         })
     }
 
-    pub(super) fn is_held(journal: &Journal, id: &str) -> bool {
-        File::open(place(journal, id))
+    pub(super) fn is_locked(journal: &Journal, id: &str) -> bool {
+        File::open(lock_path(journal, id))
             .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
     }
 
@@ -50,7 +50,7 @@ impl UnderWay {
 }
 
 /// Returns the path of a change's lock file. IDs contain only the characters that are kept here.
-fn place(journal: &Journal, id: &str) -> PathBuf {
+fn lock_path(journal: &Journal, id: &str) -> PathBuf {
     let name: String = id
         .chars()
         .filter(|c| c.is_ascii_alphanumeric() || *c == '-')
@@ -67,7 +67,7 @@ mod tests {
     use crate::journal::EntryKind;
 
     #[test]
-    fn a_change_is_under_way_until_its_outcome_or_the_end_of_its_program() {
+    fn change_is_in_flight_until_its_outcome_or_process_exit() {
         let folder = tempfile::tempdir().unwrap();
         let journal = Journal::in_folder(folder.path());
         let intent = |id: &str| Record::new(EntryKind::Intent, id, "t");

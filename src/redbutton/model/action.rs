@@ -15,7 +15,7 @@ pub(in crate::redbutton) const GIB: i64 = 1 << 30;
 /// An action on an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub enum Verb {
+pub enum Action {
     /// Compare an Application with Git again.
     Refresh,
     /// Refresh an Application without using Argo CD's manifest cache.
@@ -60,7 +60,7 @@ pub enum Verb {
     Start,
     /// Stop a VM or guest.
     Stop,
-    /// Shut a Proxmox guest down gracefully. [`Verb::Stop`] powers it off.
+    /// Shut a Proxmox guest down gracefully. [`Action::Stop`] powers it off.
     Shutdown,
     /// Take a snapshot of a guest, named after this Unix time.
     Snapshot(i64),
@@ -89,7 +89,7 @@ pub enum Verb {
     },
 }
 
-impl Verb {
+impl Action {
     /// Whether `other` is the same action, ignoring numbers and options.
     #[must_use]
     pub fn is_like(self, other: Self) -> bool {
@@ -130,7 +130,7 @@ impl Verb {
 
     /// The action's label in a menu.
     #[must_use]
-    pub fn words(self) -> String {
+    pub fn describe(self) -> String {
         match self {
             Self::Refresh => "refresh".into(),
             Self::HardRefresh => "hard refresh".into(),
@@ -150,7 +150,7 @@ impl Verb {
             Self::DeleteClaim => "delete the PVC".into(),
             Self::DeleteVolume => "delete the PV".into(),
             Self::DeleteJob => "delete the job".into(),
-            Self::Expand(size) => format!("expand to {}", whole(i64::from(size))),
+            Self::Expand(size) => format!("expand to {}", format_gib(i64::from(size))),
             Self::Trigger => "run it once now".into(),
             Self::Migrate => "migrate".into(),
             Self::ApproveDeletion => "approve the pending deletion".into(),
@@ -161,9 +161,9 @@ impl Verb {
             Self::Shutdown => "shut down".into(),
             Self::Snapshot(_) => "take a snapshot".into(),
             Self::RestoreSnapshot(second) => {
-                format!("roll back to the snapshot of {}", minute(second))
+                format!("roll back to the snapshot of {}", format_time(second))
             }
-            Self::DropSnapshot(second) => format!("delete the snapshot of {}", minute(second)),
+            Self::DropSnapshot(second) => format!("delete the snapshot of {}", format_time(second)),
             Self::DestroyGuest => "destroy".into(),
             Self::RestartMachine => "restart the VM".into(),
             Self::Pause => "pause".into(),
@@ -176,15 +176,15 @@ impl Verb {
 }
 
 /// Formats a PVC size, exactly where it is a whole number of Gi.
-pub(in crate::redbutton) fn size(of: Quantity) -> String {
-    match of.value() {
-        bytes if bytes >= GIB && bytes % GIB == 0 => whole(bytes / GIB),
-        _ => of.bytes(),
+pub(in crate::redbutton) fn size(quantity: Quantity) -> String {
+    match quantity.value() {
+        bytes if bytes >= GIB && bytes % GIB == 0 => format_gib(bytes / GIB),
+        _ => quantity.bytes(),
     }
 }
 
 /// Formats a number of Gi, as Ti where it is a multiple of a quarter Ti.
-fn whole(gib: i64) -> String {
+fn format_gib(gib: i64) -> String {
     let (tib, quarters) = (gib / 1024, gib % 1024 / 256);
     if tib == 0 || gib % 256 != 0 {
         return format!("{gib} Gi");
@@ -195,7 +195,7 @@ fn whole(gib: i64) -> String {
 }
 
 /// Formats a Unix time for a menu.
-fn minute(second: i64) -> String {
+fn format_time(second: i64) -> String {
     let at = Time::from_second(second).unwrap_or_default();
     at.strftime("%Y-%m-%d %H:%M:%S UTC").to_string()
 }
@@ -205,15 +205,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_size_is_said_in_one_way() {
-        for (text, said) in [
+    fn sizes_are_formatted_consistently() {
+        for (text, expected) in [
             ("125Gi", "125 Gi"),
             ("14080Gi", "13.75 Ti"),
             ("1Ti", "1 Ti"),
             ("1100Gi", "1100 Gi"),
             ("500Mi", "500 Mi"),
         ] {
-            assert_eq!(size(text.parse().unwrap()), said, "{text}");
+            assert_eq!(size(text.parse().unwrap()), expected, "{text}");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Proxmox VE symptoms: guests, storages, nodes and backups.
 
-use super::{Trouble, trouble};
+use super::{Symptom, symptom};
 use crate::{
     domain::{GuestState, ObjectRef, Profile, PveState, Text},
     insight::Level,
@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// Collects the symptoms of every Proxmox VE host.
-pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
+pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {
     for (host, state) in inventory.proxmox.iter() {
         down(state, host, found);
         not_reporting(state, host, found);
@@ -19,24 +19,24 @@ pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trou
 }
 
 /// Guests that have failed, or are set to start at boot and are not running.
-fn down(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
+fn down(state: &PveState, host: &Text, found: &mut Vec<Symptom>) {
     for guest in state.guests.iter().filter(|guest| guest.is_down()) {
         let change = guest.last_change.as_ref();
-        let (why, since) = match guest.state() {
+        let (reason, since) = match guest.state() {
             GuestState::IoError => ("QEMU froze it after a disk error".into(), None),
             GuestState::Crashed => ("the VM has crashed".into(), None),
             _ => {
                 let who = change
                     .filter(|change| !change.user.is_empty())
-                    .map(|change| format!("; last {} by {}", change.words(), change.user));
-                let why = format!("it is set to start at boot{}", who.unwrap_or_default());
-                (why, change.and_then(|change| change.at))
+                    .map(|change| format!("; last {} by {}", change.describe(), change.user));
+                let reason = format!("it is set to start at boot{}", who.unwrap_or_default());
+                (reason, change.and_then(|change| change.at))
             }
         };
-        found.push(Trouble {
-            why,
+        found.push(Symptom {
+            why: reason,
             since,
-            ..trouble(
+            ..symptom(
                 Level::Critical,
                 ObjectRef::new(guest.kind.as_str(), host, &guest.id.to_string()),
                 format!("{} {}", guest.name, guest.status_label()),
@@ -47,7 +47,7 @@ fn down(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
 
 /// Storages that are full, or inactive on an online host.
 #[allow(clippy::cast_precision_loss)] // a ratio, for thresholds
-fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Trouble>) {
+fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Symptom>) {
     let bounds = &profile.thresholds;
     for storage in &state.storages {
         let up = state
@@ -55,12 +55,12 @@ fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Tr
             .iter()
             .any(|node| node.name == storage.node && &*node.status == "online");
         if storage.active == Some(false) && up {
-            found.push(Trouble {
+            found.push(Symptom {
                 why: format!(
                     "{} cannot reach it or reports no status: run pvesm status there",
                     storage.node
                 ),
-                ..trouble(
+                ..symptom(
                     Level::Critical,
                     ObjectRef::new("storage", host, &storage.name),
                     "unreachable",
@@ -75,7 +75,7 @@ fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Tr
         let level = Level::of(share, bounds.storage_warning, bounds.storage_critical);
         if level > Level::Ok {
             let what = format!("{:.0} % full", share.unwrap_or_default() * 100.0);
-            found.push(trouble(
+            found.push(symptom(
                 level,
                 ObjectRef::new("storage", host, &storage.name),
                 what,
@@ -85,19 +85,19 @@ fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Tr
 }
 
 /// Offline hosts, and a cluster without quorum.
-fn nodes(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
+fn nodes(state: &PveState, host: &Text, found: &mut Vec<Symptom>) {
     for node in state.nodes.iter().filter(|node| &*node.status == "offline") {
-        found.push(trouble(
+        found.push(symptom(
             Level::Critical,
             ObjectRef::new("pve-node", host, &node.name),
             "offline",
         ));
     }
     if state.quorate == Some(false) {
-        found.push(Trouble {
+        found.push(Symptom {
             why: "nothing can be changed or started until a majority of hosts is connected: run pvecm status"
                 .into(),
-            ..trouble(
+            ..symptom(
                 Level::Critical,
                 ObjectRef::new("pve-node", host, &state.cluster),
                 "the cluster has no quorum",
@@ -108,7 +108,7 @@ fn nodes(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
 
 /// A node whose API responds while all its guests are unknown: pvestatd hangs, often on a dead
 /// share. The guests may still be running.
-fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
+fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Symptom>) {
     for node in state.nodes.iter().filter(|node| &*node.status != "offline") {
         let mut own = state
             .guests
@@ -118,9 +118,9 @@ fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
         if own.peek().is_none() || !own.all(|guest| &*guest.status == "unknown") {
             continue;
         }
-        found.push(Trouble {
+        found.push(Symptom {
             why: "its API responds, so pvestatd hangs: look for an unresponsive storage".into(),
-            ..trouble(
+            ..symptom(
                 Level::Critical,
                 ObjectRef::new("pve-node", host, &node.name),
                 "reports no guest status",
@@ -130,19 +130,19 @@ fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
 }
 
 /// Each node's newest unresolved backup failure.
-fn failed_backups(state: &PveState, host: &Text, found: &mut Vec<Trouble>) {
+fn failed_backups(state: &PveState, host: &Text, found: &mut Vec<Symptom>) {
     for node in &state.nodes {
         let Some(task) = state.failed_backup(&node.name) else {
             continue;
         };
-        let why = match &*task.error {
+        let reason = match &*task.error {
             "" => format!("vzdump ended with: {}", task.status),
             error => error.to_owned(),
         };
-        found.push(Trouble {
-            why,
+        found.push(Symptom {
+            why: reason,
             since: task.ended,
-            ..trouble(
+            ..symptom(
                 Level::Warning,
                 ObjectRef::new("pve-node", host, &node.name),
                 "the last backup failed",
@@ -168,7 +168,7 @@ mod tests {
         all(&inventory, &Profile::default(), &mut found);
         found
             .into_iter()
-            .map(|one| format!("{}: {}", one.what, one.why))
+            .map(|symptom| format!("{}: {}", symptom.what, symptom.why))
             .collect()
     }
 

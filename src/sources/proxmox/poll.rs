@@ -14,30 +14,30 @@ use super::{
     backup_tasks::BackupTasks,
     backups::Backups,
     client::{Client, PveError},
-    own_path, rights, translate, truthy,
+    guest_path, privileges, translate, truthy,
 };
 use crate::domain::{Guest, GuestKind, PveState, PveTask, Snapshot, Text, Time};
 
 /// Interval between reads of configurations, addresses and snapshots.
-const SLOW: Duration = Duration::from_secs(60);
+const DETAILS_INTERVAL: Duration = Duration::from_secs(60);
 /// The shorter interval that applies after some of these reads failed.
-const AGAIN: Duration = Duration::from_secs(15);
+const DETAILS_RETRY_INTERVAL: Duration = Duration::from_secs(15);
 /// The cluster-wide lists reflect any task that ended longer ago than this.
 const RECENT: Duration = Duration::from_secs(30);
 /// Timeout for a per-guest request. A slower one is left for the next poll.
-pub(super) const PATIENCE: Duration = Duration::from_secs(8);
+pub(super) const DETAIL_TIMEOUT: Duration = Duration::from_secs(8);
 /// Number of guests queried concurrently.
-const AT_ONCE: usize = 4;
+const CONCURRENT_GUESTS: usize = 4;
 
 /// Data kept between polls: details that are read less often, and the last known values of guests
 /// whose status is now unknown.
 #[derive(Default)]
-pub(super) struct Keep {
-    slow: Option<Instant>,
+pub(super) struct PollCache {
+    details_read_at: Option<Instant>,
     version: Text,
     cluster: (Text, Option<bool>),
     guests: BTreeMap<u32, Guest>,
-    details: BTreeMap<u32, Detail>,
+    details: BTreeMap<u32, GuestDetails>,
     backups: Backups,
     backup_tasks: BackupTasks,
     nodes: BTreeMap<Text, Value>,
@@ -52,7 +52,7 @@ pub(super) struct Keep {
 
 /// Data from the per-guest endpoints.
 #[derive(Clone, Default)]
-struct Detail {
+struct GuestDetails {
     onboot: Option<bool>,
     protected: bool,
     description: Text,
@@ -65,46 +65,50 @@ struct Detail {
 ///
 /// # Errors
 /// Fails if the cluster-wide lists cannot be read.
-pub(super) async fn look(client: &Client, keep: &mut Keep) -> Result<PveState, PveError> {
+pub(super) async fn poll(client: &Client, cache: &mut PollCache) -> Result<PveState, PveError> {
     let mut state = resources(client).await?;
-    let held = client.get_soon("/access/permissions").await?;
-    let pause = if keep.gaps.is_empty() { SLOW } else { AGAIN };
-    if keep.slow.is_none_or(|at| at.elapsed() > pause) {
-        slow(client, keep, &state, &held).await?;
-        keep.slow = Some(Instant::now());
+    let permissions = client.get_cached("/access/permissions").await?;
+    let pause = if cache.gaps.is_empty() {
+        DETAILS_INTERVAL
+    } else {
+        DETAILS_RETRY_INTERVAL
+    };
+    if cache.details_read_at.is_none_or(|at| at.elapsed() > pause) {
+        read_details(client, cache, &state, &permissions).await?;
+        cache.details_read_at = Some(Instant::now());
         // Reading the details takes a while, so the resources read before are out of date.
         state = resources(client).await?;
     }
-    state.tasks = tasks(client, &state, &held).await?;
-    keep.backup_tasks.add_to(client, &mut state).await;
-    state.version = keep.version.clone();
-    state.cluster = keep.cluster.0.clone();
-    state.quorate = keep.cluster.1;
-    state.missing = rights::missing(&held, &state);
-    let hidden = offline(&state);
-    state.gaps = [keep.gaps.clone(), hidden].concat();
+    state.tasks = tasks(client, &state, &permissions).await?;
+    cache.backup_tasks.add_to(client, &mut state).await;
+    state.version = cache.version.clone();
+    state.cluster = cache.cluster.0.clone();
+    state.quorate = cache.cluster.1;
+    state.missing = privileges::missing(&permissions, &state);
+    let hidden = offline_node_messages(&state);
+    state.gaps = [cache.gaps.clone(), hidden].concat();
     for guest in &mut state.guests {
-        keep.give(guest);
+        cache.apply_to(guest);
         guest.last_change = translate::last_change(&state.tasks, guest.id);
     }
     for node in &mut state.nodes {
-        if let Some(status) = keep.nodes.get(&node.name) {
+        if let Some(status) = cache.nodes.get(&node.name) {
             translate::node_status(node, status);
         }
     }
-    freshen(client, keep, &mut state).await;
+    refresh_active_guests(client, cache, &mut state).await;
     Ok(state)
 }
 
 async fn resources(client: &Client) -> Result<PveState, PveError> {
-    let rows = client.get_soon("/cluster/resources").await?;
+    let rows = client.get_cached("/cluster/resources").await?;
     Ok(translate::resources(client.name(), &rows))
 }
 
-impl Keep {
+impl PollCache {
     /// Adds the cached details to a guest. The row of a guest with unknown status contains only its
     /// ID, so its last known name and size are used.
-    fn give(&mut self, guest: &mut Guest) {
+    fn apply_to(&mut self, guest: &mut Guest) {
         if &*guest.status == "unknown" {
             if let Some(known) = self.guests.get(&guest.id) {
                 guest.name = known.name.clone();
@@ -123,21 +127,25 @@ impl Keep {
             guest.addresses = detail.addresses.clone();
             guest.snapshots = detail.snapshots.clone();
         }
-        self.backups.give(guest);
+        self.backups.apply_to(guest);
     }
 }
 
 /// Returns the recent tasks. A user who may not list the cluster's tasks gets their own from each
 /// node's list.
-async fn tasks(client: &Client, state: &PveState, held: &Value) -> Result<Vec<PveTask>, PveError> {
-    if rights::has(held, "/", "Sys.Audit") {
-        let rows = client.get_soon("/cluster/tasks").await?;
+async fn tasks(
+    client: &Client,
+    state: &PveState,
+    permissions: &Value,
+) -> Result<Vec<PveTask>, PveError> {
+    if privileges::has(permissions, "/", "Sys.Audit") {
+        let rows = client.get_cached("/cluster/tasks").await?;
         return Ok(translate::tasks(client.name(), &rows));
     }
     let mut all = Vec::new();
     for node in state.nodes.iter().filter(|node| &*node.status == "online") {
         let path = format!("/nodes/{}/tasks?source=all&limit=50", node.name);
-        if let Ok(rows) = client.get_within(&path, PATIENCE).await {
+        if let Ok(rows) = client.get_within(&path, DETAIL_TIMEOUT).await {
             all.extend(translate::tasks(client.name(), &rows));
         }
     }
@@ -146,7 +154,7 @@ async fn tasks(client: &Client, state: &PveState, held: &Value) -> Result<Vec<Pv
 }
 
 /// Returns a message for each offline node, whose guests cannot be read.
-fn offline(state: &PveState) -> Vec<Text> {
+fn offline_node_messages(state: &PveState) -> Vec<Text> {
     state
         .nodes
         .iter()
@@ -168,35 +176,35 @@ fn offline(state: &PveState) -> Vec<Text> {
 
 /// Reads the current status of guests with a running or just finished task. If that fails, a status
 /// read a moment ago is still newer than the cluster-wide lists.
-async fn freshen(client: &Client, keep: &mut Keep, state: &mut PveState) {
-    let touched = keep.touched(&state.tasks, Time::now());
-    keep.fresh.retain(|_, (at, _)| at.elapsed() < RECENT);
+async fn refresh_active_guests(client: &Client, cache: &mut PollCache, state: &mut PveState) {
+    let touched = cache.recently_active(&state.tasks, Time::now());
+    cache.fresh.retain(|_, (at, _)| at.elapsed() < RECENT);
     for guest in &mut state.guests {
         if !touched.contains(guest.id.to_string().as_str()) {
             continue;
         }
-        let path = format!("{}/status/current", own_path(guest));
-        let asked = Instant::now();
-        if let Ok(now) = client.get_within(&path, PATIENCE).await {
-            keep.fresh.insert(guest.id, (asked, now));
+        let path = format!("{}/status/current", guest_path(guest));
+        let requested_at = Instant::now();
+        if let Ok(current) = client.get_within(&path, DETAIL_TIMEOUT).await {
+            cache.fresh.insert(guest.id, (requested_at, current));
             // Also reload the snapshots, or a snapshot that was just taken would be missing as a
             // rollback target.
-            let path = format!("{}/snapshot", own_path(guest));
-            if let Ok(rows) = client.get_within(&path, PATIENCE).await {
+            let path = format!("{}/snapshot", guest_path(guest));
+            if let Ok(rows) = client.get_within(&path, DETAIL_TIMEOUT).await {
                 guest.snapshots = Some(translate::snapshots(&rows));
-                keep.details.entry(guest.id).or_default().snapshots = guest.snapshots.clone();
+                cache.details.entry(guest.id).or_default().snapshots = guest.snapshots.clone();
             }
         }
-        if let Some((_, now)) = keep.fresh.get(&guest.id) {
-            translate::freshen(guest, now);
+        if let Some((_, current)) = cache.fresh.get(&guest.id) {
+            translate::apply_current_status(guest, current);
         }
     }
 }
 
-impl Keep {
+impl PollCache {
     /// Returns the IDs of guests with a running or just finished task. The host's clock may be
     /// wrong, so it is only used for tasks that had finished when the console started.
-    fn touched<'t>(&mut self, tasks: &'t [PveTask], now: Time) -> BTreeSet<&'t str> {
+    fn recently_active<'t>(&mut self, tasks: &'t [PveTask], now: Time) -> BTreeSet<&'t str> {
         let first = self.ended.is_none();
         let before = self.ended.take().unwrap_or_default();
         let mut ended = BTreeMap::new();
@@ -222,46 +230,49 @@ impl Keep {
 
 /// Reads the version, quorum, nodes, backups and per-guest details. Only the version request must
 /// succeed. Anything else that fails keeps its previous value.
-async fn slow(
+async fn read_details(
     client: &Client,
-    keep: &mut Keep,
+    cache: &mut PollCache,
     state: &PveState,
-    held: &Value,
+    permissions: &Value,
 ) -> Result<(), PveError> {
-    let version = client.get_soon("/version").await?;
-    keep.version = version["version"].as_str().unwrap_or_default().into();
+    let version = client.get_cached("/version").await?;
+    cache.version = version["version"].as_str().unwrap_or_default().into();
     let online = state.nodes.iter().filter(|node| &*node.status == "online");
     let online: BTreeSet<&str> = online.map(|node| &*node.name).collect();
-    let mut failed = keep.backups.read(client, state, held, &online).await;
-    failed.extend(keep.backup_tasks.read(client, &online).await);
+    let mut failed = cache
+        .backups
+        .read(client, state, permissions, &online)
+        .await;
+    failed.extend(cache.backup_tasks.read(client, &online).await);
     for name in &online {
         let path = format!("/nodes/{name}/status");
-        if let Ok(status) = client.get_within(&path, PATIENCE).await {
-            keep.nodes.insert(Text::from(*name), status);
+        if let Ok(status) = client.get_within(&path, DETAIL_TIMEOUT).await {
+            cache.nodes.insert(Text::from(*name), status);
         }
     }
-    if let Ok(rows) = client.get_within("/cluster/status", PATIENCE).await {
-        keep.cluster = translate::cluster(&rows);
+    if let Ok(rows) = client.get_within("/cluster/status", DETAIL_TIMEOUT).await {
+        cache.cluster = translate::cluster(&rows);
     }
     // This future may be cancelled, so remove nothing from the cache until all responses have
     // arrived.
-    let known = keep.details.clone();
-    let mut asked = Vec::new();
+    let known = cache.details.clone();
+    let mut requests = Vec::new();
     for guest in &state.guests {
         if online.contains(&*guest.node) {
             let before = known.get(&guest.id).cloned().unwrap_or_default();
-            asked.push(detail(client, guest, before));
+            requests.push(read_guest_details(client, guest, before));
         }
     }
-    let told: Vec<(u32, Detail, Vec<PveError>)> = stream::iter(asked)
-        .buffer_unordered(AT_ONCE)
+    let results: Vec<(u32, GuestDetails, Vec<PveError>)> = stream::iter(requests)
+        .buffer_unordered(CONCURRENT_GUESTS)
         .collect()
         .await;
-    for (id, detail, own) in told {
-        keep.details.insert(id, detail);
-        failed.extend(own);
+    for (id, detail, errors) in results {
+        cache.details.insert(id, detail);
+        failed.extend(errors);
     }
-    keep.gaps = gaps(&failed);
+    cache.gaps = gaps(&failed);
     Ok(())
 }
 
@@ -269,20 +280,20 @@ async fn slow(
 /// elsewhere, and an unresponsive guest agent only concerns its VM.
 fn gaps(failed: &[PveError]) -> Vec<Text> {
     let mut counted: BTreeMap<String, usize> = BTreeMap::new();
-    for why in failed {
-        let hop = matches!(
-            why,
-            PveError::Hop(..) | PveError::Transport(_) | PveError::Untrusted(_)
+    for err in failed {
+        let is_connection_error = matches!(
+            err,
+            PveError::Backend(..) | PveError::Transport(_) | PveError::Untrusted(_)
         );
-        if hop {
-            *counted.entry(why.with_hint()).or_default() += 1;
+        if is_connection_error {
+            *counted.entry(err.with_hint()).or_default() += 1;
         }
     }
     counted
         .into_iter()
-        .map(|(why, count)| {
+        .map(|(reason, count)| {
             format!(
-                "{count} requests for guests and backups failed, so that data is stale: {why}"
+                "{count} requests for guests and backups failed, so that data is stale: {reason}"
             )
             .into()
         })
@@ -290,18 +301,25 @@ fn gaps(failed: &[PveError]) -> Vec<Text> {
 }
 
 /// Reads the per-guest endpoints. A field whose request fails keeps its previous value.
-async fn detail(client: &Client, guest: &Guest, before: Detail) -> (u32, Detail, Vec<PveError>) {
-    let base = own_path(guest);
+async fn read_guest_details(
+    client: &Client,
+    guest: &Guest,
+    before: GuestDetails,
+) -> (u32, GuestDetails, Vec<PveError>) {
+    let base = guest_path(guest);
     let running = &*guest.status == "running";
     let mut out = before;
     let mut failed = Vec::new();
     let mut agent = false;
-    match client.get_within(&format!("{base}/config"), PATIENCE).await {
+    match client
+        .get_within(&format!("{base}/config"), DETAIL_TIMEOUT)
+        .await
+    {
         Ok(config) => {
             agent = has_agent(&config);
-            out.take_config(&config);
+            out.apply_config(&config);
         }
-        Err(why) => failed.push(why),
+        Err(err) => failed.push(err),
     }
     let addresses = match guest.kind {
         _ if !running => None,
@@ -311,21 +329,24 @@ async fn detail(client: &Client, guest: &Guest, before: Detail) -> (u32, Detail,
     match addresses {
         // A guest that is not running has no addresses.
         None => out.addresses = None,
-        Some(leaf) => match client.get_within(&format!("{base}/{leaf}"), PATIENCE).await {
-            Ok(told) => {
+        Some(leaf) => match client
+            .get_within(&format!("{base}/{leaf}"), DETAIL_TIMEOUT)
+            .await
+        {
+            Ok(response) => {
                 // An error inside the guest agent arrives as a normal response.
-                let rows = told.get("result").unwrap_or(&told);
+                let rows = response.get("result").unwrap_or(&response);
                 out.addresses = rows.is_array().then(|| translate::addresses(rows));
             }
-            Err(why) => failed.push(why),
+            Err(err) => failed.push(err),
         },
     }
     match client
-        .get_within(&format!("{base}/snapshot"), PATIENCE)
+        .get_within(&format!("{base}/snapshot"), DETAIL_TIMEOUT)
         .await
     {
         Ok(rows) => out.snapshots = Some(translate::snapshots(&rows)),
-        Err(why) => failed.push(why),
+        Err(err) => failed.push(err),
     }
     (guest.id, out, failed)
 }
@@ -333,13 +354,14 @@ async fn detail(client: &Client, guest: &Guest, before: Detail) -> (u32, Detail,
 /// Whether the guest agent is enabled: `1` or `enabled=1,…`.
 fn has_agent(config: &Value) -> bool {
     truthy(&config["agent"])
-        || config["agent"]
-            .as_str()
-            .is_some_and(|text| text.split(',').any(|one| matches!(one, "1" | "enabled=1")))
+        || config["agent"].as_str().is_some_and(|text| {
+            text.split(',')
+                .any(|option| matches!(option, "1" | "enabled=1"))
+        })
 }
 
-impl Detail {
-    fn take_config(&mut self, config: &Value) {
+impl GuestDetails {
+    fn apply_config(&mut self, config: &Value) {
         self.config = translate::config(config);
         self.onboot = Some(truthy(&config["onboot"]));
         self.protected = truthy(&config["protection"]);
@@ -365,17 +387,17 @@ mod tests {
     }
 
     #[test]
-    fn a_host_whose_clock_is_wrong_does_not_hide_what_was_just_done() {
-        let mut keep = Keep::default();
+    fn wrong_host_clock_does_not_hide_a_just_finished_task() {
+        let mut cache = PollCache::default();
         let now = Time::from_second(100_000).unwrap();
         let old = task("a", "210", Some(90_000));
         let runs = task("b", "211", None);
         let tasks = [old.clone(), runs];
-        assert_eq!(keep.touched(&tasks, now), BTreeSet::from(["211"]));
+        assert_eq!(cache.recently_active(&tasks, now), BTreeSet::from(["211"]));
         // The task has just finished, but the host's clock puts that an hour ago.
         let tasks = [old, task("b", "211", Some(96_400))];
         for _ in 0..2 {
-            assert_eq!(keep.touched(&tasks, now), BTreeSet::from(["211"]));
+            assert_eq!(cache.recently_active(&tasks, now), BTreeSet::from(["211"]));
         }
     }
 }

@@ -6,13 +6,13 @@ use super::{EntryKind, Journal, Record};
 use crate::domain::Time;
 
 /// Maximum number of matches returned for one problem, newest first.
-const MOST: usize = 3;
+const MAX_MATCHES: usize = 3;
 /// Minimum total weight of shared keywords for a line to match.
-const ENOUGH: usize = 4;
+const MIN_SCORE: usize = 4;
 
 /// A searchable history of past actions and incidents, oldest first.
 #[derive(Clone, Debug, Default)]
-pub struct Past {
+pub struct History {
     lines: Vec<Line>,
 }
 
@@ -21,23 +21,23 @@ struct Line {
     /// Index of the entry; a PROGRESS.md entry has one line per sub-bullet.
     entry: usize,
     text: String,
-    words: BTreeSet<String>,
+    keywords: BTreeSet<String>,
     /// The latest possible time of the entry; `None` if its date cannot be parsed.
     at: Option<Time>,
 }
 
-impl Past {
+impl History {
     /// Builds the history from the text of PROGRESS.md and the journal entries. Glass and intent
     /// entries are skipped, because they add nothing to the outcomes.
     #[must_use]
     pub fn new(progress: &str, entries: &[Record]) -> Self {
         let outcomes = entries
             .iter()
-            .filter(|one| one.kind == EntryKind::Outcome && !one.command.is_empty())
-            .map(|one| {
-                let day = one.at.split('T').next().unwrap_or_default();
-                let text = format!("journal: [{day}] {} - {}", one.command, one.result);
-                (vec![text], one.at.parse().ok())
+            .filter(|record| record.kind == EntryKind::Outcome && !record.command.is_empty())
+            .map(|record| {
+                let day = record.at.split('T').next().unwrap_or_default();
+                let text = format!("journal: [{day}] {} - {}", record.command, record.result);
+                (vec![text], record.at.parse().ok())
             });
         let lines = progress_entries(progress)
             .into_iter()
@@ -46,7 +46,7 @@ impl Past {
             .flat_map(|(entry, (texts, at))| {
                 texts.into_iter().map(move |text| Line {
                     entry,
-                    words: words(&text).collect(),
+                    keywords: keywords(&text).collect(),
                     text,
                     at,
                 })
@@ -69,11 +69,11 @@ impl Past {
     /// represented by its best-matching line.
     #[must_use]
     pub fn like(&self, text: &str, before: Time) -> Vec<String> {
-        let wanted: BTreeSet<String> = words(text).collect();
+        let query: BTreeSet<String> = keywords(text).collect();
         let score = |line: &Line| {
-            let shared = || line.words.intersection(&wanted);
+            let shared = || line.keywords.intersection(&query);
             let total: usize = shared().map(|word| weight(word)).sum();
-            (shared().count() >= 2 && total >= ENOUGH).then_some(total)
+            (shared().count() >= 2 && total >= MIN_SCORE).then_some(total)
         };
         self.lines
             .chunk_by(|a, b| a.entry == b.entry)
@@ -87,7 +87,7 @@ impl Past {
                 let scored = lines.filter_map(|line| Some((score(line)?, line)));
                 scored.max_by_key(|(score, _)| *score)
             })
-            .take(MOST)
+            .take(MAX_MATCHES)
             .map(|(_, line)| line.text.clone())
             .collect()
     }
@@ -133,7 +133,7 @@ fn weight(word: &str) -> usize {
 }
 
 /// Returns the keywords of a text in lower case, without dates and short or common words.
-fn words(text: &str) -> impl Iterator<Item = String> {
+fn keywords(text: &str) -> impl Iterator<Item = String> {
     const COMMON: [&str; 18] = [
         "with",
         "from",
@@ -154,12 +154,12 @@ fn words(text: &str) -> impl Iterator<Item = String> {
         "progress.md",
         "application",
     ];
-    text.split(|one: char| !(one.is_alphanumeric() || matches!(one, '-' | '.' | '_')))
+    text.split(|c: char| !(c.is_alphanumeric() || matches!(c, '-' | '.' | '_')))
         .map(|word| word.trim_matches(['-', '.', '_']).to_lowercase())
-        .filter(|word| word.len() >= 4 && !COMMON.contains(&word.as_str()) && !is_day(word))
+        .filter(|word| word.len() >= 4 && !COMMON.contains(&word.as_str()) && !is_date(word))
 }
 
-fn is_day(word: &str) -> bool {
+fn is_date(word: &str) -> bool {
     word.len() == 10
         && word
             .bytes()
@@ -179,20 +179,20 @@ mod tests {
         - [2026-01-05]: Deployed Grafana - OIDC and dashboards\n";
 
     #[test]
-    fn a_line_about_the_same_thing_is_told_and_no_other() {
-        let past = Past::new(PROGRESS, &[]);
+    fn only_related_lines_match() {
+        let past = History::new(PROGRESS, &[]);
         let now = time("2026-02-01T00:00:00Z");
-        let trouble = "the driver democratic-csi: connect ETIMEDOUT 172.16.160.100:443";
-        let found = past.like(trouble, now);
+        let problem = "the driver democratic-csi: connect ETIMEDOUT 172.16.160.100:443";
+        let found = past.like(problem, now);
         assert_eq!(found.len(), 1);
         assert!(found[0].contains("2025-12-31"), "{found:?}");
         assert!(
             past.like("container grafana-agent was OOMKilled on 2025-12-31", now)
                 .is_empty()
         );
-        let begun = time("2025-12-31T08:00:00Z");
+        let started = time("2025-12-31T08:00:00Z");
         assert!(
-            past.like(trouble, begun).is_empty(),
+            past.like(problem, started).is_empty(),
             "an entry from the day the problem started may describe the problem itself"
         );
     }
@@ -208,7 +208,7 @@ mod tests {
             "## Ideas",
             "    - move cache-7 to 10.9.9.9",
         ];
-        let past = Past::new(&progress.join("\n"), &[]);
+        let past = History::new(&progress.join("\n"), &[]);
         let (cause, now) = ("relay-0: dial 10.1.2.3:2525", time("2026-02-01T00:00:00Z"));
         let found = past.like(cause, now);
         assert_eq!(found.len(), 1, "{found:?}");
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn outcomes_of_the_journal_are_told_newest_first_and_at_most_three() {
+    fn at_most_three_journal_outcomes_match_newest_first() {
         let mut entries = Vec::new();
         for day in 1..=5 {
             let at = format!("2026-01-0{day}T00:00:00Z");
@@ -229,12 +229,12 @@ mod tests {
                 ..Record::new(EntryKind::Outcome, "x", &at)
             });
         }
-        let past = Past::new("", &entries);
-        let trouble = "pod/media/sonarr-0: sonarr OOMKilled";
-        let found = past.like(trouble, time("2026-02-01T00:00:00Z"));
+        let past = History::new("", &entries);
+        let problem = "pod/media/sonarr-0: sonarr OOMKilled";
+        let found = past.like(problem, time("2026-02-01T00:00:00Z"));
         assert_eq!(found.len(), 3);
         assert!(found[0].contains("2026-01-05"), "{found:?}");
-        let found = past.like(trouble, time("2026-01-04T12:00:00Z"));
+        let found = past.like(problem, time("2026-01-04T12:00:00Z"));
         assert!(found[0].contains("2026-01-04"), "{found:?}");
     }
 }

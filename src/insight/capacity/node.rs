@@ -3,7 +3,7 @@
 use crate::{
     domain::{Conditions, Freshness, Kind, Node, Profile, Quantity, Text, Thresholds},
     insight::Level,
-    inventory::{Asked, Inventory},
+    inventory::{Inventory, RequestTotals},
 };
 
 /// The allocation of one resource on a node.
@@ -51,7 +51,7 @@ impl Share {
 
 /// The capacity and allocation of one node.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Blade {
+pub struct NodeCapacity {
     /// Node name.
     pub node: Text,
     /// The short name from the profile, otherwise the node name.
@@ -93,7 +93,7 @@ pub struct Cluster {
 
 /// Returns the capacity of every node, ordered by name.
 #[must_use]
-pub fn blades(inventory: &Inventory, profile: &Profile) -> Vec<Blade> {
+pub fn nodes(inventory: &Inventory, profile: &Profile) -> Vec<NodeCapacity> {
     inventory
         .nodes
         .iter()
@@ -103,11 +103,11 @@ pub fn blades(inventory: &Inventory, profile: &Profile) -> Vec<Blade> {
 
 /// Returns the capacity of one node.
 #[must_use]
-pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> Blade {
+pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapacity {
     let name = node.meta.name();
     let facts = profile.blades.get(&**name);
     let usage = inventory.node_usage.get(name);
-    let mut blade = Blade {
+    let mut capacity = NodeCapacity {
         node: name.clone(),
         label: facts
             .map(|facts| facts.label.clone())
@@ -127,24 +127,24 @@ pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> Blade {
             ..Share::default()
         },
         pods: (0, node.allocatable.of("pods").value()),
-        ..Blade::default()
+        ..NodeCapacity::default()
     };
-    if let Some(asked) = inventory.indexes.asked_by_node.get(&**name) {
-        blade.pods.0 = asked.pods;
-        blade.unbounded = asked.unbounded;
-        blade.cpu.requested = asked.cpu;
-        blade.cpu.limited = asked.cpu_limit;
-        blade.memory.requested = asked.memory;
-        blade.memory.limited = asked.memory_limit;
+    if let Some(totals) = inventory.indexes.asked_by_node.get(&**name) {
+        capacity.pods.0 = totals.pods;
+        capacity.unbounded = totals.unbounded;
+        capacity.cpu.requested = totals.cpu;
+        capacity.cpu.limited = totals.cpu_limit;
+        capacity.memory.requested = totals.memory;
+        capacity.memory.limited = totals.memory_limit;
     }
-    blade.weigh(&profile.thresholds);
-    blade
+    capacity.update_level(&profile.thresholds);
+    capacity
 }
 
-impl Blade {
+impl NodeCapacity {
     /// Returns the reason that the node's free capacity does not count. A node without a Ready
     /// condition, as in a manifest, counts.
-    pub(crate) fn why_unavailable(&self, inventory: &Inventory) -> Option<&'static str> {
+    pub(crate) fn unavailable_reason(&self, inventory: &Inventory) -> Option<&'static str> {
         let node = inventory.nodes.find("", &self.node);
         let reports =
             node.is_some_and(|node| node.conditions.as_slice().condition("Ready").is_some());
@@ -166,60 +166,57 @@ impl Blade {
         )
     }
 
-    fn weigh(&mut self, thresholds: &Thresholds) {
+    fn update_level(&mut self, thresholds: &Thresholds) {
         let bounds = (thresholds.blade_warning, thresholds.blade_critical);
         self.level = level(&self.cpu, &self.memory, bounds);
     }
 
     /// Returns the capacity with `count` more pods, each with the requests and limits in `each`. A
     /// negative count removes pods.
-    pub(super) fn with(&self, count: isize, each: &Asked, thresholds: &Thresholds) -> Self {
-        let mut more = self.clone();
+    pub(super) fn with(&self, count: isize, each: &RequestTotals, thresholds: &Thresholds) -> Self {
+        let mut changed = self.clone();
         let times = i64::try_from(count).unwrap_or(i64::MAX);
-        more.cpu.requested += each.cpu.times(times);
-        more.cpu.limited += each.cpu_limit.times(times);
-        more.memory.requested += each.memory.times(times);
-        more.memory.limited += each.memory_limit.times(times);
-        more.pods.0 = more.pods.0.saturating_add_signed(count);
+        changed.cpu.requested += each.cpu.times(times);
+        changed.cpu.limited += each.cpu_limit.times(times);
+        changed.memory.requested += each.memory.times(times);
+        changed.memory.limited += each.memory_limit.times(times);
+        changed.pods.0 = changed.pods.0.saturating_add_signed(count);
         if each.unbounded > 0 {
-            more.unbounded = more.unbounded.saturating_add_signed(count);
+            changed.unbounded = changed.unbounded.saturating_add_signed(count);
         }
-        more.weigh(thresholds);
-        more
+        changed.update_level(thresholds);
+        changed
     }
 }
 
 /// Returns the worse of the CPU and memory levels, given the warning and critical thresholds.
 fn level(cpu: &Share, memory: &Share, (warning, critical): (f64, f64)) -> Level {
-    let of = |one: &Share| Level::of(one.requested_share(), warning, critical);
-    of(cpu).max(of(memory))
+    let level_of = |share: &Share| Level::of(share.requested_share(), warning, critical);
+    level_of(cpu).max(level_of(memory))
 }
 
 /// Returns the totals over all nodes. A node that is cordoned or not ready has no free capacity:
 /// only the requested part of its allocatable resources is counted.
 #[must_use]
-pub fn cluster(inventory: &Inventory, profile: &Profile, blades: &[Blade]) -> Cluster {
+pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity]) -> Cluster {
     let mut sum = Cluster {
-        ready: (
-            blades.iter().filter(|blade| blade.ready).count(),
-            blades.len(),
-        ),
+        ready: (nodes.iter().filter(|node| node.ready).count(), nodes.len()),
         complete: matches!(
             inventory.freshness(Kind::Pod),
             Freshness::Live(_) | Freshness::Stale { .. }
         ),
         ..Cluster::default()
     };
-    for blade in blades {
-        let (mut cpu, mut memory, mut pods) = (blade.cpu, blade.memory, blade.pods.1);
-        if blade.why_unavailable(inventory).is_some() {
+    for node in nodes {
+        let (mut cpu, mut memory, mut pods) = (node.cpu, node.memory, node.pods.1);
+        if node.unavailable_reason(inventory).is_some() {
             cpu.allocatable = cpu.requested;
             memory.allocatable = memory.requested;
-            pods = i64::try_from(blade.pods.0).unwrap_or(pods);
+            pods = i64::try_from(node.pods.0).unwrap_or(pods);
         }
         sum.cpu.add(&cpu);
         sum.memory.add(&memory);
-        sum.pods.0 += blade.pods.0;
+        sum.pods.0 += node.pods.0;
         sum.pods.1 += pods;
     }
     let limits = &profile.thresholds;

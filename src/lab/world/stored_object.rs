@@ -7,19 +7,19 @@ use serde_json::Value;
 /// A stored object, either parsed or as text. Text takes a tenth of the memory but is parsed on
 /// every read.
 #[derive(Debug)]
-pub enum Held {
+pub enum StoredObject {
     /// Parsed JSON.
-    Open(Value),
+    Parsed(Value),
     /// Serialized JSON.
     Packed(Box<str>),
 }
 
-impl Held {
+impl StoredObject {
     pub(super) fn new(object: &Value, packed: bool) -> Self {
         if packed {
             Self::Packed(object.to_string().into())
         } else {
-            Self::Open(object.clone())
+            Self::Parsed(object.clone())
         }
     }
 
@@ -27,7 +27,7 @@ impl Held {
     #[must_use]
     pub fn value(&self) -> Cow<'_, Value> {
         match self {
-            Self::Open(object) => Cow::Borrowed(object),
+            Self::Parsed(object) => Cow::Borrowed(object),
             // The text was serialized in `new`, so parsing cannot fail.
             Self::Packed(text) => Cow::Owned(serde_json::from_str(text).unwrap_or_default()),
         }
@@ -41,10 +41,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_packed_object_is_the_same_again() {
+    fn packed_object_round_trips() {
         let object = json!({"kind": "Pod", "spec": {"b": 1, "a": [null, 0.5, "\u{1f}ü"]}});
-        let packed = Held::new(&object, true);
-        assert!(matches!(packed, Held::Packed(_)));
+        let packed = StoredObject::new(&object, true);
+        assert!(matches!(packed, StoredObject::Packed(_)));
         assert_eq!(packed.value().to_string(), object.to_string());
     }
 }

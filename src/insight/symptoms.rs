@@ -5,8 +5,8 @@ mod platform;
 
 use crate::{
     domain::{
-        App, Claim, Conditions, ContainerState, Health, Kind, ObjectRef, Pod, Profile, SyncStatus,
-        Time, Truth, Vm, counted,
+        App, Claim, ConditionStatus, Conditions, ContainerState, Health, Kind, ObjectRef, Pod,
+        Profile, SyncStatus, Time, Vm, counted,
     },
     insight::{Level, capacity, superseded},
     inventory::Inventory,
@@ -14,7 +14,7 @@ use crate::{
 
 /// An object in an abnormal state.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Trouble {
+pub struct Symptom {
     /// The severity.
     pub level: Level,
     /// The affected object.
@@ -32,25 +32,25 @@ const GRACE_SECONDS: i64 = 120;
 
 /// Returns all symptoms, worst first, then newest first.
 #[must_use]
-pub fn troubles(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Trouble> {
+pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symptom> {
     let mut found = Vec::new();
     nodes(inventory, profile, &mut found);
-    let unwell = inventory.indexes.unwell_pods.iter();
+    let unhealthy = inventory.indexes.unwell_pods.iter();
     found.extend(
-        unwell
+        unhealthy
             .filter_map(|key| inventory.pods.get(key))
-            .filter_map(|pod| pod_trouble(inventory, pod, now)),
+            .filter_map(|pod| pod_symptom(inventory, pod, now)),
     );
     found.extend(
         inventory
             .claims
             .iter()
-            .filter_map(|claim| claim_trouble(inventory, claim, now)),
+            .filter_map(|claim| claim_symptom(inventory, claim, now)),
     );
-    found.extend(inventory.apps.iter().filter_map(|app| app_trouble(app)));
-    found.extend(inventory.vms.iter().filter_map(|vm| vm_trouble(vm)));
+    found.extend(inventory.apps.iter().filter_map(|app| app_symptom(app)));
+    found.extend(inventory.vms.iter().filter_map(|vm| vm_symptom(vm)));
     platform::all(inventory, now, &mut found);
-    fill(inventory, profile, &mut found);
+    full_volumes(inventory, profile, &mut found);
     guests::all(inventory, profile, &mut found);
     found.sort_by(|a, b| {
         b.level
@@ -61,51 +61,51 @@ pub fn troubles(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Trou
     found
 }
 
-fn trouble(level: Level, object: ObjectRef, what: impl Into<String>) -> Trouble {
-    Trouble {
+fn symptom(level: Level, object: ObjectRef, state: impl Into<String>) -> Symptom {
+    Symptom {
         level,
         object,
-        what: what.into(),
+        what: state.into(),
         why: String::new(),
         since: None,
     }
 }
 
-fn nodes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
+fn nodes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {
     for node in inventory.nodes.iter() {
         let conditions = node.conditions.as_slice();
         if !conditions.holds("Ready") {
             let ready = conditions.condition("Ready");
-            found.push(Trouble {
+            found.push(Symptom {
                 why: ready.map_or_else(String::new, |ready| ready.message.to_string()),
                 since: ready.and_then(|ready| ready.since.time()),
-                ..trouble(Level::Critical, node.reference(), "not ready")
+                ..symptom(Level::Critical, node.reference(), "not ready")
             });
         }
-        for ailment in node.ailments() {
-            found.push(Trouble {
-                why: ailment.message.to_string(),
-                since: ailment.since.time(),
-                ..trouble(Level::Critical, node.reference(), &*ailment.kind)
+        for condition in node.ailments() {
+            found.push(Symptom {
+                why: condition.message.to_string(),
+                since: condition.since.time(),
+                ..symptom(Level::Critical, node.reference(), &*condition.kind)
             });
         }
         if node.unschedulable {
-            found.push(trouble(Level::Warning, node.reference(), "cordoned"));
+            found.push(symptom(Level::Warning, node.reference(), "cordoned"));
         }
     }
-    for blade in capacity::blades(inventory, profile) {
-        if blade.level > Level::Ok {
-            found.push(trouble(
+    for usage in capacity::nodes(inventory, profile) {
+        if usage.level > Level::Ok {
+            found.push(symptom(
                 Level::Warning,
-                ObjectRef::new("Node", "", &blade.node),
-                blade.asked_words(),
+                ObjectRef::new("Node", "", &usage.node),
+                usage.asked_words(),
             ));
         }
     }
 }
 
-fn pod_trouble(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Trouble> {
-    let word = pod.status_word();
+fn pod_symptom(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Symptom> {
+    let status = pod.status_word();
     let young = pod
         .meta
         .created
@@ -116,13 +116,14 @@ fn pod_trouble(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Trouble> {
         return None;
     }
     // an Unschedulable condition is definite, unless the pod is only waiting for a volume
-    let refused = pod
+    let unschedulable = pod
         .conditions
         .as_slice()
         .condition("PodScheduled")
-        .filter(|one| one.reason == "Unschedulable");
-    let young = young && refused.is_none_or(|one| one.message.contains("unbound immediate"));
-    let level = match word.as_str() {
+        .filter(|condition| condition.reason == "Unschedulable");
+    let young = young
+        && unschedulable.is_none_or(|condition| condition.message.contains("unbound immediate"));
+    let level = match status.as_str() {
         "Completed" | "Succeeded" => return None,
         "Running" if ready => return None,
         "Pending" | "ContainerCreating" | "PodInitializing" | "Running" | "NotReady" if young => {
@@ -131,24 +132,24 @@ fn pod_trouble(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Trouble> {
         "Terminating" => {
             let since = pod.meta.deleting.time()?;
             let slow = now.duration_since(since).as_secs() > 300;
-            return slow.then(|| Trouble {
+            return slow.then(|| Symptom {
                 since: Some(since),
-                ..trouble(Level::Warning, pod.reference(), "Terminating")
+                ..symptom(Level::Warning, pod.reference(), "Terminating")
             });
         }
         "Pending" | "Running" | "NotReady" | "ContainerCreating" | "PodInitializing"
         | "SchedulingGated" => Level::Warning,
         _ => Level::Critical,
     };
-    let (why, since) = why_of_pod(inventory, pod);
-    Some(Trouble {
-        why,
+    let (reason, since) = pod_reason(inventory, pod);
+    Some(Symptom {
+        why: reason,
         since: since.or(pod.meta.created.time()),
-        ..trouble(level, pod.reference(), word)
+        ..symptom(level, pod.reference(), status)
     })
 }
 
-fn why_of_pod(inventory: &Inventory, pod: &Pod) -> (String, Option<Time>) {
+fn pod_reason(inventory: &Inventory, pod: &Pod) -> (String, Option<Time>) {
     let since = pod
         .conditions
         .as_slice()
@@ -185,7 +186,7 @@ fn why_of_pod(inventory: &Inventory, pod: &Pod) -> (String, Option<Time>) {
         .conditions
         .as_slice()
         .condition("PodScheduled")
-        .filter(|c| c.status == Truth::False)
+        .filter(|c| c.status == ConditionStatus::False)
     {
         return (scheduled.message.to_string(), scheduled.since.time());
     }
@@ -204,19 +205,19 @@ fn last_warning(inventory: &Inventory, kind: &str, meta: &crate::domain::Meta) -
         .map_or_else(String::new, |event| event.message.to_string())
 }
 
-fn claim_trouble(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Trouble> {
+fn claim_symptom(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Symptom> {
     let key = &claim.meta.key;
     if let Some(since) = claim.meta.deleting.time() {
-        let why = "a pod still uses it".into();
-        return Some(Trouble {
-            why,
+        let reason = "a pod still uses it".into();
+        return Some(Symptom {
+            why: reason,
             since: Some(since),
-            ..trouble(Level::Warning, claim.reference(), "Terminating")
+            ..symptom(Level::Warning, claim.reference(), "Terminating")
         });
     }
     match &*claim.phase {
         "Bound" => None,
-        "Lost" => Some(trouble(Level::Critical, claim.reference(), "Lost")),
+        "Lost" => Some(symptom(Level::Critical, claim.reference(), "Lost")),
         _ => {
             let class = claim
                 .class_name()
@@ -231,17 +232,17 @@ fn claim_trouble(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Trou
             if young || (waits && inventory.indexes.pods_by_claim.get(key).is_empty()) {
                 return None;
             }
-            let why = last_warning(inventory, "PersistentVolumeClaim", &claim.meta);
-            Some(Trouble {
-                why,
+            let reason = last_warning(inventory, "PersistentVolumeClaim", &claim.meta);
+            Some(Symptom {
+                why: reason,
                 since: claim.meta.created.time(),
-                ..trouble(Level::Critical, claim.reference(), "Pending")
+                ..symptom(Level::Critical, claim.reference(), "Pending")
             })
         }
     }
 }
 
-fn app_trouble(app: &App) -> Option<Trouble> {
+fn app_symptom(app: &App) -> Option<Symptom> {
     let health = app.true_health();
     let error = app.error();
     if health == Health::Healthy && app.sync == SyncStatus::Synced && error.is_none() {
@@ -260,12 +261,13 @@ fn app_trouble(app: &App) -> Option<Trouble> {
     let worst = app
         .resources
         .iter()
-        .filter(|one| {
-            one.health
+        .filter(|resource| {
+            resource
+                .health
                 .is_some_and(|health| health < Health::Progressing)
         })
-        .min_by_key(|one| one.health);
-    let why = if let Some(error) = error {
+        .min_by_key(|resource| resource.health);
+    let reason = if let Some(error) = error {
         error.message.to_string()
     } else if let Some(operation) = operation {
         operation.message.to_string()
@@ -281,14 +283,14 @@ fn app_trouble(app: &App) -> Option<Trouble> {
     let since = error
         .and_then(|error| error.since.time())
         .or(app.health_since);
-    Some(Trouble {
-        why,
+    Some(Symptom {
+        why: reason,
         since,
-        ..trouble(level, app.reference(), what)
+        ..symptom(level, app.reference(), what)
     })
 }
 
-fn vm_trouble(vm: &Vm) -> Option<Trouble> {
+fn vm_symptom(vm: &Vm) -> Option<Symptom> {
     if vm.is_in_order() {
         return None;
     }
@@ -297,15 +299,17 @@ fn vm_trouble(vm: &Vm) -> Option<Trouble> {
         _ => Level::Critical,
     };
     // a `Failure` condition says more than the fact that the VM is not ready
-    let told = vm.complaints().min_by_key(|one| &*one.kind != "Failure");
-    let why = told.map_or_else(String::new, |one| one.message.to_string());
-    Some(Trouble {
-        why,
-        ..trouble(level, vm.reference(), &*vm.status)
+    let condition = vm
+        .complaints()
+        .min_by_key(|condition| &*condition.kind != "Failure");
+    let reason = condition.map_or_else(String::new, |condition| condition.message.to_string());
+    Some(Symptom {
+        why: reason,
+        ..symptom(level, vm.reference(), &*vm.status)
     })
 }
 
-fn fill(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
+fn full_volumes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {
     let bounds = &profile.thresholds;
     for (claim, usage) in inventory.volume_usage.iter() {
         let level = Level::of(
@@ -316,7 +320,7 @@ fn fill(inventory: &Inventory, profile: &Profile, found: &mut Vec<Trouble>) {
         if level > Level::Ok {
             let what = format!("{:.0} % full", usage.share().unwrap_or_default() * 100.0);
             // only the time of the measurement is known, not when the volume filled up
-            found.push(trouble(level, Kind::Claim.at(claim), what));
+            found.push(symptom(level, Kind::Claim.at(claim), what));
         }
     }
 }

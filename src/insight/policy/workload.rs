@@ -14,14 +14,14 @@ use crate::{
 };
 
 /// A pod controller, or a pod without one.
-pub(super) struct Load<'a> {
+pub(super) struct PolicyWorkload<'a> {
     pub kind: Kind,
     pub meta: &'a Meta,
     pub spec: &'a PodSpec,
     /// Labels of its pods, if known.
     pub labels: Option<&'a Labels>,
     /// Annotations of its pods, if known.
-    pub notes: Option<&'a Labels>,
+    pub annotations: Option<&'a Labels>,
     /// Desired number of pods.
     pub replicas: i32,
     /// Its pods.
@@ -30,14 +30,14 @@ pub(super) struct Load<'a> {
 
 /// The list of a pod template that a container is in.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Post {
+pub(super) enum ContainerKind {
     /// A regular container.
     Main,
     /// An init container, including a native sidecar.
     Init,
 }
 
-impl Post {
+impl ContainerKind {
     const fn field(self) -> &'static str {
         match self {
             Self::Main => "containers",
@@ -46,16 +46,23 @@ impl Post {
     }
 }
 
-impl<'a> Load<'a> {
+impl<'a> PolicyWorkload<'a> {
     /// Returns all containers, regular ones first.
-    pub fn containers(&self) -> impl Iterator<Item = (Post, &'a Container)> {
+    pub fn containers(&self) -> impl Iterator<Item = (ContainerKind, &'a Container)> {
         let spec = self.spec;
-        let main = spec.containers.iter().map(|one| (Post::Main, &**one));
-        main.chain(spec.init_containers.iter().map(|one| (Post::Init, &**one)))
+        let main = spec
+            .containers
+            .iter()
+            .map(|container| (ContainerKind::Main, &**container));
+        main.chain(
+            spec.init_containers
+                .iter()
+                .map(|container| (ContainerKind::Init, &**container)),
+        )
     }
 
     /// Whether it is long-running, that is, not a Job or CronJob.
-    pub const fn is_lasting(&self) -> bool {
+    pub const fn is_long_running(&self) -> bool {
         !matches!(self.kind, Kind::Job | Kind::CronJob)
     }
 
@@ -70,12 +77,21 @@ impl<'a> Load<'a> {
     }
 
     /// Returns the path to a field of one of its containers.
-    pub fn path_in(&self, post: Post, container: &Container, field: &str) -> String {
-        self.path(&format!("{}[{}].{field}", post.field(), container.name))
+    pub fn container_path(
+        &self,
+        container_kind: ContainerKind,
+        container: &Container,
+        field: &str,
+    ) -> String {
+        self.path(&format!(
+            "{}[{}].{field}",
+            container_kind.field(),
+            container.name
+        ))
     }
 
     /// Builds a patch of the pod spec.
-    pub fn change(&self, spec: Value) -> String {
+    pub fn patch_pod_spec(&self, spec: Value) -> String {
         let change = match self.kind {
             Kind::Pod => json!({"spec": spec}),
             Kind::CronJob => {
@@ -87,103 +103,132 @@ impl<'a> Load<'a> {
     }
 
     /// Builds a patch of one of its containers.
-    pub fn patch_container(&self, post: Post, container: &Container, mut change: Value) -> String {
-        let mut one = json!({"name": &*container.name});
-        if let (Some(fields), Some(into)) = (change.as_object_mut(), one.as_object_mut()) {
+    pub fn patch_container(
+        &self,
+        container_kind: ContainerKind,
+        container: &Container,
+        mut change: Value,
+    ) -> String {
+        let mut entry = json!({"name": &*container.name});
+        if let (Some(fields), Some(into)) = (change.as_object_mut(), entry.as_object_mut()) {
             into.append(fields);
         }
-        self.change(json!({post.field(): [one]}))
+        self.patch_pod_spec(json!({container_kind.field(): [entry]}))
     }
 
     /// Returns an annotation of the workload, or else of its pod template.
-    pub fn note(&self, key: &str) -> Option<&Text> {
-        let of_pods = || self.notes.and_then(|notes| notes.get(key));
-        self.meta.annotations.get(key).or_else(of_pods)
+    pub fn annotation(&self, key: &str) -> Option<&Text> {
+        let from_template = || {
+            self.annotations
+                .and_then(|annotations| annotations.get(key))
+        };
+        self.meta.annotations.get(key).or_else(from_template)
     }
 }
 
 /// Returns all workloads in the namespaces in scope. A pod or ReplicaSet that has an owner, and a
 /// Job of a CronJob, count as part of their owner.
-pub(super) fn loads<'a>(inventory: &'a Inventory, wants: impl Fn(&str) -> bool) -> Vec<Load<'a>> {
-    let mut pods = pods_by_controller(inventory, &wants);
-    let mut all = of_workloads(inventory, &wants);
-    all.extend(of_jobs(inventory, &wants));
-    for load in &mut all {
-        let (namespace, name) = (&load.meta.key.namespace, &load.meta.key.name);
-        let own = pods.remove(&(namespace.clone(), load.kind, name.clone()));
-        load.pods = own.unwrap_or_default();
+pub(super) fn workloads<'a>(
+    inventory: &'a Inventory,
+    in_scope: impl Fn(&str) -> bool,
+) -> Vec<PolicyWorkload<'a>> {
+    let mut pods = pods_by_controller(inventory, &in_scope);
+    let mut all = replicated_workloads(inventory, &in_scope);
+    all.extend(job_workloads(inventory, &in_scope));
+    for workload in &mut all {
+        let (namespace, name) = (&workload.meta.key.namespace, &workload.meta.key.name);
+        let own = pods.remove(&(namespace.clone(), workload.kind, name.clone()));
+        workload.pods = own.unwrap_or_default();
     }
-    let alone = inventory.pods.iter();
-    let alone = alone.filter(|one| wants(&one.meta.key.namespace) && one.meta.owners.is_empty());
-    all.extend(alone.map(|one| Load {
-        labels: Some(&one.meta.labels),
-        pods: vec![one],
-        ..plain(Kind::Pod, &one.meta, &one.spec, 1)
+    let bare_pods = inventory.pods.iter();
+    let bare_pods =
+        bare_pods.filter(|pod| in_scope(&pod.meta.key.namespace) && pod.meta.owners.is_empty());
+    all.extend(bare_pods.map(|pod| PolicyWorkload {
+        labels: Some(&pod.meta.labels),
+        pods: vec![pod],
+        ..new_workload(Kind::Pod, &pod.meta, &pod.spec, 1)
     }));
     all
 }
 
 /// Creates a workload without pod labels or annotations. The caller fills in its pods.
-const fn plain<'a>(kind: Kind, meta: &'a Meta, spec: &'a PodSpec, replicas: i32) -> Load<'a> {
-    Load {
+const fn new_workload<'a>(
+    kind: Kind,
+    meta: &'a Meta,
+    spec: &'a PodSpec,
+    replicas: i32,
+) -> PolicyWorkload<'a> {
+    PolicyWorkload {
         kind,
         meta,
         spec,
         labels: None,
-        notes: None,
+        annotations: None,
         replicas,
         pods: Vec::new(),
     }
 }
 
-fn of_workloads<'a>(inventory: &'a Inventory, wants: &impl Fn(&str) -> bool) -> Vec<Load<'a>> {
+fn replicated_workloads<'a>(
+    inventory: &'a Inventory,
+    in_scope: &impl Fn(&str) -> bool,
+) -> Vec<PolicyWorkload<'a>> {
     let tables = [
         &inventory.deployments,
         &inventory.stateful_sets,
         &inventory.daemon_sets,
         &inventory.replica_sets,
     ];
-    let kept = tables
+    let selected = tables
         .into_iter()
         .flat_map(|table| table.iter())
-        .filter(|one| {
-            wants(&one.meta.key.namespace)
-                && !one.meta.carries_machine()
-                && (one.kind.kind() != Kind::ReplicaSet || one.meta.owners.is_empty())
+        .filter(|workload| {
+            in_scope(&workload.meta.key.namespace)
+                && !workload.meta.carries_machine()
+                && (workload.kind.kind() != Kind::ReplicaSet || workload.meta.owners.is_empty())
         });
-    kept.map(|one| {
-        let replicas = match one.kind {
-            // the desired count is only in the status, which a manifest lacks
-            WorkloadKind::DaemonSet => one.desired.max(1),
-            _ => one.desired,
-        };
-        Load {
-            labels: Some(&one.template_labels),
-            notes: Some(&one.template_annotations),
-            ..plain(one.kind.kind(), &one.meta, &one.template, replicas)
-        }
-    })
-    .collect()
+    selected
+        .map(|workload| {
+            let replicas = match workload.kind {
+                // the desired count is only in the status, which a manifest lacks
+                WorkloadKind::DaemonSet => workload.desired.max(1),
+                _ => workload.desired,
+            };
+            PolicyWorkload {
+                labels: Some(&workload.template_labels),
+                annotations: Some(&workload.template_annotations),
+                ..new_workload(
+                    workload.kind.kind(),
+                    &workload.meta,
+                    &workload.template,
+                    replicas,
+                )
+            }
+        })
+        .collect()
 }
 
-fn of_jobs<'a>(inventory: &'a Inventory, wants: &impl Fn(&str) -> bool) -> Vec<Load<'a>> {
-    let planned = inventory.cron_jobs.iter();
-    let planned = planned
-        .filter(|one| wants(&one.meta.key.namespace))
-        .map(|one| {
-            let replicas = i32::from(!one.suspended);
-            plain(Kind::CronJob, &one.meta, &one.template, replicas)
+fn job_workloads<'a>(
+    inventory: &'a Inventory,
+    in_scope: &impl Fn(&str) -> bool,
+) -> Vec<PolicyWorkload<'a>> {
+    let cron_jobs = inventory.cron_jobs.iter();
+    let cron_jobs = cron_jobs
+        .filter(|cron_job| in_scope(&cron_job.meta.key.namespace))
+        .map(|cron_job| {
+            let replicas = i32::from(!cron_job.suspended);
+            new_workload(Kind::CronJob, &cron_job.meta, &cron_job.template, replicas)
         });
-    let of_cron = |owner: &Owner| &*owner.kind == "CronJob";
+    let is_cron_job = |owner: &Owner| &*owner.kind == "CronJob";
     let jobs = inventory.jobs.iter();
     let jobs = jobs
-        .filter(|one| wants(&one.meta.key.namespace) && !one.meta.owners.iter().any(of_cron))
-        .map(|one| {
-            let ended = one.finished.is_some();
-            let replicas = if ended { 0 } else { one.parallelism };
-            plain(Kind::Job, &one.meta, &one.template, replicas)
+        .filter(|job| in_scope(&job.meta.key.namespace) && !job.meta.owners.iter().any(is_cron_job))
+        .map(|job| {
+            let ended = job.finished.is_some();
+            let replicas = if ended { 0 } else { job.parallelism };
+            new_workload(Kind::Job, &job.meta, &job.template, replicas)
         });
-    planned.chain(jobs).collect()
+    cron_jobs.chain(jobs).collect()
 }
 
 type Controller = (Text, Kind, Text);
@@ -192,25 +237,29 @@ type Controller = (Text, Kind, Text);
 /// so the owner is then derived from that object's name, which is the owner's name plus a suffix.
 fn pods_by_controller<'a>(
     inventory: &'a Inventory,
-    wants: &impl Fn(&str) -> bool,
+    in_scope: &impl Fn(&str) -> bool,
 ) -> BTreeMap<Controller, Vec<&'a Pod>> {
     let mut all: BTreeMap<Controller, Vec<&'a Pod>> = BTreeMap::new();
     for pod in inventory
         .pods
         .iter()
-        .filter(|pod| wants(&pod.meta.key.namespace))
+        .filter(|pod| in_scope(&pod.meta.key.namespace))
     {
         let Some(owner) = pod.meta.controller().or_else(|| pod.meta.owners.first()) else {
             continue;
         };
         let namespace = &pod.meta.key.namespace;
         let above = |meta: Option<&Meta>, kind: Kind, above: Kind| match meta {
-            Some(meta) => match meta.owners.iter().find(|one| *one.kind == *above.as_str()) {
+            Some(meta) => match meta
+                .owners
+                .iter()
+                .find(|owner_ref| *owner_ref.kind == *above.as_str())
+            {
                 Some(top) => (above, top.name.clone()),
                 None => (kind, owner.name.clone()),
             },
             None => {
-                let known = match above {
+                let exists = match above {
                     Kind::Deployment => inventory
                         .deployments
                         .find(namespace, stem(&owner.name))
@@ -220,7 +269,7 @@ fn pods_by_controller<'a>(
                         .find(namespace, stem(&owner.name))
                         .is_some(),
                 };
-                if known {
+                if exists {
                     (above, stem(&owner.name).into())
                 } else {
                     (kind, owner.name.clone())
@@ -258,9 +307,12 @@ pub(super) fn tcp_port(container: &Container, probe: &HealthProbe) -> Option<i32
     let ProbeAction::Tcp(port) = &probe.action else {
         return None;
     };
-    let named = container.ports.iter().find(|one| one.name == *port);
+    let named = container
+        .ports
+        .iter()
+        .find(|declared| declared.name == *port);
     port.parse()
         .ok()
-        .or_else(|| named.map(|one| one.container))
+        .or_else(|| named.map(|declared| declared.container))
         .or(Some(0))
 }

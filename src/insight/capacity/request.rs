@@ -5,14 +5,14 @@ use std::fmt;
 use crate::domain::{Labels, Profile, Quantity, Size, Text, Toleration};
 
 /// Maximum number of replicas in a request.
-const MOST: u32 = 1000;
+const MAX_REPLICAS: u32 = 1000;
 
 /// The syntax of a workload request, for messages and help.
 pub const GRAMMAR: &str = "[N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE] [tolerate:TAINT]";
 
 /// A workload to simulate.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Wish {
+pub struct WorkloadRequest {
     /// Number of replicas, at least one.
     pub count: u32,
     /// The size of each replica.
@@ -27,23 +27,23 @@ pub struct Wish {
     pub namespace: Text,
 }
 
-impl fmt::Display for Wish {
+impl fmt::Display for WorkloadRequest {
     /// Writes the request in the syntax that `parse` accepts.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} x {}", self.count, self.size)?;
         if let Some((class, size)) = &self.storage {
-            write!(f, " {class}/{}", mebi(*size))?;
+            write!(f, " {class}/{}", format_bytes(*size))?;
         }
         for (key, value) in self.selector.iter() {
             write!(f, " {key}={value}")?;
         }
-        for one in &self.tolerations {
-            write!(f, " tolerate:{}", one.key)?;
-            if !one.value.is_empty() {
-                write!(f, "={}", one.value)?;
+        for toleration in &self.tolerations {
+            write!(f, " tolerate:{}", toleration.key)?;
+            if !toleration.value.is_empty() {
+                write!(f, "={}", toleration.value)?;
             }
-            if !one.effect.is_empty() {
-                write!(f, ":{}", one.effect)?;
+            if !toleration.effect.is_empty() {
+                write!(f, ":{}", toleration.effect)?;
             }
         }
         Ok(())
@@ -69,7 +69,7 @@ impl fmt::Display for Footprint {
     /// Writes the name if there is one, otherwise a size such as `500m/1024Mi`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.name.is_empty() {
-            write!(f, "{}/{}", self.cpu, mebi(self.memory))
+            write!(f, "{}/{}", self.cpu, format_bytes(self.memory))
         } else {
             f.write_str(&self.name)
         }
@@ -77,7 +77,7 @@ impl fmt::Display for Footprint {
 }
 
 /// Formats a byte count as in a manifest, with the largest binary unit that divides it.
-pub(super) fn mebi(amount: Quantity) -> String {
+pub(super) fn format_bytes(amount: Quantity) -> String {
     let bytes = amount.value();
     for (unit, suffix) in [(1_i64 << 30, "Gi"), (1 << 20, "Mi"), (1 << 10, "Ki")] {
         if bytes % unit == 0 {
@@ -91,9 +91,9 @@ pub(super) fn mebi(amount: Quantity) -> String {
 #[must_use]
 pub fn sizes(profile: &Profile) -> Vec<Footprint> {
     let workloads = profile.sizes.iter().map(|size| (size, false));
-    let machines = profile.vm_sizes.iter().map(|size| (size, true));
+    let vms = profile.vm_sizes.iter().map(|size| (size, true));
     let mut all: Vec<Footprint> = workloads
-        .chain(machines)
+        .chain(vms)
         .filter_map(|((name, size), machine)| footprint(name, size, machine))
         .collect();
     all.sort_by_key(|size| (size.machine, size.memory, size.cpu));
@@ -101,7 +101,7 @@ pub fn sizes(profile: &Profile) -> Vec<Footprint> {
 }
 
 /// Converts a size from the profile. Returns `None` if its CPU or memory cannot be parsed.
-fn footprint(name: &str, size: &Size, machine: bool) -> Option<Footprint> {
+fn footprint(name: &str, size: &Size, is_vm: bool) -> Option<Footprint> {
     let limits = size
         .cpu_limit
         .parse()
@@ -109,7 +109,7 @@ fn footprint(name: &str, size: &Size, machine: bool) -> Option<Footprint> {
         .zip(size.memory_limit.parse().ok());
     Some(Footprint {
         name: name.to_owned(),
-        machine,
+        machine: is_vm,
         cpu: size.cpu.parse().ok()?,
         memory: size.memory.parse().ok()?,
         limits: limits.map(|(cpu, memory)| [cpu, memory]),
@@ -118,12 +118,12 @@ fn footprint(name: &str, size: &Size, machine: bool) -> Option<Footprint> {
 
 impl Footprint {
     fn parse(word: &str, profile: &Profile) -> Result<Self, String> {
-        let known = sizes(profile);
-        if let Some(size) = known.iter().find(|size| size.name == word) {
+        let named_sizes = sizes(profile);
+        if let Some(size) = named_sizes.iter().find(|size| size.name == word) {
             return Ok(size.clone());
         }
         let Some((cpu, memory)) = word.split_once('/') else {
-            let names: Vec<&str> = known.iter().map(|size| size.name.as_str()).collect();
+            let names: Vec<&str> = named_sizes.iter().map(|size| size.name.as_str()).collect();
             return Err(format!(
                 "`{word}` is not a size: expected {}, or CPU/MEMORY such as 500m/1Gi",
                 names.join(", ")
@@ -141,33 +141,33 @@ impl Footprint {
 /// Parses a positive quantity. Memory without a unit (`2/4`) is a common mistake, which the caller
 /// checks.
 fn amount(text: &str, word: &str) -> Result<Quantity, String> {
-    let found: Quantity = text
+    let quantity: Quantity = text
         .parse()
         .map_err(|_| format!("`{word}`: `{text}` is not a quantity such as 2, 500m or 4Gi"))?;
-    if found > Quantity::ZERO {
-        Ok(found)
+    if quantity > Quantity::ZERO {
+        Ok(quantity)
     } else {
         Err(format!("`{word}`: `{text}` must be greater than zero"))
     }
 }
 
-impl Wish {
+impl WorkloadRequest {
     /// Parses a workload request.
     ///
     /// # Errors
     /// Returns a message that says what is invalid and what was expected.
     pub fn parse(text: &str, profile: &Profile) -> Result<Self, String> {
-        let (count, words) = counted(text)?;
+        let (count, words) = split_count(text)?;
         let mut words = words.into_iter();
         let Some(size) = words.next() else {
             return Err(format!("expected {GRAMMAR}"));
         };
-        let mut wish = Self {
+        let mut request = Self {
             count,
             size: Footprint::parse(size, profile)?,
             ..Self::default()
         };
-        if wish.size.memory < Quantity::whole(1 << 20) {
+        if request.size.memory < Quantity::whole(1 << 20) {
             return Err(format!(
                 "`{size}` requests less than 1Mi of memory: is a unit missing?"
             ));
@@ -175,22 +175,22 @@ impl Wish {
         let mut labels = Vec::new();
         for word in words {
             if let Some(taint) = word.strip_prefix("tolerate:") {
-                wish.tolerations.push(toleration(taint));
+                request.tolerations.push(toleration(taint));
             } else if let Some((key, value)) = word.split_once('=') {
                 labels.push((key.into(), value.into()));
             } else if let Some((class, size)) = word.split_once('/') {
-                wish.storage = Some((class.into(), amount(size, word)?));
+                request.storage = Some((class.into(), amount(size, word)?));
             } else {
                 return Err(format!("cannot parse `{word}`: expected {GRAMMAR}"));
             }
         }
-        wish.selector = Labels::new(labels);
-        Ok(wish)
+        request.selector = Labels::new(labels);
+        Ok(request)
     }
 }
 
 /// Splits off the leading replica count: `3 x medium`, `3x medium`, `3xmedium` or `3 medium`.
-fn counted(text: &str) -> Result<(u32, Vec<&str>), String> {
+fn split_count(text: &str) -> Result<(u32, Vec<&str>), String> {
     let mut words: Vec<&str> = text.split_whitespace().collect();
     let first = words.first().copied().unwrap_or_default();
     let (number, rest) = first.split_at(first.chars().take_while(char::is_ascii_digit).count());
@@ -199,7 +199,7 @@ fn counted(text: &str) -> Result<(u32, Vec<&str>), String> {
         return Ok((1, words));
     }
     match times {
-        Some(glued) if !glued.is_empty() => words[0] = glued,
+        Some(attached) if !attached.is_empty() => words[0] = attached,
         Some(_) => drop(words.remove(0)),
         None => {
             let alone = words.get(1).is_some_and(|word| matches!(*word, "x" | "×"));
@@ -207,8 +207,8 @@ fn counted(text: &str) -> Result<(u32, Vec<&str>), String> {
         }
     }
     match number.parse() {
-        Ok(count) if (1..=MOST).contains(&count) => Ok((count, words)),
-        _ => Err(format!("{number} replicas: expected 1 to {MOST}")),
+        Ok(count) if (1..=MAX_REPLICAS).contains(&count) => Ok((count, words)),
+        _ => Err(format!("{number} replicas: expected 1 to {MAX_REPLICAS}")),
     }
 }
 
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_may_stand_before_a_size_in_any_way_people_write_it() {
+    fn replica_count_is_accepted_in_every_common_form() {
         for (text, count, size) in [
             ("medium", 1, "medium"),
             ("3 x medium", 3, "medium"),
@@ -257,9 +257,9 @@ mod tests {
             ("500m/1Gi", 1, "500m/1Gi"),
             ("12 x 2/4Gi", 12, "2/4Gi"),
         ] {
-            let wish = Wish::parse(text, &profile()).unwrap();
+            let request = WorkloadRequest::parse(text, &profile()).unwrap();
             assert_eq!(
-                (wish.count, wish.size.to_string().as_str()),
+                (request.count, request.size.to_string().as_str()),
                 (count, size),
                 "{text}"
             );
@@ -267,25 +267,28 @@ mod tests {
     }
 
     #[test]
-    fn what_else_is_wanted_stands_behind_it() {
+    fn storage_selector_and_tolerations_follow_the_size() {
         let text = "2 x medium lvms-vg1/20Gi disk=ssd tolerate:gpu=yes:NoSchedule tolerate:old";
-        let wish = Wish::parse(text, &profile()).unwrap();
+        let request = WorkloadRequest::parse(text, &profile()).unwrap();
         assert_eq!(
-            wish.storage,
+            request.storage,
             Some(("lvms-vg1".into(), "20Gi".parse().unwrap()))
         );
-        assert!(wish.selector.is("disk", "ssd"));
-        let borne: Vec<(&str, &str, &str)> = (wish.tolerations.iter())
-            .map(|one| (&*one.key, &*one.value, &*one.operator))
+        assert!(request.selector.is("disk", "ssd"));
+        let tolerations: Vec<(&str, &str, &str)> = (request.tolerations.iter())
+            .map(|toleration| (&*toleration.key, &*toleration.value, &*toleration.operator))
             .collect();
-        assert_eq!(borne, [("gpu", "yes", "Equal"), ("old", "", "Exists")]);
-        assert_eq!(&*wish.tolerations[0].effect, "NoSchedule");
-        assert_eq!(wish.to_string(), text, "formatting round-trips");
+        assert_eq!(
+            tolerations,
+            [("gpu", "yes", "Equal"), ("old", "", "Exists")]
+        );
+        assert_eq!(&*request.tolerations[0].effect, "NoSchedule");
+        assert_eq!(request.to_string(), text, "formatting round-trips");
     }
 
     #[test]
-    fn what_is_wrong_is_said_with_what_was_expected() {
-        for (text, words) in [
+    fn errors_say_what_was_expected() {
+        for (text, expected) in [
             ("", "expected [N x]"),
             ("3 x", "expected [N x]"),
             ("3 x huge", "medium, xl, light"),
@@ -296,8 +299,8 @@ mod tests {
             ("-1/4Gi", "must be greater than zero"),
             ("medium quickly", "cannot parse `quickly`"),
         ] {
-            let why = Wish::parse(text, &profile()).unwrap_err();
-            assert!(why.contains(words), "{text}: {why}");
+            let err = WorkloadRequest::parse(text, &profile()).unwrap_err();
+            assert!(err.contains(expected), "{text}: {err}");
         }
     }
 }

@@ -10,17 +10,17 @@ use serde_json::{Value, json};
 use super::release::Release;
 
 /// The result of an API call: the `data`, or an error.
-pub(super) type Answered = Result<Value, Failure>;
+pub(super) type PveResult = Result<Value, PveError>;
 
 /// An API error.
-pub(super) struct Failure {
+pub(super) struct PveError {
     code: u16,
     message: String,
     /// The invalid parameter and the reason. Only set for status 400.
     errors: Option<Value>,
 }
 
-impl Failure {
+impl PveError {
     pub(super) fn new(code: u16, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -29,9 +29,9 @@ impl Failure {
         }
     }
 
-    pub(super) fn parameter(name: &str, why: &str) -> Self {
+    pub(super) fn parameter(name: &str, reason: &str) -> Self {
         Self {
-            errors: Some(json!({name: why})),
+            errors: Some(json!({name: reason})),
             ..Self::new(400, "Parameter verification failed.")
         }
     }
@@ -45,13 +45,13 @@ impl Failure {
 
     /// Returns the error for a request that could not be proxied to the daemon or to the node in
     /// the path.
-    pub(super) fn hop(code: u16, words: &str) -> Self {
-        Self::new(code, words)
+    pub(super) fn proxy_failed(code: u16, message: &str) -> Self {
+        Self::new(code, message)
     }
 
     /// Builds the response. The message is in the status line, and in later versions also in the
     /// body.
-    pub(super) fn answer(&self, release: Release) -> Response {
+    pub(super) fn to_response(&self, release: Release) -> Response {
         let first = self.message.lines().next().unwrap_or_default();
         if (595..=599).contains(&self.code) {
             return bare(self.code, first);
@@ -83,8 +83,8 @@ fn envelope(code: u16, body: &Value) -> Response {
 }
 
 /// Returns a success envelope, with `total` if it is greater than zero.
-pub(super) fn success(answer: &Value, total: Option<usize>) -> Response {
-    let mut body = json!({"data": answer});
+pub(super) fn success(data: &Value, total: Option<usize>) -> Response {
+    let mut body = json!({"data": data});
     if let Some(total) = total.filter(|total| *total > 0) {
         body["total"] = json!(total);
     }
@@ -92,21 +92,21 @@ pub(super) fn success(answer: &Value, total: Option<usize>) -> Response {
 }
 
 /// Returns a response with a reason phrase and no body.
-pub(super) fn bare(code: u16, words: &str) -> Response {
+pub(super) fn bare(code: u16, phrase: &str) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::from_u16(code).unwrap_or(StatusCode::UNAUTHORIZED);
-    with_phrase(close(response), words)
+    with_phrase(close(response), phrase)
 }
 
 /// Returns a truncated document and closes the connection.
-pub(super) fn half() -> Response {
+pub(super) fn truncated() -> Response {
     let mut response = envelope(200, &Value::Null);
     *response.body_mut() = Body::from("{\"data\":[{\"id\":\"lxc/2");
     close(response)
 }
 
-fn with_phrase(mut response: Response, words: &str) -> Response {
-    if let Ok(phrase) = hyper::ext::ReasonPhrase::try_from(words.as_bytes()) {
+fn with_phrase(mut response: Response, text: &str) -> Response {
+    if let Ok(phrase) = hyper::ext::ReasonPhrase::try_from(text.as_bytes()) {
         response.extensions_mut().insert(phrase);
     }
     response

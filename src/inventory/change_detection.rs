@@ -6,65 +6,68 @@ use crate::domain::{Freshness, Kind, NodeDisk, NodeUsage, PveState, VolumeUsage}
 
 /// The effect of an update on the inventory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum News {
+pub(super) enum UpdateEffect {
     /// Only a last-contact time changed.
     None,
     /// A recurring event occurred again, or a node sent a heartbeat.
     Repeats,
     /// Only usage figures changed.
-    Amounts,
+    Usage,
     /// Something changed that a diagnosis may depend on.
     Facts,
 }
 
-impl News {
+impl UpdateEffect {
     fn facts_unless(same: bool) -> Self {
         if same { Self::None } else { Self::Facts }
     }
 
-    fn amounts_unless(same: bool) -> Self {
-        if same { Self::None } else { Self::Amounts }
+    fn usage_unless(same: bool) -> Self {
+        if same { Self::None } else { Self::Usage }
     }
 }
 
 /// Returns the effect that `update` will have on `inventory`. Call it before applying the update.
-pub(super) fn news(known: &Inventory, update: &Update) -> News {
+pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect {
     match update {
-        Update::Source(id, status) => News::facts_unless(
-            known
+        Update::Source(id, status) => UpdateEffect::facts_unless(
+            inventory
                 .sources
                 .get(id)
                 .is_some_and(|old| same_status(old, status)),
         ),
-        Update::Identity(identity) => News::facts_unless(*known.identity == *identity),
+        Update::Identity(identity) => UpdateEffect::facts_unless(*inventory.identity == *identity),
         Update::Freshness(kind, new) => {
-            News::facts_unless(same_freshness(known.freshness(*kind), new))
+            UpdateEffect::facts_unless(same_freshness(inventory.freshness(*kind), new))
         }
-        Update::Changes(changes) if changes.is_empty() => News::None,
+        Update::Changes(changes) if changes.is_empty() => UpdateEffect::None,
         Update::Changes(changes) => {
-            let repeats =
-                |change: &Change| matches!(change, Change::Put(object) if known.is_repeat(object));
+            let repeats = |change: &Change| matches!(change, Change::Put(object) if inventory.is_repeat(object));
             if changes.iter().all(repeats) {
-                News::Repeats
+                UpdateEffect::Repeats
             } else {
-                News::Facts
+                UpdateEffect::Facts
             }
         }
-        Update::Listed { .. } | Update::AppsListed { .. } => News::Facts,
-        Update::PodRows(_) => News::facts_unless(known.freshness(Kind::Pod).is_complete()),
-        Update::NodeUsage(usage) => News::amounts_unless(
-            usage.len() == known.node_usage.len() && usage.iter().all(|row| has_node(known, row)),
+        Update::Listed { .. } | Update::AppsListed { .. } => UpdateEffect::Facts,
+        Update::PodRows(_) => {
+            UpdateEffect::facts_unless(inventory.freshness(Kind::Pod).is_complete())
+        }
+        Update::NodeUsage(usage) => UpdateEffect::usage_unless(
+            usage.len() == inventory.node_usage.len()
+                && usage.iter().all(|row| same_node_usage(inventory, row)),
         ),
-        Update::PodUsage(usage) => News::amounts_unless(*known.pod_usage == *usage),
-        Update::NodeFill { disk, volumes } => News::amounts_unless(
-            has_disk(known, disk) && volumes.iter().all(|row| has_volume(known, row)),
+        Update::PodUsage(usage) => UpdateEffect::usage_unless(*inventory.pod_usage == *usage),
+        Update::NodeFill { disk, volumes } => UpdateEffect::usage_unless(
+            same_node_disk(inventory, disk)
+                && volumes.iter().all(|row| same_volume_usage(inventory, row)),
         ),
-        Update::Proxmox(name, state) => match known.proxmox.get(name) {
-            Some(old) if old == state => News::None,
-            Some(old) if same_course(old, state) => News::Amounts,
-            _ => News::Facts,
+        Update::Proxmox(name, state) => match inventory.proxmox.get(name) {
+            Some(old) if old == state => UpdateEffect::None,
+            Some(old) if same_pve_status(old, state) => UpdateEffect::Usage,
+            _ => UpdateEffect::Facts,
         },
-        Update::Probes(probes) => News::facts_unless(*known.probes == *probes),
+        Update::Probes(probes) => UpdateEffect::facts_unless(*inventory.probes == *probes),
     }
 }
 
@@ -86,27 +89,27 @@ fn same_freshness(old: &Freshness, new: &Freshness) -> bool {
     }
 }
 
-fn has_node(known: &Inventory, row: &NodeUsage) -> bool {
-    known
+fn same_node_usage(inventory: &Inventory, row: &NodeUsage) -> bool {
+    inventory
         .node_usage
         .get(&row.node)
         .is_some_and(|old| (old.cpu, old.memory) == (row.cpu, row.memory))
 }
 
-fn has_disk(known: &Inventory, disk: &NodeDisk) -> bool {
-    known.node_disks.get(&disk.node) == Some(disk)
+fn same_node_disk(inventory: &Inventory, disk: &NodeDisk) -> bool {
+    inventory.node_disks.get(&disk.node) == Some(disk)
 }
 
-fn has_volume(known: &Inventory, row: &VolumeUsage) -> bool {
+fn same_volume_usage(inventory: &Inventory, row: &VolumeUsage) -> bool {
     let amounts = |row: &VolumeUsage| (row.used, row.capacity, row.available, row.inodes);
-    known
+    inventory
         .volume_usage
         .get(&row.claim)
         .is_some_and(|old| amounts(old) == amounts(row))
 }
 
 /// Whether the states of nodes, guests, storages, quorum and tasks are unchanged.
-fn same_course(old: &PveState, new: &PveState) -> bool {
+fn same_pve_status(old: &PveState, new: &PveState) -> bool {
     let same_nodes = old.nodes.len() == new.nodes.len()
         && old
             .nodes
@@ -167,15 +170,15 @@ mod tests {
     }
 
     #[test]
-    fn hearing_of_a_source_again_is_no_change_but_losing_it_is() {
-        let mut known = Inventory::new();
-        known.apply(live(1));
-        let before = (known.version(), known.facts());
-        known.apply(live(3));
-        assert_eq!((known.version(), known.facts()), before);
+    fn renewed_contact_is_not_a_change_but_losing_a_source_is() {
+        let mut inventory = Inventory::new();
+        inventory.apply(live(1));
+        let before = (inventory.version(), inventory.facts());
+        inventory.apply(live(3));
+        assert_eq!((inventory.version(), inventory.facts()), before);
         // The last-contact time is still updated; it is shown once the source is lost.
         assert_eq!(
-            known.sources[&SourceId::Kube].state,
+            inventory.sources[&SourceId::Kube].state,
             SourceState::Live(at(3))
         );
         let lost = SourceStatus {
@@ -186,18 +189,21 @@ mod tests {
             },
             ..SourceStatus::default()
         };
-        known.apply(Update::Source(SourceId::Kube, lost));
-        assert_ne!(known.facts(), before.1);
+        inventory.apply(Update::Source(SourceId::Kube, lost));
+        assert_ne!(inventory.facts(), before.1);
     }
 
     #[test]
-    fn other_amounts_are_shown_but_are_no_reason_for_a_diagnosis() {
-        let mut known = Inventory::new();
-        known.apply(usage(100, 1));
-        let (version, facts) = (known.version(), known.facts());
-        known.apply(usage(100, 2));
-        assert_eq!(known.version(), version);
-        known.apply(usage(200, 3));
-        assert_eq!((known.version(), known.facts()), (version + 1, facts));
+    fn usage_change_redraws_but_does_not_trigger_a_diagnosis() {
+        let mut inventory = Inventory::new();
+        inventory.apply(usage(100, 1));
+        let (version, facts) = (inventory.version(), inventory.facts());
+        inventory.apply(usage(100, 2));
+        assert_eq!(inventory.version(), version);
+        inventory.apply(usage(200, 3));
+        assert_eq!(
+            (inventory.version(), inventory.facts()),
+            (version + 1, facts)
+        );
     }
 }
