@@ -16,3 +16,4 @@ pub mod lab;
 pub mod redbutton;
 pub mod sources;
 pub mod tui;
+mod yaml;

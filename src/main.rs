@@ -1,7 +1,7 @@
-//! Parse, dispatch, exit code; no logic.
+//! The `redbutton` binary.
 
-/// A watch makes and drops millions of small strings on several threads; this allocator gives their
-/// memory back.
+/// Watches allocate and free millions of small strings on several threads. mimalloc returns that
+/// memory to the system.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

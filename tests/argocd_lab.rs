@@ -23,7 +23,7 @@ async fn lab() -> Running {
 /// Returns a client that accepts any certificate of the local lab. Only the responses are under
 /// test.
 fn http() -> reqwest::Client {
-    let provider = rustls::crypto::ring::default_provider();
+    let provider = rustls::crypto::aws_lc_rs::default_provider();
     // Another test in this process may have installed the provider already.
     drop(provider.install_default());
     reqwest::Client::builder()

@@ -29,10 +29,7 @@ fn file(name: &str) -> String {
 
 /// Returns the objects of a lab that complies with the rules.
 fn compliant_lab() -> Vec<Value> {
-    let text = file("right.yaml");
-    serde_yaml::Deserializer::from_str(&text)
-        .map(|document| Value::deserialize(document).unwrap())
-        .collect()
+    serde_saphyr::from_str_multiple(&file("right.yaml")).unwrap()
 }
 
 fn change(lab: &mut Vec<Value>, location: &str, value: &Value) {
@@ -129,7 +126,7 @@ fn compliant_lab_has_only_low_severity_findings() {
 
 #[test]
 fn each_rule_reports_violations_and_accepts_boundary_cases() {
-    let cases: Vec<RuleCase> = serde_yaml::from_str(&file("cases.yaml")).unwrap();
+    let cases: Vec<RuleCase> = serde_saphyr::from_str(&file("cases.yaml")).unwrap();
     let baseline: BTreeSet<String> = evaluate(&compliant_lab(), &[])
         .findings
         .iter()
@@ -291,7 +288,7 @@ fn command_prints_findings_with_patches_and_no_secrets() {
         json!({"app": "media", "path": "apps/media/base"})
     );
     assert_eq!(finding["suppressed"], Value::Null);
-    let patch: Value = serde_yaml::from_str(finding["fix"]["patch"].as_str().unwrap()).unwrap();
+    let patch: Value = serde_saphyr::from_str(finding["fix"]["patch"].as_str().unwrap()).unwrap();
     let container = &patch["spec"]["template"]["spec"]["containers"][0];
     assert_eq!(
         container["env"][0]["valueFrom"]["secretKeyRef"]["key"],

@@ -154,7 +154,11 @@ fn as_oc_json(list: &[u8]) -> Vec<u8> {
 
 fn as_yaml(list: &[u8]) -> Vec<u8> {
     let list: serde_json::Value = serde_json::from_slice(list).unwrap();
-    serde_yaml::to_string(&list).unwrap().into_bytes()
+    let mut like_kubectl = serde_saphyr::SerializerOptions::default();
+    like_kubectl.compact_list_indent = true;
+    like_kubectl.folded_wrap_chars = usize::MAX;
+    let yaml = serde_saphyr::to_string_with_options(&list, like_kubectl);
+    yaml.unwrap().into_bytes()
 }
 
 fn reading_dumps(table: &mut ResultTable, cluster: &Cluster) {

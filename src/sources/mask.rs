@@ -141,12 +141,14 @@ fn mask_helm_values(helm: &mut Value) {
     let Some(Value::String(text)) = helm.get_mut("values") else {
         return;
     };
-    let written = serde_yaml::from_str(text).and_then(|mut values: Value| {
-        mask_by_key(&mut values, false);
-        mask_recursively(&mut values);
-        serde_yaml::to_string(&values)
-    });
-    *text = written.unwrap_or_else(|_| MASK.into());
+    let written = crate::yaml::from_str(text)
+        .ok()
+        .and_then(|mut values: Value| {
+            mask_by_key(&mut values, false);
+            mask_recursively(&mut values);
+            crate::yaml::to_string(&values).ok()
+        });
+    *text = written.unwrap_or_else(|| MASK.into());
 }
 
 /// Masks everything below a key with a secret-like name.

@@ -13,8 +13,8 @@ use rustls::{
         WebPkiServerVerifier,
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
     },
-    crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature},
-    pki_types::{CertificateDer, ServerName, UnixTime},
+    crypto::{CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature},
+    pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject},
 };
 use sha2::{Digest, Sha256};
 
@@ -153,7 +153,7 @@ pub fn client_config(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(aws_lc_rs::default_provider());
     let pinned = fingerprint.map(normalize_fingerprint).transpose()?;
     let webpki = if pinned.is_some() {
         None
@@ -204,7 +204,7 @@ fn roots(ca_file: Option<&Path>) -> Result<RootCertStore, TlsError> {
     if let Some(path) = ca_file {
         let fail = |reason: String| TlsError::CaFile(path.display().to_string(), reason);
         let bytes = std::fs::read(path).map_err(|err| fail(err.to_string()))?;
-        let added = rustls_pemfile::certs(&mut bytes.as_slice())
+        let added = CertificateDer::pem_slice_iter(&bytes)
             .filter_map(Result::ok)
             .filter(|certificate| roots.add(certificate.clone()).is_ok())
             .count();

@@ -5,7 +5,7 @@ use redbutton::insight::policy::{Extras, Question, judge};
 use serde_json::{Value, json};
 
 use super::{
-    states::{has_impact, symptoms, vm},
+    states::{has_impact, symptom_lines, vm},
     *,
 };
 
@@ -87,7 +87,7 @@ async fn the_frozen_vm_is_the_only_symptom_and_both_idle_vms_can_be_acted_on() {
     let settings = serve().await;
     let inventory = read_once(&settings).await;
     assert_eq!(
-        symptoms(&inventory),
+        symptom_lines(&inventory),
         ["100: frozen io-error: QEMU froze it after a disk error"]
     );
     let writer = PveWriter::connect(&settings).unwrap();

@@ -22,7 +22,7 @@ use tokio_rustls::{
     TlsAcceptor,
     rustls::{
         RootCertStore, ServerConfig,
-        crypto::ring,
+        crypto::aws_lc_rs,
         pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer},
         server::WebPkiClientVerifier,
     },
@@ -64,7 +64,7 @@ impl Authority {
 /// Serves on 127.0.0.1 with a certificate signed by `authority` and returns the port. If `clients`
 /// is set, requires a client certificate signed by that CA.
 pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: Router) -> u16 {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(aws_lc_rs::default_provider());
     let builder = ServerConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .unwrap();
@@ -109,7 +109,7 @@ pub fn auth_proxy(
     admin: String,
     required_token: Option<String>,
 ) -> Router {
-    drop(ring::default_provider().install_default());
+    drop(aws_lc_rs::default_provider().install_default());
     let trusted = reqwest::Certificate::from_pem(trusted.as_bytes()).unwrap();
     let client = reqwest::Client::builder()
         .tls_certs_only([trusted])

@@ -9,7 +9,7 @@ use super::{lab, tell::TIMEOUT};
 
 pub fn http() -> reqwest::Client {
     // Another test in this process may have installed the provider already.
-    drop(rustls::crypto::ring::default_provider().install_default());
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     reqwest::Client::builder()
         .danger_accept_invalid_certs(true)
         .http1_only()

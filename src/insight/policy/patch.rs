@@ -40,7 +40,7 @@ pub(super) fn manifest(
             document[field] = value;
         }
     }
-    serde_yaml::to_string(&document).unwrap_or_default()
+    crate::yaml::to_string(&document).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,7 +1,6 @@
 //! Objects that pass the policy checks, and objects that violate them.
 
 use jiff::{SignedDuration, Timestamp};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::lab::{
@@ -13,11 +12,7 @@ const OBJECTS: &str = include_str!("../../../assets/lab/house.yaml");
 
 /// Creates the objects in `OBJECTS`.
 pub(super) fn build(world: &World, at: Timestamp, now: Timestamp) {
-    for document in serde_yaml::Deserializer::from_str(OBJECTS) {
-        let Ok(mut object) = Value::deserialize(document) else {
-            tracing::debug!("cannot parse one of the lab's objects; skipping the rest");
-            return;
-        };
+    for mut object in crate::yaml::documents(OBJECTS).0 {
         resolve_dates(&mut object, now);
         put(world, object, at);
     }
@@ -50,8 +45,9 @@ mod tests {
     #[test]
     fn every_object_has_a_served_kind() {
         let mut seen = 0;
-        for document in serde_yaml::Deserializer::from_str(OBJECTS) {
-            let object = Value::deserialize(document).unwrap();
+        let (objects, err) = crate::yaml::documents(OBJECTS);
+        assert!(err.is_none(), "{err:?}");
+        for object in objects {
             let kind = object["kind"].as_str().unwrap();
             assert!(of_kind(kind).is_some(), "{kind}");
             seen += 1;

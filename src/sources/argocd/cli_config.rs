@@ -100,7 +100,7 @@ fn token_of(
     context: Option<&str>,
     url: &str,
 ) -> Result<SecretString, CliConfigError> {
-    let file: File = serde_yaml::from_str(text).map_err(|err| {
+    let file: File = crate::yaml::from_str(text).map_err(|err| {
         // The parser's message may quote a line that contains a token, so report only the position.
         let position = err.location().map_or_else(String::new, |at| {
             format!(", line {} column {}", at.line(), at.column())

@@ -230,7 +230,7 @@ fn manifest(state: Option<Value>) -> String {
             annotations.shift_remove("kubectl.kubernetes.io/last-applied-configuration");
         }
     }
-    serde_yaml::to_string(&sorted(state)).unwrap_or_default()
+    crate::yaml::to_string(&sorted(state)).unwrap_or_default()
 }
 
 /// Sorts object fields recursively, because the two sides arrive in different orders.

@@ -180,6 +180,9 @@ fn archive_kind(name: &str) -> Option<ArchiveCompression> {
     }
 }
 
+/// Memory limit of the xz decoder. `xz -9` needs 65 MiB.
+const XZ_MEMORY_KIB: u32 = 256 * 1024;
+
 fn archive(
     name: &str,
     compression: ArchiveCompression,
@@ -190,16 +193,11 @@ fn archive(
     let reader: Box<dyn Read> = match compression {
         ArchiveCompression::Plain => Box::new(file),
         ArchiveCompression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(file)),
-        ArchiveCompression::Xz => {
-            let (body, damage) = unpack_xz(file);
-            if let Some(reason) = damage {
-                // The data before the damage is usable, as with the other formats.
-                builder.skip(name, format!("{DAMAGED}: {reason}"));
-                let _ = entries(io::Cursor::new(body), builder);
-                return;
-            }
-            Box::new(io::Cursor::new(body))
-        }
+        ArchiveCompression::Xz => Box::new(lzma_rust2::XzReader::new_mem_limit(
+            file,
+            true,
+            XZ_MEMORY_KIB,
+        )),
         ArchiveCompression::Zstd => match ruzstd::decoding::StreamingDecoder::new(file) {
             Ok(decoder) => Box::new(decoder),
             Err(err) => return builder.skip(name, err.to_string()),
@@ -208,34 +206,6 @@ fn archive(
     if let Err(err) = entries(reader, builder) {
         builder.skip(name, format!("{DAMAGED}: {err}"));
     }
-}
-
-/// Decompresses xz into memory, because the crate has no streaming reader. The output size is
-/// limited. Returns the output and, if it is incomplete, the reason.
-fn unpack_xz(mut file: impl io::BufRead) -> (Vec<u8>, Option<String>) {
-    struct Bounded(Vec<u8>);
-    impl io::Write for Bounded {
-        fn write(&mut self, part: &[u8]) -> io::Result<usize> {
-            if self.0.len() as u64 + part.len() as u64 > 4 * MAX_FILE_BYTES {
-                return Err(io::Error::other("unpacks to more than 2 GiB"));
-            }
-            self.0.extend_from_slice(part);
-            Ok(part.len())
-        }
-        fn flush(&mut self) -> io::Result<()> {
-            Ok(())
-        }
-    }
-    let mut out = Bounded(Vec::new());
-    let damage = lzma_rs::xz_decompress(&mut file, &mut out).err();
-    let to_message = |err| match err {
-        lzma_rs::error::Error::IoError(cause) => cause.to_string(),
-        lzma_rs::error::Error::HeaderTooShort(cause) => cause.to_string(),
-        lzma_rs::error::Error::LzmaError(message) | lzma_rs::error::Error::XzError(message) => {
-            message
-        }
-    };
-    (out.0, damage.map(to_message))
 }
 
 fn entries(reader: impl Read, builder: &mut dyn FileSink) -> io::Result<()> {

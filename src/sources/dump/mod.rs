@@ -356,7 +356,7 @@ mod tests {
     #[test]
     fn list_parses_the_same_in_every_format_and_encoding() {
         let list = list();
-        let yaml = serde_yaml::to_string(&list).unwrap();
+        let yaml = crate::yaml::to_string(&list).unwrap();
         // A leading space prevents the list from being split.
         let whole = pods("all.json", format!(" {list}").as_bytes());
         assert_eq!((whole.0.len(), whole.1.len()), (600, 0));
@@ -387,7 +387,7 @@ mod tests {
         list["items"][1]["spec"] = json!({"unknown": [inner, inner]});
         assert_eq!(pods("all.json", list.to_string().as_bytes()).0.len(), 600);
         list["items"][400]["metadata"] = json!(7);
-        let yaml = serde_yaml::to_string(&list).unwrap();
+        let yaml = crate::yaml::to_string(&list).unwrap();
         for (name, text) in [("all.json", format!("{list:#}")), ("all.yaml", yaml)] {
             let (read, skipped) = pods(name, text.as_bytes());
             assert_eq!((read.len(), skipped.len()), (599, 1));
@@ -398,7 +398,7 @@ mod tests {
     #[test]
     fn truncated_list_is_reported_and_skipped() {
         let list = list();
-        let yaml = serde_yaml::to_string(&list).unwrap();
+        let yaml = crate::yaml::to_string(&list).unwrap();
         for (name, text) in [
             ("all.json", list.to_string()),
             ("all.json", format!("{list:#}")),

@@ -7,8 +7,6 @@
 
 mod scalar;
 
-use serde::Deserialize;
-
 /// Maximum nesting depth. The full parser has its own limit.
 const MAX_DEPTH: usize = 100;
 
@@ -34,14 +32,10 @@ fn split_documents(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn convert_with_full_parser(text: &str) -> Result<Vec<String>, String> {
-    let mut all = Vec::new();
-    for document in serde_yaml::Deserializer::from_str(text) {
-        let value = serde_json::Value::deserialize(document).map_err(|err| err.to_string())?;
-        if !value.is_null() {
-            all.push(value.to_string());
-        }
+    match crate::yaml::documents(text) {
+        (_, Some(err)) => Err(err.to_string()),
+        (documents, None) => Ok(documents.iter().map(ToString::to_string).collect()),
     }
-    Ok(all)
 }
 
 /// Converts a text that contains exactly one document to JSON.

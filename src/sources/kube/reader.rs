@@ -129,7 +129,7 @@ impl KubeReader {
             Some(kind) => without_secrets(&kind, &mut object),
             None => sanitize(&mut object),
         }
-        serde_yaml::to_string(&object).map_err(|err| err.to_string())
+        crate::yaml::to_string(&object).map_err(|err| err.to_string())
     }
 
     /// Lists all objects of a kind as JSON, page by page, without the contents of Secrets and

@@ -245,7 +245,7 @@ fn delete_unconfirmed(session: &Session, path: &str) {
 
 /// Returns the number of tasks of a guest. Every action on a guest creates one.
 async fn tasks(session: &Session, id: &str) -> Value {
-    drop(rustls::crypto::ring::default_provider().install_default());
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     let (url, _, token, secret) = session.world.lab.pve(PveAccount::Console);
     let client = reqwest::Client::builder().no_proxy();
     let client = client.danger_accept_invalid_certs(true).build().unwrap();

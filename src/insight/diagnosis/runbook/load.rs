@@ -1,8 +1,7 @@
 //! Parses runbook files, both bundled and user-defined.
 
-use std::{collections::BTreeMap, io::Read};
+use std::collections::BTreeMap;
 
-use flate2::read::GzDecoder;
 use regex::Regex;
 use serde::Deserialize;
 use toml::Spanned;
@@ -15,8 +14,8 @@ use crate::insight::diagnosis::{
     },
 };
 
-/// The bundled runbook files, concatenated and compressed by `build.rs`.
-const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/runbooks.toml.gz"));
+/// The bundled runbook files, joined by `build.rs`.
+const BUNDLED: &str = include_str!(concat!(env!("OUT_DIR"), "/runbooks.toml"));
 /// The file name reported for the bundled runbooks.
 const BUNDLED_FILE: &str = "bundled";
 
@@ -129,14 +128,7 @@ impl RawPattern {
 /// # Errors
 /// Returns an error if the bundled files are invalid, which the tests rule out.
 pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
-    let mut text = String::new();
-    let unpacked = GzDecoder::new(PACKED).read_to_string(&mut text);
-    unpacked.map_err(|err| RunbookError {
-        file: BUNDLED_FILE.into(),
-        line: 0,
-        why: err.to_string(),
-    })?;
-    parse(BUNDLED_FILE, &text, true)
+    parse(BUNDLED_FILE, BUNDLED, true)
 }
 
 /// Parses one runbook file.

@@ -6,26 +6,18 @@ pub(super) mod keywords;
 pub(super) mod scope;
 pub(super) mod tool;
 
-use std::{io::Read, sync::LazyLock};
+use std::sync::LazyLock;
 
-use flate2::read::GzDecoder;
 use serde::Deserialize;
 
 use tool::Tool;
 
-/// The catalog's files, concatenated and compressed by `build.rs`.
-const PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/commands.toml.gz"));
-
-/// Returns the decompressed text of the catalog's files.
-fn text() -> std::io::Result<String> {
-    let mut text = String::new();
-    GzDecoder::new(PACKED).read_to_string(&mut text)?;
-    Ok(text)
-}
+/// The catalog's files, joined by `build.rs`.
+const TEXT: &str = include_str!(concat!(env!("OUT_DIR"), "/commands.toml"));
 
 static CATALOG: LazyLock<Catalog> = LazyLock::new(|| {
     // the files are compiled in, and a test checks that they parse
-    toml::from_str(&text().unwrap_or_default()).unwrap_or_default()
+    toml::from_str(TEXT).unwrap_or_default()
 });
 
 /// The bundled catalog.
@@ -221,7 +213,7 @@ mod tests {
 
     #[test]
     fn the_bundled_catalog_parses() {
-        let file: Catalog = toml::from_str(&text().unwrap()).unwrap();
+        let file: Catalog = toml::from_str(TEXT).unwrap();
         assert!(file.tool.len() > 50 && file.wrapper.len() > 5);
     }
 }

@@ -1,6 +1,5 @@
 //! Reads the fields that a Kubernetes patch or manifest sets.
 
-use serde::Deserialize;
 use serde_json::Value;
 
 /// A scalar field and its new value, which is null if the field is removed.
@@ -40,10 +39,7 @@ fn documents(text: &str) -> Vec<Value> {
     // JSON whose quotes a shell has removed, for example when passed through `ssh`
     let is_unquoted = text.starts_with(['{', '[']) && !text.contains(['"', '\'']);
     let text = text.replace(':', if is_unquoted { ": " } else { ":" });
-    let stream = serde_yaml::Deserializer::from_str(&text);
-    stream
-        .map_while(|document| Value::deserialize(document).ok())
-        .collect()
+    crate::yaml::documents(&text).0
 }
 
 fn json_patch(operation: &Value, found: &mut Vec<Assignment>) {

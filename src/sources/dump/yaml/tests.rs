@@ -98,7 +98,7 @@ proptest! {
 
     #[test]
     fn serialized_values_match_the_full_parser(spec in anything()) {
-        agrees(&serde_yaml::to_string(&json!({"spec": spec})).unwrap());
+        agrees(&crate::yaml::to_string(&json!({"spec": spec})).unwrap());
     }
 
     #[test]

@@ -67,7 +67,7 @@ async fn run(exec: &ExecConfig, cluster: &Cluster) -> Result<Status, String> {
     if !output.status.success() {
         return Err(format!("{}: {stderr}", output.status));
     }
-    let credential: Credential = serde_yaml::from_slice(&output.stdout)
+    let credential: Credential = crate::yaml::from_str(&String::from_utf8_lossy(&output.stdout))
         .map_err(|_| format!("its output is not an ExecCredential. {stderr}"))?;
     credential
         .status

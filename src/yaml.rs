@@ -1,0 +1,97 @@
+//! Reading and writing YAML with one set of options.
+//!
+//! Parse errors never quote the input, because it may contain secrets.
+
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::Value;
+use serde_saphyr::{
+    Budget, DuplicateKeyPolicy, NonFiniteFloatPolicy, Options, SerializeError, SerializerOptions,
+};
+
+pub(crate) use serde_saphyr::Error;
+
+/// Deep enough for the schemas in a CustomResourceDefinition; `serde_json` has the same limit.
+const MAX_DEPTH: usize = 128;
+
+fn options() -> Options {
+    // A dump can be of any size, so only nesting and alias expansion are limited.
+    let mut budget = Budget::default();
+    budget.max_depth = MAX_DEPTH;
+    budget.max_reader_input_bytes = None;
+    budget.max_documents = usize::MAX;
+    budget.max_events = usize::MAX;
+    budget.max_nodes = usize::MAX;
+    budget.max_total_scalar_bytes = usize::MAX;
+    budget.enforce_alias_anchor_ratio = false;
+
+    let mut options = Options::default();
+    options.budget = Some(budget);
+    options.with_snippet = false;
+    options.duplicate_keys = DuplicateKeyPolicy::LastWins;
+    // An unquoted `on`, `0644` or `1_000` stays a string.
+    options.strict_booleans = true;
+    options.leading_zero_numbers_as_strings = true;
+    options.underscored_numbers_as_strings = true;
+    options.non_finite_float_policy = NonFiniteFloatPolicy::PassThrough;
+    options
+}
+
+/// Parses a text that holds one document.
+pub(crate) fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
+    serde_saphyr::from_str_with_options(text, options())
+}
+
+/// Parses the documents of a stream up to the first error, which is returned with them. Empty
+/// documents are left out.
+pub(crate) fn documents(text: &str) -> (Vec<Value>, Option<Error>) {
+    let mut bytes = text.as_bytes();
+    let mut documents = Vec::new();
+    for document in serde_saphyr::read_with_options(&mut bytes, options()) {
+        match document {
+            Ok(document) => documents.push(document),
+            Err(err) => return (documents, Some(err)),
+        }
+    }
+    (documents, None)
+}
+
+/// Writes a value as `kubectl` does: list entries are not indented and long lines are not folded.
+pub(crate) fn to_string(value: &impl Serialize) -> Result<String, SerializeError> {
+    let mut options = SerializerOptions::default();
+    options.compact_list_indent = true;
+    options.folded_wrap_chars = usize::MAX;
+    serde_saphyr::to_string_with_options(value, options)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn strings_that_kubectl_would_read_as_another_type_are_quoted() {
+        let value = json!({"a": ["on", "0644", "1e3", "true"], "b": "x\ny\n", "c": {}});
+        let text = to_string(&value).unwrap();
+        assert_eq!(
+            text,
+            "a:\n- \"on\"\n- \"0644\"\n- \"1e3\"\n- \"true\"\nb: |\n  x\n  y\nc: {}\n"
+        );
+        assert_eq!(from_str::<Value>(&text).unwrap(), value);
+    }
+
+    #[test]
+    fn a_long_string_stays_on_one_line() {
+        let text = to_string(&json!({"message": "word ".repeat(40).trim()})).unwrap();
+        assert_eq!(text.lines().count(), 1, "{text}");
+    }
+
+    #[test]
+    fn an_error_keeps_the_earlier_documents_and_does_not_quote_the_input() {
+        let (documents, err) = documents("a: 1\n---\n---\ntoken: hunter2\n b: 2\n");
+        assert_eq!(documents, [json!({"a": 1})]);
+        let message = err.unwrap().to_string();
+        assert!(message.contains("line 5"), "{message}");
+        assert!(!message.contains("hunter2"), "{message}");
+    }
+}
