@@ -95,7 +95,7 @@ impl Ctx {
             .clone()
             .unwrap_or_else(|| paths.config_file());
         let complain = |message: String| {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {message}");
             Exit::Config
         };
         let config = config::load(&config_file, globals.config.is_some())
@@ -151,7 +151,7 @@ impl Ctx {
     pub fn rules(&self) -> Result<Rules, Exit> {
         Rules::new(&self.config.tiers, self.config.glass.cool_down_seconds).map_err(|err| {
             let file = self.config_file.display();
-            complain!("redbutton: {file}: field `tiers`: {why}");
+            complain!("redbutton: {file}: field `tiers`: {err}");
             Exit::Config
         })
     }

@@ -66,7 +66,7 @@ pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
 
 fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
     let dump = dump::read(path).map_err(|err| {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {err}");
         Exit::Unreadable
     })?;
     for skipped in &dump.skipped {
@@ -85,7 +85,7 @@ async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
     // the other backends are watched until this function returns
     let _others = super::backends::follow(ctx, &tx);
     let source = kube::follow(kube_settings(ctx), tx).map_err(|err| {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {err}");
         if matches!(err, ConnectError::NoKubeconfig) {
             complain!("Specify one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");
         }

@@ -7,6 +7,7 @@ mod backends;
 mod commands;
 mod console;
 mod context;
+mod deprecated;
 mod exit;
 mod gather;
 mod output;
@@ -15,6 +16,7 @@ mod subject;
 mod subprocess;
 
 pub use context::{Ctx, Globals};
+pub use deprecated::*;
 pub use exit::Exit;
 pub use gather::{Snapshot, gather};
 
@@ -117,7 +119,7 @@ pub fn main() -> std::process::ExitCode {
     {
         Ok(runtime) => runtime,
         Err(err) => {
-            complain!("redbutton: cannot start the async runtime: {why}");
+            complain!("redbutton: cannot start the async runtime: {err}");
             return Exit::Unreadable.into();
         }
     };
@@ -137,12 +139,12 @@ async fn dispatch(mut cli: Cli) -> Exit {
             let exit = command(cli).await;
             running.stop();
             if let Err(err) = std::fs::remove_dir_all(&folder) {
-                complain!("redbutton: {}: {why}", folder.display());
+                complain!("redbutton: {}: {err}", folder.display());
             }
             exit
         }
         Err(err) => {
-            complain!("redbutton: the demo lab cannot start: {why}");
+            complain!("redbutton: the demo lab cannot start: {err}");
             Exit::Unreadable
         }
     }

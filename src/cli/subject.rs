@@ -30,7 +30,7 @@ pub async fn find(ctx: &Ctx, scene: &mut Snapshot, typed: &Subject) -> Result<Ob
         found = candidates(&scene.inventory, &subject, namespace);
         if found.is_empty() {
             if let Err(err) = fetch(scene, &subject, namespace).await {
-                complain!("redbutton: {} {}: {why}", subject.kind, subject.name);
+                complain!("redbutton: {} {}: {err}", subject.kind, subject.name);
             }
             found = candidates(&scene.inventory, &subject, namespace);
         }
@@ -67,7 +67,7 @@ fn unknown_kind(ctx: &Ctx, scene: &Snapshot, word: &str) -> Exit {
         let reason = scene
             .unread(&[])
             .unwrap_or_else(|| "API discovery did not respond".into());
-        complain!("redbutton: cannot resolve kind `{word}`: {why}");
+        complain!("redbutton: cannot resolve kind `{word}`: {reason}");
         return Exit::Unreadable;
     }
     let source = if ctx.globals.dump.is_some() {
@@ -76,7 +76,7 @@ fn unknown_kind(ctx: &Ctx, scene: &Snapshot, word: &str) -> Exit {
         "cluster"
     };
     complain!(
-        "redbutton: this {place} has no kind `{word}`: expected a kind, its plural or its short name, such as pvc, deploy, app, vm or deployments.apps, or for Proxmox VE lxc, qemu, storage or pve-node"
+        "redbutton: this {source} has no kind `{word}`: expected a kind, its plural or its short name, such as pvc, deploy, app, vm or deployments.apps, or for Proxmox VE lxc, qemu, storage or pve-node"
     );
     // a capitalised word is taken as a kind, so it gets the exit code of a missing object
     if word.starts_with(char::is_uppercase) {

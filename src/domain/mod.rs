@@ -5,6 +5,7 @@
 //! `managedFields`, only the last writers of a workload's replicas and pod template are kept.
 
 mod argocd;
+mod deprecated;
 mod format;
 mod freshness;
 mod kubernetes;
@@ -22,6 +23,7 @@ mod text;
 pub use argocd::app::*;
 pub use argocd::detail::*;
 pub use argocd::operation::*;
+pub use deprecated::*;
 pub use format::*;
 pub use freshness::*;
 pub(crate) use kubernetes::api_kind::*;

@@ -4,6 +4,7 @@ pub mod advise;
 pub mod backup;
 pub mod capacity;
 pub(crate) mod certainty;
+mod deprecated;
 pub mod diagnosis;
 pub mod incidents;
 mod level;
@@ -15,5 +16,6 @@ mod superseded;
 pub mod symptoms;
 pub mod timeline;
 
+pub use deprecated::*;
 pub use level::Level;
 pub use storage_path::{Stage, StageStatus, storage_path};

@@ -7,6 +7,7 @@
 mod apps;
 mod change_detection;
 mod changes;
+mod deprecated;
 mod index;
 mod kinds;
 mod lookup;
@@ -17,6 +18,7 @@ mod tables;
 mod update;
 mod vm_size;
 
+pub use deprecated::*;
 pub use index::{Index, Indexes, RequestTotals};
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;

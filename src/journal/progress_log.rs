@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 
 /// An error in writing an entry.
 #[derive(Debug, thiserror::Error)]
-pub enum ScribeError {
+pub enum ProgressLogError {
     /// The file cannot be read or written.
     #[error("{0}: {1}")]
     File(PathBuf, io::Error),
@@ -37,7 +37,7 @@ impl ProgressLog {
     ///
     /// # Errors
     /// When the file exists but cannot be read.
-    pub fn open(path: &Path) -> Result<Self, ScribeError> {
+    pub fn open(path: &Path) -> Result<Self, ProgressLogError> {
         let bytes = read(path)?;
         Ok(Self {
             path: path.into(),
@@ -49,25 +49,25 @@ impl ProgressLog {
     /// Appends `- [DATE]: Task - Description`.
     ///
     /// # Errors
-    /// [`ScribeError::Lost`] when the file no longer starts with the content that was read.
+    /// [`ProgressLogError::Lost`] when the file no longer starts with the content that was read.
     pub fn append(
         &mut self,
         date: &str,
         task: &str,
         description: &str,
-    ) -> Result<String, ScribeError> {
+    ) -> Result<String, ProgressLogError> {
         use io::Write;
         let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
         let (task, description) = (one_line(task), one_line(description));
         if task.is_empty() || description.is_empty() {
-            return Err(ScribeError::Empty);
+            return Err(ProgressLogError::Empty);
         }
         let current = read(&self.path)?;
         let is_intact = current
             .get(..self.length)
             .is_some_and(|head| Sha256::digest(head).to_vec() == self.hash);
         if !is_intact {
-            return Err(ScribeError::Lost(self.path.clone()));
+            return Err(ProgressLogError::Lost(self.path.clone()));
         }
         let entry = format!("- [{date}]: {task} - {description}");
         let start = if current.is_empty() || current.ends_with(b"\n") {
@@ -75,7 +75,7 @@ impl ProgressLog {
         } else {
             "\n"
         };
-        let fail = |err| ScribeError::File(self.path.clone(), err);
+        let fail = |err| ProgressLogError::File(self.path.clone(), err);
         let mut file = std::fs::OpenOptions::new()
             .create(true)
             .append(true)
@@ -89,11 +89,11 @@ impl ProgressLog {
     }
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, ScribeError> {
+fn read(path: &Path) -> Result<Vec<u8>, ProgressLogError> {
     match std::fs::read(path) {
         Ok(bytes) => Ok(bytes),
         Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        Err(err) => Err(ScribeError::File(path.into(), err)),
+        Err(err) => Err(ProgressLogError::File(path.into(), err)),
     }
 }
 
@@ -152,7 +152,7 @@ mod tests {
         std::fs::write(&file, "# Progress\n").unwrap();
         assert!(matches!(
             log.append("2026-02-03", "a", "b"),
-            Err(ScribeError::Lost(_))
+            Err(ProgressLogError::Lost(_))
         ));
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "# Progress\n");
     }

@@ -42,11 +42,13 @@
 //! ```
 
 pub mod command;
+mod deprecated;
 mod exec;
 mod gate;
 mod model;
 mod planner;
 
+pub use deprecated::*;
 pub use exec::argocd::ArgoWriter;
 pub use exec::kube::KubeWriter;
 pub use exec::proxmox::PveWriter;

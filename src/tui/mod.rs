@@ -2,6 +2,7 @@
 
 mod app;
 mod chrome;
+mod deprecated;
 mod detail;
 mod diagnosis;
 mod keymap;
@@ -20,6 +21,7 @@ mod view;
 mod widgets;
 
 pub use app::{App, StartMode};
+pub use deprecated::*;
 pub use keymap::{KeyError, Keymap};
 pub(crate) use modal::note_queue::NOTED;
 pub use msg::{ContextSwitch, Effect, Msg};

@@ -60,7 +60,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         return Exit::Unreadable;
     };
     if let Some(reason) = unreachable_reason(&scene, &SourceId::Kube) {
-        complain!("redbutton: {why}: nothing was captured");
+        complain!("redbutton: {reason}: nothing was captured");
         return Exit::Unreadable;
     }
     read_logs(&mut scene, &runbooks, ctx).await;
@@ -76,7 +76,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
     let (kinds, missing, logs) = match write_all.await {
         Ok(counts) => counts,
         Err(WriteError { file, source: err }) => {
-            complain!("redbutton: {}: {why}", file.display());
+            complain!("redbutton: {}: {err}", file.display());
             return Exit::Unreadable;
         }
     };
@@ -114,7 +114,7 @@ async fn read_logs(scene: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
         let input = DiagnosisInput {
             inventory: &scene.inventory,
             logs: &scene.logs,
-            runbooks: runbooks,
+            runbooks,
             profile: &ctx.profile,
             now: scene.now,
         };
@@ -155,7 +155,7 @@ async fn write_objects(
                 kinds += 1;
             }
             Err(err) => {
-                complain!("redbutton: {} skipped: {why}", kind.plural_group());
+                complain!("redbutton: {} skipped: {err}", kind.plural_group());
                 missing += 1;
             }
         }
@@ -200,7 +200,7 @@ async fn write_other_kinds(
                 kinds += 1;
             }
             Err(err) => {
-                complain!("redbutton: {} skipped: {why}", kind.name);
+                complain!("redbutton: {} skipped: {err}", kind.name);
                 missing += 1;
             }
         }
@@ -232,7 +232,7 @@ async fn applications(scene: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captur
                     .push(app),
                 Err(err) => {
                     complain!(
-                        "redbutton: skipped data of Argo CD {}: {why}",
+                        "redbutton: skipped data of Argo CD {}: {err}",
                         instance.name
                     );
                     unread += 1;

@@ -52,7 +52,7 @@ fn init(path: &Path, force: bool) -> Exit {
     if let Some(folder) = path.parent()
         && let Err(err) = std::fs::create_dir_all(folder)
     {
-        complain!("redbutton: {}: {why}", folder.display());
+        complain!("redbutton: {}: {err}", folder.display());
         return Exit::Config;
     }
     let mut options = std::fs::OpenOptions::new();
@@ -81,7 +81,7 @@ fn init(path: &Path, force: bool) -> Exit {
             Exit::Config
         }
         Err(err) => {
-            complain!("redbutton: {}: {why}", path.display());
+            complain!("redbutton: {}: {err}", path.display());
             Exit::Config
         }
     }
@@ -92,7 +92,7 @@ fn check(path: &Path, globals: &Globals) -> Exit {
     match runbooks::load(&Paths::of_user().runbooks()) {
         Ok(_) => of_file,
         Err(err) => {
-            complain!("{why}");
+            complain!("{err}");
             Exit::Config
         }
     }
@@ -109,7 +109,7 @@ fn check_file(path: &Path, globals: &Globals) -> Exit {
     let config = match config::load(path, true) {
         Ok(config) => config,
         Err(err) => {
-            complain!("{why}");
+            complain!("{err}");
             return Exit::Config;
         }
     };
@@ -197,7 +197,7 @@ fn schema() -> Exit {
             Exit::Healthy
         }
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             Exit::Unreadable
         }
     }

@@ -43,7 +43,7 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
     let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
         Ok(subject) => subject,
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             return Exit::Usage;
         }
     };
@@ -61,7 +61,7 @@ fn input<'a>(ctx: &'a Ctx, scene: &'a Snapshot, runbooks: &'a Runbooks) -> Diagn
     DiagnosisInput {
         inventory: &scene.inventory,
         logs: &scene.logs,
-        runbooks: runbooks,
+        runbooks,
         profile: &ctx.profile,
         now: scene.now,
     }
@@ -120,7 +120,7 @@ async fn diagnose_with_logs(
 fn print_json(value: &impl serde::Serialize) {
     match serde_json::to_string_pretty(value) {
         Ok(text) => say!("{text}"),
-        Err(err) => complain!("redbutton: {why}"),
+        Err(err) => complain!("redbutton: {err}"),
     }
 }
 
@@ -148,7 +148,7 @@ async fn diagnose_all(
     let found = &scan.incidents;
     let unread = scene.unread(&[Kind::Pod]);
     if let Some(reason) = &unread {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {reason}");
     }
     let scope = Scope::of(&scene.inventory, &scan, scene.now, |_| true);
     match args.output {

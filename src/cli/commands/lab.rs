@@ -88,14 +88,14 @@ async fn serve(args: &ServeArgs) -> Exit {
     let running = match lab::start(&options).await {
         Ok(running) => running,
         Err(err) => {
-            complain!("redbutton: the lab cannot start: {why}");
+            complain!("redbutton: the lab cannot start: {err}");
             return Exit::Usage;
         }
     };
     say!("lab on https://{}", running.address());
     if let Some(dir) = &args.dir {
         if let Err(err) = running.write_files(dir) {
-            complain!("redbutton: {}: {why}", dir.display());
+            complain!("redbutton: {}: {err}", dir.display());
             return Exit::Unreadable;
         }
         say!("export KUBECONFIG={}", dir.join("kubeconfig").display());

@@ -82,7 +82,7 @@ pub type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 /// [`Exit::Config`] after the reason was printed.
 pub fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
     let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(|err| {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {err}");
         Exit::Config
     })?;
     let read = move || {
@@ -118,7 +118,7 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
 /// [`Exit::Config`] after the reason was printed.
 pub fn of(ctx: &Ctx) -> Result<Runbooks, Exit> {
     load(&ctx.paths.runbooks()).map_err(|err| {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {err}");
         Exit::Config
     })
 }
@@ -179,7 +179,7 @@ fn show(runbook: &Runbook) -> Exit {
 
 fn test(file: &Path, on: &str) -> Exit {
     let complain = |message: String| {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {message}");
         Exit::Config
     };
     let text = match std::fs::read_to_string(file) {

@@ -34,7 +34,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
         Ok(subject) => subject,
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             return Exit::Usage;
         }
     };
@@ -45,7 +45,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     // rollouts, syncs, tasks and journal entries are shown even without events
     let unread = scene.unread(&[Kind::Event]);
     if let Some(reason) = &unread {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {reason}");
     }
     let object = match &subject {
         Some(subject) => match subject::find(ctx, &mut scene, subject).await {

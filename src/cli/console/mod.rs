@@ -49,7 +49,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     ) = match load_appearance(args, ctx) {
         Ok(appearance) => appearance,
         Err(err) => {
-            complain!("redbutton: {}: {why}", ctx.config_file.display());
+            complain!("redbutton: {}: {err}", ctx.config_file.display());
             return Exit::Config;
         }
     };
@@ -84,7 +84,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
             Exit::Healthy
         }
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             Exit::Usage
         }
     }
@@ -135,7 +135,7 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
     let now = ctx.now();
     if let Some(path) = &ctx.globals.dump {
         let dump = dump::read(path).map_err(|err| {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             Exit::Unreadable
         })?;
         let at = ctx.globals.now.unwrap_or(dump.now);
@@ -172,7 +172,7 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
             Session::without_sources(LogBook::new()),
         )),
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             Err(Exit::Unreadable)
         }
     }

@@ -18,7 +18,7 @@ use crate::{
         subprocess,
     },
     domain::ObjectRef,
-    journal::{Journal, ProgressLog, ScribeError},
+    journal::{Journal, ProgressLog, ProgressLogError},
     redbutton::Stop,
     sources::kube::LogQuery,
     tui::{Effect, Msg},
@@ -39,7 +39,7 @@ pub(super) struct Worker {
     logs: HashMap<u64, JoinHandle<()>>,
     /// Started changes and their stop handles, by ID.
     changes: HashMap<u64, (JoinHandle<()>, Stop)>,
-    progress_log: Option<Result<ProgressLog, ScribeError>>,
+    progress_log: Option<Result<ProgressLog, ProgressLogError>>,
     history: HistoryCache,
 }
 

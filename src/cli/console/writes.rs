@@ -8,7 +8,7 @@ use super::writer::Writer;
 use crate::{
     cli::Ctx,
     domain::Time,
-    journal::{EntryKind, Journal, ProgressLog, Record, ScribeError},
+    journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
     redbutton::{Confirmed, DryRun, Plan, Readers, Stop, recover},
     sources::kube::KubeReader,
     tui::{Msg, NOTED},
@@ -112,7 +112,7 @@ pub(super) async fn record(journal: Journal, record: Box<Record>, tx: mpsc::Send
 }
 
 /// Opens PROGRESS.md when the console starts, so that content lost later is detected.
-pub(super) fn open_progress_log(ctx: &Ctx) -> Option<Result<ProgressLog, ScribeError>> {
+pub(super) fn open_progress_log(ctx: &Ctx) -> Option<Result<ProgressLog, ProgressLogError>> {
     let path = ctx.config.journal.progress.as_deref()?;
     let path = crate::config::expand(path);
     Some(ProgressLog::open(Path::new(&path)))
@@ -120,7 +120,7 @@ pub(super) fn open_progress_log(ctx: &Ctx) -> Option<Result<ProgressLog, ScribeE
 
 /// Appends an entry to PROGRESS.md and records that in the journal.
 pub(super) fn note(
-    progress_log: &mut Option<Result<ProgressLog, ScribeError>>,
+    progress_log: &mut Option<Result<ProgressLog, ProgressLogError>>,
     journal: &Journal,
     entry: (&str, &str),
 ) -> String {

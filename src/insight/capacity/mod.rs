@@ -1,5 +1,6 @@
 //! Capacity per node and for the cluster: allocatable resources, requests, limits and usage.
 
+mod deprecated;
 mod disks;
 mod drain;
 mod forecast;
@@ -13,6 +14,7 @@ mod weigh;
 mod what_if;
 
 pub use super::Level;
+pub use deprecated::*;
 pub use drain::{Loss, Stranded, elsewhere, is_small, lose, lose_at_best, losses};
 pub(crate) use drain::{loss_forecasts, scan_losses};
 pub(crate) use forecast::{Forecast, PodPlacement, Verdict, migrates};

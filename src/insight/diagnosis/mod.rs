@@ -4,6 +4,7 @@
 //! Rules are data where possible (`assets/runbooks/*.toml`, [`Runbooks`]), and code where they need
 //! the object graph. Diagnosis is a pure function of the inventory, the logs and the time.
 
+mod deprecated;
 mod engine;
 mod logs;
 mod lookup;
@@ -23,6 +24,7 @@ use lookup::{controller_logs, log_evidence, summary};
 use passes::{class_capacity, counter_evidence, evidence_chain, outdated, upstream, webhook};
 use rules::{fallback, pod, proxmox::guest, quota, workload};
 
+pub use deprecated::*;
 pub(crate) use engine::{
     inputs::{Inputs, Stamp},
     memo::Memo,

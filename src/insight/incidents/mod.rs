@@ -2,6 +2,7 @@
 
 mod cache;
 mod coverage;
+mod deprecated;
 mod roots;
 mod survey;
 mod sweep;
@@ -9,6 +10,7 @@ mod types;
 
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
+pub use deprecated::*;
 pub use survey::{Scan, incident_of, survey, survey_with};
 pub(crate) use types::is_known_cause;
 pub use types::{Consequence, Incident, Severity};

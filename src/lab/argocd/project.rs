@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 
-use super::{ArgoError, ArgoRequest, NAMESPACE, form, no_route, null_if_empty, response};
+use super::{ArgoError, ArgoRequest, NAMESPACE, form, json_response, no_route, null_if_empty};
 
 /// Actions that an RBAC rule can name.
 const ACTIONS: &str = "get create update delete sync rollback override action invoke";

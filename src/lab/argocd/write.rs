@@ -4,7 +4,7 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 
-use super::{ArgoError, ArgoRequest, events, form, git::app_key, response};
+use super::{ArgoError, ArgoRequest, events, form, git::app_key, json_response};
 use crate::lab::kube::patch;
 
 fn is_automated(app: &Value) -> bool {

@@ -5,6 +5,7 @@
 
 mod capture_extras;
 mod clock;
+mod deprecated;
 mod files;
 mod logs;
 mod manifests;
@@ -23,6 +24,7 @@ use crate::{
 };
 
 pub use capture_extras::CaptureExtras;
+pub use deprecated::*;
 pub use files::DumpError;
 use files::FileSink;
 pub use manifests::manifests;

@@ -2,6 +2,7 @@
 
 mod client;
 mod decode;
+mod deprecated;
 mod metrics;
 mod other_kinds;
 mod reader;
@@ -17,6 +18,7 @@ pub use client::kubeconfig::{
 pub(in crate::sources) use decode::crd::Json;
 pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;
+pub use deprecated::*;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::usage_updates;
 pub(crate) use other_kinds::FetchError;

@@ -77,7 +77,7 @@ pub(super) fn draw_upwards(
         .min(last.y + 1);
     let area = Rect {
         y: last.y + 1 - height,
-        height: height,
+        height,
         ..last
     };
     lines.drain(..lines.len() - usize::from(height));

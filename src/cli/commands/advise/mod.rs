@@ -68,14 +68,14 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     let tree = match Tree::parse(text.map_or("", |(_, text)| text)) {
         Ok(tree) => tree,
         Err(err) => {
-            complain!("redbutton: {}: {why}", args.decision);
+            complain!("redbutton: {}: {err}", args.decision);
             return Exit::Config;
         }
     };
     let answers = match parse_answers(&tree, &args.answer) {
         Ok(answers) => answers,
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             return Exit::Usage;
         }
     };
@@ -83,7 +83,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     let subject = match subject {
         Ok(subject) => subject,
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             return Exit::Usage;
         }
     };
@@ -182,7 +182,7 @@ fn advise(
         let choices = question.answers.iter().map(|(choice, _)| choice.as_str());
         let choices = choices.collect::<Vec<_>>().join("|");
         complain!(
-            "redbutton: {why}{} --answer {}={words}",
+            "redbutton: {problem}{} --answer {}={choices}",
             question.ask,
             question.id
         );

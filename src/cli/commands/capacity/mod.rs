@@ -90,7 +90,7 @@ pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
                 ..request
             }),
             Err(err) => {
-                complain!("redbutton: {why}");
+                complain!("redbutton: {err}");
                 return Exit::Usage;
             }
         },
@@ -101,7 +101,7 @@ pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
         Err(exit) => return exit,
     };
     if let Some(reason) = scene.unread(&[Kind::Node, Kind::Pod]) {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {reason}");
         return Exit::Unreadable;
     }
     match (request, &args.lose) {

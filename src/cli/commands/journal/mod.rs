@@ -195,7 +195,7 @@ pub fn run(command: &JournalCommand, ctx: &Ctx) -> Exit {
 }
 
 fn complain(err: impl std::fmt::Display) -> Exit {
-    complain!("redbutton: {why}");
+    complain!("redbutton: {err}");
     Exit::Unreadable
 }
 

@@ -45,7 +45,7 @@ pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
     let progress = match progress(ctx) {
         Ok(text) => text,
         Err(err) => {
-            complain!("redbutton: {why}");
+            complain!("redbutton: {err}");
             String::new()
         }
     };

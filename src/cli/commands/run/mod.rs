@@ -64,7 +64,7 @@ enum Form {
 /// [`Exit::Unreadable`] after the reason was printed.
 pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
     let registry = approved(ctx).map_err(|err| {
-        complain!("redbutton: {why}");
+        complain!("redbutton: {err}");
         Exit::Unreadable
     })?;
     let path = registry_file(ctx);
@@ -117,7 +117,7 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     let kubeconfig = match subprocess::resolve_context(ctx, None) {
         Ok(kubeconfig) => kubeconfig,
         Err(err) => {
-            complain!("redbutton: {why}; nothing was run");
+            complain!("redbutton: {err}; nothing was run");
             return Exit::Unreadable;
         }
     };
@@ -142,7 +142,7 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
     if ctx.read_only(context).is_some() && !is_read_only {
-        complain!("redbutton: read-only: {line} is not run ({why})");
+        complain!("redbutton: read-only: {line} is not run ({reason})");
         return Err(Exit::Critical);
     }
     if !is_asked(judgement) && !confirmation::scale_deletes_data(ctx, judgement).await {
@@ -150,21 +150,21 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
     }
     if !at_terminal() {
         complain!(
-            "redbutton: {line} needs confirmation, but there is no terminal to prompt on ({why})"
+            "redbutton: {line} needs confirmation, but there is no terminal to prompt on ({reason})"
         );
         return Err(Exit::Critical);
     }
     if let Some(err) = subprocess::missing(line).filter(|_| !judgement.shell) {
-        complain!("redbutton: {why}; nothing was run");
+        complain!("redbutton: {err}; nothing was run");
         return Err(Exit::Unreadable);
     }
     let impact = confirmation::assess(ctx, &ctx.rules()?, judgement).await;
     let impact = impact.map_err(|err| {
-        complain!("redbutton: not run: {why}");
+        complain!("redbutton: not run: {err}");
         Exit::Critical
     })?;
     let typed = confirm(judgement, &impact).map_err(|suffix| {
-        complain!("redbutton: not run{why}");
+        complain!("redbutton: not run{suffix}");
         Exit::Warnings
     })?;
     impact.recheck(ctx).await.map_err(|err| {
@@ -174,7 +174,7 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
     if let Some(pattern) = &args.learn {
         match learn(ctx, pattern, "allowed at the shell") {
             Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
-            Err(err) => complain!("redbutton: {why}"),
+            Err(err) => complain!("redbutton: {err}"),
         }
     }
     Ok(impact.into_confirmation(judgement, &typed))
@@ -213,7 +213,7 @@ async fn execute(
     let mut command = match subprocess::command(line, judgement.shell, ctx, kubeconfig) {
         Ok(command) => command,
         Err(err) => {
-            complain!("redbutton: {line}: {why}");
+            complain!("redbutton: {line}: {err}");
             return Exit::Unreadable;
         }
     };
@@ -235,7 +235,7 @@ async fn execute(
         Ok(in_flight) => in_flight,
         Err(err) => {
             complain!(
-                "redbutton: {}: {why}; nothing was run",
+                "redbutton: {}: {err}; nothing was run",
                 journal.path().display()
             );
             return Exit::Unreadable;
@@ -255,7 +255,7 @@ async fn execute(
             ..Record::new(EntryKind::Outcome, &id, &ctx.now().to_string())
         };
         if let Err(err) = in_flight.end(&outcome) {
-            complain!("redbutton: {}: {why}", journal.path().display());
+            complain!("redbutton: {}: {err}", journal.path().display());
         }
     }
     match status {

@@ -42,18 +42,18 @@ pub(crate) struct Page {
 /// Generates the decoders for a single object and for a list from one table of kinds.
 macro_rules! builtin {
     ($( $kind:ident => $wire:ident, $translate:ident, $object:ident; )*) => {
-        fn builtin_object(translator: &mut Translator, kind: Kind, form: Form, body: &[u8]) -> Result<Option<Object>, WireError> {
+        fn builtin_object(translator: &mut Translator, kind: Kind, encoding: BodyEncoding, body: &[u8]) -> Result<Option<Object>, WireError> {
             Ok(Some(match kind {
-                $( Kind::$kind => Object::$object(Arc::new(translator.$translate(read::<wire::$wire>(form, body)?))), )*
+                $( Kind::$kind => Object::$object(Arc::new(translator.$translate(read::<wire::$wire>(encoding, body)?))), )*
                 _ => return Ok(None),
             }))
         }
 
-        fn builtin_list(translator: &mut Translator, kind: Kind, form: Form, body: &[u8]) -> Result<Option<Page>, WireError> {
+        fn builtin_list(translator: &mut Translator, kind: Kind, encoding: BodyEncoding, body: &[u8]) -> Result<Option<Page>, WireError> {
             Ok(Some(match kind {
                 $( Kind::$kind => {
-                    let list: wire::List<wire::$wire> = read(form, body)?;
-                    page(list.metadata, list.items.into_iter().map(|one| Object::$object(Arc::new(translator.$translate(one)))).collect())
+                    let list: wire::List<wire::$wire> = read(encoding, body)?;
+                    page(list.metadata, list.items.into_iter().map(|item| Object::$object(Arc::new(translator.$translate(item)))).collect())
                 } )*
                 _ => return Ok(None),
             }))
@@ -166,12 +166,12 @@ pub(crate) fn names(form: BodyEncoding, body: Bytes) -> Result<Vec<String>, Wire
 /// Returns the reason if the body cannot be decoded.
 pub fn read_list(kind: Kind, protobuf: bool, body: Bytes) -> Result<Vec<Object>, String> {
     let read = || {
-        let (form, body) = if protobuf {
+        let (encoding, body) = if protobuf {
             (BodyEncoding::Protobuf, wire::unwrap(body)?.raw)
         } else {
             (BodyEncoding::Json, body)
         };
-        list(&mut Translator::default(), kind, form, &body)
+        list(&mut Translator::default(), kind, encoding, &body)
     };
     read()
         .map(|page| page.objects)
