@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    operation::Looks,
+    operation::AppReader,
     request::{AppLocator, ArgoCall, Sender, permission},
     revisions::Revisions,
     verify::AppClient,
@@ -21,12 +21,12 @@ pub(super) struct ApiApp<'a> {
     pub stop: &'a Stop,
 }
 
-impl Looks for ApiApp<'_> {
-    async fn look_again(&self) -> Response {
+impl AppReader for ApiApp<'_> {
+    async fn read_app(&self) -> Response {
         self.sender.send(&self.place.read()).await
     }
 
-    async fn left(&self, _: &Value) -> Vec<String> {
+    async fn remaining(&self, _: &Value) -> Vec<String> {
         let Response::Ok(tree) = self
             .sender
             .send(&self.place.subresource("/resource-tree"))

@@ -31,7 +31,7 @@ use crate::{
     sources::argocd::{ArgoSettings, application},
 };
 use client::ApiApp;
-use operation::{Looks, done, dropped, state, watch_operation};
+use operation::{AppReader, done, dropped, state, watch_operation};
 use request::{AppLocator, Sender, call};
 use verify::CheckStage;
 
@@ -190,7 +190,7 @@ impl Executor for ArgoWriter {
 /// Describes an application's current state.
 async fn describe(client: &ApiApp<'_>, target: &Target) -> String {
     let name = target.object.short();
-    match client.look_again().await {
+    match client.read_app().await {
         Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
             format!("{name} was deleted; a new object has the same name")
         }

@@ -1,4 +1,4 @@
-//! An operation of Argo CD, followed to its end.
+//! Follows an Argo CD operation until it ends.
 
 use std::time::Duration;
 
@@ -15,146 +15,151 @@ use crate::{
     sources::argocd::application,
 };
 
-/// Time between two looks at an operation.
-const LOOK: Duration = Duration::from_millis(500);
-/// An operation that takes longer is left to itself: hooks may take as long as they like.
-const LONGEST: Duration = Duration::from_secs(15 * 60);
-/// A server that cannot be read for so long is waited for no longer.
-const SILENCE: Duration = Duration::from_secs(60);
-/// Health and comparison are written a moment after the operation's end.
-const AFTER: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// A longer operation continues unobserved: hooks have no time limit.
+const OPERATION_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+/// Time after which an unreadable server is given up on.
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
+/// Argo CD updates the health and the sync status shortly after an operation ends.
+const COMPARISON_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How an application is read again.
-pub(in crate::redbutton::exec) trait Looks: Sync {
-    /// The application as it is now.
-    fn look_again(&self) -> impl Future<Output = Response> + Send;
+/// Reads one Application, through Argo CD's API or through Kubernetes.
+pub(in crate::redbutton::exec) trait AppReader: Sync {
+    /// Returns the current state of the Application.
+    fn read_app(&self) -> impl Future<Output = Response> + Send;
 
-    /// What is still there of all that it manages.
-    fn left(&self, app: &Value) -> impl Future<Output = Vec<String>> + Send;
+    /// Returns the managed objects that still exist.
+    fn remaining(&self, app: &Value) -> impl Future<Output = Vec<String>> + Send;
 
-    /// Whether its end is not waited for any more.
+    /// Returns the signal by which the user stops waiting.
     fn stop(&self) -> &Stop;
 }
 
-/// Follows what was filed, and says what came of it.
+/// Waits for the requested operation and describes its result.
 pub(in crate::redbutton::exec) async fn watch_operation(
-    reader: &impl Looks,
+    reader: &impl AppReader,
     via: AppVia,
     action: Action,
     target: &Target,
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
     let name = target.object.short();
-    let app = match follow(reader, via, on_progress).await {
-        Ok(app) => app,
-        Err(reason) if reader.stop().is_requested() => return WaitResult::Stopped(reason),
+    let app = match wait_for_end(reader, via, on_progress).await {
+        Ok(object) => wait_for_comparison(reader, via, action, object).await,
+        Err(reason) if reader.stop().is_asked() => return WaitResult::Stopped(reason),
         Err(reason) => {
-            return WaitResult::Unknown(format!(
+            return WaitResult::Open(format!(
                 "Argo CD accepted it, but the result is not known: {reason}"
             ));
         }
     };
     let now = state(&app);
     match (verdict(&app), action) {
-        // an operation that was terminated counts as failed
-        (Err(words), Action::Terminate) => {
-            let words = words.strip_prefix("Failed: ").unwrap_or(&words);
-            WaitResult::Reached(format!("{words}; {name} {now}"))
+        // Argo CD records a terminated operation as failed.
+        (Err(message), Action::Terminate) => {
+            let message = message.strip_prefix("Failed: ").unwrap_or(&message);
+            WaitResult::Reached(format!("{message}; {name} {now}"))
         }
-        (Ok(words), Action::Terminate) => {
-            WaitResult::Reached(format!("it had already ended: {words}; {name} {now}"))
+        (Ok(message), Action::Terminate) => {
+            WaitResult::Reached(format!("it had already ended: {message}; {name} {now}"))
         }
-        (Ok(words), Action::Sync(options)) if options.dry_run => {
-            WaitResult::Reached(format!("dry run: {words}"))
+        (Ok(message), Action::Sync(options)) if options.dry_run => {
+            WaitResult::Reached(format!("dry run: {message}"))
         }
-        // what it is compared with is another revision than a rollback brought
-        (Ok(words), Action::Rollback(_)) => {
-            let brought = app
-                .operation
-                .as_ref()
-                .map_or("", |operation| &operation.revision);
-            let brought = short_revision(brought);
+        // `app.revision` is the revision in Git, not the one that was rolled back to.
+        (Ok(message), Action::Rollback(_)) => {
+            let deployed = app.operation.as_ref().map_or("", |op| &op.revision);
+            let deployed = short_revision(deployed);
             let (sync, health) = (app.sync.as_str(), app.true_health().as_str());
             WaitResult::Reached(format!(
-                "{name} is at {brought}, {sync} and {health}: {words}"
+                "{name} is at {deployed}, {sync} and {health}: {message}"
             ))
         }
-        (Ok(words), _) => WaitResult::Reached(format!("{words}; {name} {now}")),
-        (Err(words), _) => WaitResult::Failed(format!("{words}; now it {now}")),
+        (Ok(message), _) => WaitResult::Reached(format!("{message}; {name} {now}")),
+        (Err(message), _) => WaitResult::Failed(format!("{message}; now it {now}")),
     }
 }
 
-/// Follows the operation that is filed to its end, and waits until what came of it was compared. Gives the
-/// application after it.
+/// Returns the Application once its operation has ended.
 ///
 /// # Errors
-/// Why that cannot be told.
-async fn follow(
-    reader: &impl Looks,
+/// The reason why the end was not observed.
+async fn wait_for_end(
+    reader: &impl AppReader,
     via: AppVia,
     on_progress: ProgressFn<'_>,
-) -> Result<App, String> {
-    let begun = Instant::now();
-    let mut heard = begun;
-    let mut message = String::new();
-    let mut last_words = String::new();
-    while begun.elapsed() < LONGEST {
-        match reader.look_again().await {
-            Response::Ok(found) if found["operation"].is_object() => {
-                heard = Instant::now();
-                let words = progress(&application(&found, via));
-                if words != message {
-                    on_progress(words.clone());
-                    message = words;
+) -> Result<Value, String> {
+    let start = Instant::now();
+    let mut last_read = start;
+    let mut reported = String::new();
+    let mut last_error = String::new();
+    while start.elapsed() < OPERATION_TIMEOUT {
+        match reader.read_app().await {
+            Response::Ok(object) if object["operation"].is_object() => {
+                last_read = Instant::now();
+                let message = progress(&application(&object, via));
+                if message != reported {
+                    on_progress(message.clone());
+                    reported = message;
                 }
             }
-            Response::Ok(found) => return Ok(compared(reader, via, found).await),
-            Response::Rejected(404, _) => return Err("it is gone".into()),
-            Response::Rejected(_, reason) | Response::Unknown(reason) => last_words = reason,
+            Response::Ok(object) => return Ok(object),
+            Response::Rejected(404, _) => return Err("it no longer exists".into()),
+            Response::Rejected(_, reason) | Response::Unknown(reason) => last_error = reason,
         }
-        if reader.stop().is_requested() {
+        if reader.stop().is_asked() {
             return Err("Argo CD accepted it and continues; the result is not awaited".into());
         }
-        if heard.elapsed() > SILENCE {
-            return Err(format!("it cannot be read any more: {last_words}"));
+        if last_read.elapsed() > READ_TIMEOUT {
+            return Err(format!("it can no longer be read: {last_error}"));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    let still = if message.is_empty() {
-        "filed"
+    let status = if reported.is_empty() {
+        "requested"
     } else {
-        &message
+        &reported
     };
     Err(format!(
-        "it has not finished after {} s: {still}",
-        LONGEST.as_secs()
+        "it has not finished after {} s: {status}",
+        OPERATION_TIMEOUT.as_secs()
     ))
 }
 
-/// The application once it was compared after its operation's end, or as it is when that takes long.
-async fn compared(reader: &impl Looks, via: AppVia, mut found: Value) -> App {
-    let end = Instant::now() + AFTER;
+/// Returns the Application once it was compared with Git after the operation, or its latest state
+/// on timeout.
+async fn wait_for_comparison(
+    reader: &impl AppReader,
+    via: AppVia,
+    action: Action,
+    mut object: Value,
+) -> App {
+    let deadline = Instant::now() + COMPARISON_TIMEOUT;
     loop {
-        let app = application(&found, via);
-        let finished = app
-            .operation
-            .as_ref()
-            .and_then(|operation| operation.finished);
-        let dry = app
-            .operation
-            .as_ref()
-            .is_some_and(|operation| operation.dry_run);
-        // times have whole seconds: an equal one may be of the comparison before
-        let compared = app.reconciled > finished
-            || (app.reconciled == finished && app.sync == SyncStatus::Synced);
-        if dry || compared || Instant::now() >= end {
+        let app = application(&object, via);
+        let is_dry_run = app.operation.as_ref().is_some_and(|op| op.dry_run);
+        if is_dry_run || was_compared(&app, action) || Instant::now() >= deadline {
             return app;
         }
-        tokio::time::sleep(LOOK).await;
-        if let Response::Ok(again) = reader.look_again().await {
-            found = again;
+        tokio::time::sleep(POLL_INTERVAL).await;
+        if let Response::Ok(current) = reader.read_app().await {
+            object = current;
         }
     }
+}
+
+/// Whether the sync status was computed after the last operation.
+///
+/// Timestamps have whole seconds, so an equal one may belong to the previous comparison. It counts
+/// only if the status is the one that the action leads to.
+fn was_compared(app: &App, action: Action) -> bool {
+    let finished = app.operation.as_ref().and_then(|op| op.finished);
+    let expected = if matches!(action, Action::Rollback(_)) {
+        SyncStatus::OutOfSync
+    } else {
+        SyncStatus::Synced
+    };
+    app.reconciled > finished || (app.reconciled == finished && app.sync == expected)
 }
 
 fn progress(app: &App) -> String {
@@ -165,45 +170,41 @@ fn progress(app: &App) -> String {
     }
 }
 
-/// What an operation came to: good words, or why it failed.
+/// Describes the result of the last operation: `Ok` if it succeeded, `Err` if not.
 fn verdict(app: &App) -> Result<String, String> {
     let Some(operation) = &app.operation else {
         return Err("Argo CD has no record of the operation".into());
     };
-    let words = if operation.message.is_empty() {
+    let message = if operation.message.is_empty() {
         operation.phase.as_str()
     } else {
         &operation.message
     };
     if operation.phase == Phase::Succeeded {
-        return Ok(format!("{words}{}", counted(operation)));
+        return Ok(format!("{message}{}", resource_counts(operation)));
     }
-    let failed: Vec<String> = operation
+    let failures = operation
         .results
         .iter()
         .filter(|result| {
             &*result.status == "SyncFailed" || matches!(&*result.hook_phase, "Failed" | "Error")
         })
         .take(4)
-        .map(|result| format!("{} {}: {}", result.kind, result.name, result.message))
-        .collect();
-    let mut text = format!("{}: {words}", operation.phase.as_str());
-    // the message often has the first of them already
-    for item in failed.iter().filter(|text| !words.contains(text.as_str())) {
+        .map(|result| format!("{} {}: {}", result.kind, result.name, result.message));
+    let mut text = format!("{}: {message}", operation.phase.as_str());
+    // The message often includes the first failure already.
+    for failure in failures.filter(|failure| !message.contains(failure.as_str())) {
         text.push_str("; ");
-        text.push_str(item);
+        text.push_str(&failure);
     }
     Err(text)
 }
 
-/// How many resources ended how.
-fn counted(operation: &Operation) -> String {
+/// Counts the resources by result, as in `, 1 applied, 2 pruned`.
+fn resource_counts(operation: &Operation) -> String {
     let count = |status: &str| {
-        operation
-            .results
-            .iter()
-            .filter(|result| &*result.status == status)
-            .count()
+        let results = operation.results.iter();
+        results.filter(|result| &*result.status == status).count()
     };
     let parts: Vec<String> = [
         ("Synced", "applied"),
@@ -211,29 +212,28 @@ fn counted(operation: &Operation) -> String {
         ("PruneSkipped", "not pruned"),
     ]
     .into_iter()
-    .map(|(status, word)| (count(status), word))
+    .map(|(status, label)| (count(status), label))
     .filter(|(count, _)| *count > 0)
-    .map(|(count, word)| format!("{count} {word}"))
+    .map(|(count, label)| format!(", {count} {label}"))
     .collect();
-    if parts.is_empty() {
-        String::new()
-    } else {
-        format!(", {}", parts.join(", "))
-    }
+    parts.concat()
 }
 
-/// Why nothing came of a switch that was taken: a server that does not know it drops it without a word.
-pub(in crate::redbutton::exec) fn dropped(action: Action, answer: &Value) -> Option<&'static str> {
+/// Explains why an accepted change of auto-sync had no effect: older servers silently drop the field.
+pub(in crate::redbutton::exec) fn dropped(
+    action: Action,
+    response: &Value,
+) -> Option<&'static str> {
     let Action::AutoSync(on) = action else {
         return None;
     };
-    let is_on = application(answer, AppVia::Api).auto_sync.is_some();
+    let is_on = application(response, AppVia::Api).auto_sync.is_some();
     (is_on != on).then_some(
-        "this Argo CD does not know `automated.enabled`: nothing changed; `argocd app set NAME --sync-policy none` forgets prune and self-heal",
+        "this Argo CD does not support `automated.enabled`, so nothing changed; `argocd app set NAME --sync-policy none` works but discards the prune and self-heal settings",
     )
 }
 
-/// What was done to an application, where that is over at once; `now` is how it is, after its name.
+/// Describes the result of an action that takes effect at once. `now` describes the Application.
 pub(in crate::redbutton) fn done(action: Action, target: &Target, now: String) -> String {
     let name = target.object.short();
     match action {
@@ -242,33 +242,51 @@ pub(in crate::redbutton) fn done(action: Action, target: &Target, now: String) -
     }
 }
 
-/// How an application is now, to be read after its name.
+/// Describes the Application's state, as a fragment that follows its name.
 pub(in crate::redbutton) fn state(app: &App) -> String {
-    let mut words = format!(
+    let mut text = format!(
         "is {} and {}",
         app.sync.as_str(),
         app.true_health().as_str()
     );
     if !app.revision.is_empty() {
         let short = short_revision(&app.revision);
-        words.push_str(&format!(" at {short}"));
+        text.push_str(&format!(" at {short}"));
     }
     if app.operation_filed {
-        words.push_str(", an operation is in progress");
+        text.push_str(", an operation is in progress");
     }
-    words
+    text
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+
+    #[test]
+    fn a_status_from_the_second_in_which_a_rollback_ended_may_be_stale() {
+        let compared = |status: &str, second: u8, action| {
+            let object = json!({"status": {
+                "sync": {"status": status},
+                "reconciledAt": format!("2026-01-01T00:00:0{second}Z"),
+                "operationState": {"phase": "Succeeded", "finishedAt": "2026-01-01T00:00:01Z"},
+            }});
+            was_compared(&application(&object, AppVia::Api), action)
+        };
+        assert!(!compared("Synced", 1, Action::Rollback(6)));
+        assert!(!compared("OutOfSync", 0, Action::Rollback(6)));
+        assert!(compared("OutOfSync", 1, Action::Rollback(6)));
+        assert!(compared("Synced", 2, Action::Rollback(6)));
+    }
 
     fn recorded(text: &str) -> App {
         application(&serde_json::from_str(text).unwrap(), AppVia::Api)
     }
 
     #[test]
-    fn what_a_real_server_wrote_is_read_as_it_was_meant() {
+    fn operations_recorded_from_a_real_server_are_described() {
         let pruned = recorded(include_str!(
             "../../../../tests/recordings/argocd/after-prune.json"
         ));

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::{
     manifests::Rendered,
-    operation::Looks,
+    operation::AppReader,
     revisions::{Revisions, sources},
 };
 use crate::{
@@ -34,7 +34,7 @@ const MAX_CONCURRENT: usize = 8;
 const MAX_LISTED: usize = 8;
 
 /// Access to one application, through the API or through Kubernetes.
-pub(in crate::redbutton::exec) trait AppClient: Looks {
+pub(in crate::redbutton::exec) trait AppClient: AppReader {
     const VIA: AppVia;
 
     /// Makes Argo CD compare the application with the newest commit, and returns the refreshed
@@ -177,7 +177,7 @@ async fn check<C: AppClient>(
 ) -> Result<Verified, Objection> {
     let (target, shown) = (&plan.targets[nth], &plan.apps.shown[nth]);
     let preview = preview(plan, nth);
-    let mut object = client.look_again().await.into_result()?;
+    let mut object = client.read_app().await.into_result()?;
     target.check_identity(&object)?;
     let is_pinned = match plan.verb {
         Action::Sync(_) => can_pin(plan, preview, &object, C::VIA, stage),

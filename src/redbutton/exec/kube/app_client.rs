@@ -14,7 +14,7 @@ use crate::{
     redbutton::{
         DryRun, ImpactLine, KubeWriter, Plan, Stop,
         exec::{
-            argocd::{operation::Looks, revisions::Revisions, verify::AppClient},
+            argocd::{operation::AppReader, revisions::Revisions, verify::AppClient},
             response::Response,
         },
     },
@@ -28,12 +28,12 @@ pub(super) struct KubeApp<'a> {
     pub object: &'a ObjectRef,
 }
 
-impl Looks for KubeApp<'_> {
-    async fn look_again(&self) -> Response {
+impl AppReader for KubeApp<'_> {
+    async fn read_app(&self) -> Response {
         self.writer.read(self.object).await
     }
 
-    async fn left(&self, app: &Value) -> Vec<String> {
+    async fn remaining(&self, app: &Value) -> Vec<String> {
         remaining_resources(self.writer, app).await
     }
 
@@ -64,7 +64,7 @@ impl AppClient for KubeApp<'_> {
                 return Response::Unknown(format!("Argo CD did not refresh it within {seconds} s"));
             }
             tokio::time::sleep(POLL).await;
-            response = self.look_again().await;
+            response = self.read_app().await;
         }
         response
     }

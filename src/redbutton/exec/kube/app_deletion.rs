@@ -11,7 +11,7 @@ use crate::{
     redbutton::{
         Action, KubeWriter, Target,
         exec::{
-            argocd::operation::{Looks, watch_operation},
+            argocd::operation::{AppReader, watch_operation},
             response::Response,
         },
         model::outcome::{ProgressFn, WaitResult},
@@ -28,13 +28,13 @@ const MAX_LISTED: usize = 4;
 
 /// Follows the deletion or the sync that was waiting for the approval.
 pub(in crate::redbutton) async fn wait_after_approval(
-    reader: &impl Looks,
+    reader: &impl AppReader,
     via: AppVia,
     target: &Target,
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
     let name = &target.title;
-    match reader.look_again().await {
+    match reader.read_app().await {
         Response::Ok(found) if found["metadata"]["deletionTimestamp"].is_string() => {
             wait_for_deletion(reader, target, on_progress).await
         }
@@ -54,14 +54,14 @@ pub(in crate::redbutton) async fn wait_after_approval(
 /// Waits until an application is deleted. Argo CD deletes it only after the resources that it
 /// manages.
 async fn wait_for_deletion(
-    reader: &impl Looks,
+    reader: &impl AppReader,
     target: &Target,
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
     let name = &target.title;
     let started = Instant::now();
     loop {
-        let remaining = match reader.look_again().await {
+        let remaining = match reader.read_app().await {
             Response::Rejected(404, _) => {
                 return WaitResult::Reached(format!(
                     "{name} was deleted, with all the resources that it managed"
@@ -72,7 +72,7 @@ async fn wait_for_deletion(
                     "{name} was deleted; a new object has the same name"
                 ));
             }
-            Response::Ok(found) => describe_remaining(&reader.left(&found).await),
+            Response::Ok(found) => describe_remaining(&reader.remaining(&found).await),
             Response::Rejected(_, err) | Response::Unknown(err) => {
                 format!("it cannot be read: {err}")
             }
