@@ -223,7 +223,8 @@ mod tests {
     };
 
     fn lab() -> (Dump, Runbooks, Profile) {
-        let read = dump::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dump")).unwrap();
+        let read =
+            dump::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/dump")).unwrap();
         (
             read,
             Runbooks::new(bundled_runbooks().unwrap()),

@@ -317,7 +317,7 @@ mod tests {
     #[test]
     fn tree_lists_parents_before_children_with_health() {
         let nodes = tree(&recorded(include_str!(
-            "../../../tests/recordings/argocd/tree-degraded.json"
+            "../../../tests/fixtures/recordings/argocd/tree-degraded.json"
         )));
         let drawn: Vec<(usize, &str)> = nodes
             .iter()
@@ -373,7 +373,7 @@ mod tests {
     #[test]
     fn only_what_differs_is_shown_with_both_sides() {
         let found = differences(&recorded(include_str!(
-            "../../../tests/recordings/argocd/managed-out-of-sync.json"
+            "../../../tests/fixtures/recordings/argocd/managed-out-of-sync.json"
         )));
         let names: Vec<&str> = found
             .iter()

@@ -244,7 +244,7 @@ mod tests {
             .iter()
             .map(|pattern| pattern.text.text().to_owned());
         let prefilter = Prefilter::new(texts.collect());
-        let table = include_str!("../../../../tests/signs/signs.tsv");
+        let table = include_str!("../../../../tests/fixtures/signals/signals.tsv");
         for text in table.lines().filter_map(|line| line.splitn(4, '\t').nth(3)) {
             let passing = prefilter.passing(text);
             for (nth, pattern) in patterns.iter().enumerate() {

@@ -318,7 +318,8 @@ mod tests {
     use crate::lab::kube::kinds::KINDS;
 
     fn recording(name: &str) -> Vec<u8> {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recordings/protobuf");
+        let folder =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/recordings/protobuf");
         std::fs::read(folder.join(name)).unwrap()
     }
 

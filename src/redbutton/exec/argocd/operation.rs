@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn operations_recorded_from_a_real_server_are_described() {
         let pruned = recorded(include_str!(
-            "../../../../tests/recordings/argocd/after-prune.json"
+            "../../../../tests/fixtures/recordings/argocd/after-prune.json"
         ));
         assert_eq!(
             verdict(&pruned).unwrap(),
@@ -296,14 +296,14 @@ mod tests {
         );
         assert_eq!(state(&pruned), "is OutOfSync and Healthy at 1e932dd");
         let ended = recorded(include_str!(
-            "../../../../tests/recordings/argocd/operation-terminated.json"
+            "../../../../tests/fixtures/recordings/argocd/operation-terminated.json"
         ));
         assert_eq!(
             verdict(&ended).unwrap_err(),
             "Failed: Operation terminated; Job long-migrate: Terminated"
         );
         let waits = recorded(include_str!(
-            "../../../../tests/recordings/argocd/prune-waiting.json"
+            "../../../../tests/fixtures/recordings/argocd/prune-waiting.json"
         ));
         assert!(waits.operation_filed);
         assert_eq!(

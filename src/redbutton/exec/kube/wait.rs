@@ -37,7 +37,7 @@ const GRACE_PERIOD_PATHS: [&str; 2] = [
 /// The progress of a change.
 enum Progress {
     Reached,
-    InProgress,
+    Waiting,
     Failed(String),
     /// Blocked, perhaps only temporarily.
     Blocked(String),
@@ -129,7 +129,7 @@ impl KubeWriter {
             let (state, progress, grace) = self.poll(spec).await;
             timeout = timeout.max(grace);
             let timed_out = started.elapsed() >= self.cap_timeout(timeout);
-            let is_pending = matches!(progress, Progress::InProgress | Progress::Blocked(_));
+            let is_pending = matches!(progress, Progress::Waiting | Progress::Blocked(_));
             if is_pending && self.stop.is_requested() {
                 let message = format!(
                     "the request was accepted, and waiting for its completion was stopped; now {state}"
@@ -149,16 +149,16 @@ impl KubeWriter {
                 Progress::Stuck(reason) => return WaitResult::Blocked(reason),
                 Progress::Blocked(reason) if timed_out => return WaitResult::Blocked(reason),
                 // a triggered Job only has to start
-                Progress::InProgress if timed_out && spec.wanted == Condition::JobFinished => {
+                Progress::Waiting if timed_out && spec.wanted == Condition::JobFinished => {
                     return WaitResult::Reached(state);
                 }
-                Progress::InProgress if timed_out => {
+                Progress::Waiting if timed_out => {
                     return WaitResult::Unknown(format!(
                         "the request was accepted but has not completed after {} s: {state}",
                         started.elapsed().as_secs()
                     ));
                 }
-                Progress::InProgress | Progress::Blocked(_) => {}
+                Progress::Waiting | Progress::Blocked(_) => {}
             }
             if state != last_reported {
                 on_progress(state.clone());
@@ -203,7 +203,7 @@ impl KubeWriter {
             Response::Rejected(_, err) | Response::Unknown(err) => {
                 let progress = match spec.wanted {
                     Condition::Accepted => Progress::Reached,
-                    _ => Progress::InProgress,
+                    _ => Progress::Waiting,
                 };
                 let state = format!("{name} could not be read: {err}");
                 (state, progress, Duration::ZERO)
@@ -224,7 +224,7 @@ impl KubeWriter {
                 let finalizers = status::finalizers(found);
                 return match blockers::blocker(self, &spec.target, found).await {
                     Some(blocker) => Progress::Stuck(blocked_deletion(&spec.target, &blocker)),
-                    None if finalizers.is_empty() => Progress::InProgress,
+                    None if finalizers.is_empty() => Progress::Waiting,
                     None => {
                         Progress::Blocked(blocked_deletion(&spec.target, &finalizers.join(", ")))
                     }
@@ -264,7 +264,7 @@ impl KubeWriter {
         if reached {
             Progress::Reached
         } else {
-            Progress::InProgress
+            Progress::Waiting
         }
     }
 

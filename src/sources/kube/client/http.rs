@@ -360,7 +360,7 @@ mod tests {
             ("status-401.pb", "Unauthorized"),
         ] {
             let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
-                .join("tests/recordings/protobuf")
+                .join("tests/fixtures/recordings/protobuf")
                 .join(file);
             let message = message_of(BodyEncoding::Protobuf, &std::fs::read(path).unwrap().into());
             assert!(message.contains(expected), "{file}: {message}");

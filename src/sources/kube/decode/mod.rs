@@ -217,7 +217,8 @@ mod tests {
     use super::*;
 
     fn recording(name: &str) -> Bytes {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recordings/protobuf");
+        let folder =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/recordings/protobuf");
         std::fs::read(folder.join(name)).unwrap().into()
     }
 

@@ -169,7 +169,7 @@ mod tests {
     fn recording(name: &str) -> Vec<u8> {
         std::fs::read(
             std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
-                .join("tests/recordings/protobuf")
+                .join("tests/fixtures/recordings/protobuf")
                 .join(name),
         )
         .unwrap()

@@ -284,7 +284,7 @@ mod tests {
 
     fn recording() -> String {
         let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("tests/recordings/list-pods-table.http");
+            .join("tests/fixtures/recordings/list-pods-table.http");
         let text = std::fs::read_to_string(path).unwrap();
         text[text.find("{\"kind\":\"Table\"").unwrap()..]
             .trim_end()

@@ -1,0 +1,112 @@
+//! Tests which log lines are quoted, and when a matching line counts as a cause.
+
+use serde_json::{Value, json};
+
+use crate::diagnosis::faults::cluster::Cluster;
+
+fn crash(log: &str) -> Cluster {
+    Cluster::healthy().crashing("web").log("web", log)
+}
+
+fn with_volume(cluster: Cluster, source: Value) -> Cluster {
+    let claim = json!({"spec": {"volumeName": "pv1"}, "status": {"phase": "Bound"}});
+    cluster
+        .add("v1", "PersistentVolume", "pv1", json!({"spec": source, "status": {"phase": "Bound"}}))
+        .add("v1", "PersistentVolumeClaim", "data", claim)
+        .patch("Pod", "web-1-a", json!({"spec": {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}}))
+}
+
+#[test]
+fn without_a_rule_the_root_cause_is_quoted_but_no_info_line_or_stack_frame() {
+    let log = "INFO permission denied errors are retried\nERROR run failed\na.StartException: wrapped\n\tat a.NoSpaceLeftOnDevice.check(A.java:1)\nCaused by: a.LicenceException: expired\n\tat a.B.c(B.java:2)\n";
+    let cause = crash(log).assert_one_incident("app-error-unknown", "Deployment/web");
+    assert_eq!(
+        cause.evidence[0].quote,
+        "Caused by: a.LicenceException: expired"
+    );
+    assert!(
+        cause.title.starts_with("shop: ") && cause.title.ends_with("a.LicenceException: expired"),
+        "{}",
+        cause.title
+    );
+    assert!(
+        cause
+            .evidence
+            .iter()
+            .all(|evidence| !evidence.quote.contains("INFO") && !evidence.quote.contains("\tat "))
+    );
+}
+
+#[test]
+fn an_empty_previous_log_does_not_hide_the_current_one() {
+    let cluster = crash("FATAL the licence has lapsed\n").log_file("web-1-a/app.previous.log", "");
+    let cause = cluster.assert_one_incident("app-error-unknown", "Deployment/web");
+    assert_eq!(cause.evidence[0].quote, "FATAL the licence has lapsed");
+    assert!(
+        cause
+            .fix
+            .verify
+            .iter()
+            .all(|line| !line.contains("--previous"))
+    );
+}
+
+#[test]
+fn a_missing_log_is_requested_and_not_reported_as_empty() {
+    let cluster = Cluster::healthy().crashing("web");
+    assert!(
+        cluster
+            .assert_one_incident("app-error-unknown", "Deployment/web")
+            .title
+            .ends_with("its log is not in the dump")
+    );
+    assert_eq!(cluster.scan().wanted().len(), 1);
+}
+
+#[test]
+fn a_match_that_the_objects_do_not_confirm_stays_likely() {
+    let cause = crash("FATAL password authentication failed for user \"web\"\n")
+        .assert_one_incident("db-auth-failed", "Deployment/web");
+    assert!(
+        (0.6..0.9).contains(&cause.confidence),
+        "{}",
+        cause.confidence
+    );
+}
+
+#[test]
+fn a_cause_specific_to_network_shares_is_dropped_on_a_block_volume() {
+    let locked = || crash("sqlite3.OperationalError: database is locked\n");
+    let first = |cluster: Cluster| cluster.diagnose("Pod", "web-1-a").causes.remove(0);
+    let on_share = first(with_volume(
+        locked(),
+        json!({"nfs": {"server": "nas", "path": "/d"}}),
+    ));
+    assert!(on_share.confidence >= 0.9, "{on_share:?}");
+    let on_disk = first(with_volume(
+        locked(),
+        json!({"csi": {"driver": "disk.example", "fsType": "ext4"}}),
+    ));
+    assert!(
+        on_disk.runbook != on_share.runbook && on_disk.confidence < 0.9,
+        "{on_disk:?}"
+    );
+}
+
+#[test]
+fn a_database_error_in_a_client_log_is_attributed_to_the_database() {
+    let cluster = crash("FATAL: sorry, too many clients already\n")
+        .container("api", json!({"image": "postgres:17"}));
+    cluster.assert_one_incident("db-connections-exhausted", "Deployment/api");
+}
+
+#[test]
+fn a_ready_pod_is_an_incident_only_while_its_errors_continue() {
+    let errors = "ERROR checkout is broken\n".repeat(12);
+    Cluster::healthy()
+        .log("web", &errors)
+        .assert_one_incident("recurring-error", "Deployment/web");
+    Cluster::healthy()
+        .log("web", &(errors + &"INFO served\n".repeat(30)))
+        .assert_no_incidents();
+}

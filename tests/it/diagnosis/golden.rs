@@ -1,0 +1,289 @@
+//! Synthetic failure cases, one per line in `golden/cases.jsonl`. Each has objects and logs, and
+//! states either the cause that must rank first and the phrases that must be quoted for it, or that
+//! nothing is broken.
+
+use crate::support::{runbooks, skip};
+use redbutton::{
+    config::profile,
+    domain::{ObjectRef, Subject, Time},
+    insight::diagnosis::{Cause, Diagnosis, DiagnosisInput, Runbooks, diagnose},
+    sources::dump,
+};
+use serde_json::Value;
+
+const NOW: &str = "2026-03-01T12:00:00Z";
+
+/// The parts of a case that the user is permitted to see.
+#[derive(Clone, Copy, PartialEq)]
+enum Visibility {
+    All,
+    NoLogs,
+    NoEvents,
+    NoNodes,
+}
+
+fn cases() -> impl Iterator<Item = Value> {
+    let lines = include_str!("../../fixtures/golden/cases.jsonl").lines();
+    lines.map(|line| serde_json::from_str(line).unwrap())
+}
+
+fn visible_objects(case: &Value, visibility: Visibility) -> Vec<&Value> {
+    let hidden = match visibility {
+        Visibility::NoEvents => "Event",
+        Visibility::NoNodes => "Node",
+        Visibility::All | Visibility::NoLogs => "",
+    };
+    let objects = case["objects"].as_array().unwrap();
+    objects
+        .iter()
+        .filter(|object| object["kind"] != hidden)
+        .collect()
+}
+
+fn handle(case: &Value, runbooks: &Runbooks, visibility: Visibility) -> Option<Diagnosis> {
+    let folder = tempfile::tempdir().unwrap();
+    let items = visible_objects(case, visibility);
+    if items.is_empty() {
+        return None;
+    }
+    let list = serde_json::json!({"apiVersion": "v1", "kind": "List", "items": items});
+    std::fs::write(folder.path().join("objects.json"), list.to_string()).unwrap();
+    let logs = case["logs"].as_object().unwrap();
+    for (log_name, text) in logs.iter().filter(|_| visibility != Visibility::NoLogs) {
+        let file = folder.path().join("logs").join(format!("{log_name}.log"));
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, text.as_str().unwrap()).unwrap();
+    }
+    let read = dump::read(folder.path()).unwrap();
+    assert!(read.skipped.is_empty());
+    diagnose_dump(&read, case, runbooks)
+}
+
+fn diagnose_dump(read: &dump::Dump, case: &Value, runbooks: &Runbooks) -> Option<Diagnosis> {
+    let subject: Subject = case["subject"].as_str().unwrap().parse().unwrap();
+    let object = ObjectRef::new(
+        &subject.kind,
+        subject.namespace.as_deref().unwrap_or_default(),
+        &subject.name,
+    );
+    let profile = profile("neutral").unwrap();
+    let now: Time = case["now"].as_str().unwrap_or(NOW).parse().unwrap();
+    diagnose(
+        &DiagnosisInput {
+            inventory: &read.inventory,
+            logs: &read.logs,
+            runbooks: runbooks,
+            profile: &profile,
+            now,
+        },
+        &object,
+    )
+}
+
+/// The number of diagnoses, and of correct ones, in each confidence band.
+#[derive(Default)]
+struct Calibration([(usize, usize); 5]);
+
+impl Calibration {
+    fn count(&mut self, confidence: f64, is_correct: bool) {
+        let bounds = [0.5, 0.7, 0.85, 0.95];
+        let group = bounds.iter().filter(|bound| confidence >= **bound).count();
+        self.0[group].0 += 1;
+        self.0[group].1 += usize::from(is_correct);
+    }
+
+    fn print(&self) {
+        let names = ["below 0.5", "0.5", "0.7", "0.85", "0.95 and up"];
+        for (name, (total, correct)) in names.iter().zip(self.0) {
+            println!("  confidence {name:12} {correct:4} of {total:4} right");
+        }
+    }
+}
+
+/// Returns the first line that still has a placeholder in angle brackets instead of a name.
+fn unfilled_placeholder(cause: &Cause) -> Option<String> {
+    let placeholder = regex::Regex::new("<[a-z_ ]+>").unwrap();
+    std::iter::once(&cause.title)
+        .chain(&cause.fix.steps)
+        .chain(&cause.fix.verify)
+        .find(|line| placeholder.is_match(line))
+        .cloned()
+}
+
+/// Returns whether a cause has evidence that contains every expected phrase.
+fn quotes_all(cause: &Cause, phrases: &Value) -> bool {
+    let is_quoted = |phrase: &str| {
+        cause
+            .evidence
+            .iter()
+            .any(|evidence| evidence.quote.contains(phrase))
+    };
+    let mut phrases = phrases.as_array().into_iter().flatten();
+    !cause.evidence.is_empty() && phrases.all(|phrase| is_quoted(phrase.as_str().unwrap()))
+}
+
+#[test]
+fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
+    let runbooks = runbooks::runbooks();
+    let (mut total, mut top, mut top_three, mut false_alarms) = (0, 0, 0, 0);
+    let (mut calibration, mut failures) = (Calibration::default(), Vec::new());
+    for case in cases() {
+        let name = case["name"].as_str().unwrap();
+        let Some(found) = handle(&case, &runbooks, Visibility::All) else {
+            failures.push(format!("{name}: no diagnosis"));
+            continue;
+        };
+        total += 1;
+        let expected = case["cause"].as_str();
+        let first = found.first();
+        let is_correct = first.map(|cause| &*cause.id) == expected;
+        let fault_matches = found.fault == case["fault"].as_bool().unwrap();
+        let quoted = first.is_none_or(|cause| quotes_all(cause, &case["quotes"]));
+        top += usize::from(is_correct);
+        let first_three = || found.causes.iter().take(3);
+        top_three +=
+            usize::from(is_correct || first_three().any(|cause| Some(&*cause.id) == expected));
+        false_alarms += usize::from(found.fault && !fault_matches);
+        if let Some(cause) = first {
+            calibration.count(cause.confidence, is_correct);
+            if let Some(line) = unfilled_placeholder(cause) {
+                failures.push(format!("{name}: unfilled placeholder in: {line}"));
+            }
+        }
+        if !is_correct || !fault_matches || !quoted {
+            let ids: Vec<String> = found
+                .causes
+                .iter()
+                .map(|cause| format!("{} {:.2}", cause.id, cause.confidence))
+                .collect();
+            failures.push(format!(
+                "{name}: fault {}, {ids:?}, expected {}",
+                found.fault, case["cause"]
+            ));
+        }
+    }
+    println!(
+        "{total} golden cases: first {top}, among three {top_three}, false alarms {false_alarms}"
+    );
+    calibration.print();
+    assert!(
+        failures.is_empty(),
+        "{} wrong:\n{}",
+        failures.len(),
+        failures.join("\n")
+    );
+}
+
+/// Runs the cases in `../shared/cases`, if that folder exists. Each case is a dump with its
+/// expected result in `case.json`.
+#[test]
+fn the_expected_cause_ranks_first_in_nine_of_ten_shared_cases() {
+    let Ok(folders) = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/cases"))
+    else {
+        skip::skip("there is no ../shared/cases");
+        return;
+    };
+    let runbooks = runbooks::runbooks();
+    let (mut total, mut top, mut top_three, mut false_alarms) = (0, 0, 0, 0);
+    let mut calibration = Calibration::default();
+    for folder in folders
+        .map(|entry| entry.unwrap().path())
+        .filter(|path| path.is_dir())
+    {
+        let case: Value =
+            serde_json::from_slice(&std::fs::read(folder.join("case.json")).unwrap()).unwrap();
+        let found = diagnose_dump(&dump::read(&folder).unwrap(), &case, &runbooks).unwrap();
+        let first = found.first().unwrap();
+        assert!(!first.evidence.is_empty(), "{}: no evidence", case["id"]);
+        let is_right = |cause: &Cause| case["cause"] == *cause.id;
+        total += 1;
+        top += usize::from(is_right(first));
+        top_three += usize::from(found.causes.iter().take(3).any(is_right));
+        false_alarms += usize::from(found.fault && case["cause"] == "wait-for-first-consumer");
+        calibration.count(first.confidence, is_right(first));
+    }
+    println!(
+        "{total} shared cases: first {top}, among three {top_three}, false alarms {false_alarms}"
+    );
+    calibration.print();
+    assert!(total > 0 && top * 10 >= total * 9 && false_alarms == 0);
+}
+
+#[test]
+fn every_cause_of_the_vocabulary_has_a_case() {
+    let vocabulary = include_str!("../../fixtures/golden/causes.txt").lines();
+    let cases: Vec<Value> = cases().collect();
+    let lacking: Vec<&str> = vocabulary
+        .filter(|cause| !cases.iter().any(|case| case["cause"] == *cause))
+        .collect();
+    assert!(lacking.is_empty(), "{lacking:?}");
+}
+
+/// A user who cannot see some of the data gets a less complete diagnosis, but never a wrong one
+/// with high confidence.
+#[test]
+fn missing_data_never_gives_a_wrong_cause_with_high_confidence() {
+    let runbooks = runbooks::runbooks();
+    let mut failures = Vec::new();
+    for (visibility, label) in [
+        (Visibility::NoLogs, "without logs"),
+        (Visibility::NoEvents, "without events"),
+        (Visibility::NoNodes, "without nodes"),
+    ] {
+        let (mut calibration, mut diagnosed) = (Calibration::default(), 0);
+        for case in cases() {
+            let Some(found) = handle(&case, &runbooks, visibility) else {
+                continue;
+            };
+            let Some(first) = found.first().filter(|_| found.fault) else {
+                continue;
+            };
+            diagnosed += 1;
+            // In some cases, the visible data shows only the more immediate cause.
+            let named = [&case["cause"], &case["nearer"]];
+            let is_correct = named.iter().any(|cause| cause.as_str() == Some(&*first.id));
+            calibration.count(first.confidence, is_correct);
+            if !is_correct && first.confidence > 0.8 {
+                failures.push(format!(
+                    "{} {label}: {} with {:.2}",
+                    case["name"], first.id, first.confidence
+                ));
+            }
+        }
+        println!("{label}:");
+        calibration.print();
+        assert!(diagnosed > 50, "{label}: only {diagnosed} diagnoses");
+    }
+    assert!(
+        failures.is_empty(),
+        "{} wrong:\n{}",
+        failures.len(),
+        failures.join("\n")
+    );
+}
+
+/// If a container crashed because a Service was down, the diagnosis changes once that Service has
+/// recovered.
+#[test]
+fn a_recovered_service_is_no_longer_blamed() {
+    let runbooks = runbooks::runbooks();
+    let case = cases().find(|case| case["name"] == "dependency").unwrap();
+    // The container exited at 11:55.
+    for (since, has_recovered) in [("11:56", true), ("11:00", false)] {
+        let mut case = case.clone();
+        let ready = format!("2026-03-01T{since}:00Z");
+        case["objects"].as_array_mut().unwrap().push(serde_json::json!({
+            "apiVersion": "v1", "kind": "Pod",
+            "metadata": {"name": "redis-0", "namespace": "app", "uid": "r", "labels": {"app": "redis"}},
+            "spec": {"nodeName": "n1", "containers": [{"name": "redis", "image": "redis:8"}]},
+            "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": ready}]},
+        }));
+        let found = handle(&case, &runbooks, Visibility::All).unwrap();
+        let title = &found.first().unwrap().title;
+        assert_eq!(
+            title.contains("redis has recovered"),
+            has_recovered,
+            "{title}"
+        );
+    }
+}

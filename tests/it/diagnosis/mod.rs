@@ -1,0 +1,7 @@
+//! Diagnosis rules and runbooks.
+
+mod faults;
+mod golden;
+mod incidents;
+mod real_controllers;
+mod signals;

@@ -1,0 +1,5 @@
+//! Capacity, policy and timeline analyses.
+
+mod capacity;
+mod policy;
+mod timeline;

@@ -1,0 +1,5 @@
+//! The simulated lab, compared with recordings of real servers.
+
+mod argocd;
+mod argocd_transcripts;
+mod kube;

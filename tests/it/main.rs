@@ -1,0 +1,14 @@
+//! The integration tests, in one binary because each binary takes long to link.
+//!
+//! Select a suite by its module: `cargo test --test it tui::`.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a test fails by panicking
+
+mod actions;
+mod diagnosis;
+mod insight;
+mod lab;
+mod real;
+mod sources;
+mod support;
+mod terminal;
+mod tui;

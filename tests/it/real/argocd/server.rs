@@ -1,0 +1,236 @@
+//! A real Argo CD (Redis, repo server, API server and controller) on a real control plane.
+
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use base64::{Engine, engine::general_purpose::STANDARD};
+use redbutton::sources::argocd::{self, ArgoSettings, Credentials, Session};
+use secrecy::ExposeSecret;
+use serde_json::{Value, json};
+
+use crate::real::cluster::{Cluster, Server, assets, free_port, unavailable, until};
+
+pub const NAMESPACE: &str = "argocd";
+pub const APPS: &str = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications";
+const CORE: &str = "/api/v1/namespaces/argocd";
+const PROGRAMS: [&str; 4] = [
+    "kube-controller-manager",
+    "argocd",
+    "redis-server",
+    "kustomize",
+];
+
+pub struct ArgoCd {
+    // Declared before `cluster`, which owns their directory, so that they are dropped first.
+    servers: Vec<Server>,
+    pub cluster: Cluster,
+    pub assets: PathBuf,
+    pub port: u16,
+}
+
+/// Whether `lo` is the only network interface. The controller's metrics port listens on all of them.
+fn is_loopback_only() -> bool {
+    let table = std::fs::read_to_string("/proc/net/dev").unwrap_or_default();
+    let names = table.lines().filter_map(|line| line.split_once(':'));
+    names.map(|(name, _)| name.trim()).eq(["lo"])
+}
+
+impl ArgoCd {
+    /// Starts everything, or reports the test as skipped.
+    pub async fn start() -> Option<Self> {
+        let assets = assets(&PROGRAMS)?;
+        if !is_loopback_only() {
+            unavailable("Argo CD is started only in a network namespace: use .ci/loopback");
+            return None;
+        }
+        let cluster = Cluster::start(&assets).await;
+        let cluster = cluster.with_controller_manager().await;
+        install(&cluster).await;
+        let port = free_port();
+        let mut argo = Self {
+            servers: spawn(&assets, cluster.folder.path(), port),
+            cluster,
+            assets,
+            port,
+        };
+        argo.wait_until_ready().await;
+        Some(argo)
+    }
+
+    async fn wait_until_ready(&mut self) {
+        let mut servers = std::mem::take(&mut self.servers);
+        until("Argo CD", async || {
+            servers.iter_mut().for_each(Server::assert_running);
+            let certificate = self.secret("argocd-secret", "tls.crt").await?;
+            std::fs::write(self.ca_file(), certificate).unwrap();
+            let password = self.secret("argocd-initial-admin-secret", "password");
+            let credentials = Credentials::Password {
+                username: "admin".into(),
+                password: password.await?.into(),
+            };
+            let token = argocd::token(&self.settings_with(credentials)).await?;
+            std::fs::write(self.token_file(), token.expose_secret()).unwrap();
+            Ok(())
+        })
+        .await;
+        self.servers = servers;
+    }
+
+    async fn secret(&self, name: &str, key: &str) -> Result<String, String> {
+        let secret = self.get(&format!("{CORE}/secrets/{name}")).await;
+        let value = secret
+            .as_ref()
+            .and_then(|found| found["data"][key].as_str());
+        let value = value.ok_or_else(|| format!("no {key} in {name}"))?;
+        Ok(String::from_utf8(STANDARD.decode(value).unwrap()).unwrap())
+    }
+
+    pub fn ca_file(&self) -> PathBuf {
+        self.cluster.folder.path().join("argocd.crt")
+    }
+
+    pub fn token_file(&self) -> PathBuf {
+        self.cluster.folder.path().join("argocd.token")
+    }
+
+    /// Returns the administrator's settings.
+    pub fn settings(&self) -> ArgoSettings {
+        let token = std::fs::read_to_string(self.token_file()).unwrap();
+        self.settings_with(Credentials::Token(token.into()))
+    }
+
+    /// Returns settings for the account `dev`, which may sync but not override.
+    pub async fn user_without_override(&self) -> ArgoSettings {
+        // A local account needs a bcrypt password hash, so reuse the administrator's.
+        let hash = self
+            .secret("argocd-secret", "admin.password")
+            .await
+            .unwrap();
+        let patch = json!({"stringData": {"accounts.dev.password": hash}});
+        self.patch(&format!("{CORE}/secrets/argocd-secret"), patch)
+            .await;
+        let password = self.secret("argocd-initial-admin-secret", "password").await;
+        let settings = self.settings_with(Credentials::Password {
+            username: "dev".into(),
+            password: password.unwrap().into(),
+        });
+        until("the login", async || argocd::token(&settings).await).await;
+        settings
+    }
+
+    fn settings_with(&self, credentials: Credentials) -> ArgoSettings {
+        ArgoSettings {
+            name: "real".into(),
+            // The certificate lists no IP address.
+            url: format!("https://localhost:{}", self.port),
+            credentials,
+            session: Session::default(),
+            ca_file: Some(self.ca_file()),
+            fingerprint: None,
+            relist: ArgoSettings::RELIST,
+        }
+    }
+
+    /// Returns an object from the cluster, or `None` if it does not exist.
+    pub async fn get(&self, path: &str) -> Option<Value> {
+        let json = "application/json";
+        match self.cluster.request("GET", path, json, &Value::Null).await {
+            Ok(object) => Some(object),
+            Err(err) if err.contains("not found") => None,
+            Err(err) => panic!("{path}: {err}"),
+        }
+    }
+
+    pub async fn patch(&self, path: &str, patch: Value) {
+        let merge = "application/merge-patch+json";
+        let patched = self.cluster.request("PATCH", path, merge, &patch).await;
+        patched.unwrap_or_else(|err| panic!("{path}: {err}"));
+    }
+}
+
+/// Creates what Argo CD needs in the cluster.
+async fn install(cluster: &Cluster) {
+    for kind in ["Application", "AppProject", "ApplicationSet"] {
+        cluster.define("argoproj.io", "v1alpha1", kind).await;
+    }
+    let namespace = json!({"metadata": {"name": NAMESPACE}});
+    cluster.create("/api/v1/namespaces", namespace).await;
+    let labels = json!({"app.kubernetes.io/part-of": "argocd"});
+    let settings = json!({
+        "accounts.dev": "login",
+        "application.sync.requireOverridePrivilegeForRevisionSync": "true",
+    });
+    let policy = "p, dev, applications, get, */*, allow\np, dev, applications, sync, */*, allow";
+    for (plural, name, data) in [
+        ("configmaps", "argocd-cm", settings),
+        (
+            "configmaps",
+            "argocd-rbac-cm",
+            json!({"policy.csv": policy}),
+        ),
+        ("secrets", "argocd-secret", json!({})),
+    ] {
+        let object = json!({"metadata": {"name": name, "labels": labels}, "data": data});
+        cluster.create(&format!("{CORE}/{plural}"), object).await;
+    }
+    let spec = json!({
+        "sourceRepos": ["*"],
+        "destinations": [{"server": "*", "namespace": "*"}],
+        "clusterResourceWhitelist": [{"group": "*", "kind": "*"}],
+    });
+    let project = json!({
+        "apiVersion": "argoproj.io/v1alpha1",
+        "kind": "AppProject",
+        "metadata": {"name": "default"},
+        "spec": spec,
+    });
+    let projects = APPS.replace("/applications", "/appprojects");
+    cluster.create(&projects, project).await;
+}
+
+fn spawn(assets: &Path, folder: &Path, port: u16) -> Vec<Server> {
+    let (redis, repo) = (free_port(), free_port());
+    let path = std::env::var("PATH").unwrap_or_default();
+    let component = |name: &str, arguments: String| {
+        let mut command = Command::new(assets.join("argocd"));
+        command
+            .args(arguments.split(' '))
+            .arg(format!("--redis=127.0.0.1:{redis}"))
+            .arg(format!("--metrics-port={}", free_port()))
+            .env("ARGOCD_BINARY_NAME", name)
+            .env("ARGOCD_FAKE_IN_CLUSTER", "true")
+            // Logins are retried until the account exists.
+            .env("ARGOCD_SESSION_FAILURE_MAX_FAIL_COUNT", "100000")
+            .env("ARGOCD_GPG_ENABLED", "false")
+            .env("KUBECONFIG", folder.join("kubeconfig"))
+            .env("HOME", folder)
+            .env("TMPDIR", folder)
+            .env("PATH", format!("{path}:{}", assets.display()));
+        Server::spawn(&mut command, folder.join(format!("{name}.log")))
+    };
+    let listen = "--address=127.0.0.1 --metrics-address=127.0.0.1";
+    let client = format!("--namespace={NAMESPACE} --repo-server=127.0.0.1:{repo}");
+    // Nothing listens on this address. It replaces defaults that name other hosts.
+    let unused = "127.0.0.1:1";
+    // No periodic comparison during a test: only a refresh makes Argo CD see a commit.
+    let resync = "--app-resync=3600 --app-resync-jitter=0";
+    vec![
+        Server::spawn(
+            Command::new(assets.join("redis-server"))
+                .args(["--bind", "127.0.0.1", "--save", ""])
+                .args(["--port", &redis.to_string()]),
+            folder.join("redis.log"),
+        ),
+        component("argocd-repo-server", format!("{listen} --port={repo}")),
+        component(
+            "argocd-server",
+            format!("{client} {listen} --port={port} --dex-server=http://{unused}"),
+        ),
+        component(
+            "argocd-application-controller",
+            format!("{client} {resync} --commit-server={unused}"),
+        ),
+    ]
+}

@@ -1,0 +1,14 @@
+//! Helpers that several suites share.
+
+pub mod actions;
+pub mod argocd;
+pub mod console;
+pub mod dump;
+pub mod lines;
+pub mod proxmox;
+pub mod pty;
+pub mod render;
+pub mod runbooks;
+pub mod screen;
+pub mod skip;
+pub mod world;

@@ -1,0 +1,92 @@
+//! Tests every action against every obstacle, driven by keys, each in its own lab. The glass
+//! expires and requests time out in real time, so these tests run only on request: `cargo test
+//! --profile gauntlet --test terminal -- --ignored --test-threads 12`.
+
+mod attempt;
+mod faults;
+mod targets;
+
+use targets::Subject;
+
+/// A menu entry and the kind of object that it applies to.
+#[derive(Clone, Copy)]
+pub struct Action {
+    subject: Subject,
+    entry: &'static str,
+}
+
+impl Action {
+    /// Whether this is a refresh, which needs no broken glass and makes no observable change.
+    fn is_refresh(self) -> bool {
+        self.entry.ends_with("refresh")
+    }
+
+    /// Whether the precondition is the UID rather than the version, as for objects that change
+    /// constantly.
+    fn checks_uid_only(self) -> bool {
+        use Subject::{CordonedNode, DeletedApp, Node, SyncingApp};
+        matches!(self.subject, Node | CordonedNode | SyncingApp | DeletedApp)
+            || self.is_refresh()
+            || self.entry == "evict the pod"
+    }
+
+    /// Whether the action cannot be batched: a size or a past deployment is specific to one object.
+    fn is_single_target(self) -> bool {
+        matches!(self.entry, "expand to" | "roll back …")
+    }
+}
+
+macro_rules! gauntlet {
+    ($($name:ident: $subject:ident, $entry:literal;)*) => {$(
+        mod $name {
+            use super::*;
+            const ACTION: Action = Action { subject: Subject::$subject, entry: $entry };
+            gauntlet!(@ changed gone no_rights hung answer_lost dry_run_refused glass resized half_a_batch);
+        }
+    )*};
+    (@ $($obstacle:ident)*) => {$(
+        #[test]
+        #[ignore = "waits for real time-outs"]
+        fn $obstacle() {
+            faults::$obstacle(ACTION);
+        }
+    )*};
+}
+
+gauntlet! {
+    restart: Deployment, "restart the rollout";
+    scale: Deployment, "scale to 0";
+    delete_pod: Pod, "delete the pod";
+    evict: Pod, "evict the pod";
+    delete_claim: Claim, "delete the PVC";
+    expand: Claim, "expand to";
+    delete_volume: Volume, "delete the PV";
+    remove_finalizers: JobWithFinalizer, "remove its finalizers";
+    cordon: Node, "cordon";
+    uncordon: CordonedNode, "uncordon";
+    drain: Node, "drain";
+    delete_job: Job, "delete the job";
+    suspend: CronJob, "suspend";
+    resume: SuspendedCronJob, "resume";
+    trigger: CronJob, "run it once now";
+    app_refresh: App, "refresh";
+    app_hard_refresh: App, "hard refresh";
+    app_sync: App, "sync …";
+    app_rollback: App, "roll back …";
+    app_auto_sync: App, "switch auto-sync on";
+    app_terminate: SyncingApp, "terminate the operation";
+    app_approve: DeletedApp, "approve the pending deletion";
+    vm_start: StoppedVm, "start";
+    vm_stop: Vm, "stop";
+    vm_restart: Vm, "restart the VM";
+    vm_pause: Vm, "pause";
+    vm_unpause: PausedVm, "unpause";
+    vm_migrate: Vm, "migrate";
+    guest_start: StoppedGuest, "start";
+    guest_shutdown: Guest, "shut down";
+    guest_stop: Guest, "stop";
+    guest_reboot: Guest, "restart the VM";
+    guest_snapshot: Guest, "take a snapshot";
+    guest_rollback: Guest, "roll back to";
+    guest_drop_snapshot: Guest, "delete";
+}

@@ -1,0 +1,259 @@
+//! The targets of an action: two objects of one kind, and the changes that another user can make to
+//! them.
+
+use redbutton::lab::PveAccount;
+use serde_json::{Value, json};
+
+use self::Subject::*;
+use crate::terminal::session::Session;
+
+const JOBS: &str = "/apis/batch/v1/namespaces/media/jobs";
+const INSTANCES: &str = "/apis/kubevirt.io/v1/namespaces/vms/virtualmachineinstances";
+const TWINS: [&str; 2] = ["twin-a", "twin-b"];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Subject {
+    Deployment,
+    Pod,
+    Claim,
+    Volume,
+    Job,
+    JobWithFinalizer,
+    CronJob,
+    SuspendedCronJob,
+    Node,
+    CordonedNode,
+    App,
+    SyncingApp,
+    DeletedApp,
+    Vm,
+    StoppedVm,
+    PausedVm,
+    Guest,
+    StoppedGuest,
+}
+
+impl Subject {
+    /// Returns the console view, the API collection path and the names of the two objects.
+    pub const fn location(self) -> (&'static str, &'static str, [&'static str; 2]) {
+        match self {
+            Deployment => (
+                "deploy",
+                "/apis/apps/v1/namespaces/media/deployments",
+                TWINS,
+            ),
+            Pod => ("pods", "/api/v1/namespaces/media/pods", TWINS),
+            Claim => (
+                "pvc",
+                "/api/v1/namespaces/media/persistentvolumeclaims",
+                ["plex-config", "sonarr-config"],
+            ),
+            Volume => ("pv", "/api/v1/persistentvolumes", TWINS),
+            Job | JobWithFinalizer => ("jobs", JOBS, TWINS),
+            CronJob | SuspendedCronJob => ("cj", "/apis/batch/v1/namespaces/media/cronjobs", TWINS),
+            Node | CordonedNode => ("nodes", "/api/v1/nodes", ["wow-ocp-node3", "wow-ocp-node4"]),
+            App | SyncingApp | DeletedApp => (
+                "apps",
+                "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications",
+                ["forgejo", "paperless"],
+            ),
+            Vm | StoppedVm | PausedVm => (
+                "vms",
+                "/apis/kubevirt.io/v1/namespaces/vms/virtualmachines",
+                ["rhel9-idm", "technitium"],
+            ),
+            // One container and one VM each.
+            Guest => ("guests", "", ["212 vaultwarden", "221 gitlab"]),
+            StoppedGuest => ("guests", "", ["213 netbox", "220 rhel9-test"]),
+        }
+    }
+
+    /// Returns the server that handles the action, unless that is the Kubernetes API server.
+    pub const fn server(self) -> Option<&'static str> {
+        match self {
+            App | SyncingApp | DeletedApp => Some("argocd"),
+            Guest | StoppedGuest => Some("proxmox"),
+            _ => None,
+        }
+    }
+
+    fn path(self, name: &str) -> String {
+        format!("{}/{name}", self.location().1)
+    }
+
+    fn guest(self, name: &str) -> Option<&str> {
+        matches!(self, Guest | StoppedGuest).then(|| &name[..3])
+    }
+
+    /// Returns a manifest for the kinds that the lab does not already provide.
+    fn manifest(self, name: &str) -> Option<Value> {
+        let pod = json!({"containers": [{"name": "one", "image": "busybox"}]});
+        let template = json!({"metadata": {"labels": {"app": name}}, "spec": pod});
+        let (version, kind, spec) = match self {
+            Deployment => (
+                "apps/v1",
+                "Deployment",
+                json!({"replicas": 1, "selector": {"matchLabels": {"app": name}}, "template": template}),
+            ),
+            Pod => ("v1", "Pod", pod),
+            Volume => (
+                "v1",
+                "PersistentVolume",
+                json!({"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}),
+            ),
+            Job | JobWithFinalizer => ("batch/v1", "Job", json!({"template": template})),
+            CronJob | SuspendedCronJob => (
+                "batch/v1",
+                "CronJob",
+                json!({"schedule": "0 3 29 2 *", "suspend": self != CronJob, "jobTemplate": {"spec": {"template": template}}}),
+            ),
+            _ => return None,
+        };
+        Some(json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec}))
+    }
+
+    /// Puts one of the two objects into the state in which the action is offered, and waits for it
+    /// to settle.
+    pub fn prepare(self, session: &Session, name: &str) {
+        let path = &self.path(name);
+        let patch = |patch: Value| session.patch(path, &patch);
+        let until = |field: &str, expected: Value| {
+            session.until(field, path, |now| {
+                now.unwrap()["status"].pointer(field) == Some(&expected)
+            });
+        };
+        if let Some(mut manifest) = self.manifest(name) {
+            if self == Pod {
+                manifest["status"] = json!({"phase": "Pending"});
+            }
+            session.create(self.location().1, manifest);
+        }
+        match self {
+            Deployment => until("/readyReplicas", json!(1)),
+            Pod => until("/containerStatuses/0/ready", json!(true)),
+            Job => until("/succeeded", json!(1)),
+            JobWithFinalizer => {
+                until("/succeeded", json!(1));
+                patch(json!({"metadata": {"finalizers": ["lab/keeps"]}}));
+                session.delete(path);
+            }
+            CordonedNode => patch(json!({"spec": {"unschedulable": true}})),
+            App => patch(json!({"spec": {"syncPolicy": {"automated": null}}})),
+            SyncingApp => {
+                session.world.lab.hold_sync(name);
+                patch(json!({"operation": {"initiatedBy": {"username": "somebody"}, "sync": {}}}));
+                until("/operationState/phase", json!("Running"));
+            }
+            DeletedApp => delete_unconfirmed(session, path),
+            StoppedVm => {
+                patch(json!({"spec": {"runStrategy": "Halted"}}));
+                until("/printableStatus", json!("Stopped"));
+            }
+            PausedVm => {
+                let subresources = INSTANCES.replace("kubevirt", "subresources.kubevirt");
+                session.call("PUT", &format!("{subresources}/{name}/pause"), &json!({}));
+                until("/printableStatus", json!("Paused"));
+                // Readiness changes one step later, which would modify the VM while the dialog is
+                // open.
+                until("/ready", json!(false));
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns every part of the object's state that an action could change.
+    pub fn state(self, session: &Session, name: &str) -> Value {
+        if let Some(id) = self.guest(name) {
+            return session.runtime.block_on(tasks(session, id));
+        }
+        let object = session.get(&self.path(name)).unwrap_or_default();
+        let (meta, status) = (&object["metadata"], &object["status"]);
+        let related = match self {
+            CronJob => json!(session.list(JOBS).len()),
+            App | SyncingApp => json!([
+                status["history"],
+                status["operationState"]["phase"] == "Failed"
+            ]),
+            Vm | StoppedVm | PausedVm => {
+                let instance = session
+                    .get(&format!("{INSTANCES}/{name}"))
+                    .unwrap_or_default();
+                json!([
+                    status["printableStatus"],
+                    instance["metadata"]["uid"],
+                    instance["status"]["nodeName"]
+                ])
+            }
+            _ => Value::Null,
+        };
+        let approved = &meta["annotations"]["argocd.argoproj.io/deletion-approved"];
+        json!([
+            object["spec"],
+            meta["uid"],
+            meta["deletionTimestamp"],
+            approved,
+            related
+        ])
+    }
+
+    pub fn change(self, session: &Session, name: &str) {
+        let patch = match (self, self.guest(name)) {
+            (_, Some(id)) => return session.control(&format!("guest/{id}")),
+            (App, _) => json!({"spec": {"source": {"path": "apps/other"}}}),
+            _ => json!({"metadata": {"labels": {"touched": "yes"}}}),
+        };
+        session.patch(&self.path(name), &patch);
+    }
+
+    pub fn remove(self, session: &Session, name: &str) {
+        if let Some(id) = self.guest(name) {
+            return session.delete(&format!("/lab/guest/{id}"));
+        }
+        let path = &self.path(name);
+        session.call("DELETE", path, &json!({"gracePeriodSeconds": 0}));
+        if matches!(self, Claim | JobWithFinalizer | DeletedApp) {
+            session.patch(path, &json!({"metadata": {"finalizers": null}}));
+        }
+        session.until("the object to be deleted", path, |now| now.is_none());
+    }
+
+    /// Replaces the object with a new one of the same name.
+    pub fn replace(self, session: &Session, name: &str) {
+        let mut object = session.get(&self.path(name)).unwrap();
+        self.remove(session, name);
+        object["metadata"] = json!({"name": name, "labels": object["metadata"]["labels"]});
+        session.create(self.location().1, object);
+    }
+}
+
+/// Deletes an application that has a resource whose deletion needs confirmation.
+fn delete_unconfirmed(session: &Session, path: &str) {
+    let app = session.get(path).unwrap();
+    let mut resources = app["status"]["resources"].as_array().unwrap().iter();
+    let deployment = resources
+        .find(|resource| resource["kind"] == "Deployment")
+        .unwrap();
+    let [namespace, name] = ["namespace", "name"].map(|field| deployment[field].as_str().unwrap());
+    session.patch(
+        &format!("/apis/apps/v1/namespaces/{namespace}/deployments/{name}"),
+        &json!({"metadata": {"annotations": {"argocd.argoproj.io/sync-options": "Delete=confirm"}}}),
+    );
+    let cascades = json!({"metadata": {"finalizers": ["resources-finalizer.argocd.argoproj.io"]}});
+    session.patch(path, &cascades);
+    session.delete(path);
+}
+
+/// Returns the number of tasks of a guest. Every action on a guest creates one.
+async fn tasks(session: &Session, id: &str) -> Value {
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+    let (url, _, token, secret) = session.world.lab.pve(PveAccount::Console);
+    let client = reqwest::Client::builder().no_proxy();
+    let client = client.danger_accept_invalid_certs(true).build().unwrap();
+    let request = client
+        .get(format!(
+            "{url}/api2/json/nodes/wow-prox1/tasks?source=all&vmid={id}"
+        ))
+        .header("authorization", format!("PVEAPIToken={token}={secret}"));
+    let response: Value = request.send().await.unwrap().json().await.unwrap();
+    response["data"].as_array().unwrap().len().into()
+}

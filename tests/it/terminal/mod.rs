@@ -1,0 +1,224 @@
+//! The program in a pseudo-terminal: the demo opens, every action passes the gate, takes effect in
+//! the lab and is journalled, and the terminal is restored however the program exits.
+
+use crate::support::{pty, world};
+mod actions;
+mod failures;
+mod journal;
+mod matrix;
+mod session;
+
+use std::{io::Read, time::Instant};
+
+use pty::{ESC, Screen};
+use session::Session;
+
+const LEAVE_ALTERNATE_SCREEN: &str = "\u{1b}[?1049l";
+
+#[test]
+fn an_action_goes_through_glass_and_gate_into_the_journal() {
+    let mut session = Session::open("");
+    let screen = &mut session.screen;
+    screen.send(":deploy\r");
+    screen.wait("AVAILABLE");
+    screen.send("/homer\r");
+    screen.wait("deployments · 1");
+    screen.choose("scale to 2");
+    screen.wait("Why?");
+    // A reason can be pasted, and its line break does not count as Enter.
+    screen.send("\u{1b}[200~from a ticket: \r\u{1b}[201~");
+    screen.send("test of the gate\u{13}");
+    screen.wait("CONFIRM");
+    // Keys typed before the dialog accepts input are ignored.
+    screen.send("\ty\ty");
+    screen.wait("tab to Proceed");
+    screen.send("y\u{1b}[200~y\u{1b}[201~");
+    screen.proceed();
+    screen.wait_tray("deploy/homer/homer wants 2 replicas, 2 of 2 ready · oc scale");
+    screen.send("q");
+    let (code, raw) = screen.end();
+    assert_eq!(code, 0);
+    assert!(
+        raw.contains(LEAVE_ALTERNATE_SCREEN),
+        "the program did not leave the alternate screen"
+    );
+    let journal = session.journal();
+    assert_eq!(journal.lines().count(), 3, "{journal}");
+    assert!(
+        journal.contains("from a ticket") && journal.contains("test of the gate"),
+        "{journal}"
+    );
+    assert!(journal.contains("\"kind\":\"intent\"") && journal.contains("wants 2 replicas"));
+    assert!(journal.contains("\"result\":\"done: "), "{journal}");
+}
+
+#[test]
+fn guest_rollback_succeeds_and_appears_as_a_task() {
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = Screen::open(&["--demo"], state.path());
+    screen.wait("8 LXC");
+    screen.send(":guests\r");
+    screen.wait("guests · 12");
+    // Proxmox VE identifies a guest by its VMID.
+    screen.send("/210 traefik\r");
+    screen.wait("guests · 1 of 12 · /210 traefik");
+    screen.choose("roll back to snapshot pre-upgrade");
+    screen.wait("Why?");
+    screen.send("the upgrade broke it\u{13}");
+    screen.wait("is lost");
+    screen.wait("pct rollback 210 pre-upgrade");
+    // The dialog can still be confirmed after a resize.
+    screen.resize(24, 80);
+    screen.proceed();
+    screen.wait_tray("done: 210 traefik is back at pre-upgrade");
+    screen.send(":tasks\r");
+    screen.wait("vzrollback");
+    screen.send("/vzrollback\r");
+    screen.wait("tasks · 1");
+    screen.send("\r");
+    screen.wait("TASK OK");
+    screen.send("q");
+    assert_eq!(screen.end().0, 0);
+    // Demo actions are not written to the real journal.
+    assert!(!state.path().join("redbutton/journal.jsonl").exists());
+}
+
+#[test]
+fn typeahead_held_keys_and_pastes_do_not_confirm() {
+    let mut session = Session::open("");
+    let screen = &mut session.screen;
+    screen.row("deploy", "homer");
+    screen.choose("restart the rollout");
+    screen.wait("Why?");
+    screen.send("haste\u{13}");
+    screen.send(&"\ty".repeat(100));
+    screen.wait("CONFIRM");
+    // Send the paste both bracketed and unbracketed.
+    let paste = "y\tyy\r".repeat(2000);
+    screen.wait("tab to Proceed");
+    screen.send(&format!("\u{1b}[200~{paste}\u{1b}[201~"));
+    screen.send(&paste);
+    screen.send("\ty");
+    // A held key repeats without a pause.
+    for _ in 0..100 {
+        screen.send("y");
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    // This appears only once all input is read and the keyboard is idle: the dialog is still open,
+    // with Proceed focused.
+    screen.wait("press y to do it");
+    screen.send(ESC);
+    screen.wait("cancelled: nothing was done");
+    screen.send("q");
+    assert_eq!(screen.end().0, 0);
+    let journal = session.journal();
+    assert!(!journal.contains("\"kind\":\"intent\""), "{journal}");
+}
+
+#[test]
+fn read_only_mode_refuses_actions_and_breaking_the_glass() {
+    let mut session = Session::with("", &["--read-only"]);
+    let screen = &mut session.screen;
+    screen.wait("read-only");
+    screen.send(":deploy\r");
+    screen.wait("AVAILABLE");
+    screen.send("x");
+    screen.wait("restart the rollout");
+    screen.send("\r");
+    screen.wait("read-only: the program was started with --read-only");
+    screen.send("B");
+    screen.wait("read-only: the program was started with --read-only");
+    screen.send("q");
+    assert_eq!(screen.end().0, 0);
+    assert!(!session.file_path("journal/journal.jsonl").exists());
+}
+
+#[test]
+fn context_switch_does_not_report_previous_incidents_as_resolved() {
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = Screen::open(&["--demo"], state.path());
+    screen.wait("blocks ");
+    // Without a reset, most incidents would look resolved to a user who sees less.
+    screen.send(":ctx nsviewer\r");
+    screen.wait("lab-nsviewer");
+    screen.wait("blocks ");
+    assert!(!screen.text().contains("over:"), "{}", screen.text());
+    screen.send(":ctx admin\r");
+    screen.wait("lab-admin");
+    screen.wait("blocks ");
+    assert!(!screen.text().contains("over:"), "{}", screen.text());
+    screen.send("q");
+    assert_eq!(screen.end().0, 0);
+}
+
+#[test]
+fn sigterm_restores_the_terminal() {
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = Screen::open(&["--demo"], state.path());
+    screen.wait("Incidents");
+    let pid = screen.child.process_id().unwrap();
+    let killed = std::process::Command::new("kill")
+        .args(["-TERM", &pid.to_string()])
+        .status()
+        .unwrap();
+    assert!(killed.success());
+    let (_, raw) = screen.end();
+    let (_, after) = raw
+        .split_once(LEAVE_ALTERNATE_SCREEN)
+        .expect("the program did not leave the alternate screen");
+    assert!(
+        after.contains("ended by SIGTERM") && after.contains("redbutton.log"),
+        "{after}"
+    );
+}
+
+#[test]
+fn starting_without_a_source_shows_a_helpful_screen() {
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = Screen::open(&[], state.path());
+    screen.wait("nothing to look at yet");
+    screen.wait("redbutton --demo");
+    screen.send("q");
+    assert_eq!(screen.end().0, 0);
+}
+
+#[test]
+fn light_terminal_gets_the_light_theme_and_its_reply_is_not_input() {
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = Screen::open(&[], state.path());
+    screen.wait("nothing to look at yet");
+    let query = b"\x1b]11;?\x1b\\";
+    let was_queried = screen.raw.windows(query.len()).any(|part| part == query);
+    assert!(was_queried, "the background colour was not queried");
+    screen.send("\u{1b}]11;rgb:fafa/fafa/fafa\u{1b}\\");
+    // The accent colour of the light theme.
+    screen.wait_for_bytes(b"38;2;7;87;186");
+    screen.send("q");
+    assert_eq!(screen.end().0, 0);
+}
+
+#[test]
+fn closing_the_terminal_ends_the_program() {
+    let state = tempfile::tempdir().unwrap();
+    let pair = pty::pair();
+    let command = pty::program(&["--demo"], state.path(), None);
+    let mut child = pair.slave.spawn_command(command).unwrap();
+    drop(pair.slave);
+    let mut reader = pair.master.try_clone_reader().unwrap();
+    let mut seen = Vec::new();
+    let mut buffer = [0; 8192];
+    while !seen.windows(5).any(|part| part == b"glass") {
+        let count = reader.read(&mut buffer).unwrap();
+        seen.extend_from_slice(&buffer[..count]);
+    }
+    // Like closing the window: nothing keeps the terminal open.
+    drop((reader, pair.master));
+    let deadline = Instant::now() + pty::TIMEOUT;
+    while child.try_wait().unwrap().is_none() {
+        assert!(
+            Instant::now() < deadline,
+            "the program kept running without a terminal"
+        );
+        std::thread::yield_now();
+    }
+}

@@ -1,0 +1,416 @@
+//! The confirmation dialog: its layout at three sizes and with long content, and the keys that
+//! confirm it.
+
+use crate::support::{lines, render, runbooks, screen};
+mod input;
+
+use std::{collections::BTreeMap, time::Duration};
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use redbutton::{
+    domain::{Custom, Key, Object, Pod},
+    inventory::{Change, Identity, Update},
+    redbutton::{DryRun, Glass, Plan, Rules},
+    tui::{App, Effect, Msg, update},
+};
+use render::drawn;
+use screen::{dumped::now, key, press};
+use serde_json::{Value, json};
+
+/// Returns an app on OpenShift with the glass closed.
+fn app_with_closed_glass(rules: Rules) -> App {
+    let mut app = screen::app(true)
+        .with_glass(Glass::default(), 15)
+        .with_rules(rules, false);
+    let openshift = Identity {
+        context: "dump".into(),
+        openshift: "4.20.6".into(),
+        ..Identity::default()
+    };
+    update(&mut app, Msg::Update(Box::new(Update::Identity(openshift))));
+    app
+}
+
+/// Returns an app on OpenShift with the glass just broken.
+fn armed(rules: Rules) -> App {
+    let mut app = app_with_closed_glass(rules);
+    press(&mut app, "Bto look at it");
+    update(
+        &mut app,
+        Msg::Key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL)),
+    );
+    app
+}
+
+/// Selects a row, picks the action menu entry at index `down` and opens the confirmation dialog
+/// with the given dry-run result.
+fn open_dialog(app: &mut App, row: &str, down: usize, dry_run: DryRun) -> Plan {
+    press(app, row);
+    press(app, "x");
+    press(app, &"<down>".repeat(down));
+    let effects = key(app, KeyCode::Enter);
+    let plan = effects
+        .into_iter()
+        .find_map(|effect| match effect {
+            Effect::Preflight(plan) => Some(*plan),
+            _ => None,
+        })
+        .expect("a plan should be sent for a dry run");
+    update(app, Msg::Preflighted(Box::new(plan.clone()), dry_run));
+    plan
+}
+
+const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
+const PVC: &str = ":pvc<enter>/plex-config<enter>";
+const NODE: &str = ":nodes<enter>/node2<enter>";
+const HOMER: &str = ":deploy<enter>/homer<enter>";
+
+#[test]
+fn dialog_at_three_sizes() {
+    for (name, row, down) in [("claim", PVC, 2), ("drain", NODE, 1), ("restart", HOMER, 0)] {
+        for (width, height) in SIZES {
+            let mut app = armed(Rules::default());
+            open_dialog(&mut app, row, down, DryRun::Passed);
+            update(&mut app, Msg::Quiet);
+            insta::assert_snapshot!(
+                format!("{name}-{width}x{height}"),
+                drawn(&mut app, width, height)
+            );
+        }
+    }
+}
+
+/// Adds `count` pods to the node.
+fn add_pods(app: &mut App, count: usize) {
+    for nth in 0..count {
+        let mut pod = Pod {
+            node: Some("wow-ocp-node2".into()),
+            phase: "Running".into(),
+            ..Pod::default()
+        };
+        pod.meta.key = Key::new("crowd", &format!("pod-{nth:02}"));
+        pod.meta.uid = format!("crowd-{nth}").into();
+        pod.meta.resource_version = "1".into();
+        let change = Change::Put(Object::Pod(pod.into()));
+        update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
+    }
+}
+
+#[test]
+fn thirty_affected_objects_scroll_while_the_buttons_stay_visible() {
+    let mut app = armed(Rules::default());
+    add_pods(&mut app, 30);
+    open_dialog(&mut app, NODE, 1, DryRun::Passed);
+    let mut seen = String::new();
+    let top = drawn(&mut app, 80, 24);
+    assert!(top.contains("more lines below: ↓"), "{top}");
+    for _ in 0..60 {
+        let shown = drawn(&mut app, 80, 24);
+        for always in [
+            "DESTRUCTIVE OPERATION DETECTED",
+            "Scope ",
+            "Proceed?",
+            "[ Cancel ]",
+        ] {
+            assert!(shown.contains(always), "{always}\n{shown}");
+        }
+        seen.push_str(&shown);
+        update(&mut app, Msg::Quiet);
+        key(&mut app, KeyCode::Down);
+    }
+    for nth in 0..30 {
+        let name = format!("crowd/pod-{nth:02}");
+        assert!(seen.contains(&name), "{name}\n{seen}");
+    }
+    assert!(drawn(&mut app, 80, 24).contains("lines above: ↑"));
+    // Scrolling stops at the bottom, so a single Up moves the view again.
+    let last = drawn(&mut app, 80, 24);
+    key(&mut app, KeyCode::Up);
+    assert_ne!(drawn(&mut app, 80, 24), last);
+    key(&mut app, KeyCode::Home);
+    assert!(drawn(&mut app, 80, 24).contains("more lines below: ↓"));
+}
+
+#[test]
+fn batch_of_thirty_is_summarized() {
+    for (width, height) in SIZES {
+        let mut app = armed(Rules::default());
+        add_pods(&mut app, 30);
+        press(&mut app, ":pods<enter>/crowd<enter>");
+        press(&mut app, &"m".repeat(30));
+        open_dialog(&mut app, "", 2, DryRun::Passed);
+        update(&mut app, Msg::Quiet);
+        insta::assert_snapshot!(
+            format!("batch-{width}x{height}"),
+            drawn(&mut app, width, height)
+        );
+    }
+}
+
+/// Adds a custom resource, which is stored as JSON, to the inventory.
+fn put(app: &mut App, kind: &str, (namespace, name): (&str, &str), body: Value) {
+    let mut custom = Custom {
+        api_version: "velero.io/v1".into(),
+        kind: kind.into(),
+        body,
+        ..Custom::default()
+    };
+    custom.meta.key = Key::new(namespace, name);
+    let change = Change::Put(Object::Custom(custom.into()));
+    update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
+}
+
+#[test]
+fn dialog_names_autoscalers_of_the_workload() {
+    let target = json!({"kind": "Deployment", "name": "homer"});
+    let dialog_with = |kind: &str, spec: Value, down: usize| {
+        let mut app = armed(Rules::default());
+        put(&mut app, kind, ("homer", "scaler"), json!({"spec": spec}));
+        open_dialog(&mut app, HOMER, down, DryRun::Passed);
+        drawn(&mut app, 200, 50)
+    };
+    let hpa = json!({"scaleTargetRef": target, "minReplicas": 2, "maxReplicas": 6});
+    let keda = json!({"scaleTargetRef": {"name": "homer"}, "maxReplicaCount": 9});
+    let vpa = json!({"targetRef": target});
+    for (kind, spec, down, expected) in [
+        (
+            "HorizontalPodAutoscaler",
+            &hpa,
+            1,
+            "hpa/scaler keeps it at 2 to 6 pods and sets",
+        ),
+        (
+            "HorizontalPodAutoscaler",
+            &hpa,
+            2,
+            "2 to 6 pods, and is inactive until",
+        ),
+        (
+            "HorizontalPodAutoscaler",
+            &hpa,
+            0,
+            "hpa/scaler keeps it at 2 to 6 pods",
+        ),
+        (
+            "ScaledObject",
+            &keda,
+            2,
+            "0 to 9 pods, and starts it again when a trigger fires",
+        ),
+        (
+            "VerticalPodAutoscaler",
+            &vpa,
+            0,
+            "vpa/scaler sets what new pods ask for",
+        ),
+    ] {
+        let shown = dialog_with(kind, spec.clone(), down);
+        assert!(shown.contains(expected), "{kind}: {expected}\n{shown}");
+    }
+}
+
+#[test]
+fn backup_without_volume_data_does_not_count() {
+    let mut app = armed(Rules::default());
+    let at = "2026-11-23T01:28:21Z";
+    let status = json!({"phase": "Completed", "startTimestamp": at, "completionTimestamp": at});
+    let spec = json!({"includedNamespaces": ["media"], "defaultVolumesToFsBackup": false});
+    let backup = ("openshift-adp", "nightly-media");
+    put(
+        &mut app,
+        "Backup",
+        backup,
+        json!({"spec": spec, "status": status}),
+    );
+    let plan = open_dialog(&mut app, PVC, 2, DryRun::Passed);
+    assert_eq!(plan.typed(), "lose the data of plex-config");
+    let mut impact_lines = plan.impact.iter();
+    let is_listed = impact_lines.any(|line| line.text.contains("has only the manifest"));
+    assert!(is_listed, "{:?}", plan.impact);
+}
+
+#[test]
+fn replica_count_is_editable_in_the_menu() {
+    let mut app = armed(Rules::default());
+    press(&mut app, HOMER);
+    press(&mut app, "x<down>");
+    assert!(drawn(&mut app, 120, 40).contains("▶ scale to 2"));
+    press(&mut app, "<right>");
+    assert!(drawn(&mut app, 120, 40).contains("▶ scale to 3"));
+    press(&mut app, "12");
+    assert!(drawn(&mut app, 120, 40).contains("▶ scale to 12"));
+    let plan = key(&mut app, KeyCode::Enter)
+        .into_iter()
+        .find_map(|effect| match effect {
+            Effect::Preflight(plan) => Some(*plan),
+            _ => None,
+        });
+    let commands = plan.unwrap().commands;
+    assert!(commands[0].ends_with("--replicas=12"), "{commands:?}");
+}
+
+fn executes(effects: &[Effect]) -> bool {
+    effects
+        .iter()
+        .any(|effect| matches!(effect, Effect::Execute { .. }))
+}
+
+#[test]
+fn only_a_deliberate_key_press_confirms() {
+    let mut app = armed(Rules::default());
+    open_dialog(&mut app, HOMER, 0, DryRun::Passed);
+    // Keys typed before the dialog accepts input.
+    for code in [KeyCode::Tab, KeyCode::Char('y')] {
+        assert!(!executes(&key(&mut app, code)));
+    }
+    update(&mut app, Msg::Quiet);
+    // Cancel has the focus.
+    assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
+    // A burst of keys, as from an unbracketed paste, and then a key held down.
+    for _ in 0..1000 {
+        assert!(!executes(&key(&mut app, KeyCode::Tab)));
+        assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
+    }
+    key(&mut app, KeyCode::Tab);
+    for _ in 0..1000 {
+        assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
+    }
+    update(&mut app, Msg::Paste("y".repeat(10_000)));
+    assert!(!executes(&key(&mut app, KeyCode::Enter)));
+    update(&mut app, Msg::Quiet);
+    assert!(!executes(&key(&mut app, KeyCode::Enter)));
+    update(&mut app, Msg::Quiet);
+    assert!(executes(&key(&mut app, KeyCode::Char('y'))));
+}
+
+#[test]
+fn nothing_is_executed_if_the_glass_expires_during_the_dialog() {
+    let mut app = armed(Rules::default());
+    open_dialog(&mut app, HOMER, 0, DryRun::Passed);
+    update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
+    update(&mut app, Msg::Quiet);
+    key(&mut app, KeyCode::Tab);
+    update(&mut app, Msg::Quiet);
+    assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
+    let shown = drawn(&mut app, 120, 40);
+    assert!(
+        shown.contains("the glass is closed: break it first"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn raised_tier_requires_stronger_confirmation() {
+    let raised = BTreeMap::from([("workload.restart".to_owned(), "catastrophe".to_owned())]);
+    let mut app = armed(Rules::new(&raised, 30).unwrap());
+    // Restart is now listed after the lower-tier actions.
+    open_dialog(&mut app, HOMER, 2, DryRun::Passed);
+    update(&mut app, Msg::Quiet);
+    let shown = drawn(&mut app, 120, 40);
+    for expected in ["tier: catastrophe", "Type \"homer 1\"", "cools down, 30 s"] {
+        assert!(shown.contains(expected), "{expected}\n{shown}");
+    }
+}
+
+fn runs(effects: &[Effect]) -> bool {
+    let is_run = |effect: &Effect| matches!(effect, Effect::Run { .. });
+    effects.iter().any(is_run)
+}
+
+/// Types a command and passes the dry run of the resulting plan.
+fn type_command(app: &mut App, line: &str) {
+    press(app, ":");
+    press(app, line);
+    let mut effects = key(app, KeyCode::Enter);
+    while let Some(effect) = effects.pop() {
+        effects.extend(match effect {
+            Effect::FindTool(line) => update(app, Msg::ToolFound(line)),
+            Effect::Preflight(plan) => update(app, Msg::Preflighted(plan, DryRun::Passed)),
+            _ => Vec::new(),
+        });
+    }
+}
+
+#[test]
+fn typed_command_shows_the_same_impact_as_the_built_in_action() {
+    let mut app = armed(Rules::default());
+    type_command(&mut app, "oc delete pvc plex-config -n media");
+    update(&mut app, Msg::Quiet);
+    for (width, height) in SIZES {
+        insta::assert_snapshot!(
+            format!("typed-claim-{width}x{height}"),
+            drawn(&mut app, width, height)
+        );
+    }
+    // Typing the verb is not enough: the confirmation must name the data that is lost.
+    press(&mut app, "delete");
+    key(&mut app, KeyCode::Tab);
+    update(&mut app, Msg::Tick(now() + Duration::from_secs(60)));
+    update(&mut app, Msg::Quiet);
+    assert!(!runs(&key(&mut app, KeyCode::Char('y'))));
+    assert!(drawn(&mut app, 120, 40).contains("to confirm"));
+}
+
+#[test]
+fn typed_command_needs_deliberate_confirmation_and_can_be_remembered() {
+    let mut app = armed(Rules::default());
+    type_command(&mut app, "helm upgrade plex ./plex");
+    update(&mut app, Msg::Quiet);
+    press(&mut app, "a");
+    for (width, height) in SIZES {
+        insta::assert_snapshot!(
+            format!("typed-{width}x{height}"),
+            drawn(&mut app, width, height)
+        );
+    }
+    for _ in 0..1000 {
+        assert!(!runs(&key(&mut app, KeyCode::Tab)));
+        assert!(!runs(&key(&mut app, KeyCode::Char('y'))));
+    }
+    key(&mut app, KeyCode::Tab);
+    update(&mut app, Msg::Quiet);
+    let effects = key(&mut app, KeyCode::Char('y'));
+    assert!(runs(&effects));
+    let learnt = effects.iter().find_map(|effect| match effect {
+        Effect::Learn { pattern, .. } => Some(pattern.as_str()),
+        _ => None,
+    });
+    assert_eq!(learnt, Some("helm upgrade *"));
+    // From now on the command runs without confirmation.
+    press(&mut app, ":helm upgrade plex ./plex");
+    let [Effect::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
+        panic!("expected a FindTool effect");
+    };
+    assert!(runs(&update(&mut app, Msg::ToolFound(line.clone()))));
+}
+
+#[test]
+fn command_keeps_running_and_keeps_its_output_until_its_screen_is_closed() {
+    let mut app = armed(Rules::default());
+    press(&mut app, ":oc get pods -A");
+    let effects = key(&mut app, KeyCode::Enter);
+    let [Effect::Run { id: command, .. }] = effects[..] else {
+        panic!("{effects:?}");
+    };
+    press(&mut app, ":pods<enter>/homer<enter>");
+    let effects = key(&mut app, KeyCode::Char('L'));
+    let [Effect::FetchLog { id: log, .. }] = effects[..] else {
+        panic!("{effects:?}");
+    };
+    update(&mut app, Msg::LogPart(command, "nothing is lost\n".into()));
+    // The program does not quit while a command is running.
+    assert!(key(&mut app, KeyCode::Char('q')).is_empty());
+    let stops =
+        |effects: &[Effect], id| matches!(effects, [Effect::StopLog(stopped)] if *stopped == id);
+    assert!(stops(&key(&mut app, KeyCode::Esc), log));
+    // Switching panes replaces the table, not the command's screen.
+    assert!(key(&mut app, KeyCode::Char('1')).is_empty());
+    assert!(key(&mut app, KeyCode::Esc).is_empty());
+    let seen = drawn(&mut app, 80, 24);
+    assert!(seen.contains("nothing is lost"), "{seen}");
+    assert!(stops(&key(&mut app, KeyCode::Esc), command));
+    assert!(matches!(
+        key(&mut app, KeyCode::Char('q'))[..],
+        [Effect::Quit]
+    ));
+}
