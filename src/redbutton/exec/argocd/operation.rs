@@ -46,9 +46,9 @@ pub(in crate::redbutton::exec) async fn watch_operation(
     let name = target.object.short();
     let app = match wait_for_end(reader, via, on_progress).await {
         Ok(object) => wait_for_comparison(reader, via, action, object).await,
-        Err(reason) if reader.stop().is_asked() => return WaitResult::Stopped(reason),
+        Err(reason) if reader.stop().is_requested() => return WaitResult::Stopped(reason),
         Err(reason) => {
-            return WaitResult::Open(format!(
+            return WaitResult::Unknown(format!(
                 "Argo CD accepted it, but the result is not known: {reason}"
             ));
         }
@@ -107,7 +107,7 @@ async fn wait_for_end(
             Response::Rejected(404, _) => return Err("it no longer exists".into()),
             Response::Rejected(_, reason) | Response::Unknown(reason) => last_error = reason,
         }
-        if reader.stop().is_asked() {
+        if reader.stop().is_requested() {
             return Err("Argo CD accepted it and continues; the result is not awaited".into());
         }
         if last_read.elapsed() > READ_TIMEOUT {
