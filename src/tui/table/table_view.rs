@@ -208,7 +208,7 @@ fn loading_progress(freshness: &Freshness) -> Option<String> {
 fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     if !table.filter.text.is_empty() && table.unfiltered() > 0 {
         return format!(
-            "None of {} rows matches the filter. Press {} to clear it.",
+            "None of {} rows match the filter. Press {} to clear it.",
             table.unfiltered(),
             app.keys.key(crate::tui::keymap::Act::Back)
         );

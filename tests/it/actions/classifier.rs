@@ -71,7 +71,7 @@ fn run_read_only(line: &str) -> std::process::Output {
 fn a_shell_line_needs_confirmation_in_read_only_mode_too() {
     let output = run_read_only("oc get pods -n $(cat name) | wc -l");
     let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(stderr.contains("needs a confirmation"), "{stderr}");
+    assert!(stderr.contains("needs confirmation"), "{stderr}");
     assert_eq!(output.status.code(), Some(2));
 }
 

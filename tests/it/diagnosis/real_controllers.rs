@@ -197,7 +197,7 @@ fn a_pvc_provisioned_later_is_evidence_against_a_dead_provisioner() {
         let meta = json!({"name": "other", "namespace": "down", "creationTimestamp": format!("2026-12-25T{created}:00Z"), "annotations": {"volume.kubernetes.io/storage-provisioner": "down.csi.example"}});
         with(&[json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": {"storageClassName": "down"}, "status": {"phase": "Bound"}})])
     });
-    let objection = "against it: PersistentVolumeClaim down/other";
+    let objection = "counter-evidence: PersistentVolumeClaim down/other";
     assert!(!fetch(&older, &["diagnose", "pvc/down/c"]).contains(objection));
     assert!(fetch(&younger, &["diagnose", "pvc/down/c"]).contains(objection));
     let confidence = |objects| {
@@ -293,7 +293,7 @@ fn a_replica_that_started_later_is_evidence_against_a_template_fault() {
         ];
         let output = fetch(&with(&pods), &["diagnose", "pod/twins/a"]);
         assert_eq!(
-            output.contains("against it: Pod twins/b"),
+            output.contains("counter-evidence: Pod twins/b"),
             has_counter_evidence,
             "{output}"
         );

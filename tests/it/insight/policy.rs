@@ -307,7 +307,7 @@ fn unparsable_object_is_reported_as_not_checked() {
     assert_eq!(
         report["not_judged"],
         json!([{
-            "why": "ConfigMap media/web has not the form of its kind",
+            "why": "ConfigMap media/web has a malformed manifest",
             "rules": ["secret-in-configmap"],
         }])
     );

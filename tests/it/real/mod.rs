@@ -145,7 +145,7 @@ async fn check_cli_output_for_each_user(cluster: &Cluster) {
     let restricted = redbutton(cluster, "nsuser", &["doctor"]).await;
     let printed = text(&restricted);
     assert!(printed.contains("read in media only"), "{printed}");
-    assert!(printed.contains("no right to"), "{printed}");
+    assert!(printed.contains("forbidden: cannot"), "{printed}");
     let unprivileged = redbutton(cluster, "nobody", &["report"]).await;
     assert_eq!(
         unprivileged.status.code(),

@@ -131,7 +131,7 @@ pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
     let expected = [
         "⊘ only media",
         "media/library Pending",
-        "May not list nodes in the whole cluster",
+        "Forbidden: cannot list nodes at cluster scope",
     ];
     assert_contains_all("nsuser", &screen, &expected);
     assert_contains_all("nsuser", &screen, &[vms, applications]);
@@ -149,10 +149,6 @@ pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
     assert_contains_all(
         "bad",
         &screen,
-        &[
-            "redbutton bad",
-            "✖ ? broken",
-            "credentials are refused (401)",
-        ],
+        &["redbutton bad", "✖ ? broken", "credentials rejected (401)"],
     );
 }

@@ -166,7 +166,7 @@ async fn password_login_works_and_a_wrong_password_is_reported() {
     let status = refused.status_text();
     assert!(
         status.starts_with(
-            "refused: 401 Invalid username or password: check the token, or user and password"
+            "refused: 401 Invalid username or password: check the token, or user name and password"
         ),
         "{status}"
     );
@@ -282,7 +282,7 @@ async fn a_stream_buffered_by_a_proxy_falls_back_to_lists_and_is_reported() {
         relist: Duration::from_millis(300),
         ..settings(&lab)
     });
-    let expected = "limited: its stream of changes says nothing (a proxy";
+    let expected = "limited: its event stream delivers nothing (a proxy";
     console
         .wait_until("applications", |console| {
             console.inventory.apps.len() == 35 && console.status_text().starts_with(expected)
@@ -365,21 +365,17 @@ const OUTAGES: [(&str, &str, &str); 6] = [
         "refused: 401 invalid session: token has invalid claims: token is expired",
         "check the token",
     ),
-    ("429", "stale: 429 too many requests", "asked less often"),
+    ("429", "stale: 429 too many requests", "sent less often"),
     (
         "500",
         "stale: 500 rpc error: code = Unknown desc = etcdserver: request timed out",
         "argocd-server",
     ),
-    (
-        "half",
-        "stale: the answer broke off halfway",
-        "argocd-server",
-    ),
-    ("hang", "stale: no answer in time", "argocd-server"),
+    ("half", "stale: the response was truncated", "argocd-server"),
+    ("hang", "stale: timed out", "argocd-server"),
     (
         "certificate",
-        "refused: the certificate is not the pinned one; its SHA-256 fingerprint is",
+        "refused: the certificate does not match the pinned fingerprint; its SHA-256 fingerprint is",
         "compare the fingerprint",
     ),
 ];

@@ -117,7 +117,7 @@ fn a_capture_gives_the_same_diagnoses_as_the_live_lab() {
         .unwrap();
     let stderr = String::from_utf8(partial.stderr).unwrap();
     assert!(
-        stderr.contains("left out of Argo CD gitops") && !partial.status.success(),
+        stderr.contains("skipped data of Argo CD gitops") && !partial.status.success(),
         "{stderr}"
     );
 }

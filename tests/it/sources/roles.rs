@@ -165,7 +165,7 @@ async fn each_role_gets_an_accurate_report_of_readable_objects() {
     let unprivileged = String::from_utf8_lossy(&unprivileged.stdout).into_owned();
     assert!(
         unprivileged.contains("forbidden")
-            || unprivileged.contains("no right")
+            || unprivileged.contains("forbidden: cannot")
             || unprivileged.contains("cannot"),
         "{unprivileged}"
     );

@@ -63,7 +63,7 @@ pub fn flat(text: &str) -> String {
 
 /// Returns whether the confirmation dialog accepts input yet.
 pub fn is_answerable(text: &str) -> bool {
-    text.contains("tab to Proceed") || text.contains("press y to do it")
+    text.contains("tab to Proceed") || text.contains("press y to confirm")
 }
 
 /// Returns whether the menu has an entry that begins with `entry`. The last word must match in
@@ -233,7 +233,7 @@ impl Screen {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             self.send("x");
-            self.wait("esc nothing");
+            self.wait("esc cancel");
             let text = self.text();
             if text.contains(&selected_entry) || has_menu_entry(&text, entry) {
                 break;
@@ -244,7 +244,7 @@ impl Screen {
                 "no menu entry `{entry}`:\n{text}"
             );
             self.send(ESC);
-            self.wait_absent("esc nothing");
+            self.wait_absent("esc cancel");
         }
         let chosen = |text: &str| {
             let mut lines = text.lines();
@@ -277,7 +277,7 @@ impl Screen {
     pub fn make_ready(&mut self) {
         // Harmless actions need only the last key.
         self.wait_until("tab to Proceed", is_answerable);
-        if self.text().contains("press y to do it") {
+        if self.text().contains("press y to confirm") {
             return;
         }
         let text = self.text();
@@ -287,13 +287,13 @@ impl Screen {
             self.wait(&format!("{typed}▏"));
         }
         self.send("\t");
-        self.wait("press y to do it");
+        self.wait("press y to confirm");
     }
 
     /// Breaks the glass with the given reason.
     pub fn break_glass(&mut self, reason: &str) {
         self.send("B");
-        self.wait("Why?");
+        self.wait("Reason?");
         self.send(&format!("{reason}{BREAK}"));
         self.wait("GLASS OPEN");
     }

@@ -119,7 +119,7 @@ fn workloads_pods_and_nodes() {
                 "pods",
                 &deleted,
                 "delete the pod",
-                "is gone, and a new pod runs · oc delete pod",
+                "no longer exists, and a new pod runs · oc delete pod",
                 &deleted_path,
                 is_deleted,
             ),
@@ -127,7 +127,7 @@ fn workloads_pods_and_nodes() {
                 "pods",
                 &evicted,
                 "evict the pod",
-                "is gone, and a new pod runs · oc create --raw",
+                "no longer exists, and a new pod runs · oc create --raw",
                 &evicted_path,
                 is_deleted,
             ),
@@ -150,10 +150,10 @@ fn workloads_pods_and_nodes() {
         ],
     );
     // A VM whose disk no other node can write to blocks the drain until the VM is stopped.
-    session.act("nodes", "node4", "drain", "held back: virt-launcher");
+    session.act("nodes", "node4", "drain", "blocked: virt-launcher");
     let vm = format!("{VMS}/virtualmachines/build-runner");
     session.patch(&vm, &json!({"spec": {"runStrategy": "Halted"}}));
-    session.screen.wait("pods are gone · oc adm drain");
+    session.screen.wait("pods were evicted · oc adm drain");
     let pods = session.list("/api/v1/pods");
     let remaining = pods.iter().filter(|pod| {
         pod["spec"]["nodeName"] == "wow-ocp-node4"
@@ -207,7 +207,7 @@ fn storage_and_jobs() {
                 "pvc",
                 "spare",
                 "delete the PVC",
-                "is gone · oc delete pvc spare",
+                "no longer exists · oc delete pvc spare",
                 "/api/v1/namespaces/homer/persistentvolumeclaims/spare",
                 is_deleted,
             ),
@@ -223,7 +223,7 @@ fn storage_and_jobs() {
                 "pv",
                 "left-over",
                 "delete the PV",
-                "is gone · oc delete pv left-over",
+                "no longer exists · oc delete pv left-over",
                 "/api/v1/persistentvolumes/left-over",
                 is_deleted,
             ),
@@ -231,7 +231,7 @@ fn storage_and_jobs() {
                 "jobs",
                 "report",
                 "delete the job",
-                "is gone · oc delete job",
+                "no longer exists · oc delete job",
                 &format!("{BATCH}/jobs/report"),
                 is_deleted,
             ),
@@ -239,7 +239,7 @@ fn storage_and_jobs() {
                 "jobs",
                 "held",
                 "remove its finalizers",
-                "is gone · oc patch job held",
+                "no longer exists · oc patch job held",
                 &format!("{BATCH}/jobs/held"),
                 is_deleted,
             ),
@@ -255,7 +255,7 @@ fn storage_and_jobs() {
                 "cj",
                 "nightly",
                 "resume",
-                "is on its schedule · oc patch",
+                "is not suspended · oc patch",
                 &cron,
                 |now| now.unwrap()["spec"]["suspend"] == false,
             ),
@@ -373,7 +373,7 @@ fn guests() {
         (
             "running wow-prox1 -",
             "delete snapshot redbutton-",
-            "is gone · pct delsnapshot 210",
+            "no longer exists · pct delsnapshot 210",
         ),
         (
             "running wow-prox1 -",

@@ -17,7 +17,7 @@ fn open_restart_dialog(session: &mut Session) {
     for _ in 0..5 {
         session.screen.choose("restart the rollout");
         session.screen.wait_until("the dialog", |text| {
-            text.contains("tab to Proceed") || text.contains("the server would refuse it")
+            text.contains("tab to Proceed") || text.contains("the server would reject this")
         });
         if session.screen.text().contains("tab to Proceed") {
             return;
@@ -53,7 +53,7 @@ fn conflict_lost_response_and_deleted_target_are_reported() {
     session.screen.proceed();
     session
         .screen
-        .wait_tray("unknown: deploy/homer/homer: the answer was lost");
+        .wait_tray("unknown: deploy/homer/homer: the response was lost");
     session.outage("DELETE", "");
     session.screen.resize(40, 120);
     assert!(restarted(&session));
@@ -73,7 +73,7 @@ fn hanging_backend_leaves_the_outcome_unknown() {
     open_restart_dialog(&mut session);
     session.outage("POST", "/hang?seconds=40");
     session.screen.proceed();
-    session.screen.wait_tray("no answer within 20 s");
+    session.screen.wait_tray("no response within 20 s");
     session.screen.send("q");
     assert_eq!(session.verify_journal().0, 0);
 }
@@ -86,7 +86,7 @@ fn change_rejected_by_the_dry_run_is_not_sent() {
     session.screen.row("deploy", "homer");
     session.screen.choose("restart the rollout");
     session.screen.wait("denied the request");
-    session.screen.wait("the server would refuse it");
+    session.screen.wait("the server would reject this");
     assert_refused(&mut session);
     assert!(!restarted(&session));
 }
@@ -104,11 +104,11 @@ fn missing_permission_is_reported_before_the_change_is_sent() {
 
 /// Asserts that the dialog offers no confirmation, and that confirming anyway changes nothing.
 fn assert_refused(session: &mut Session) {
-    session.screen.wait("the server would refuse it");
+    session.screen.wait("the server would reject this");
     session.screen.wait_absent("[ Proceed ]");
     session.screen.send("\ty");
     session.screen.send(ESC);
-    session.screen.wait("cancelled: nothing was done");
+    session.screen.wait("cancelled: nothing was changed");
     session.screen.send("q");
     let journal = session.journal();
     assert!(!journal.contains("\"intent\""), "{journal}");
@@ -151,17 +151,17 @@ fn batch_restart_completes_the_others_when_one_fails() {
 fn stuck_drain_is_stopped_by_a_key_or_by_uncordoning() {
     let mut session = Session::open("");
     session.screen.break_glass("a machine that cannot move");
-    session.act("nodes", "node4", "drain", "held back: virt-launcher");
+    session.act("nodes", "node4", "drain", "blocked: virt-launcher");
     session.screen.send("X");
     session
         .screen
         .wait_tray("stopped: node/wow-ocp-node4: no more pods are evicted");
-    session.act("nodes", "node4", "drain", "held back: virt-launcher");
+    session.act("nodes", "node4", "drain", "blocked: virt-launcher");
     session.screen.row("nodes", "node4");
     session.screen.choose("uncordon");
     session
         .screen
-        .wait("a drain of node/wow-ocp-node4 has been under way");
+        .wait("a drain of node/wow-ocp-node4 has been in progress");
     session.screen.proceed();
     session
         .screen
@@ -176,11 +176,11 @@ fn closed_glass_asks_for_a_reason_and_open_glass_can_be_extended_or_closed() {
     let screen = &mut session.screen;
     screen.row("deploy", "homer");
     screen.choose("restart the rollout");
-    screen.wait("Why?");
+    screen.wait("Reason?");
     screen.send(BREAK);
-    screen.wait("say why");
+    screen.wait("enter a reason");
     screen.send(ESC);
-    screen.wait_absent("Why?");
+    screen.wait_absent("Reason?");
     screen.break_glass("to look at it");
     screen.send("B");
     screen.wait("keep it open");
@@ -209,7 +209,7 @@ fn glass_expiring_during_the_dialog_blocks_the_change() {
         flat(text).contains("the glass is closed")
     });
     session.screen.send(ESC);
-    session.screen.wait("cancelled: nothing was done");
+    session.screen.wait("cancelled: nothing was changed");
     session.screen.send("q");
     assert!(!restarted(&session));
     let journal = session.journal();
@@ -223,7 +223,7 @@ fn typed_command_needs_confirmation_and_can_be_remembered() {
     session.screen.send(":!frobnicate now\r");
     session
         .screen
-        .wait("frobnicate is not installed here (not found in PATH); nothing was run");
+        .wait("frobnicate is not installed (not found in PATH); nothing was run");
     session.tool("helm");
     let open_dialog = |session: &mut Session| {
         session.screen.send(":helm upgrade plex ./plex\r");
@@ -232,7 +232,7 @@ fn typed_command_needs_confirmation_and_can_be_remembered() {
     open_dialog(&mut session);
     // Like an unbracketed paste or a held key.
     session.screen.send(&"\ty".repeat(1000));
-    session.screen.wait("one moment");
+    session.screen.wait("wait a moment");
     session.screen.send(ESC);
     session.screen.wait("cancelled: nothing was run");
     open_dialog(&mut session);
@@ -242,7 +242,7 @@ fn typed_command_needs_confirmation_and_can_be_remembered() {
         .screen
         .wait("[x] allow `helm upgrade *` from now on");
     session.screen.send("\t");
-    session.screen.wait("press y to do it");
+    session.screen.wait("press y to confirm");
     session.screen.send("y");
     session.screen.wait("$ helm upgrade plex ./plex");
     session.screen.wait("[exit status");
@@ -291,7 +291,7 @@ fn run_subcommand_shows_the_impact_and_asks_for_confirmation() {
         assert!(output.contains(expected), "{expected}\n{output}");
     }
     // Even the correct text is rejected if it arrives before the prompt could have been read.
-    run_with_answer("plex-config 1", "not run: answered in less than 3 s");
+    run_with_answer("plex-config 1", "not run: confirmed in less than 3 s");
     let path = "/api/v1/namespaces/media/persistentvolumeclaims/plex-config";
     assert!(session.get(path).is_some());
 }

@@ -69,7 +69,7 @@ fn killed_console_leaves_a_valid_journal_and_the_next_one_offers_recovery() {
         session
             .verify_journal()
             .1
-            .contains("under way: oc rollout restart")
+            .contains("in progress: oc rollout restart")
     );
     session.screen.child.kill().unwrap();
     session.screen.child.wait().unwrap();
@@ -111,7 +111,7 @@ fn two_consoles_write_at_once_and_keep_one_chain() {
     session.screen.send("q");
     assert_eq!(second.end().0, 0);
     let (code, output) = session.verify_journal();
-    assert!(code == 0 && output.contains("6 sound entries"), "{output}");
+    assert!(code == 0 && output.contains("6 valid entries"), "{output}");
 }
 
 #[test]
@@ -120,13 +120,13 @@ fn progress_note_is_written_once_and_refused_if_the_file_lost_content() {
     let progress = session.file_path("PROGRESS.md");
     std::fs::write(&progress, "# Progress\n").unwrap();
     session.screen.send("W");
-    session.screen.wait("nothing was done that is worth a note");
+    session.screen.wait("no changes need a note");
     session.screen.break_glass("it hung");
     session.act(
         "deploy",
         "homer",
         "restart the rollout",
-        "W notes it in PROGRESS.md",
+        "W adds it to PROGRESS.md",
     );
     session.screen.send("W");
     session.screen.wait("- [20");
@@ -143,7 +143,7 @@ fn progress_note_is_written_once_and_refused_if_the_file_lost_content() {
     session.screen.send("W");
     session.screen.wait("- [20");
     session.screen.send(BREAK);
-    session.screen.wait("it lost content");
+    session.screen.wait("the file lost content");
     assert_eq!(std::fs::read_to_string(&progress).unwrap(), "# Another\n");
     // The entry was not written, so it is still offered.
     session.screen.send("W");
@@ -180,7 +180,7 @@ fn each_change_without_a_note_is_offered_with_its_own_reason() {
         session.screen.wait(&format!("]: {task}"));
     }
     session.screen.send("W");
-    session.screen.wait("nothing was done that is worth a note");
+    session.screen.wait("no changes need a note");
     let text = std::fs::read_to_string(&progress).unwrap();
     for entry in [
         "Restart the rollout: deploy/homer/homer - it hung; now",

@@ -24,7 +24,7 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
     screen.send("/homer\r");
     screen.wait("deployments · 1");
     screen.choose("scale to 2");
-    screen.wait("Why?");
+    screen.wait("Reason?");
     // A reason can be pasted, and its line break does not count as Enter.
     screen.send("\u{1b}[200~from a ticket: \r\u{1b}[201~");
     screen.send("test of the gate\u{13}");
@@ -63,14 +63,14 @@ fn guest_rollback_succeeds_and_appears_as_a_task() {
     screen.send("/210 traefik\r");
     screen.wait("guests · 1 of 12 · /210 traefik");
     screen.choose("roll back to snapshot pre-upgrade");
-    screen.wait("Why?");
+    screen.wait("Reason?");
     screen.send("the upgrade broke it\u{13}");
     screen.wait("is lost");
     screen.wait("pct rollback 210 pre-upgrade");
     // The dialog can still be confirmed after a resize.
     screen.resize(24, 80);
     screen.proceed();
-    screen.wait_tray("done: 210 traefik is back at pre-upgrade");
+    screen.wait_tray("done: 210 traefik was rolled back to pre-upgrade");
     screen.send(":tasks\r");
     screen.wait("vzrollback");
     screen.send("/vzrollback\r");
@@ -89,7 +89,7 @@ fn typeahead_held_keys_and_pastes_do_not_confirm() {
     let screen = &mut session.screen;
     screen.row("deploy", "homer");
     screen.choose("restart the rollout");
-    screen.wait("Why?");
+    screen.wait("Reason?");
     screen.send("haste\u{13}");
     screen.send(&"\ty".repeat(100));
     screen.wait("CONFIRM");
@@ -106,9 +106,9 @@ fn typeahead_held_keys_and_pastes_do_not_confirm() {
     }
     // This appears only once all input is read and the keyboard is idle: the dialog is still open,
     // with Proceed focused.
-    screen.wait("press y to do it");
+    screen.wait("press y to confirm");
     screen.send(ESC);
-    screen.wait("cancelled: nothing was done");
+    screen.wait("cancelled: nothing was changed");
     screen.send("q");
     assert_eq!(screen.end().0, 0);
     let journal = session.journal();
@@ -142,11 +142,11 @@ fn context_switch_does_not_report_previous_incidents_as_resolved() {
     screen.send(":ctx nsviewer\r");
     screen.wait("lab-nsviewer");
     screen.wait("blocks ");
-    assert!(!screen.text().contains("over:"), "{}", screen.text());
+    assert!(!screen.text().contains("resolved:"), "{}", screen.text());
     screen.send(":ctx admin\r");
     screen.wait("lab-admin");
     screen.wait("blocks ");
-    assert!(!screen.text().contains("over:"), "{}", screen.text());
+    assert!(!screen.text().contains("resolved:"), "{}", screen.text());
     screen.send("q");
     assert_eq!(screen.end().0, 0);
 }
@@ -176,7 +176,7 @@ fn sigterm_restores_the_terminal() {
 fn starting_without_a_source_shows_a_helpful_screen() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&[], state.path());
-    screen.wait("nothing to look at yet");
+    screen.wait("No cluster is connected");
     screen.wait("redbutton --demo");
     screen.send("q");
     assert_eq!(screen.end().0, 0);
@@ -186,7 +186,7 @@ fn starting_without_a_source_shows_a_helpful_screen() {
 fn light_terminal_gets_the_light_theme_and_its_reply_is_not_input() {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&[], state.path());
-    screen.wait("nothing to look at yet");
+    screen.wait("No cluster is connected");
     let query = b"\x1b]11;?\x1b\\";
     let was_queried = screen.raw.windows(query.len()).any(|part| part == query);
     assert!(was_queried, "the background colour was not queried");

@@ -148,11 +148,11 @@ impl Session {
 
     /// Tries the action once. Returns `false` if it was rejected and should be retried.
     fn try_act(&mut self, view: &str, filter: &str, entry: &str, tray_text: &str) -> bool {
-        const REFUSED: &str = "the server would refuse it";
-        const LOCKED: &str = "wait until that is over";
+        const REFUSED: &str = "the server would reject this";
+        const LOCKED: &str = "wait until the lock is released";
         // The page's key hints are shown instead of the menu's: the chosen action was no longer
         // available.
-        let is_unavailable = |text: &str| text.contains("? keys") && !text.contains("esc nothing");
+        let is_unavailable = |text: &str| text.contains("? keys") && !text.contains("esc cancel");
         let refusals = |text: &str| text.matches("nothing was done").count();
         self.screen.row(view, filter);
         // Count earlier rejections now, because the dialog may cover them.

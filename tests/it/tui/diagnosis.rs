@@ -134,7 +134,7 @@ fn incident_lists_blocked_objects_and_navigates_to_them() {
         press(&mut app, "oriven-data");
         let list = drawn(&mut app, width, height);
         assert!(
-            list.lines().last().unwrap().contains("enter take it"),
+            list.lines().last().unwrap().contains("enter select"),
             "{list}"
         );
         press(&mut app, "<enter>");

@@ -66,7 +66,7 @@ fn policy_findings_have_a_table_and_a_detail_page_with_a_patch() {
         for (width, height) in SIZES {
             let mut app = app(true);
             press(&mut app, "P");
-            assert!(drawn(&mut app, width, height).contains("◌ Holding the rules"));
+            assert!(drawn(&mut app, width, height).contains("◌ Running the policy checks"));
             update(&mut app, Msg::Judged(Box::new(found.clone()), None));
             press(&mut app, keys);
             let shown = drawn(&mut app, width, height);
@@ -130,7 +130,7 @@ fn stale_data_banner_appears_above_every_view() {
             let heard = Some(Time::UNIX_EPOCH);
             let state = SourceState::Stale {
                 since: Time::UNIX_EPOCH,
-                why: "the server failed (500): etcdserver: request timed out".into(),
+                why: "server error (500): etcdserver: request timed out".into(),
                 retry: None,
             };
             let status = SourceStatus {
@@ -142,8 +142,8 @@ fn stale_data_banner_appears_above_every_view() {
             update(&mut app, Msg::Update(Box::new(lost)));
             let shown = drawn(&mut app, width, height);
             let above = shown.lines().nth(2).unwrap();
-            assert!(above.contains("k8s (rows of"), "{shown}");
-            assert!(above.contains("the server failed (500)"), "{shown}");
+            assert!(above.contains("k8s (data from"), "{shown}");
+            assert!(above.contains("server error (500)"), "{shown}");
             // The key hints remain visible.
             assert_eq!(shown.lines().last(), before.lines().last(), "{shown}");
         }
@@ -161,7 +161,7 @@ fn cluster_connection_error_is_shown_when_other_sources_have_rows() {
         };
         let now = Time::UNIX_EPOCH;
         let refused = SourceState::Refused {
-            why: "credentials are refused (401)".into(),
+            why: "credentials rejected (401)".into(),
             advice: "log in again".into(),
         };
         for (source, status) in [
@@ -178,7 +178,7 @@ fn cluster_connection_error_is_shown_when_other_sources_have_rows() {
         }
         let shown = drawn(&mut app, width, height);
         let above = shown.lines().nth(2).unwrap();
-        assert!(above.contains("credentials are refused"), "{shown}");
+        assert!(above.contains("credentials rejected"), "{shown}");
     }
 }
 
@@ -262,8 +262,8 @@ fn sync_and_rollback_forms_fit_every_size() {
         let list = drawn(&mut app, width, height);
         for expected in [
             "roll back app/openshift-gitops/homer",
-            "there now, 3f2c1ab by",
-            "switch it off first",
+            "current, 3f2c1ab by",
+            "turn it off first",
             "3f2c1ab",
         ] {
             assert!(list.contains(expected), "{expected}: {list}");

@@ -115,7 +115,13 @@ async fn actions_are_refused_if_the_application_was_recreated_or_deleted() {
     for action in ALL {
         let mut plan = bench.plan(action, "nautobot").unwrap();
         plan.targets[0].uid = "00000000-0000-4000-8000-000000000000".into();
-        assert_refused(&bench, &bench.writer, &plan, "a new object has its name").await;
+        assert_refused(
+            &bench,
+            &bench.writer,
+            &plan,
+            "a new object with the same name",
+        )
+        .await;
     }
     let plans: Vec<Plan> = ALL
         .iter()
@@ -198,7 +204,7 @@ async fn each_failure_is_reported_with_the_server_message() {
         ("500", "etcdserver: request timed out"),
         ("429", "too many requests"),
         ("401", "token is expired"),
-        ("half", "broke off"),
+        ("half", "truncated"),
     ] {
         bench
             .control("POST", &format!("outage/{kind}?seconds=600&server=argocd"))
@@ -225,7 +231,7 @@ async fn a_lost_response_gives_an_unknown_outcome_with_the_current_state() {
     let plan = bench.plan(SYNC, "nautobot").unwrap();
     let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;
     assert!(
-        matches!(&outcome, Outcome::Unknown(message) if message.contains("the answer was lost") && message.contains("now app/openshift-gitops/nautobot is")),
+        matches!(&outcome, Outcome::Unknown(message) if message.contains("the response was lost") && message.contains("now app/openshift-gitops/nautobot is")),
         "{outcome:?}"
     );
     // The sync ran anyway.

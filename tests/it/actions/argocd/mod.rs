@@ -65,7 +65,7 @@ async fn sync_preflight_starts_no_operation_and_the_sync_succeeds() {
     fixture::assert_impact(
         &plan,
         ImpactLevel::Plain,
-        "knows you as console, who may sync default/nautobot",
+        "logged in to Argo CD as console, who may sync default/nautobot",
     );
     fixture::assert_impact(&plan, ImpactLevel::Plain, "pinned to revision 3f2c1ab");
     assert_eq!(
@@ -221,7 +221,7 @@ async fn a_rollback_restores_the_old_image_and_is_refused_with_auto_sync() {
         .await;
     let refused = bench.plan(Action::Rollback(6), "media-stack").unwrap_err();
     assert!(matches!(refused, Refusal::Automated(_)), "{refused:?}");
-    assert!(refused.to_string().contains("switch it off first"));
+    assert!(refused.to_string().contains("turn it off first"));
     let unknown = bench.plan(Action::Rollback(99), "nautobot").unwrap_err();
     assert!(matches!(unknown, Refusal::Wrong(..)), "{unknown:?}");
 
@@ -336,7 +336,7 @@ async fn toggling_auto_sync_keeps_prune_and_self_heal() {
     fixture::assert_impact(
         &plan,
         ImpactLevel::Caution,
-        "what differs from Git is applied at once: Deployment keycloak",
+        "resources that differ from Git are applied immediately: Deployment keycloak",
     );
     fixture::assert_impact(&plan, ImpactLevel::Plain, "self-heal is set");
     let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;

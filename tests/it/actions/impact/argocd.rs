@@ -219,12 +219,15 @@ fn a_rollback_of_several_sources_names_their_paths() {
         planned(&cluster(vec![app]), "argocd app rollback a 1").unwrap()
     };
     let same = came_from(json!([{"path": "web"}, {"path": "db"}]));
-    assert!(!has_impact(&same, "came from"), "{same:?}");
+    assert!(!has_impact(&same, "source path was"), "{same:?}");
     let chart = came_from(json!([{"chart": "web"}]));
-    assert!(!has_impact(&chart, "came from"), "{chart:?}");
+    assert!(!has_impact(&chart, "source path was"), "{chart:?}");
     let moved = came_from(json!([{"path": "old"}, {"path": "db"}]));
     assert!(
-        has_impact(&moved, "it came from old, db then, and from web, db now"),
+        has_impact(
+            &moved,
+            "its source path was old, db then, and is web, db now"
+        ),
         "{moved:?}"
     );
 }

@@ -100,7 +100,7 @@ fn regression_inputs_give_the_expected_backup_status() {
             "likely",
             "through pod user-data",
         ),
-        ("velero-snapshot-of-other-claim", "none", "no CSI volume"),
+        ("velero-snapshot-of-other-claim", "none", "not a CSI volume"),
     ] {
         assert_backup(Objects::input(input), status, reason);
     }

@@ -121,7 +121,7 @@ fn only_scheduled_pods_block_the_deletion_of_a_pvc() {
         json!("w1"),
         json!("2026-01-01T00:00:00Z"),
     );
-    assert!(losses(&hanging).contains(&"it is deleted at once, though pod pg-0 uses it"));
+    assert!(losses(&hanging).contains(&"it is deleted immediately, though pod pg-0 uses it"));
 }
 
 #[test]

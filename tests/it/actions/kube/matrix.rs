@@ -182,7 +182,7 @@ async fn requests_to_a_hanging_back_end_time_out() {
         let writer = world.writer("admin").await.with_patience(timeout);
         let dry_run = writer.dry_run(plan).await;
         assert!(
-            matches!(&dry_run, DryRun::Unknown(err) if err.contains("no answer within")),
+            matches!(&dry_run, DryRun::Unknown(err) if err.contains("no response within")),
             "{:?}: {dry_run:?}",
             case.verb
         );
@@ -248,7 +248,7 @@ async fn a_lost_response_gives_an_unknown_outcome_with_the_current_state() {
         let before = case.snapshot(&world).await;
         let outcome = execute_with_retry(&world, case).await;
         assert!(
-            matches!(&outcome, Outcome::Unknown(message) if message.contains("the answer was lost") && message.contains("now ")),
+            matches!(&outcome, Outcome::Unknown(message) if message.contains("the response was lost") && message.contains("now ")),
             "{:?}: {outcome:?}",
             case.verb
         );

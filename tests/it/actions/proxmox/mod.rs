@@ -151,7 +151,7 @@ async fn a_token_limited_to_some_guests_shows_them_and_warns_of_more() {
     assert_eq!(ids, [210, 211, 212, 213, 215, 216]);
     let reason = limited_reason(&inventory);
     assert!(
-        reason.contains("no VM.Audit on /vms: only 6 guests are shown, 6 of them by a right of their own; there may be more"),
+        reason.contains("no VM.Audit on /vms: only 6 guests are shown, 6 of them through a per-guest permission; there may be more"),
         "{reason}"
     );
 }
@@ -289,7 +289,7 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
     let delete = planned(&taken, Action::DropSnapshot(second), container(212)).unwrap();
     let message = expect_done(confirm_and_execute(&writer, delete.clone()).await);
     assert!(
-        message.contains(" of 212 ") && message.ends_with(" is gone"),
+        message.contains(" of 212 ") && message.ends_with(" no longer exists"),
         "{message}"
     );
     assert_eq!(
@@ -302,7 +302,7 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
     );
     for stale_plan in [restore, delete] {
         match writer.dry_run(&stale_plan).await {
-            DryRun::Refused(err) => assert!(err.contains("the snapshot is gone"), "{err}"),
+            DryRun::Refused(err) => assert!(err.contains("the snapshot no longer exists"), "{err}"),
             other => panic!("{other:?}"),
         }
     }

@@ -31,10 +31,7 @@ fn advice_is_based_on_answers_or_on_cluster_state() {
         (&"network".into(), &false.into())
     );
     let text = output_of(&["advise", "storage", "pvc/vms/win2022-root"], 1);
-    assert!(
-        text.contains("machine vms/win2022 has it as a disk"),
-        "{text}"
-    );
+    assert!(text.contains("VM vms/win2022 uses it as a disk"), "{text}");
     let database = json(&["advise", "ingress", "svc/keycloak/keycloak-db"], 0);
     assert_eq!(database["result"], "balancer");
     assert!(

@@ -50,7 +50,7 @@ fn the_important_pod_preempts_and_its_victim_is_left_pending() {
     assert_eq!(loss["stranded"][0]["pod"], "victim");
     let victim = json!({"namespace": "media", "pod": "victim", "by": "media/important", "on": "b", "to": null});
     assert_eq!(loss["preempted"], json!([victim]));
-    let sentence = "media/important preempts media/victim on b, which gets no other node";
+    let sentence = "media/important preempts media/victim on b, which cannot be rescheduled";
     assert!(capacity(&folder, &["--lose", "a"]).1.contains(sentence));
     let inventory = dump::read(&folder).unwrap().inventory;
     assert_impact(

@@ -118,22 +118,22 @@ fn the_verdict_follows_the_thresholds() {
         (
             "2 x 1/9Gi",
             "NO-GO",
-            "90 % of the cluster's memory are asked for then, 0 % now",
+            "90 % of the cluster's memory would be requested, 0 % now",
         ),
         (
             "2 x 1/11Gi",
             "NO-GO",
-            "2 of 2 find no place: not enough memory (2 nodes)",
+            "2 of 2 cannot be scheduled: not enough memory (2 nodes)",
         ),
         (
             "21 x 100m/1Mi",
             "NO-GO",
-            "1 of 21 find no place: too many pods",
+            "1 of 21 cannot be scheduled: too many pods",
         ),
         (
             "1/1Gi disk=ssd",
             "NO-GO",
-            "it finds no place: node selector or required affinity",
+            "it cannot be scheduled: node selector or required affinity",
         ),
     ] {
         let answer = simulate(&cluster, &neutral, request);
@@ -180,7 +180,7 @@ fn taints_quotas_and_storage_class_capacity_are_considered() {
     assert_reason(
         &answer,
         Level::Critical,
-        "there is no storage class nfs, only lvm",
+        "StorageClass nfs not found; available: lvm",
     );
     let mut request = WorkloadRequest::parse("2 x 1/1Gi", &neutral).unwrap();
     request.namespace = "a".into();
@@ -203,7 +203,7 @@ fn using_the_reserve_for_a_node_loss_gives_a_warning() {
     assert_reason(
         &answer,
         Level::Warning,
-        "1 pod finds no place on the others, now 0",
+        "1 pod cannot be rescheduled (0 now)",
     );
     assert_eq!(what_if(&cluster, &neutral, &request).verdict(), "GO");
 }

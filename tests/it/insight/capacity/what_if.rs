@@ -42,12 +42,12 @@ fn a_size_and_a_number_are_picked_or_typed() {
     press(&mut app, " lvms-vg1/5Gi");
     assert_shows(
         &mut app,
-        &["2 x medium lvms-vg1/5Gi▏", "ties its pod to the blade"],
+        &["2 x medium lvms-vg1/5Gi▏", "ties its pod to the node"],
     );
     press(&mut app, "<up>40 x heavy");
-    assert_shows(&mut app, &["40 x heavy▏", "NO-GO", "find no place"]);
+    assert_shows(&mut app, &["40 x heavy▏", "NO-GO", "cannot be scheduled"]);
     press(&mut app, "<tab>hugely");
-    assert_shows(&mut app, &["`hugely` is no size"]);
+    assert_shows(&mut app, &["`hugely` is not a size"]);
     press(&mut app, "<esc>");
     assert!(!render(&mut app).contains("would this fit?"));
 }
@@ -56,10 +56,10 @@ fn a_size_and_a_number_are_picked_or_typed() {
 fn the_node_view_shows_the_effect_of_losing_each_node() {
     let mut app = app(false);
     press(&mut app, "1v");
-    assert_shows(&mut app, &["IF IT IS LOST", "no place for 2 VMs"]);
+    assert_shows(&mut app, &["IF IT FAILS", "no room for 2 VMs"]);
     press(&mut app, "/node3<enter><enter>");
     assert_shows(
         &mut app,
-        &["no place for 2 of 13 pods", "virt-launcher-rhel9"],
+        &["2 of 13 pods cannot be scheduled", "virt-launcher-rhel9"],
     );
 }

@@ -249,7 +249,7 @@ async fn a_rollback_restores_the_revisions_of_all_sources(user: &mut User<'_>) {
     app.push_setting("2");
     app.deploy().await;
     let dialog = user.open(Action::Rollback(0), &app).await;
-    assert!(!dialog.shows("came from"), "{dialog:#?}");
+    assert!(!dialog.shows("source path was"), "{dialog:#?}");
     // only the API shows the manifests of the old revision
     assert_eq!(dialog.needs_override(), user.api.is_none(), "{dialog:#?}");
     app.push_removal(PVC_FILE);

@@ -233,7 +233,7 @@ async fn errors_name_the_file_and_field() {
         (
             "current-context: c\n",
             "",
-            "it has no current-context: name one with --context; there are: c",
+            "no current-context is set: specify one with --context; there are: c",
         ),
         ("contexts:", "contexts: 3\nx:", "line 10 column"),
     ];

@@ -101,7 +101,7 @@ async fn older_version_returns_less_and_the_console_reports_what_is_missing() {
     assert!(
         auditor
             .status_text()
-            .contains("no VM.Monitor on /vms: addresses of machines are hidden"),
+            .contains("no VM.Monitor on /vms: VM addresses are hidden"),
         "{}",
         auditor.status_text()
     );
@@ -146,7 +146,7 @@ async fn offline_host_affects_only_its_own_guests() {
     assert_eq!((&*shared.node, shared.active), ("wow-prox1", Some(true)));
     assert_eq!(
         console.status_text(),
-        "limited: wow-prox2 is offline: how its 2 guests are is not known"
+        "limited: wow-prox2 is offline: the state of its 2 guests is unknown"
     );
 }
 
@@ -209,7 +209,7 @@ const OUTAGES: [(&str, &str, &str); 8] = [
     ),
     (
         "403",
-        "limited: no VM.Audit on /vms: no guest is shown, and there may be many",
+        "limited: no VM.Audit on /vms: no guests are shown, but there may be many",
         "no Sys.Audit on /nodes",
     ),
     (
@@ -220,24 +220,24 @@ const OUTAGES: [(&str, &str, &str); 8] = [
     (
         "595",
         "limited: ",
-        "595 Connection refused: the API answers, what is behind it does not; look at pvedaemon",
+        "595 Connection refused: the API proxy responds, but its backend does not; check pvedaemon",
     ),
     (
         "596",
         "limited: ",
-        "596 Connection timed out: the API answers, what is behind it does not; it is held up, mostly by a storage",
+        "596 Connection timed out: the API proxy responds, but its backend does not; the backend is blocked, usually by an unresponsive storage",
     ),
     (
         "half",
-        "stale: the answer broke off halfway",
-        "is pveproxy up",
+        "stale: the response was truncated",
+        "check that pveproxy is running",
     ),
     (
         "certificate",
-        "refused: the certificate is not the pinned one; its SHA-256 fingerprint is",
+        "refused: the certificate does not match the pinned fingerprint; its SHA-256 fingerprint is",
         "compare the fingerprint",
     ),
-    ("hang", "stale: no answer in time", "is pveproxy up"),
+    ("hang", "stale: timed out", "check that pveproxy is running"),
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -10,7 +10,7 @@ use crate::{
     terminal::session::Session,
 };
 
-const REFUSED: &str = "the server would refuse it";
+const REFUSED: &str = "the server would reject this";
 
 pub struct Attempt {
     pub session: Session,
@@ -110,7 +110,7 @@ impl Attempt {
 
     pub fn cancel(&mut self) {
         self.session.screen.send(ESC);
-        self.session.screen.wait("cancelled: nothing was done");
+        self.session.screen.wait("cancelled: nothing was changed");
         assert!(!self.session.journal().contains("\"intent\""));
     }
 

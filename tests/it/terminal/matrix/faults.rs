@@ -36,7 +36,7 @@ pub fn changed(action: Action) {
         &[
             "(409)",
             "changed since",
-            "a new object has its name",
+            "a new object with the same name",
             "metadata.uid",
         ],
     );
@@ -79,7 +79,7 @@ pub fn hung(action: Action) {
     let before = attempt.state();
     attempt.outage("POST", "/hang");
     let outcome = attempt.outcome();
-    assert_contains_any(&outcome, &["no answer"]);
+    assert_contains_any(&outcome, &["no response"]);
     // If the read before the write hangs, the write is never sent.
     let never_sent = outcome.starts_with("failed: ") && outcome.ends_with("nothing was done");
     assert!(never_sent || outcome.starts_with("unknown: "), "{outcome}");
@@ -108,7 +108,7 @@ pub fn dry_run_refused(action: Action) {
     if action.subject.server().is_none() || action.entry.ends_with('…') {
         attempt.assert_refused(&["denied the request", "blocked by a sync window"]);
     } else {
-        attempt.session.screen.wait("no dry run here");
+        attempt.session.screen.wait("no dry run available");
         attempt.cancel();
     }
     assert_eq!(attempt.state(), before);
@@ -122,9 +122,9 @@ pub fn glass(action: Action) {
     if action.is_refresh() {
         return assert!(attempt.outcome().starts_with("done: "));
     }
-    attempt.session.screen.wait("Why?");
+    attempt.session.screen.wait("Reason?");
     attempt.session.screen.send(ESC);
-    attempt.session.screen.wait_absent("Why?");
+    attempt.session.screen.wait_absent("Reason?");
     attempt.open_dialog();
     let screen = &mut attempt.session.screen;
     screen.make_ready();
@@ -176,7 +176,7 @@ pub fn half_a_batch(action: Action) {
     screen.wait("2 marked");
     if action.is_single_target() {
         screen.send("x");
-        screen.wait("esc nothing");
+        screen.wait("esc cancel");
         return assert!(!screen.text().contains(action.entry));
     }
     attempt.open_dialog();

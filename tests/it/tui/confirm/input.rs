@@ -41,12 +41,12 @@ fn enter_breaks_the_glass_with_a_reason_but_a_pasted_newline_does_not() {
     press(&mut app, "B");
     update(&mut app, Msg::Quiet);
     key(&mut app, KeyCode::Enter);
-    assert!(drawn(&mut app, 120, 40).contains("say why"));
+    assert!(drawn(&mut app, 120, 40).contains("enter a reason"));
     // An unbracketed paste arrives as keys with no pause between them.
     press(&mut app, "first<enter>second<enter>");
     let shown = drawn(&mut app, 120, 40);
     assert!(
-        shown.contains("│ second") && !shown.contains("say why"),
+        shown.contains("│ second") && !shown.contains("enter a reason"),
         "{shown}"
     );
     assert!(!open(&mut app));
@@ -71,11 +71,11 @@ fn dialog_hint_tracks_the_next_required_step() {
         let shown = drawn(app, 120, 40);
         assert!(shown.contains(expected), "{expected}\n{shown}");
     };
-    assert_shows(&mut app, "type the words above, tab to Proceed, then y");
+    assert_shows(&mut app, "type the text above, tab to Proceed, then y");
     press(&mut app, "wow-ocp");
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Quiet);
-    assert_shows(&mut app, "the words above come first");
+    assert_shows(&mut app, "type the text above first");
     assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
     assert_shows(&mut app, "type `wow-ocp-node2` to confirm");
     key(&mut app, KeyCode::Tab);
@@ -85,7 +85,7 @@ fn dialog_hint_tracks_the_next_required_step() {
     assert_shows(&mut app, "tab to Proceed, then y");
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Quiet);
-    assert_shows(&mut app, "press y to do it");
+    assert_shows(&mut app, "press y to confirm");
     update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
     assert_shows(&mut app, "the glass is closed: break it first");
 }
@@ -103,7 +103,7 @@ fn confirming_too_early_shows_a_countdown() {
     assert!(drawn(&mut app, 120, 40).contains("wait 3 s more"));
     update(&mut app, Msg::Tick(now() + Duration::from_secs(8)));
     let shown = drawn(&mut app, 120, 40);
-    assert!(!shown.contains("s more"), "{shown}");
+    assert!(!shown.contains("unlocked for another"), "{shown}");
 }
 
 #[test]
@@ -158,9 +158,9 @@ fn batch_removing_all_ready_pods_names_the_affected_workload() {
     let plan = open_dialog(&mut app, "", 2, DryRun::Passed);
     assert_eq!(plan.targets.len(), 2, "{:?}", plan.targets);
     for expected in [
-        "no ready pod of nautobot-nsplx is left: nothing answers until new ones are up",
+        "no ready pod of nautobot-nsplx is left: no pod serves requests until new ones are up",
         "PDB keeps-one allows 1 of these 2 pods to be evicted at a time; a delete ignores it",
-        "one after the other: the first that fails ends it",
+        "done one at a time: the first failure stops the rest",
     ] {
         let mut impact_lines = plan.impact.iter();
         let is_listed = impact_lines.any(|line| line.text == expected);
@@ -172,7 +172,11 @@ fn batch_removing_all_ready_pods_names_the_affected_workload() {
     let texts: Vec<&str> = plan.impact.iter().map(|line| &*line.text).collect();
     let waits = "PDB keeps-one allows 1 of these 2 pods to be evicted at a time: the others wait until new ones are ready";
     assert!(texts.contains(&waits), "{texts:?}");
-    assert!(!texts.iter().any(|text| text.contains("nothing answers")));
+    assert!(
+        !texts
+            .iter()
+            .any(|text| text.contains("no pod serves requests"))
+    );
 }
 
 #[test]
@@ -212,7 +216,7 @@ fn stop_key_stops_only_the_change_that_shows_the_hint() {
     assert!(stops(&key(&mut app, KeyCode::Char('X')), newest));
     assert!(key(&mut app, KeyCode::Char('X')).is_empty());
     let shown = drawn(&mut app, 120, 40);
-    assert!(shown.contains("is being stopped"), "{shown}");
+    assert!(shown.contains("stopping"), "{shown}");
     assert!(!shown.contains("X stops it"), "{shown}");
     let stopped = Outcome::Stopped("as you wished".into());
     update(&mut app, Msg::Outcome(newest, Ok(stopped)));
@@ -263,7 +267,7 @@ fn reason_prompt_is_not_truncated_by_a_long_context_name() {
     update(&mut app, Msg::Update(Box::new(Update::Identity(identity))));
     press(&mut app, "B");
     let shown = drawn(&mut app, 80, 24);
-    assert!(shown.contains("Why?"), "{shown}");
+    assert!(shown.contains("Reason?"), "{shown}");
 }
 
 #[test]
@@ -278,7 +282,7 @@ fn reason_can_be_pasted_but_confirmation_cannot() {
     open_dialog(&mut app, PVC, 2, DryRun::Passed);
     update(&mut app, Msg::Paste("lose the data of plex-config".into()));
     let shown = drawn(&mut app, 80, 24);
-    assert!(shown.contains("paste is not taken here"), "{shown}");
+    assert!(shown.contains("cannot paste here"), "{shown}");
     // The message covers neither the key hints nor the prompt.
     let last = shown.lines().last().unwrap();
     assert!(last.contains("tab Cancel or Proceed"), "{shown}");
@@ -308,13 +312,13 @@ fn rejected_dry_run_offers_no_confirmation() {
     open_dialog(&mut app, PVC, 2, DryRun::Refused("no".into()));
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
-    for offered in ["Type \"", "[ Proceed ]", "y do it"] {
+    for offered in ["Type \"", "[ Proceed ]", "y run"] {
         assert!(!shown.contains(offered), "{offered}: {shown}");
     }
     key(&mut app, KeyCode::Tab);
     update(&mut app, Msg::Quiet);
     key(&mut app, KeyCode::Enter);
-    assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was done"));
+    assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was changed"));
 }
 
 #[test]
@@ -350,5 +354,5 @@ fn unbracketed_paste_does_not_get_past_the_dialog() {
     assert!(drawn(&mut app, 120, 40).contains("Proceed?"));
     update(&mut app, Msg::Quiet);
     key(&mut app, KeyCode::Enter);
-    assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was done"));
+    assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was changed"));
 }

@@ -201,7 +201,7 @@ fn dialog_names_autoscalers_of_the_workload() {
             "VerticalPodAutoscaler",
             &vpa,
             0,
-            "vpa/scaler sets what new pods ask for",
+            "vpa/scaler sets the requests of new pods",
         ),
     ] {
         let shown = dialog_with(kind, spec.clone(), down);

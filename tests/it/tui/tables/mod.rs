@@ -43,7 +43,7 @@ fn filter_shows_the_match_count() {
     assert_shows(
         &mut app,
         &[&format!(
-            "None of {all} passes the filter. esc takes it away."
+            "None of {all} rows match the filter. Press esc to clear it."
         )],
     );
     press(&mut app, "<esc>");
@@ -138,7 +138,7 @@ fn mouse_wheel_does_not_scroll_behind_an_overlay() {
 fn without_a_kubeconfig_there_is_no_context_to_choose() {
     let mut app = app(false);
     press(&mut app, ":ctx<enter>");
-    assert_shows(&mut app, &["no kubeconfig with contexts"]);
+    assert_shows(&mut app, &["no kubeconfig contexts"]);
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn click_selects_a_row_or_sorts_by_a_column_header() {
     let table = drawn(&mut app, 80, 24);
     let head = table
         .lines()
-        .position(|line| line.contains("CLAIMS"))
+        .position(|line| line.contains("PVCS"))
         .unwrap();
     let line = table.lines().nth(head).unwrap();
     let column = line.chars().take_while(|c| *c != 'C').count();
@@ -237,7 +237,7 @@ fn quitting_from_help_is_blocked_while_a_command_runs() {
     let quit = || Msg::Key(crossterm::event::KeyCode::Char('q').into());
     let effects = update(&mut app, quit());
     assert!(effects.is_empty(), "{effects:?}");
-    assert_shows(&mut app, &["a command still runs"]);
+    assert_shows(&mut app, &["a command is still running"]);
     update(&mut app, Msg::LogEnd(1, None));
     let effects = update(&mut app, quit());
     assert!(matches!(effects[..], [Effect::Quit]), "{effects:?}");
@@ -250,7 +250,7 @@ fn filter_prefers_substring_matches_to_fuzzy_matches() {
     assert_shows(&mut app, &["claims · 1 of", "prometheus-data"]);
     // Letters scattered across a row do not make it a match.
     press(&mut app, ":applications<enter>/nfs<enter>");
-    assert_shows(&mut app, &["None of 8 passes the filter"]);
+    assert_shows(&mut app, &["None of 8 rows match the filter"]);
     press(&mut app, ":pods<enter>/prmthus<enter>");
     assert_shows(&mut app, &["only similar to /prmthus", "prometheus-0"]);
     press(&mut app, "<esc>/keycloak<enter>");
@@ -327,7 +327,7 @@ fn columns_are_stable_while_scrolling_and_filtering() {
 fn unknown_namespace_is_rejected() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>:ns nosuch<enter>");
-    assert_shows(&mut app, &["there is no namespace nosuch", "NAMESPACE"]);
+    assert_shows(&mut app, &["namespace nosuch not found", "NAMESPACE"]);
     press(&mut app, ":ns media<enter>");
     assert_shows(&mut app, &["only media"]);
 }
@@ -374,7 +374,7 @@ fn footer_hints_only_at_keys_that_work() {
             press(&mut app, key);
             let after = drawn(&mut app, 200, 50);
             // A message that the container never started is a valid result.
-            let refused = ["nothing can be done", "there is no", "has a log"];
+            let refused = ["no actions are available", "there is no", "has no log"];
             let refused = refused.iter().any(|text| after.contains(text));
             assert!(!refused, "{view}: {hint}: {after}");
             press(&mut app, "<esc>");

@@ -39,7 +39,7 @@ fn long_command_is_fully_visible_while_typing() {
 fn details_stay_visible_under_a_long_error_banner() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>");
-    let reason = "the server failed (500): etcdserver: request timed out, and so on ".repeat(3);
+    let reason = "server error (500): etcdserver: request timed out, and so on ".repeat(3);
     let status = SourceStatus {
         state: SourceState::Stale {
             since: now(),
